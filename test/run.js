@@ -3,7 +3,7 @@
  * runs the command, and leaves no process behind.
  *
  *   node test/run.js check | test [vitest's arguments] | crash [vitest's arguments] | search [--seed N] [vitest's arguments]
- *                          | lab [vitest's arguments] | bench NAME [its arguments] | ci
+ *                          | platforms [vitest's arguments] | lab [vitest's arguments] | bench NAME [its arguments] | ci
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -78,6 +78,17 @@ async function test(args) {
 async function crash(args) {
   await installTestPrerequisites();
   return await vitest('crash', ['--project=crash', ...args], environment());
+}
+
+/**
+ * Runs the tests on real platforms, one at a time. Each installs or names what it needs.
+ *
+ * @param {readonly string[]} args
+ */
+async function platforms(args) {
+  await installPackages(TEST_RUN);
+  await installPrograms(TEST_PROGRAMS, TEST_RUN);
+  return await vitest('platforms', ['--project=platforms', '--maxWorkers=1', ...args], environment());
 }
 
 async function installTestPrerequisites() {
@@ -192,7 +203,7 @@ function keepLogs(dirs, result) {
 }
 
 /**
- * @param {'test' | 'crash' | 'lab'} name
+ * @param {'test' | 'crash' | 'platforms' | 'lab'} name
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
  */
@@ -217,18 +228,10 @@ function readReport(path) {
   }
 }
 
-/**
- * Runs check, tests, crash tests and lab in this order, even if one fails. Real peers can be slow on a busy machine, so a failed test is
- * retried once, and the report marks it with `retry`.
- */
+/** Runs check, tests, crash tests and lab in this order, even if one fails. */
 async function ci() {
   const results = [];
-  for (const part of [
-    check,
-    () => test(['--retry=1']),
-    () => crash(['--retry=1']),
-    () => lab(['--retry=1']),
-  ]) {
+  for (const part of [check, () => test([]), () => crash([]), () => lab([])]) {
     if (interruption()) break;
     results.push(await orMissing(part));
   }
@@ -261,12 +264,13 @@ async function main() {
     test: () => test(args),
     crash: () => crash(args),
     search: () => search(args),
+    platforms: () => platforms(args),
     lab: () => lab(args),
     bench: () => bench(args),
     ci,
   };
   if (!(command in commands)) {
-    console.error('node test/run.js check | test | crash | search | lab | bench | ci');
+    console.error(`node test/run.js ${Object.keys(commands).join(' | ')}`);
     return 2;
   }
   process.chdir(ROOT);

@@ -32,6 +32,7 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'crash', include: CRASH } },
+      { extends: true, test: { name: 'platforms', include: ['test/platforms/*.platform.ts'] } },
     ],
   },
 });

@@ -28,7 +28,7 @@ import { registerRunControlCommands } from './run-control-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
 import { registerTokenCommand } from './token-command.ts';
 
-function commandLine(): Command {
+export function commandLine(): Command {
   const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
     version: string;
   };

@@ -27,7 +27,7 @@ const PREFIX: Readonly<Record<StepList, string>> = { steps: '', onError: 'on-err
 
 const List = z.array(z.unknown());
 
-const File = z.strictObject({
+export const JobFile = z.strictObject({
   summary: z
     .string()
     .min(1)
@@ -51,7 +51,7 @@ export function readDefinition(
     faults.push(...under(path, issuesOf(error)));
     return data;
   };
-  const file = parse(File, data, []);
+  const file = parse(JobFile, data, []);
   const parts = partsOf(data);
 
   const options = Object.entries(parts.options).flatMap(([option, raw]) => {

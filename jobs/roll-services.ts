@@ -13,12 +13,13 @@ import { type Context, defineJob } from '../src/context.ts';
 import { needSettings } from '../src/features/hosts/steps/need-options.ts';
 import { rebootSettings } from '../src/features/reboot/steps/reboot-options.ts';
 import { KIND_NAMES } from '../src/features/updates/cluster-kinds.ts';
-import { isForOneMachine } from '../src/features/updates/offers.ts';
+import { isForOneMachine, selectsSnapshot } from '../src/features/updates/offers.ts';
 import { describePlan } from '../src/features/updates/rolling.ts';
 import { awaitHealthyClusters } from '../src/features/updates/steps/await-clusters.ts';
-import { inspectClusters } from '../src/features/updates/steps/inspect-clusters.ts';
+import { assertNoneOverdue } from '../src/features/updates/steps/late-machines.ts';
 import { offerToAll } from '../src/features/updates/steps/offer-packages.ts';
-import { planServices, rollServices } from '../src/features/updates/steps/roll-services.ts';
+import { planServices } from '../src/features/updates/steps/plan-services.ts';
+import { rollServices } from '../src/features/updates/steps/roll-services.ts';
 
 const NonEmpty = z.string().min(1);
 
@@ -50,11 +51,22 @@ const Cluster = z.strictObject({
     .describe('Number of members that must stay healthy; default: more than half'),
 });
 
-const Command = z.strictObject({
-  on: NonEmpty.describe('Host that runs the command'),
-  run: z.array(NonEmpty).min(1),
-  withinMinutes: z.number().positive().default(60),
-});
+const Command = z
+  .strictObject({
+    on: NonEmpty.describe('Host that runs the command'),
+    run: z.array(NonEmpty).min(1),
+    withinMinutes: z.number().positive().default(60),
+  })
+  .refine((command) => !selectsSnapshot(command) || isForOneMachine(command), {
+    path: ['run'],
+    error: 'has {{ snapshot }} without {{ machine }}: a snapshot is selected for one machine at a time',
+  });
+
+/** It becomes part of commands, so it can be neither a flag nor shell syntax. YAML reads 20261201 as a number. */
+const Snapshot = z.preprocess(
+  (name) => (Number.isInteger(name) ? String(name) : name),
+  z.string().regex(/^\w[\w.:+/-]*$/, { error: 'must be a name such as 20261201 or prod/2026-12-01' }),
+);
 
 const { kernels, bootFiles, bootFreeMb, updateProbe, updateWithinMinutes } = needSettings;
 const { nextKernel, reboot, outsideWindow } = rebootSettings;
@@ -71,7 +83,19 @@ const Options = z
       .array(Command)
       .default([])
       .describe(
-        'Commands that offer the packages, as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]. With {{ machine }}, a command runs for one machine at a time; without it, for all at once, and services refuse to be restarted until all have their packages',
+        'Commands that offer the packages, as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]. With {{ machine }}, a command runs for one machine at a time; without it, for all at once, and services refuse to be restarted until their machine has its packages',
+      ),
+    snapshotProbe: NonEmpty.optional().describe(
+      'Shell command on a machine that prints the package snapshot it is locked to',
+    ),
+    snapshot: Snapshot.optional().describe(
+      'Package snapshot that all machines should be on; commands in `before` with {{ snapshot }} select it',
+    ),
+    allowOlderSnapshot: z
+      .boolean()
+      .default(false)
+      .describe(
+        'Select the snapshot even for machines on a newer or unknown one, which may downgrade packages',
       ),
     update: NonEmpty.optional().describe(
       'Shell command on a machine that installs its packages; leave it out if machines install them by themselves',
@@ -97,6 +121,14 @@ const Options = z
     path: ['updateProbe'],
     error: 'is missing: without it, nothing tells which machines need the update',
   })
+  .refine(
+    ({ before, snapshot, snapshotProbe }) =>
+      snapshotProbe !== undefined || (snapshot === undefined && !before.some(selectsSnapshot)),
+    {
+      path: ['snapshotProbe'],
+      error: 'is missing: without it, nothing tells which snapshot a machine is on',
+    },
+  )
   .refine(({ before, updateProbe }) => updateProbe !== undefined || !before.some(isForOneMachine), {
     path: ['updateProbe'],
     error: 'is missing: without it, nothing tells when a machine has the packages that `before` offers',
@@ -131,14 +163,15 @@ export default defineJob({
       headline: done.length === 0 ? 'Nothing was done.' : `Done, one at a time: ${formatList(acts)}.`,
       lines: [...describePlan(plan).lines, ...(stopped === undefined ? [] : [left])],
     });
+    assertNoneOverdue(plan.late ?? []);
   },
 });
 
 async function preview(ctx: Ctx): Promise<void> {
-  const plan = await ctx.step('plan', { effect: 'read' }, async (scope) =>
-    describePlan(await planServices(ctx, scope, { sight: await inspectClusters(ctx, scope) })),
-  );
   const toAll = ctx.options.before.filter((offer) => !isForOneMachine(offer));
+  const plan = await ctx.step('plan', { effect: 'read' }, async (scope) =>
+    describePlan((await planServices(ctx, scope)).plan, toAll.length > 0),
+  );
   const first = toAll.map(({ on, run }) => `before  ${on}  ${asTyped(run)}`);
   ctx.report({ ...plan, lines: [...first, ...plan.lines] });
 }

@@ -152,7 +152,7 @@ describe('clustered services', () => {
       /^ctl2 is not back from its reboot: ctl2 \(etcd: connection refused\); this has lasted for /,
     );
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
-      /^nothing more is started: ctl1 \(etcd is not well on ctl2 \(connection refused\)\), ctl3 /,
+      /^nothing more is started: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
     );
     machines.onAct = () => {};
     machines.host('ctl2').away = 0;
@@ -165,7 +165,7 @@ describe('clustered services', () => {
 
     const { error } = await play(machines, { options: { backWithinMinutes: 0.002 } });
 
-    expect(error).toContain('etcd is not well on ctl2 (SSH leads to a machine that calls itself web7');
+    expect(error).toContain('etcd is unhealthy on ctl2 (SSH leads to a machine that calls itself web7');
     expect(machines.acts).toEqual([]);
   });
 
@@ -205,6 +205,20 @@ describe('clustered services', () => {
       'held  ctl3  etcd was updated, even after its last restart: needs manual work',
     ]);
     expect(machines.acts).toEqual(ROLLED);
+  });
+
+  it('are restarted if a reboot does not bring up the next kernel', async () => {
+    const place = 'old kernel';
+    const machines = new ServiceMachines();
+    const ctl2 = machines.host('ctl2');
+    Object.defineProperty(ctl2, 'awaitsKernel', { get: () => true, set: () => {} });
+    expect((await play(machines, { place })).error).toMatch(/^the reboot of ctl2 did not help/);
+    ctl2.runsOld = true;
+
+    const { report } = await play(machines, { place });
+
+    expect(machines.acts).toEqual(['reboot ctl2', 'restart ctl2']);
+    expect(report?.lines).toEqual([expect.stringContaining('even after its last reboot')]);
   });
 
   it('reach the same state wherever in the journal the owner of the run dies', async () => {
@@ -399,6 +413,61 @@ describe('packages that restart their own service', () => {
 
     expect(run.error).toBeUndefined();
     expect(machines.acts).toEqual(ROLLED);
+  });
+
+  describe('that a machine does not install', () => {
+    const SOON = { ...OFFERED, updateWithinMinutes: 0.002 };
+    const breaking = (...names: readonly string[]): ServiceMachines => {
+      const machines = restarting();
+      for (const name of names) machines.host(name).hasBrokenMirror = true;
+      return machines;
+    };
+
+    it.each([
+      ['all at once', toAll, ['restart ctl3', 'restart ctl1']],
+      ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
+    ])('delay only that machine, and restart nothing when they arrive: offered %s', async (place, offer, acts) => {
+      const machines = breaking('ctl2');
+
+      const { error } = await play(machines, { place, options: { ...SOON, before: [offer] } });
+
+      expect(error).toMatch(/^packages were not installed in time on ctl2 \(updateProbe reports a pending update\)\./);
+      expect([machines.acts, guarded(machines)]).toEqual([acts, ['ctl2']]);
+      machines.host('ctl2').hasBrokenMirror = false;
+      await machines.host('ctl2').run(['sh', '-c', UPDATE_PROBE]);
+      expect((await play(machines, { place, options: SOON })).error).toBeUndefined();
+      expect([machines.acts, guarded(machines)]).toEqual([[...acts, 'restart ctl2'], []]);
+    });
+
+    it('are offered to no more machines after the second', async () => {
+      const machines = breaking('ctl2', 'ctl3');
+
+      const { report } = await play(machines, { options: { ...SOON, before: [toOne] } });
+
+      expect(report?.lines).toContain('held  ctl1  it is offered no packages while ctl2 and ctl3 have not installed theirs');
+      expect([machines.acts, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
+    });
+
+    it('stop the run if that machine cannot be guarded', async () => {
+      const machines = breaking('ctl2');
+      machines.host('ctl2').unguardable = 'it does not run systemd';
+
+      const { error } = await play(machines, { options: { ...SOON, before: [toOne] } });
+
+      expect(error).toMatch(/^nothing more is started, because packages may restart services on ctl2 /);
+      expect(machines.acts).toEqual([]);
+    });
+  });
+
+  it.each<[object, string | undefined]>([
+    [{ snapshot: 20261201, snapshotProbe: 'probe' }, undefined],
+    [{ snapshot: '20261201' }, 'snapshotProbe'],
+    [{ snapshot: '1 December', snapshotProbe: 'probe' }, 'snapshot'],
+    [{ snapshot: '--all', snapshotProbe: 'probe' }, 'snapshot'],
+    [{ before: [{ on: 'aquilon', run: ['aq', '{{ snapshot }}'] }], snapshotProbe: 'probe' }, 'before'],
+  ])('have their snapshot options checked: %j', (options, fault) => {
+    const { error } = rollServices.options.safeParse({ clusters: machines.clusters, ...options });
+    expect(error?.issues[0]?.path[0]).toBe(fault);
   });
 
   it('need a probe that tells when a machine has them', () => {

@@ -103,6 +103,8 @@ class ServiceMachine implements Host {
   unguardable = '';
   /** Its service refuses restarts. */
   isGuarded = false;
+  /** It cannot fetch the packages that it is offered. */
+  hasBrokenMirror = false;
   #awaitsPackages = false;
   #late = 0;
   #boot = 1;
@@ -124,7 +126,7 @@ class ServiceMachine implements Host {
   }
 
   #take(): void {
-    if (!this.#awaitsPackages) return;
+    if (!this.#awaitsPackages || this.hasBrokenMirror) return;
     this.#awaitsPackages = false;
     if (!this.packagesRestart) return;
     if (this.isGuarded && this.packagesRestart !== 'by force') {

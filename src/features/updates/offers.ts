@@ -5,8 +5,10 @@
  * Packages may restart the service that they update. A command that contains `{{ machine }}` runs for one machine at a
  * time, so at most one member is down; any other command reaches all machines at once.
  */
+import { formatList } from '../../common/format.ts';
 import { asTyped } from '../../common/shell-quote.ts';
-import type { ClusterSnapshot } from './rolling.ts';
+import { type LockedSnapshots, whyDowngrade } from './package-snapshots.ts';
+import type { ClusterState } from './rolling.ts';
 import type { HeldMachine } from './rolling-order.ts';
 
 export interface PackageOffer {
@@ -16,21 +18,75 @@ export interface PackageOffer {
   readonly withinMinutes: number;
 }
 
+export interface Offers {
+  readonly before: readonly PackageOffer[];
+  /** The package snapshot that all machines should be on. */
+  readonly snapshot?: string | undefined;
+  readonly allowOlderSnapshot?: boolean;
+}
+
+/** Table: machine → `LateRow`, while it has not installed the packages that it was offered. */
+export const LATE_MACHINES = 'machines-without-packages';
+
+/** `due`: when it should have them, ISO 8601. `snapshot`: the one that was selected for it. */
+export type LateRow = { readonly due: string; readonly snapshot?: string | undefined };
+
+export type LateMachine = HeldMachine & { readonly overdue: boolean };
+
 /** Invocation IDs by machine and unit; they change with every start. Units that were not running are left out. */
 export type UnitInvocations = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 const MACHINE = /\{\{\s*machine\s*\}\}/;
+const SNAPSHOT = /\{\{\s*snapshot\s*\}\}/;
+/** With this many late machines, the fault is probably in the packages. */
+const MAX_LATE = 2;
 
 export function isForOneMachine({ on, run }: Pick<PackageOffer, 'on' | 'run'>): boolean {
   return [on, ...run].some((word) => MACHINE.test(word));
 }
 
-/** The commands that offer packages to this machine only, in order. */
-export function offersFor(before: readonly PackageOffer[], machine: string): readonly PackageOffer[] {
-  const fill = (word: string) => word.replaceAll(new RegExp(MACHINE, 'g'), () => machine);
+export function selectsSnapshot({ run }: Pick<PackageOffer, 'run'>): boolean {
+  return run.some((word) => SNAPSHOT.test(word));
+}
+
+/** The wanted snapshot, if a command selects it. Otherwise it is only compared. */
+export function selectedSnapshot({ before, snapshot }: Offers): string | undefined {
+  return before.some(selectsSnapshot) ? snapshot : undefined;
+}
+
+/** The commands that offer packages to this machine only, in order. Without a snapshot, those that select one are left out. */
+export function offersFor({ before, snapshot }: Offers, machine: string): readonly PackageOffer[] {
+  const fill = (word: string) => word.split(SNAPSHOT).join(snapshot).split(MACHINE).join(machine);
   return before
-    .filter(isForOneMachine)
+    .filter((offer) => isForOneMachine(offer) && (snapshot !== undefined || !selectsSnapshot(offer)))
     .map((offer) => ({ ...offer, on: fill(offer.on), run: offer.run.map(fill) }));
+}
+
+/** For each of these machines, its commands as text, or why it is offered nothing. */
+export function planOffers(
+  settings: Offers,
+  machines: readonly string[],
+  { locked, late }: { readonly locked: LockedSnapshots; readonly late: readonly HeldMachine[] },
+): { readonly offers: Readonly<Record<string, string>>; readonly withheld: readonly HeldMachine[] } {
+  const snapshot = selectedSnapshot(settings);
+  const lateNames = late.map(({ name }) => name);
+  const whyWithheld = (name: string) => {
+    if (late.length >= MAX_LATE && !lateNames.includes(name))
+      return `it is offered no packages while ${formatList(lateNames)} have not installed theirs`;
+    if (snapshot === undefined || settings.allowOlderSnapshot) return undefined;
+    const why = whyDowngrade(locked[name]!, snapshot);
+    return why && `${why}; --option allowOlderSnapshot=true selects ${snapshot} anyway`;
+  };
+  const offers: Record<string, string> = {};
+  const withheld: HeldMachine[] = [];
+  for (const name of machines) {
+    const commands = offersFor(settings, name);
+    if (commands.length === 0) continue;
+    const why = whyWithheld(name);
+    if (why === undefined) offers[name] = formatOffers(commands);
+    else withheld.push({ name, why });
+  }
+  return { offers, withheld };
 }
 
 /** `aq compile ctl1 on aquilon` */
@@ -38,7 +94,7 @@ export function formatOffers(offers: readonly PackageOffer[]): string {
   return offers.map(({ on, run }) => `${asTyped(run)} on ${on}`).join(', then ');
 }
 
-export function invocationsOf({ members }: ClusterSnapshot): UnitInvocations {
+export function invocationsOf({ members }: ClusterState): UnitInvocations {
   const starts: Record<string, Record<string, string>> = {};
   for (const service of Object.values(members))
     for (const [machine, { units }] of Object.entries(service))
@@ -48,10 +104,7 @@ export function invocationsOf({ members }: ClusterSnapshot): UnitInvocations {
 }
 
 /** Units that have restarted or stopped since. Units of machines that do not answer are left out. */
-export function restartedSince(
-  starts: UnitInvocations,
-  { members }: ClusterSnapshot,
-): readonly HeldMachine[] {
+export function restartedSince(starts: UnitInvocations, { members }: ClusterState): readonly HeldMachine[] {
   const stirred = Object.values(members).flatMap((service) =>
     Object.entries(service).flatMap(([name, { units }]) =>
       units.flatMap((unit) => {

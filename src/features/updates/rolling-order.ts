@@ -56,7 +56,7 @@ export function whyStays(clusters: readonly Cluster[], name: string): string | u
     if (own === undefined) return [];
     const others = members.filter((one) => one !== own);
     const sick = others.flatMap((one) => (one.sick === undefined ? [] : [`${one.name} (${one.sick})`]));
-    if (sick.length > 0) return [`${cluster} is not well on ${formatList(sick)}`];
+    if (sick.length > 0) return [`${cluster} is unhealthy on ${formatList(sick)}`];
     if (own.stays !== undefined) return [`${cluster}: ${own.stays}`];
     if (others.length >= keep) return [];
     return [`${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay (option keep)`];

@@ -15,8 +15,8 @@ export interface MachineNeed {
   readonly bootId?: string;
 }
 
-/** A snapshot of all machines and clusters. */
-export interface ClusterSnapshot {
+/** All machines and clusters at one moment. */
+export interface ClusterState {
   /** By machine. */
   readonly needs: Readonly<Record<string, MachineNeed>>;
   /** By service, then by machine. */
@@ -45,31 +45,46 @@ export type RollingPlan = {
   readonly sick: readonly HeldMachine[];
   /** Clusters of which a machine is the leader. */
   readonly leads: Readonly<Record<string, readonly string[]>>;
+  /** Report lines about package snapshots. */
+  readonly snapshots?: readonly string[];
 };
 
-/**
- * `whyHeld`: why a machine is not touched, whatever the state of its clusters. `offers`: by machine, the commands that
- * still have to offer it packages, which is always the first action.
- */
+interface PackageState {
+  /** By machine, the commands that still have to offer it packages, which is always the first action. */
+  readonly offers?: Readonly<Record<string, string>>;
+  /** Machines that are offered nothing. They are still restarted or rebooted. */
+  readonly withheld?: readonly HeldMachine[];
+  /** Machines that have not installed what they were offered. They are not restarted or rebooted. */
+  readonly late?: readonly HeldMachine[];
+}
+
+/** `whyHeld`: why an action is not taken, whatever the state of the clusters. */
 export function planRolling(
   services: Services,
-  sight: ClusterSnapshot,
+  sight: ClusterState,
   whyHeld: (turn: MachineAction) => string | undefined,
-  offers: Readonly<Record<string, string>> = {},
+  { offers = {}, withheld = [], late = [] }: PackageState = {},
 ): RollingPlan {
   const clusters = clustersOf(services, sight);
   const turns = new Map<string, MachineAction>();
-  const held: HeldMachine[] = [];
+  const held: HeldMachine[] = [...withheld];
   for (const name of machinesOf(services)) {
     const { needs, why, bootId } = sight.needs[name]!;
     // A machine that does not answer cannot install packages.
     const offer = bootId === undefined ? undefined : offers[name];
-    const turn =
+    const lacking = offer === undefined ? late.find((one) => one.name === name) : undefined;
+    if (lacking !== undefined) {
+      held.push({ name, why: `it has not installed its packages: ${lacking.why}` });
+      continue;
+    }
+    const first =
       offer === undefined ? nextActionFor(sight, name) : ({ name, act: 'offer', why: offer } as const);
-    const heldBy = turn && whyHeld(turn);
+    const heldBy = first && whyHeld(first);
     if (needs === 'unclear') held.push({ name, why });
     if (heldBy !== undefined) held.push({ name, why: heldBy });
-    else if (turn !== undefined) turns.set(name, turn);
+    // A reboot that is held must not keep old code running.
+    const turn = heldBy !== undefined && first?.act === 'reboot' ? restartFor(sight, name) : first;
+    if (turn !== undefined && whyHeld(turn) === undefined) turns.set(name, turn);
   }
   const { order, held: waits } = rollingOrder(clusters, [...turns.keys()]);
   return {
@@ -82,10 +97,15 @@ export function planRolling(
 }
 
 /** Packages come first, because they may require the rest; a reboot restarts services, too. Undefined if it needs nothing. */
-export function nextActionFor(sight: ClusterSnapshot, name: string): MachineAction | undefined {
+export function nextActionFor(sight: ClusterState, name: string): MachineAction | undefined {
   const { needs, why, bootId = '' } = sight.needs[name]!;
   if (needs === 'update') return { name, act: 'update', why };
   if (needs === 'reboot') return { name, act: 'reboot', why, bootId };
+  return restartFor(sight, name);
+}
+
+/** Undefined if none of its units runs old code. */
+export function restartFor(sight: ClusterState, name: string): MachineAction | undefined {
   const units = unitsOn(sight, name).filter(({ why }) => why !== undefined);
   if (units.length === 0) return undefined;
   return { name, act: 'restart', why: units.map(({ why }) => why).join('; '), units };
@@ -101,7 +121,7 @@ export function markOf(turn: MachineAction): string | undefined {
 /** Why a machine must not be taken down now. `begun`: it may be going down already, so its own health does not count. */
 export function whyNotNow(
   services: Services,
-  sight: ClusterSnapshot,
+  sight: ClusterState,
   { name, begun }: { readonly name: string; readonly begun: boolean },
 ): string | undefined {
   const clusters = clustersOf(services, sight);
@@ -111,7 +131,7 @@ export function whyNotNow(
 }
 
 /** Why a reboot or restart is not done yet, whoever started it. An update is done when its command ends. */
-export function whyNotDone(sight: ClusterSnapshot, turn: MachineAction): string | undefined {
+export function whyNotDone(sight: ClusterState, turn: MachineAction): string | undefined {
   if (turn.act === 'update' || turn.act === 'offer') return undefined;
   if (turn.act === 'reboot') {
     const { bootId, why } = sight.needs[turn.name]!;
@@ -124,11 +144,7 @@ export function whyNotDone(sight: ClusterSnapshot, turn: MachineAction): string 
 }
 
 /** Why a machine is not back, or which of its clusters is unhealthy; undefined if all is well. */
-export function whyNotBack(
-  services: Services,
-  sight: ClusterSnapshot,
-  turn: MachineAction,
-): string | undefined {
+export function whyNotBack(services: Services, sight: ClusterState, turn: MachineAction): string | undefined {
   const own = Object.entries(services).filter(([, { members }]) => members.includes(turn.name));
   const sick = sickIn(Object.fromEntries(own), sight);
   return sick.length > 0 ? formatHeld(sick) : whyNotDone(sight, turn);
@@ -138,7 +154,7 @@ export function machinesOf(services: Services): string[] {
   return [...new Set(Object.values(services).flatMap(({ members }) => members))];
 }
 
-function clustersOf(services: Services, { members }: ClusterSnapshot): Cluster[] {
+function clustersOf(services: Services, { members }: ClusterState): Cluster[] {
   return Object.entries(services).map(([name, service]) => ({
     name,
     keep: service.keep,
@@ -147,7 +163,7 @@ function clustersOf(services: Services, { members }: ClusterSnapshot): Cluster[]
 }
 
 /** Each unit once, even if several clusters use it. */
-function unitsOn({ members }: ClusterSnapshot, name: string): Unit[] {
+function unitsOn({ members }: ClusterState, name: string): Unit[] {
   const units = Object.values(members).flatMap((service) => service[name]?.units ?? []);
   return [...new Map(units.map((unit) => [unit.name, unit])).values()];
 }
@@ -159,7 +175,7 @@ function sickOf(clusters: readonly Cluster[]): HeldMachine[] {
 }
 
 /** Unhealthy members, with their cluster. */
-export function sickIn(services: Services, sight: ClusterSnapshot): HeldMachine[] {
+export function sickIn(services: Services, sight: ClusterState): HeldMachine[] {
   return sickOf(clustersOf(services, sight));
 }
 
@@ -174,20 +190,27 @@ export function formatHeld(held: readonly HeldMachine[]): string {
   return held.map(({ name, why }) => `${name} (${why})`).join(', ');
 }
 
-/** The plan as a report for people. */
-export function describePlan({ order, waits, held, sick, leads }: RollingPlan) {
+/** The plan as a report for people. `offersToAll`: all machines are offered packages first. */
+export function describePlan(
+  { order, waits, held, sick, leads, snapshots = [] }: RollingPlan,
+  offersToAll = false,
+) {
   const all = new Set([...order, ...waits, ...held].map(({ name }) => name)).size;
   const counts = `${order.length} ready, ${waits.length} waiting, ${held.length} held`;
+  const idle = offersToAll
+    ? 'All machines are offered packages first; what they need then is not known yet.'
+    : 'No machine needs anything.';
   const none =
     sick.length === 0
-      ? 'No machine needs anything.'
-      : `No machine needs an update, but ${formatCount(sick.length, 'member')} of clusters ${sick.length === 1 ? 'is' : 'are'} not well.`;
+      ? idle
+      : `No machine needs an update, but ${formatCount(sick.length, 'member')} of clusters ${sick.length === 1 ? 'is' : 'are'} unhealthy.`;
   const headline = all === 0 ? none : `${formatCount(all, 'machine')} to update: ${counts}.`;
   const rows = order.map(({ name, act, why }, n) => [n + 1, name, act, why, (leads[name] ?? []).join(', ')]);
   const lines = [
     ...waits.map(({ name, why }) => `waits  ${name}  ${why}`),
     ...held.map(({ name, why }) => `held  ${name}  ${why}`),
-    ...sick.map(({ name, why }) => `not well  ${name}  ${why}`),
+    ...sick.map(({ name, why }) => `unhealthy  ${name}  ${why}`),
+    ...snapshots,
   ];
   const sheet = { columns: ['#', 'machine', 'act', 'why', 'leads'], rows };
   return rows.length === 0 ? { headline, lines } : { headline, sheet, lines };

@@ -5,9 +5,10 @@ import {
   invocationsOf,
   isForOneMachine,
   offersFor,
+  planOffers,
   restartedSince,
 } from '../../../src/features/updates/offers.ts';
-import type { ClusterSnapshot } from '../../../src/features/updates/rolling.ts';
+import type { ClusterState } from '../../../src/features/updates/rolling.ts';
 
 const offer = (on: string, ...run: readonly string[]) => ({ on, run, withinMinutes: 60 });
 
@@ -19,13 +20,37 @@ it('offers packages to one machine if any argument of the command contains {{ ma
   ];
 
   expect(before.map(isForOneMachine)).toEqual([false, true, true]);
-  expect(formatOffers(offersFor(before, 'ctl1'))).toBe(
+  expect(formatOffers(offersFor({ before }, 'ctl1'))).toBe(
     'aq compile --hostname=ctl1.example.org on aquilon, then quattor-fetch on ctl1',
   );
 });
 
+describe('a snapshot', () => {
+  const before = [offer('aquilon', 'select', '{{ machine }}', '{{snapshot}}')];
+  const locked = { old: { name: 's1' }, ahead: { name: 's3' }, silent: { unknown: 'no answer' } };
+  const plan = (settings: object) => planOffers({ before, ...settings }, Object.keys(locked), { locked, late: [] });
+
+  it('is not selected where that may be a downgrade', () => {
+    expect(plan({ snapshot: 's2' })).toEqual({
+      offers: { old: 'select old s2 on aquilon' },
+      withheld: [
+        { name: 'ahead', why: expect.stringMatching(/s3, which is newer than s2; .*allowOlderSnapshot/) },
+        { name: 'silent', why: expect.stringMatching(/^its snapshot is unknown: no answer/) },
+      ],
+    });
+  });
+
+  it('is selected everywhere if downgrades are allowed', () => {
+    expect(Object.keys(plan({ snapshot: 's2', allowOlderSnapshot: true }).offers)).toEqual(Object.keys(locked));
+  });
+
+  it('is not selected unless one is named', () => {
+    expect(plan({})).toEqual({ offers: {}, withheld: [] });
+  });
+});
+
 describe('a service', () => {
-  const snapshotOf = (...units: readonly Unit[]): ClusterSnapshot => ({
+  const snapshotOf = (...units: readonly Unit[]): ClusterState => ({
     needs: {},
     members: { database: { ctl1: { units } }, bus: { ctl1: { units } } },
   });

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberState, Unit } from '../../../src/features/updates/cluster-member-probe.ts';
 import {
-  type ClusterSnapshot,
+  type ClusterState,
   describePlan,
   type MachineAction,
   type MachineNeed,
@@ -26,7 +26,7 @@ const OLD: Unit = { name: 'mariadb', invocation: '1', why: 'mariadb was updated'
 function snapshotOf(
   needs: Record<string, MachineNeed> = {},
   db: Record<string, Partial<MemberState>> = {},
-): ClusterSnapshot {
+): ClusterState {
   const well = (unit: string, names: string[]): Record<string, MemberState> =>
     Object.fromEntries(names.map((name) => [name, { units: [{ name: unit, invocation: '1' }] }]));
   const members = { db: well('mariadb', ['a', 'b', 'c']), bus: well('rabbitmq', ['a', 'b', 'd']) };
@@ -34,10 +34,10 @@ function snapshotOf(
   return { needs: { a: FINE, b: FINE, c: FINE, d: FINE, ...needs }, members };
 }
 
-const plan = (sight: ClusterSnapshot) => planRolling(SERVICES, sight, () => undefined);
+const plan = (sight: ClusterState) => planRolling(SERVICES, sight, () => undefined);
 
 describe('what a machine needs', () => {
-  it.each<[string, ClusterSnapshot, Partial<MachineAction> | undefined]>([
+  it.each<[string, ClusterState, Partial<MachineAction> | undefined]>([
     ['nothing', snapshotOf(), undefined],
     ['its packages first', snapshotOf({ a: { ...KERNEL, needs: 'update' } }), { act: 'update' }],
     [
@@ -86,14 +86,14 @@ describe('a plan', () => {
           [2, 'a', 'reboot', KERNEL.why, ''],
         ],
       },
-      lines: ['held  d  no grubby', 'not well  c  db: Joining'],
+      lines: ['held  d  no grubby', 'unhealthy  c  db: Joining'],
     });
   });
 
   it('mentions unhealthy members even if no machine needs anything', () => {
     const sick = { sick: 'mariadb is failed' };
     expect(describePlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
-      'No machine needs an update, but 3 members of clusters are not well.',
+      'No machine needs an update, but 3 members of clusters are unhealthy.',
     );
   });
 
@@ -109,7 +109,7 @@ describe('a plan', () => {
   it('starts with packages that still have to be offered, unless the machine does not answer', () => {
     const sight = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
     const offers = { a: 'aq compile a', b: 'aq compile b' };
-    expect(planRolling(SERVICES, sight, () => undefined, offers)).toMatchObject({
+    expect(planRolling(SERVICES, sight, () => undefined, { offers })).toMatchObject({
       order: [{ name: 'a', act: 'offer', why: 'aq compile a' }],
       held: [{ name: 'b' }],
     });
@@ -118,7 +118,7 @@ describe('a plan', () => {
   it('lets a machine wait while another member of its cluster is unhealthy', () => {
     expect(plan(snapshotOf({ a: KERNEL, d: KERNEL }, { b: { sick: 'Joining' } }))).toMatchObject({
       order: [{ name: 'd' }],
-      waits: [{ name: 'a', why: 'db is not well on b (Joining)' }],
+      waits: [{ name: 'a', why: 'db is unhealthy on b (Joining)' }],
     });
   });
 });
@@ -128,7 +128,7 @@ describe('a machine', () => {
   const restart = nextActionFor(snapshotOf({}, { a: { units: [OLD] } }), 'a')!;
   const rebooted = { ...FINE, bootId: '2' };
 
-  it.each<[string, MachineAction, ClusterSnapshot, string | undefined]>([
+  it.each<[string, MachineAction, ClusterState, string | undefined]>([
     ['a missing reboot', reboot, snapshotOf(), 'it has not rebooted yet'],
     ['silence', reboot, snapshotOf({ a: { needs: 'unclear', why: 'no answer' } }), 'no answer'],
     ['an unhealthy cluster', reboot, snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }), 'b (db: Donor)'],
@@ -153,7 +153,7 @@ describe('whatever happens in between', () => {
       );
     }
 
-    look(): ClusterSnapshot {
+    look(): ClusterState {
       const names = [...new Set(Object.values(this.services).flatMap(({ members }) => members))];
       const needOf = (name: string): MachineNeed => {
         const boot = this.boots.get(name) ?? 0;

@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatDuration } from '../../../common/format.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { invocationsOf, restartedSince, type UnitInvocations } from '../offers.ts';
-import { type ClusterSnapshot, formatHeld, type RollingPlan, sickIn } from '../rolling.ts';
+import { type ClusterState, formatHeld, type RollingPlan, sickIn } from '../rolling.ts';
 import { type InspectSettings, inspectClusters } from './inspect-clusters.ts';
 
 export interface AwaitSettings extends InspectSettings {
@@ -39,7 +39,7 @@ export function awaitHealthyClusters(
 export function whyUnexpectedRestarts(
   { options }: Ctx,
   starts: UnitInvocations,
-  sight: ClusterSnapshot,
+  sight: ClusterState,
 ): string | undefined {
   const stirred = restartedSince(starts, sight);
   if (stirred.length === 0) return undefined;

@@ -6,7 +6,7 @@
 import { formatInstant } from '../../../common/format.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { whyOf } from '../../hosts/steps/ask-host.ts';
-import { isForOneMachine, type PackageOffer } from '../offers.ts';
+import { isForOneMachine, LATE_MACHINES, type PackageOffer } from '../offers.ts';
 import { END_GUARD_COMMAND, endGuardRequest, guardRequest } from '../restart-guard.ts';
 import { formatHeld, machinesOf, type Services } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
@@ -24,6 +24,8 @@ type Ctx = Context<GuardSettings>;
 /** Subject of the note, and name of the handback file. */
 const SUBJECT = 'restarts of clustered services';
 const REQUEST_MS = 60_000;
+/** For a late machine: long enough for a repair after a weekend. Each run renews it. */
+export const LATE_GUARD_DAYS = 7;
 
 /** Whether the run learns when no more packages will come. If it does not, the guard lasts until its time limit. */
 export function knowsWhenInstalled({ update, updateProbe }: GuardSettings): boolean {
@@ -42,7 +44,8 @@ export async function whyNotGuarded(ctx: Ctx, scope: StepScope): Promise<string 
     '# offered to all machines at once. To allow it again (a machine that does not know the unit already allows it):',
     ...machines.map((name) => `ssh ${name} ${END_GUARD_COMMAND}`),
   ]);
-  const open = await failuresOf(machines, (name) => guard(ctx, name, scope));
+  const late = await scope.table(LATE_MACHINES).all();
+  const open = await failuresOf(machines, (name) => guard(ctx, name, scope, late.has(name)));
   if (open.length === 0) return undefined;
   return `it reaches all machines at once, and packages could restart services on several of them: ${formatHeld(open)}. With {{ machine }} in the command, it is run for one machine at a time`;
 }
@@ -64,29 +67,37 @@ export async function guardAgain(ctx: Ctx, name: string, key: string): Promise<v
 
 export async function allowRestarts(ctx: Ctx): Promise<void> {
   const left = await ctx.step('allow restarts', { effect: 'idempotent' }, (scope) => endGuards(ctx, scope));
-  const why = 'no more packages are on their way';
+  const why = 'on all machines that expect no more packages';
   if (left === '') return ctx.note({ subject: SUBJECT, verdict: 'allowed', why });
   ctx.note({ subject: SUBJECT, verdict: 'partly refused', why: `they are allowed again, except on ${left}` });
 }
 
-/** Returns the machines that could not be told. They keep their guards until the time limit. */
+/** Leaves out late machines. Returns the machines that could not be told, which keep their guards until the time limit. */
 export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
-  const request = endGuardRequest();
-  const left = await failuresOf(machinesOf(ctx.options.clusters), (name) => ask(ctx, name, request, scope));
+  const late = await scope.table(LATE_MACHINES).all();
+  const machines = machinesOf(ctx.options.clusters).filter((name) => !late.has(name));
+  const left = await failuresOf(machines, (name) => endGuard(ctx, name, scope));
   if (left.length === 0) await ctx.handback.clear(SUBJECT);
   else scope.log.warn(`services still refuse to be restarted, for a limited time: ${formatHeld(left)}`);
   return formatHeld(left);
 }
 
-function guard(ctx: Ctx, name: string, scope: StepScope): Promise<string | undefined> {
+/** Returns why it failed. */
+export function endGuard(ctx: Ctx, name: string, scope: StepScope): Promise<string | undefined> {
+  return ask(ctx, name, endGuardRequest(), scope);
+}
+
+/** Returns why it failed. */
+export function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promise<string | undefined> {
   const services = Object.values(ctx.options.clusters).filter(({ members }) => members.includes(name));
   const units = [...new Set(services.flatMap(({ units }) => units))];
-  return ask(ctx, name, guardRequest(units, guardMinutes(ctx.options)), scope);
+  const minutes = isLate ? LATE_GUARD_DAYS * 24 * 60 : guardMinutes(ctx.options);
+  return ask(ctx, name, guardRequest(units, minutes), scope);
 }
 
 function guardMinutes({ before, clusters, updateProbe, updateWithinMinutes }: GuardSettings): number {
   const offers = before.filter((offer) => !isForOneMachine(offer));
-  // The machines are waited for one after another.
+  // The run ends these guards itself. The limit matters if it fails, and machines may then be slow.
   const waits = updateProbe === undefined ? 1 : machinesOf(clusters).length;
   return offers.reduce((sum, { withinMinutes }) => sum + withinMinutes, waits * updateWithinMinutes);
 }

@@ -7,7 +7,7 @@ import { askBoot, askGuests, askNeed, whyOf } from '../../hosts/steps/ask-host.t
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 import { NAMES_PROBE, whyWrongHost } from '../../hosts/verify-host-name.ts';
 import { type MemberState, memberProbe, parseMember, type Service } from '../cluster-member-probe.ts';
-import { type ClusterSnapshot, type MachineNeed, machinesOf, type Services } from '../rolling.ts';
+import { type ClusterState, type MachineNeed, machinesOf, type Services } from '../rolling.ts';
 
 export interface InspectSettings extends NeedSettings {
   readonly clusters: Services;
@@ -28,7 +28,7 @@ const LAST_EXIT = 125;
 export async function inspectClusters(
   ctx: Ctx,
   { signal }: Pick<StepScope, 'signal'>,
-): Promise<ClusterSnapshot> {
+): Promise<ClusterState> {
   const { clusters } = ctx.options;
   const [needs, members] = await Promise.all([
     each(machinesOf(clusters), (name) => askMachine(ctx, name, signal)),
@@ -90,7 +90,7 @@ async function askMember(
   }
 }
 
-async function each<T>(
+export async function each<T>(
   names: readonly string[],
   ask: (name: string) => Promise<T>,
 ): Promise<Record<string, T>> {

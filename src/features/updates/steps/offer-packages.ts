@@ -7,31 +7,39 @@ import { PermanentError } from '../../../common/errors.ts';
 import { type WindowSettings, whyTooLate } from '../../../common/steps/maintenance-window.ts';
 import { runRemotely } from '../../../common/steps/remote-command.ts';
 import type { Context, StepScope } from '../../../context.ts';
-import { isForOneMachine, offersFor, type PackageOffer, type UnitInvocations } from '../offers.ts';
-import { lockProbe } from '../package-lock.ts';
+import {
+  isForOneMachine,
+  LATE_MACHINES,
+  type LateRow,
+  type Offers,
+  offersFor,
+  selectedSnapshot,
+  type UnitInvocations,
+} from '../offers.ts';
 import { formatHeld, machinesOf, sickIn, whyNotNow } from '../rolling.ts';
 import { type AwaitSettings, awaitHealthyClusters, whyUnexpectedRestarts } from './await-clusters.ts';
 import { allowRestarts, endGuards, knowsWhenInstalled, noteGuards, whyNotGuarded } from './guard-services.ts';
-import { inspectClusters, isUpdated } from './inspect-clusters.ts';
+import { inspectClusters } from './inspect-clusters.ts';
+import { isInstalling, type PackageSettings, whyNoPackages } from './inspect-packages.ts';
 
-export interface OfferSettings extends AwaitSettings {
-  readonly before: readonly PackageOffer[];
+export interface OfferSettings extends AwaitSettings, PackageSettings, Offers {
   readonly updateWithinMinutes: number;
 }
 
 type Ctx = Context<OfferSettings & WindowSettings>;
 
-const LOCK_PROBE_MS = 60_000;
+/** After an offer to all machines, they wait this long for each other, so that the leader can go last. */
+const GRACE_MS = 5 * 60_000;
 
 /** Time limit for a machine to get the packages that it is offered. */
-export function offerMinutes({ before, updateWithinMinutes }: OfferSettings, machine: string): number {
-  return offersFor(before, machine).reduce(
+export function offerMinutes(settings: OfferSettings, machine: string): number {
+  return offersFor(settings, machine).reduce(
     (sum, { withinMinutes }) => sum + withinMinutes,
-    updateWithinMinutes,
+    settings.updateWithinMinutes,
   );
 }
 
-/** Offers a machine its packages, and waits until it has them. `whyNot` is checked just before. */
+/** Offers a machine its packages, and waits until it has them or is late. `whyNot` is checked just before. */
 export async function offerTo(
   ctx: Ctx,
   name: string,
@@ -40,11 +48,11 @@ export async function offerTo(
     whyNot,
   }: { readonly key: string; readonly whyNot: (scope: StepScope) => Promise<string | undefined> },
 ): Promise<void> {
-  const { before, clusters, pollSeconds } = ctx.options;
+  const { clusters, pollSeconds } = ctx.options;
   // After the first command, the machine may already be restarting its services.
   const whyNoMore = async (scope: StepScope) =>
     whyNotNow(clusters, await inspectClusters(ctx, scope), { name, begun: true });
-  for (const [n, { on, run, withinMinutes }] of offersFor(before, name).entries()) {
+  for (const [n, { on, run, withinMinutes }] of offersFor(ctx.options, name).entries()) {
     const command = { host: on, argv: run, withinMinutes, pollMs: pollSeconds * 1000 };
     const first = n === 0;
     await runRemotely(ctx, first ? key : `${key}, command ${n + 1}`, {
@@ -52,12 +60,16 @@ export async function offerTo(
       whyNot: first ? whyNot : whyNoMore,
     });
   }
-  await awaitPackages(ctx, `${key}: packages`, name);
+  await awaitPackages(ctx, `${key}: packages`, {
+    name,
+    offeredAt: ctx.now(),
+    snapshot: selectedSnapshot(ctx.options),
+  });
 }
 
 /**
  * Runs the commands that offer packages to all machines at once, if there are any, and keeps the packages from restarting
- * services. If machines install packages by themselves, waits until all have them. All clusters are healthy before and
+ * services. If machines install packages by themselves, waits until each has them or is late. All clusters are healthy before and
  * after. Returns the unit invocations then.
  */
 export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined> {
@@ -87,26 +99,49 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
     await runRemotely(ctx, `before ${n + 1}`, { ...command, whyNot, notStarted });
     noteGuards(ctx);
   }
+  const offeredAt = ctx.now();
   if (update === undefined && updateProbe !== undefined)
-    for (const name of machinesOf(clusters)) await awaitPackages(ctx, `packages of ${name}`, name, starts);
+    for (const name of machinesOf(clusters))
+      await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt, starts });
   if (knowsWhenInstalled(ctx.options)) await allowRestarts(ctx);
   return awaitHealthyClusters(ctx, 'clusters with their packages', starts);
 }
 
-async function awaitPackages(ctx: Ctx, key: string, name: string, starts?: UnitInvocations): Promise<void> {
-  const { updateWithinMinutes, pollSeconds } = ctx.options;
-  const withinMs = updateWithinMinutes * 60_000;
-  const wait = { why: 'the packages to be installed', withinMs, everyMs: pollSeconds * 1000 };
-  await ctx.waitUntil(key, wait, async (scope) => {
-    const stirred = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
-    if (stirred !== undefined) throw new PermanentError(stirred);
-    const isDone =
-      (await isUpdated(ctx, name, scope.signal)) && !(await isInstalling(ctx, name, scope.signal));
-    return isDone ? true : undefined;
-  });
+/** Its time limit is only a backstop: the steps that use it end when a machine is overdue. */
+export function waitForPackages({ updateWithinMinutes, pollSeconds }: OfferSettings) {
+  const withinMs = 2 * updateWithinMinutes * 60_000 + GRACE_MS;
+  return { why: 'the packages to be installed', withinMs, everyMs: pollSeconds * 1000 };
 }
 
-async function isInstalling(ctx: Ctx, name: string, signal: AbortSignal): Promise<boolean> {
-  const { stdout } = await ctx.host(name).run(lockProbe(), { timeoutMs: LOCK_PROBE_MS, signal });
-  return stdout !== '';
+interface Offered {
+  readonly name: string;
+  readonly offeredAt: Date;
+  readonly snapshot?: string | undefined;
+  /** Present if all machines were offered packages at once, and are guarded. */
+  readonly starts?: UnitInvocations;
+}
+
+/** Records the machine as late if its packages do not come. One that is late already is guarded, and not waited for. */
+async function awaitPackages(
+  ctx: Ctx,
+  key: string,
+  { name, offeredAt, snapshot, starts }: Offered,
+): Promise<void> {
+  const limitMs = ctx.options.updateWithinMinutes * 60_000;
+  const due = new Date(offeredAt.getTime() + limitMs).toISOString();
+  const patienceMs = starts === undefined ? limitMs : Math.min(limitMs, GRACE_MS);
+  await ctx.waitUntil(key, waitForPackages(ctx.options), async (scope) => {
+    const stirred = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
+    if (stirred !== undefined) throw new PermanentError(stirred);
+    const late = scope.table(LATE_MACHINES);
+    const earlier = await late.get<LateRow>(name);
+    if (earlier === undefined) {
+      if ((await whyNoPackages(ctx, { name, snapshot }, scope)) === undefined) return true;
+      if (scope.now().getTime() - offeredAt.getTime() < patienceMs) return undefined;
+      // A guard would keep a package from starting the service that it has just stopped.
+      if (starts === undefined && (await isInstalling(ctx, name, scope))) return undefined;
+    }
+    late.set(name, { due, snapshot: snapshot ?? earlier?.snapshot } satisfies LateRow);
+    return false;
+  });
 }

@@ -4,19 +4,16 @@ import { PermanentError } from '../../../common/errors.ts';
 import { type WindowSettings, whyOutside, whyTooLate } from '../../../common/steps/maintenance-window.ts';
 import { runRemotely } from '../../../common/steps/remote-command.ts';
 import type { Context, StepScope } from '../../../context.ts';
-import { CLAIMS, type Claim, whyClaimed } from '../../reboot/claims.ts';
 import { requestReboot } from '../../reboot/steps/reboot.ts';
 import { restartRequest, type Unit } from '../cluster-member-probe.ts';
-import { formatOffers, invocationsOf, offersFor, type UnitInvocations } from '../offers.ts';
+import { invocationsOf, type UnitInvocations } from '../offers.ts';
 import {
-  type ClusterSnapshot,
+  type ClusterState,
   formatHeld,
   type MachineAction,
-  machinesOf,
   markOf,
   nextActionFor,
-  planRolling,
-  type RollingPlan,
+  restartFor,
   whyNotBack,
   whyNotDone,
   whyNotNow,
@@ -24,7 +21,9 @@ import {
 import { awaitHealthyClusters, pollClusters, whyUnexpectedRestarts } from './await-clusters.ts';
 import { guardAgain, knowsWhenInstalled } from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
+import { awaitLateMachines, updateGuards } from './late-machines.ts';
 import { type OfferSettings, offerMinutes, offerTo } from './offer-packages.ts';
+import { IN_VAIN, planServices, readClaims, type ServicePlan } from './plan-services.ts';
 
 interface RollSettings extends OfferSettings, WindowSettings {
   /** Shell command on a machine that reboots it. */
@@ -37,36 +36,12 @@ type Ctx = Context<RollSettings>;
 export interface Rolled {
   readonly done: readonly MachineAction[];
   /** The plan for what is left. */
-  readonly plan: RollingPlan;
+  readonly plan: ServicePlan;
   /** Why the remaining machines were not updated. */
   readonly stopped?: string;
 }
 
-/** Table: machine → `markOf` the action that did not help. */
-const IN_VAIN = 'restarts-in-vain';
 const REQUEST_MS = 60_000;
-
-/** Plans what each machine needs, and in which order. `offered`: machines that this run has already offered their packages. */
-export async function planServices(
-  ctx: Ctx,
-  scope: StepScope,
-  { sight, offered = [] }: { readonly sight: ClusterSnapshot; readonly offered?: readonly string[] },
-): Promise<RollingPlan> {
-  const { before, clusters } = ctx.options;
-  const offers = machinesOf(clusters).flatMap((name) => {
-    const commands = offered.includes(name) ? [] : offersFor(before, name);
-    return commands.length === 0 ? [] : [[name, formatOffers(commands)] as const];
-  });
-  const inVain = await scope.table(IN_VAIN).all<string>();
-  const claimed = await readClaims(ctx, scope);
-  const whyHeld = (turn: MachineAction) => {
-    const mark = markOf(turn);
-    const isVain = mark !== undefined && mark === inVain.get(turn.name);
-    const past = `${turn.why}, even after its last ${turn.act}: needs manual work`;
-    return claimed(turn.name) ?? (isVain ? past : undefined);
-  };
-  return planRolling(clusters, sight, whyHeld, Object.fromEntries(offers));
-}
 
 /**
  * Updates machines until none needs anything, or the window ends. All state comes from the machines, so a new run
@@ -82,8 +57,14 @@ export async function rollServices(ctx: Ctx, starts?: UnitInvocations): Promise<
   for (let nth = 1; ; nth += 1) {
     const offered = done.flatMap(({ name, act }) => (act === 'offer' ? [name] : []));
     const { starts: now, ...plan } = await nextPlan(ctx, nth, { offered, before });
+    const { late = [], caughtUp = [] } = plan;
+    await updateGuards(ctx, `guards in turn ${nth}`, { late, caughtUp });
     const [turn] = plan.order;
-    if (turn === undefined) return { done, plan };
+    if (turn === undefined) {
+      if (late.every(({ overdue }) => overdue)) return { done, plan };
+      await awaitLateMachines(ctx, `late machines in turn ${nth}`);
+      continue;
+    }
     const stopped = await whyOutside(ctx, `window before turn ${nth}`, needMs(ctx, turn));
     if (stopped !== null) {
       await awaitHealthyClusters(ctx, `clusters when the window ends, in turn ${nth}`);
@@ -114,12 +95,11 @@ async function nextPlan(
   ctx: Ctx,
   nth: number,
   { offered, before }: { readonly offered: readonly string[]; readonly before: UnitInvocations | undefined },
-): Promise<RollingPlan & { readonly starts?: UnitInvocations }> {
+): Promise<ServicePlan & { readonly starts?: UnitInvocations }> {
   return pollClusters(ctx, { key: `turn ${nth}`, why: 'all clusters to be healthy' }, async (scope) => {
-    const sight = await inspectClusters(ctx, scope);
+    const { plan, sight } = await planServices(ctx, scope, offered);
     const stirred = before && whyUnexpectedRestarts(ctx, before, sight);
     if (stirred !== undefined) throw new PermanentError(stirred);
-    const plan = await planServices(ctx, scope, { sight, offered });
     if (plan.order.length > 0 || plan.waits.length + plan.sick.length === 0)
       return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(sight) } };
     if (plan.waits.length > 0) return { fault: `nothing more is started: ${formatHeld(plan.waits)}` };
@@ -166,7 +146,7 @@ async function whyChanged(
   ctx: Ctx,
   turn: MachineAction,
   scope: StepScope,
-  sight: ClusterSnapshot,
+  sight: ClusterState,
 ): Promise<string | undefined> {
   const { name } = turn;
   // If a person resumed the run after a refusal, nothing has been started yet.
@@ -176,14 +156,6 @@ async function whyChanged(
   return late ?? claimed(name) ?? whyNotNow(ctx.options.clusters, sight, { name, begun });
 }
 
-async function readClaims(
-  { zone = 'UTC' }: Ctx,
-  { table, now }: StepScope,
-): Promise<(name: string) => string | undefined> {
-  const claims = Object.fromEntries(await table(CLAIMS).all<Claim>());
-  return (name) => whyClaimed(claims, name, { now: now(), zone });
-}
-
 async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<void> {
   const { name, act, why } = turn;
   const wait = { key: `${name} back in turn ${nth}`, why: `${name} and its clusters to be healthy again` };
@@ -191,10 +163,10 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<vo
     const sight = await inspectClusters(ctx, scope);
     const fault = whyNotBack(ctx.options.clusters, sight, turn);
     if (fault !== undefined) return { fault: `${name} is not back from its ${act}: ${fault}` };
-    const next = nextActionFor(sight, name);
+    const next = act === 'restart' ? restartFor(sight, name) : nextActionFor(sight, name);
     if (next?.act !== act || next.why !== why) return { seen: false };
     const mark = markOf(next);
-    if (mark !== undefined) scope.table(IN_VAIN).set(name, mark);
+    if (mark !== undefined) scope.table(IN_VAIN).set(`${name} ${act}`, mark);
     return { seen: true };
   });
   if (inVain)

@@ -1,0 +1,83 @@
+/**
+ * Late machines: those that were offered packages and have not installed them. The others go on without them. Their
+ * packages may arrive at any time, so they are guarded until a run sees that they have.
+ */
+
+import { PermanentError } from '../../../common/errors.ts';
+import type { Context, StepScope } from '../../../context.ts';
+import { LATE_MACHINES, type LateMachine, type LateRow } from '../offers.ts';
+import { END_GUARD_COMMAND } from '../restart-guard.ts';
+import { formatHeld, machinesOf } from '../rolling.ts';
+import { endGuard, guard, LATE_GUARD_DAYS } from './guard-services.ts';
+import { whyNoPackages } from './inspect-packages.ts';
+import { type OfferSettings, waitForPackages } from './offer-packages.ts';
+
+type Ctx = Context<OfferSettings>;
+
+export type Lateness = {
+  readonly late: readonly LateMachine[];
+  /** Machines that were late, and have their packages now. */
+  readonly caughtUp: readonly string[];
+};
+
+export async function inspectLateMachines(ctx: Ctx, scope: StepScope): Promise<Lateness> {
+  const rows = await scope.table(LATE_MACHINES).all<LateRow>();
+  const late: LateMachine[] = [];
+  const caughtUp: string[] = [];
+  for (const name of machinesOf(ctx.options.clusters)) {
+    const row = rows.get(name);
+    if (row === undefined) continue;
+    const why = await whyNoPackages(ctx, { name, snapshot: row.snapshot }, scope);
+    if (why === undefined) caughtUp.push(name);
+    else late.push({ name, why, overdue: scope.now() >= new Date(row.due) });
+  }
+  return { late, caughtUp };
+}
+
+/** Guards the late machines, and ends the guards of those that have caught up. Permanent error if one stays unguarded. */
+export async function updateGuards(ctx: Ctx, key: string, { late, caughtUp }: Lateness): Promise<void> {
+  if (late.length + caughtUp.length === 0) return;
+  await ctx.step(key, { effect: 'idempotent' }, async (scope) => {
+    for (const { name } of late) await guardLateMachine(ctx, name, scope);
+    for (const name of caughtUp) {
+      const why = await endGuard(ctx, name, scope);
+      if (why !== undefined) throw new Error(`the guard on ${name} could not be ended: ${why}`);
+      scope.table(LATE_MACHINES).delete(name);
+      await ctx.handback.clear(handbackOf(name));
+    }
+  });
+}
+
+async function guardLateMachine(ctx: Ctx, name: string, scope: StepScope): Promise<void> {
+  await ctx.handback.write(handbackOf(name), [
+    `# ${name} has not installed the packages that it was offered. So that they do no harm when they arrive, its`,
+    `# clustered services refuse to be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow it again:`,
+    `ssh ${name} ${END_GUARD_COMMAND}`,
+  ]);
+  const why = await guard(ctx, name, scope, true);
+  if (why === undefined) return;
+  throw new PermanentError(
+    `nothing more is started, because packages may restart services on ${name} at any time: it has not installed them yet, and cannot be guarded (${why}). Once it has them, a new run continues from there`,
+  );
+}
+
+/** Waits until a late machine has caught up, or all are overdue. */
+export async function awaitLateMachines(ctx: Ctx, key: string): Promise<void> {
+  await ctx.waitUntil(key, waitForPackages(ctx.options), async (scope) => {
+    const { late, caughtUp } = await inspectLateMachines(ctx, scope);
+    return caughtUp.length > 0 || late.every(({ overdue }) => overdue) || undefined;
+  });
+}
+
+/** Permanent error if a machine is overdue, so that operators are told. */
+export function assertNoneOverdue(late: readonly LateMachine[]): void {
+  const overdue = late.filter((one) => one.overdue);
+  if (overdue.length === 0) return;
+  throw new PermanentError(
+    `packages were not installed in time on ${formatHeld(overdue)}. Repair the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there refuse to be stopped or restarted; \`${END_GUARD_COMMAND}\` on the machine allows it again`,
+  );
+}
+
+function handbackOf(name: string): string {
+  return `restarts on ${name}`;
+}

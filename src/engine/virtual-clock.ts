@@ -7,6 +7,8 @@ export interface VirtualClock extends Clock {
   standStill(work: PromiseLike<unknown>): void;
   /** Number of pending operations that stop the clock. */
   readonly busy: number;
+  /** Resolves when the operations that stop the clock now have ended; others may have begun by then. */
+  settled(): Promise<unknown>;
   /** Number of steps that wait for it. */
   readonly pausing: number;
   /** When the next waiting step or parked run continues, in ms since 1970; undefined if there is none. */
@@ -26,7 +28,7 @@ interface Pause {
 /** Creates a clock that starts at `startAt`, in ms since 1970. The owner decides when nothing is being done. */
 export function virtualClock(startAt: number): VirtualClock {
   let now = startAt;
-  let busy = 0;
+  const pending = new Set<PromiseLike<unknown>>();
   const pauses = new Set<Pause>();
   const timeouts = new Set<{ readonly at: number; readonly controller: AbortController }>();
   /** When each parked run checks again. */
@@ -63,13 +65,14 @@ export function virtualClock(startAt: number): VirtualClock {
       clear: (run) => void wakeAt.delete(run),
     },
     standStill(work) {
-      busy += 1;
-      const settled = (): void => void (busy -= 1);
+      pending.add(work);
+      const settled = (): void => void pending.delete(work);
       work.then(settled, settled);
     },
     get busy() {
-      return busy;
+      return pending.size;
     },
+    settled: () => Promise.allSettled(pending),
     now: () => new Date(now),
     realMs: (ms) => ms,
     get pausing() {

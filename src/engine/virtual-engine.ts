@@ -106,6 +106,8 @@ export async function openVirtualEngine<Clients extends object>(
       await turn();
       const isBusy = clock.busy > 0 || active.size > clock.pausing + beside.waiting;
       idle = isBusy ? 0 : idle + 1;
+      // Without this, the loop would keep a core busy while Redis or a worker thread needs it.
+      if (clock.busy > 0) await clock.settled();
     }
   }
 

@@ -93,6 +93,9 @@ copy() {
   [ "$size" -le "$2" ] || tail -c "+$(($2 + 1))" "$1" | head -c "$((size - $2))" || exit
 }
 
+# Wakes as soon as the command ends. BusyBox has no flock -w, and may sleep only whole seconds.
+nap() { flock -s -w "$1" -E 0 7 7<"$dir/lock" || sleep "$1" || sleep 1; }
+
 follow() {
   out=0 err=0 naps='0.05 0.05 0.1 0.1 0.2 0.2 0.3 0.5 1'
   while :; do
@@ -104,7 +107,7 @@ follow() {
       err=$size
     fi
     [ -z "$over" ] || break
-    sleep "\${naps%% *}" 2>/dev/null || sleep 1
+    nap "\${naps%% *}" 2>/dev/null
     naps=\${naps#* }
   done
   end=

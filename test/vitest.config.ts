@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { COMPILE_CACHE } from './support/compile-cache.ts';
 
 /** Tests of pure rules. */
 const PURE = [
@@ -17,7 +18,10 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     setupFiles: ['test/support/property-seed.ts'],
+    env: COMPILE_CACHE,
     pool: 'forks',
+    // Node runs the sources as it does in production. Vite would make each use of an import a call.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // Tests wait more than they work: for leases, processes and answers.
     maxWorkers: 3,
     projects: [

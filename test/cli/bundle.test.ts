@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { bundle, sha256, tgz } from '../clients/bundles/tar-maker.ts';
 import { runCommand } from '../support/command-hosts.ts';
+import { COMPILE_CACHE } from '../support/compile-cache.ts';
 import { answer, type MirrorServer, startMirror } from '../support/mirror.ts';
 import { makeSigners, type Signers } from '../support/signers.ts';
 
@@ -45,7 +46,7 @@ async function nightshift(...args: readonly string[]) {
   const env = {
     PATH: process.env.PATH,
     HOME: dir,
-    XDG_CACHE_HOME: process.env.XDG_CACHE_HOME ?? dir,
+    ...COMPILE_CACHE,
     REDIS_URL: 'redis://127.0.0.1:1',
   };
   return await runCommand({ args: ['bundle', ...args], cwd: dir, env });

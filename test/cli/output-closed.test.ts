@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { COMPILE_CACHE } from '../support/compile-cache.ts';
 import { eventually } from '../support/engine.ts';
 import { BINARY, openSite, type Site } from '../support/nightshift.ts';
 
@@ -42,7 +43,7 @@ it.each([
   const dir = mkdtempSync(join(tmpdir(), 'ns-closed-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   writeFileSync(join(dir, 'nightshift.yaml'), 'stateDir: state\n');
-  const env = { PATH: process.env.PATH, HOME: dir };
+  const env = { PATH: process.env.PATH, HOME: dir, ...COMPILE_CACHE };
   const run = (...args: readonly string[]) =>
     spawn(process.execPath, [BINARY, '-c', 'nightshift.yaml', ...args], { cwd: dir, env, stdio: 'pipe' });
   const server = join(dir, 'state/redis/redis.pid');

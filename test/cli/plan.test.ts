@@ -8,6 +8,7 @@ import type { PlanCheck } from '../../src/features/defragment/plan-check.ts';
 import type { FleetFile } from '../../src/features/fleet/fleet-file.ts';
 import { generateFleet } from '../bench/fleet-generator.ts';
 import { runCommand } from '../support/command-hosts.ts';
+import { COMPILE_CACHE } from '../support/compile-cache.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'ns-plan-'));
 const fleet: FleetFile = generateFleet({ seed: 5, hypervisors: 24 });
@@ -29,7 +30,7 @@ function write(file: string, text: string | Buffer): void {
 
 /** Runs without a configuration, a cloud or Redis. */
 async function nightshift(...args: readonly string[]) {
-  const env = { PATH: process.env.PATH, HOME: dir, XDG_CACHE_HOME: process.env.XDG_CACHE_HOME ?? dir };
+  const env = { PATH: process.env.PATH, HOME: dir, ...COMPILE_CACHE };
   return await runCommand({ args: ['plan', ...args], cwd: dir, env });
 }
 

@@ -173,8 +173,10 @@ describe('windowAt', () => {
       fc.property(windows, zones, instants, (window, zone, now) => {
         const state = windowAt(window, zone, now);
 
-        expect(state.current !== undefined).toBe(watched(window, zone, now).open);
-        expect(state.mayStart).toBe(watched(window, zone, now).mayStart);
+        expect(watched(window, zone, now)).toMatchObject({
+          open: state.current !== undefined,
+          mayStart: state.mayStart,
+        });
         if (state.next && state.next.opensAt.getTime() - now.getTime() < 7 * 86_400_000) {
           expect(watched(window, zone, new Date(state.next.opensAt.getTime() - 60_000)).day).not.toBe(
             state.next.day,

@@ -1,6 +1,5 @@
 /** Runs commands of `nightshift` in processes that are kept for the next one; they end with the test file. */
 import { type ChildProcess, fork } from 'node:child_process';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command, Ended } from './command-host.ts';
 
@@ -25,9 +24,7 @@ export async function runCommand(command: Command): Promise<Ended> {
 }
 
 function startHost(): ChildProcess {
-  const env = { XDG_CACHE_HOME: process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache') };
   const host = fork(HOST, {
-    env: { ...process.env, ...env },
     execArgv: [],
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });

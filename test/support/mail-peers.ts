@@ -3,7 +3,16 @@
  * them.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +45,7 @@ export interface MailPeers {
   inbox(user: string): readonly string[];
   /** The flags of each mail of an inbox, as the server keeps them. */
   flags(user: string): readonly string[];
-  /** Empties an inbox by making it anew, with another UIDVALIDITY. */
+  /** Empties an inbox by creating it again, with another UIDVALIDITY. */
   renumber(user: string): void;
   stop(): Promise<void>;
 }
@@ -75,10 +84,9 @@ export async function startMailPeers(): Promise<MailPeers> {
     join(dir, 'queue', 'pid', 'master.pid'),
   );
   await Promise.all([dovecot.start(), postfix.start()]);
-  const doveadm = (args: readonly string[], input?: string | Buffer): Buffer =>
+  const doveadm = (args: readonly string[]): Buffer =>
     execFileSync(DOVEADM, ['-c', dovecotConf, ...args], {
-      input: input ?? '',
-      stdio: ['pipe', 'pipe', 'ignore'],
+      stdio: ['ignore', 'pipe', 'ignore'],
     });
   const inbox = (user: string): string[] => {
     const uids = doveadm(['search', '-u', user, 'mailbox', 'INBOX', 'all']).toString().match(/\d+$/gm) ?? [];
@@ -99,7 +107,7 @@ export async function startMailPeers(): Promise<MailPeers> {
       await dovecot.start();
     },
     relay: (state) => (state === 'up' ? postfix.start() : postfix.end('SIGTERM')),
-    put: (user, raw) => void doveadm(['save', '-u', user], raw),
+    put: (user, raw) => deliver(join(dir, 'mail', user), raw),
     inbox,
     flags: (user) =>
       doveadm(['fetch', '-u', user, 'flags', 'mailbox', 'INBOX', 'all'])
@@ -121,6 +129,22 @@ export async function startMailPeers(): Promise<MailPeers> {
       rmSync(dir, { recursive: true, force: true });
     },
   };
+}
+
+let delivered = 0;
+
+/** Delivers to a Maildir as a mail server does. Dovecot numbers new mails by the time in their file names. */
+function deliver(home: string, raw: string | Buffer): void {
+  for (const folder of ['', 'Maildir', 'Maildir/tmp', 'Maildir/new', 'Maildir/cur']) {
+    mkdirSync(join(home, folder), { recursive: true });
+    chownSync(join(home, folder), MAIL_UID, MAIL_UID);
+  }
+  delivered += 1;
+  const name = `${Math.floor(Date.now() / 1000)}.M${delivered}P${process.pid}.lab`;
+  const file = join(home, 'Maildir/tmp', name);
+  writeFileSync(file, raw);
+  chownSync(file, MAIL_UID, MAIL_UID);
+  renameSync(file, join(home, 'Maildir/new', name));
 }
 
 /** A daemon that stays in the foreground; its pid file says who leads it. */
@@ -157,11 +181,7 @@ function answers(port: number): Promise<boolean> {
 
 async function freePorts<Name extends string>(names: readonly Name[]): Promise<Record<Name, number>> {
   const ports = new Map<Name, number>();
-  for (const name of names) {
-    let port = await freePort();
-    while ([...ports.values()].includes(port)) port = await freePort();
-    ports.set(name, port);
-  }
+  for (const name of names) ports.set(name, await freePort());
   return Object.fromEntries(ports) as Record<Name, number>;
 }
 

@@ -2,13 +2,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { messageOf } from '../../src/common/errors.ts';
 import { openRedis } from '../../src/engine/redis.ts';
 import type { Ended } from './command-host.ts';
 import { runCommand } from './command-hosts.ts';
+import { COMPILE_CACHE } from './compile-cache.ts';
 import { eventually } from './engine.ts';
 
 export const BINARY = join(import.meta.dirname, '../../src/nightshift.js');
@@ -67,7 +68,7 @@ ${settings}`,
   const surroundings = {
     PATH: process.env.PATH,
     HOME: dir,
-    XDG_CACHE_HOME: process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'),
+    ...COMPILE_CACHE,
     NIGHTSHIFT_CONFIG: 'nightshift.yaml',
     SUDO_USER: 'kim',
     ...env,

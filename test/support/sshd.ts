@@ -1,5 +1,6 @@
 /** A real OpenSSH server for one test: own host keys, own authorized key, a free port on the loopback. */
 import { execFileSync, spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
@@ -91,14 +92,23 @@ export function generateKey(file: string, type: string, passphrase = ''): void {
   execFileSync('ssh-keygen', ['-q', '-t', type, '-N', passphrase, '-C', '', '-f', file]);
 }
 
-/** A port on which nobody listens, for sshd takes none of its own choice. */
+/**
+ * A port for a server that cannot choose its own, or for a connection that must be refused. It stays free: it is below
+ * those that the kernel assigns, and an abstract socket reserves it against other tests until this process ends.
+ */
 export async function freePort(): Promise<number> {
-  const server = net.createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as net.AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
+  for (;;) {
+    const port = randomInt(10_000, 15_000);
+    try {
+      await once(net.createServer().listen(`\0nightshift-test-port-${port}`).unref(), 'listening');
+      const probe = net.createServer().listen(port, '127.0.0.1');
+      await once(probe, 'listening');
+      await once(probe.close(), 'close');
+      return port;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+    }
+  }
 }
 
 /** Resolves once sshd says so; rejects with all that it said if it ends before. */

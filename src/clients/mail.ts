@@ -1,4 +1,5 @@
 /** Mail transport over SMTP. Its errors say whether a retry may help. */
+
 import { buffer } from 'node:stream/consumers';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
@@ -18,6 +19,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
+import { trustedAuthorities } from './tls.ts';
 
 export { mailFolder } from './mail-folder.ts';
 export type { MailTransport, OutgoingMail } from './mail-message.ts';
@@ -27,7 +29,7 @@ export interface SmtpSettings extends MailHeaders {
   readonly url: string;
   readonly user?: string;
   readonly password?: string;
-  /** CA certificates (PEM) to trust instead of the public ones. Certificates are always verified. */
+  /** CA certificates (PEM) to trust instead of the system's. Certificates are always verified. */
   readonly ca?: string;
   /**
    * Plain text instead of STARTTLS, for `smtp:` URLs. Default: true on the loopback interface, where certificates rarely
@@ -176,7 +178,7 @@ function relayOf({ url, user, password, ca, insecure, timeoutMs }: SmtpSettings)
       secure,
       ignoreTLS: plain,
       requireTLS: !secure && !plain,
-      tls: { ...(ca !== undefined && { ca }) },
+      ...(!plain && { tls: { ca: ca ?? trustedAuthorities() } }),
       allowInternalNetworkInterfaces: loopback,
       connectionTimeout: CONNECT_MS,
       greetingTimeout: CONNECT_MS,

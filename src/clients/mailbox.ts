@@ -1,9 +1,11 @@
 /** IMAP client that reads and watches a mailbox. Implements the `Mailbox` port. */
+
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ImapFlow, type ImapFlowError } from 'imapflow';
 import type { Mailbox, MailboxCursor, MailboxPage, MailboxWatcher, PageLimits } from '../common/mailbox.ts';
 import { quoteReply } from '../common/smtp-status.ts';
+import { trustedAuthorities } from './tls.ts';
 
 export interface MailboxSettings {
   /** Name in the configuration, for messages. */
@@ -14,7 +16,7 @@ export interface MailboxSettings {
   readonly password: string;
   /** Default: INBOX. */
   readonly folder?: string;
-  /** CA certificates (PEM) to trust instead of the public ones. Certificates are always verified. */
+  /** CA certificates (PEM) to trust instead of the system's. Certificates are always verified. */
   readonly ca?: string;
   /** How often to poll in addition to IDLE, in ms. Default: 5 minutes. Must be less than 29 minutes, the limit for IDLE. */
   readonly pollMs?: number;
@@ -215,7 +217,7 @@ class Connection {
       secure,
       ...(!secure && { doSTARTTLS: true }),
       auth: { user, pass: password },
-      tls: { ...(ca !== undefined && { ca }) },
+      tls: { ca: ca ?? trustedAuthorities() },
       logger: false,
       disableAutoIdle: true,
       connectionTimeout: CONNECT_MS,

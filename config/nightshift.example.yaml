@@ -66,6 +66,7 @@ http:
 clouds:
   main:
     cloud: prod
+    #file: /etc/nightshift/clouds.yaml
 
 # How hypervisors are reached. Left out: they are not.
 ssh:

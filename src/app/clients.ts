@@ -3,7 +3,7 @@
  * cloud runs without one.
  */
 import { readFile } from 'node:fs/promises';
-import { homedir, hostname } from 'node:os';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { MailTransport } from '../clients/mail.ts';
 import type { Webhook, WebhookMessage } from '../clients/webhook.ts';
@@ -19,6 +19,7 @@ import type { Cloud, Host } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import type { PatchFeed } from '../features/patching/patch-feed.ts';
 import type { AnnouncementSource } from '../features/releases/announcement-source.ts';
+import { cloudChoiceOf } from './cloud-choice.ts';
 import { handbackIn } from './handback.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
@@ -141,8 +142,7 @@ async function openCloud(
   const { INTERACTIVE_TIMING: IMPATIENT } = await import('../clients/openstack/retry.ts');
   const { readOpenStackSettings } = await import('../clients/openstack/settings.ts');
   const chosen = clouds.main ?? Object.values(clouds)[0];
-  const context = { env: process.env, cwd: process.cwd(), home: homedir() };
-  const settings = readOpenStackSettings({ ...context, ...chosen });
+  const settings = readOpenStackSettings(cloudChoiceOf(chosen));
   const { credential } = settings;
   secrets.push(new Secret('secret' in credential ? credential.secret : credential.password));
   return openStackCloud(inDryRun ? { ...settings, timing: IMPATIENT } : settings);

@@ -54,7 +54,7 @@ export function configSchema(site: Site) {
     jobsDir: path(site).optional(),
     mailTemplates: path(site).optional(),
     http: httpSchema(site).prefault({}),
-    clouds: CloudsSchema.default({}),
+    clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
@@ -108,13 +108,16 @@ const WindowSchema = z
     if (message !== undefined) ctx.addIssue({ code: 'custom', message });
   });
 
-const CloudsSchema = z.record(z.string(), z.strictObject({ cloud: Word })).superRefine((clouds, ctx) => {
-  if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
-  ctx.addIssue({
-    code: 'custom',
-    message: 'one of several clouds must be called `main`: the one that Nightshift manages',
+function cloudsSchema(site: Site) {
+  const cloud = z.strictObject({ cloud: Word, file: file(site).optional() });
+  return z.record(z.string(), cloud).superRefine((clouds, ctx) => {
+    if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
+    ctx.addIssue({
+      code: 'custom',
+      message: 'one of several clouds must be called `main`: the one that Nightshift manages',
+    });
   });
-});
+}
 
 const KeepSchema = z.strictObject({
   runsDays: Positive.default(90),

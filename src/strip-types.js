@@ -14,7 +14,7 @@ if (import.meta.url.includes('/node_modules/') && 'registerHooks' in module) {
   process.emitWarning = emitWarning;
   module.registerHooks({
     load(url, context, next) {
-      if (!url.endsWith('.ts')) return next(url, context);
+      if (!/\/node_modules\/[^?]*\.ts(\?|$)/.test(url)) return next(url, context);
       const source = module.stripTypeScriptTypes(readFileSync(new URL(url), 'utf8'));
       return { format: 'module', shortCircuit: true, source };
     },

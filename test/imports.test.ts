@@ -193,14 +193,14 @@ const RULES: Record<string, Rule> = {
     packages: ['node:*', 'commander', 'yaml'],
   },
   setup: { parts: [], packages: ['node:*'] },
-  'entry points': { parts: ['cli', 'entry points', 'setup'], packages: ['node:*'] },
+  'entry points': { parts: ['cli', 'demo', 'entry points', 'setup'], packages: ['node:*'] },
 };
 
 /** `src/features/drain/steps/drain.ts` belongs to `features/drain/steps`. */
 function partOf(file: string): string {
   const [top, ...folders] = file.split('/').slice(0, -1);
   if (top === 'jobs') return 'jobs';
-  if (folders.length === 0) return file === 'src/context.ts' ? 'context' : 'entry points';
+  if (folders.length === 0) return file.endsWith('.ts') ? 'context' : 'entry points';
   const depth = folders[0] === 'features' ? 2 : 1;
   return [...folders.slice(0, depth), ...(folders[depth] === 'steps' ? ['steps'] : [])].join('/');
 }

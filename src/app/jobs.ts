@@ -9,6 +9,7 @@ import type { Fault } from '../common/validation-messages.ts';
 import { JobFilesError } from '../config/job-files.ts';
 import type { Clients } from '../context.ts';
 import { JobsNotLoaded, loadJobs, type RegisteredJob, type Registry } from '../engine/registry.ts';
+import { siteModuleUrl } from '../engine/site-modules.ts';
 import { readYamlJob } from '../yaml-jobs/runbook.ts';
 
 const OURS = fileURLToPath(new URL('../../jobs/', import.meta.url));
@@ -45,7 +46,10 @@ async function loadFolder(folder: string): Promise<Registry<Clients>> {
 /** The TypeScript jobs in the folder, and why others cannot be loaded. */
 async function loadScripts(folder: string): Promise<Pick<JobsNotLoaded<Clients>, 'jobs' | 'reasons'>> {
   try {
-    return { jobs: await loadJobs<Clients>(folder), reasons: new Map() };
+    return {
+      jobs: await loadJobs<Clients>(folder, folder === OURS ? undefined : siteModuleUrl),
+      reasons: new Map(),
+    };
   } catch (error) {
     if (error instanceof JobsNotLoaded) return error as JobsNotLoaded<Clients>;
     throw error;

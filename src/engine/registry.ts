@@ -36,10 +36,16 @@ export class JobsNotLoaded<Clients> extends Error {
   }
 }
 
+/** The URL from which a job file is imported. */
+type UrlOf = (file: string) => string;
+
 /** Loads every `*.ts` of the folder. Throws `JobsNotLoaded`, naming each file that is not a valid job. */
-export async function loadJobs<Clients>(folder: string): Promise<Registry<Clients>> {
+export async function loadJobs<Clients>(
+  folder: string,
+  urlOf: UrlOf = (file) => pathToFileURL(file).href,
+): Promise<Registry<Clients>> {
   const files = (await readdir(folder)).filter((file) => /^[a-z][a-z0-9-]*\.ts$/.test(file)).toSorted();
-  const loaded = await Promise.allSettled(files.map((file) => loadJob<Clients>(join(folder, file))));
+  const loaded = await Promise.allSettled(files.map((file) => loadJob<Clients>(join(folder, file), urlOf)));
   const jobs = new Map(
     loaded.flatMap((one) => (one.status === 'fulfilled' ? [[one.value.name, one.value] as const] : [])),
   );
@@ -52,8 +58,8 @@ export async function loadJobs<Clients>(folder: string): Promise<Registry<Client
   return jobs;
 }
 
-async function loadJob<Clients>(file: string): Promise<RegisteredJob<Clients>> {
-  const module = await importJob<Clients>(file);
+async function loadJob<Clients>(file: string, urlOf: UrlOf): Promise<RegisteredJob<Clients>> {
+  const module = await importJob<Clients>(file, urlOf);
   const job = module.default;
   if (typeof job?.run !== 'function' || typeof job.summary !== 'string' || job.options === undefined) {
     throw new TypeError(`${file} is not a valid job: its default export must come from defineJob`);
@@ -64,9 +70,12 @@ async function loadJob<Clients>(file: string): Promise<RegisteredJob<Clients>> {
   return { name: basename(file, '.ts'), job, definition: `sha256:${digest}` };
 }
 
-async function importJob<Clients>(file: string): Promise<{ default?: Job<z.ZodType, Clients> }> {
+async function importJob<Clients>(
+  file: string,
+  urlOf: UrlOf,
+): Promise<{ default?: Job<z.ZodType, Clients> }> {
   try {
-    return (await import(pathToFileURL(file).href)) as { default?: Job<z.ZodType, Clients> };
+    return (await import(urlOf(file))) as { default?: Job<z.ZodType, Clients> };
   } catch (error) {
     throw new TypeError(`${locationOf(error, file)} cannot be loaded: ${messageOf(error)}`, { cause: error });
   }
@@ -75,7 +84,7 @@ async function importJob<Clients>(file: string): Promise<{ default?: Job<z.ZodTy
 /** The file, with the line number if the stack trace contains one. */
 function locationOf(error: unknown, file: string): string {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
-  const [, rest = ''] = stack.split(`${file}:`);
+  const [, rest = ''] = stack.replaceAll(/\?site=\d+/g, '').split(`${file}:`);
   const [line] = /^\d+/.exec(rest) ?? [];
   return line === undefined ? file : `${file}:${line}`;
 }

@@ -1,4 +1,8 @@
 /** Entry point of the threads that `worker-thread.ts` starts: imports the module and calls the function. */
+import { resolveSiteImports } from './site-modules.ts';
+
+resolveSiteImports();
+
 export default async function compute({
   module,
   name,

@@ -5,7 +5,7 @@ import { readYamlJob } from '../../src/yaml-jobs/runbook.ts';
 
 const FOLDER = join(import.meta.dirname, '../../config/jobs');
 
-it.each(readdirSync(FOLDER).filter((file) => file !== 'README.md'))('the sample %s is valid', (file) => {
+it.each(readdirSync(FOLDER).filter((file) => !/\.(md|ts)$/.test(file)))('the sample %s is valid', (file) => {
   expect(file).toMatch(/^[a-z][a-z0-9-]*\.yaml$/);
   expect(readYamlJob(file, readFileSync(join(FOLDER, file), 'utf8'))).not.toHaveProperty('faults');
 });

@@ -1,12 +1,10 @@
 /**
- * `npm run demo`: installs missing prerequisites, and runs the demo in the first folder that no other demo is using:
- * var/demo, var/demo-2, …
+ * `npm run demo`: installs missing prerequisites, and runs `nightshift demo` with its files in var/.
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: those of the demo (see
  * src/demo/main.ts), 78 if a prerequisite is missing.
  */
 import { spawn } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   environment,
@@ -16,12 +14,6 @@ import {
   REDIS,
   ROOT,
 } from './setup/install-prerequisites.js';
-
-/** Exit code of `flock`, and of the demo itself, if the folder is in use. */
-const FOLDER_IN_USE = 85;
-const MAX_DEMOS = 20;
-/** Parent of the demo folders. */
-const HOME = process.env.NIGHTSHIFT_DEMO_IN || 'var';
 
 /** @type {Set<import('node:child_process').ChildProcess>} */
 const running = new Set();
@@ -64,24 +56,12 @@ async function demo() {
   await installPrograms([REDIS], needer);
   await installPackages(needer);
 
-  for (let n = 1; n <= MAX_DEMOS; n += 1) {
-    const folder = join(HOME, n === 1 ? 'demo' : `demo-${n}`);
-    mkdirSync(folder, { recursive: true });
-    // The kernel releases the lock when the demo's process ends, for whatever reason.
-    const lock = [
-      '--nonblock',
-      '--no-fork',
-      '--conflict-exit-code',
-      `${FOLDER_IN_USE}`,
-      join(folder, 'lock'),
-    ];
-    const command = ['node', join('src', 'demo', 'main.ts'), ...process.argv.slice(2)];
-    const env = { ...environment(), NIGHTSHIFT_DEMO: folder };
-    const end = await start('flock', [...lock, ...command], env);
-    if (end !== FOLDER_IN_USE) return end;
-    process.stdout.write(`Another demo is running in ${folder}; this one uses its own folder.\n`);
-  }
-  throw new Missing(`${MAX_DEMOS} demos are already running; stop one of them.`);
+  return start('node', [join('src', 'nightshift.js'), 'demo', ...process.argv.slice(2)], {
+    ...environment(),
+    NIGHTSHIFT_DEMO_IN: process.env.NIGHTSHIFT_DEMO_IN || 'var',
+    // A fresh clone has no `nightshift` on the PATH.
+    NIGHTSHIFT_DEMO_BY_NPM: '1',
+  });
 }
 
 // A terminal also sends Ctrl-C to the demo; other signals reach only this process and are forwarded.

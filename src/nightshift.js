@@ -20,7 +20,7 @@ if (major > 24 || (major === 24 && minor >= 12)) {
   void import('./tune-gc.js')
     .then(({ tuneGc }) => tuneGc())
     .then(() => import('./strip-types.js'))
-    .then(() => import('./cli/main.ts'));
+    .then(() => (process.argv[2] === 'demo' ? import('./demo/main.ts') : import('./cli/main.ts')));
 } else {
   const node = bundledNode();
   if (node) runOn(node);
@@ -48,7 +48,7 @@ function runOn(node) {
   const signals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']);
   for (const signal of signals)
     process.on(signal, () => {
-      if (signal === 'SIGTERM' || !inForegroundOfTerminal()) child.kill(signal);
+      if (signal === 'SIGTERM' || signal === 'SIGHUP' || !inForegroundOfTerminal()) child.kill(signal);
     });
   child.on('error', (error) => {
     console.error(

@@ -12,6 +12,8 @@ import { registerBreakerCommands } from './breaker-commands.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
 import { registerClaimCommands } from './claim-commands.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
+import { registerCompletionCommands } from './completion-commands.ts';
+import { registerDemoCommand } from './demo-command.ts';
 import { registerExemptionCommands } from './exemption-commands.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
@@ -42,6 +44,8 @@ function commandLine(): Command {
     .addHelpText('after', `\n${EXIT_CODES}`)
     .exitOverride();
   for (const [group, register] of [
+    ['Get started:', registerDemoCommand],
+    ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', registerRunControlCommands],
     ['Inspect:', registerQueryCommands],

@@ -9,7 +9,7 @@ import { type OpenServer, openServer } from '../server/server.ts';
 import { openSimulator, type Simulator } from '../simulator/simulator.ts';
 import { type DemoClock, demoClock } from './clock.ts';
 import { cloudFile, type Folder, type Night, stateDir } from './folder.ts';
-import { PATCHES_AT, PATCHES_FILE, siteFiles } from './site.ts';
+import { PATCHES_AT, PATCHES_FILE, type SiteJobs, siteFiles } from './site.ts';
 
 export interface DemoEnvironment {
   readonly installation: Installation;
@@ -27,7 +27,11 @@ const CLOUD_PORT = 7461;
 const PORT_STEP = 10;
 
 /** `now`: simulated time at which to start, in ms since 1970. The clock stands still until `setPace` is called. */
-export async function openDemo(folder: Folder, night: Night, now: number): Promise<DemoEnvironment> {
+export async function openDemo(
+  folder: Folder,
+  night: Night,
+  { now, siteJobs }: { now: number; siteJobs: SiteJobs },
+): Promise<DemoEnvironment> {
   const began = performance.now();
   await ensurePrivateRedis({ stateDir: stateDir(folder) });
   const redisMs = performance.now() - began;
@@ -42,12 +46,11 @@ export async function openDemo(folder: Folder, night: Night, now: number): Promi
       keepIn: cloudFile(folder),
     }),
   );
-  // The demo never uses the Redis or the clouds that this machine is configured for.
+  // The demo never uses the Redis that this machine is configured for.
   delete process.env['REDIS_URL'];
-  process.env['OS_CLIENT_CONFIG_FILE'] = folder.at('clouds.yaml');
   const { installation, server } = await onFreePort(API_PORT + shift, async (apiPort) => {
     for (const [name, text] of Object.entries(
-      siteFiles(folder, { simulator, apiPort, pace: night.timesFaster }),
+      siteFiles(folder, { simulator, apiPort, siteJobs, pace: night.timesFaster }),
     ))
       writeFileSync(folder.at(name), text, { mode: 0o600 });
     utimesSync(folder.at(PATCHES_FILE), PATCHES_AT, PATCHES_AT);

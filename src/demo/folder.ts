@@ -1,11 +1,23 @@
 /** Folder of a demo: stores everything needed to continue an interrupted night. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { DemoOptions } from '../cli/demo-command.ts';
+import { messageOf, PermanentError } from '../common/errors.ts';
 import { leavePrivateRedis } from '../engine/private-redis.ts';
 import { makeSshKeys } from '../simulator/hosts.ts';
 import { loadState, saveState } from '../simulator/persistence.ts';
 import { type FleetOptions, seedFleet } from './fleet.ts';
-import type { DemoOptions } from './options.ts';
 
 /** Parameters of a night, stored so that it can be continued. */
 export interface Night {
@@ -14,7 +26,7 @@ export interface Night {
 }
 
 export interface Folder {
-  /** Relative path, such as `var/demo`. */
+  /** Its path for messages, such as `var/demo`. */
   readonly name: string;
   /** 1 for the first of several concurrent demos. */
   readonly number: number;
@@ -22,17 +34,42 @@ export interface Folder {
   at(file: string): string;
 }
 
-/** Held by this process as long as it runs; see src/demo.js. */
+/** Held by this process as long as it runs. */
 const LOCK = 'lock';
 const NIGHT = 'night.json';
 const CLOUD = 'cloud.json';
 const OVER = 'over';
 const STATE = 'state';
 
-/** `var/demo-2` is the folder of demo number 2. */
-export function folderOf(name: string): Folder {
-  const number = Number(/-(\d+)$/.exec(name)?.[1] ?? '1');
+/** The folder of the demo with this number. */
+export function folderOf(number: number, env: NodeJS.ProcessEnv): Folder {
+  const parent =
+    env.NIGHTSHIFT_DEMO_IN || join(env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'nightshift-demo');
+  const name = join(parent, number === 1 ? 'demo' : `demo-${number}`);
   return { name, number, at: (file) => resolve(name, file) };
+}
+
+/** Creates and locks the folder. False if another demo holds it. */
+export function lock({ name }: Folder): boolean {
+  const file = openLock(name);
+  // The lock belongs to the open file, so it outlives `flock`. The kernel releases it when this process ends.
+  const { status, error } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'inherit', file] });
+  if (status === 0) return true;
+  closeSync(file);
+  if (error !== undefined)
+    throw new PermanentError(`The demo needs flock, from util-linux: ${error.message}`);
+  return false;
+}
+
+function openLock(folder: string): number {
+  try {
+    mkdirSync(folder, { recursive: true });
+    return openSync(join(folder, LOCK), 'a');
+  } catch (error) {
+    throw new PermanentError(
+      `The demo cannot write to ${folder} (${messageOf(error)}). Set NIGHTSHIFT_DEMO_IN to another folder.`,
+    );
+  }
 }
 
 /** The file that stores the simulated cloud. */
@@ -59,7 +96,7 @@ export function findInterruptedNight(folder: Folder): { night: Night; now: numbe
  */
 export async function beginNight(
   folder: Folder,
-  { pace, ...fleet }: Omit<DemoOptions, 'fresh'>,
+  { pace, ...fleet }: Omit<DemoOptions, 'fresh' | 'jobs'>,
   at: number,
 ): Promise<Night | false> {
   if (!(await leavePrivateRedis({ stateDir: stateDir(folder) }))) return false;

@@ -1,45 +1,54 @@
 /**
- * The demo: a night of maintenance on a simulated cloud, executed by the real daemon. Started by src/demo.js, which holds
- * the lock of the folder.
+ * The demo: a night of maintenance on a simulated cloud, executed by the real daemon.
  *
  * Exit codes: 0 the night is over, or was stopped at a terminal · 1 something failed · 2 invalid options · 3 a run needs a
- * decision · 85 the folder is in use · 128 + n stopped by a signal.
+ * decision · 128 + n stopped by a signal.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
+import { type DemoOptions, parseDemoOptions } from '../cli/demo-command.ts';
 import { codeOfError, EXIT } from '../cli/exit-codes.ts';
+import { programAsTyped } from '../cli/invocation.ts';
 import { wrap } from '../cli/table.ts';
+import { PermanentError } from '../common/errors.ts';
 import type { RehearsalProgress } from '../rehearse/rehearse.ts';
 import { type DemoEnvironment, openDemo, version } from './environment.ts';
 import { countChanges, seedFleet, sizeOf } from './fleet.ts';
-import { beginNight, endNight, type Folder, findInterruptedNight, folderOf, type Night } from './folder.ts';
+import {
+  beginNight,
+  endNight,
+  type Folder,
+  findInterruptedNight,
+  folderOf,
+  lock,
+  type Night,
+} from './folder.ts';
 import { forecastNext } from './forecast.ts';
 import { layOutSuggestions } from './lay-out.ts';
-import { parseOptions } from './options.ts';
 import { screenOn } from './screen.ts';
-import { NIGHT_AT, TOKEN } from './site.ts';
+import { EXAMPLE_JOBS, NIGHT_AT, readSiteJobs, TOKEN } from './site.ts';
 import { errorsIn, formatIntroduction, formatOutcome, formatTime, suggestionsFor } from './summary.ts';
 import { type Ending, Watch } from './watch.ts';
 
-const FOLDER_IN_USE = 85;
+const MAX_DEMOS = 20;
 /** The terminal and npm may both forward the same Ctrl-C. */
 const SAME_SIGNAL_MS = 500;
 
 const screen = screenOn(process.stdout);
 const otherRedis = process.env['REDIS_URL'] !== undefined;
+const byNpm = process.env['NIGHTSHIFT_DEMO_BY_NPM'] !== undefined;
+const program = byNpm ? 'npx nightshift' : programAsTyped(process.env);
+const demoCommand = byNpm ? 'npm run demo' : `${program} demo`;
 
 async function main(): Promise<number> {
-  const { fresh, ...options } = parseOptions(process.argv.slice(2));
-  const folder = folderOf(process.env['NIGHTSHIFT_DEMO'] ?? 'var/demo');
+  const { jobs = EXAMPLE_JOBS, ...options } = parseDemoOptions(process.argv.slice(3));
   const stop = handleSignals();
-  const interruptedNight = fresh ? undefined : findInterruptedNight(folder);
-  const night = interruptedNight?.night ?? (await beginNight(folder, options, NIGHT_AT));
-  if (night === false) return FOLDER_IN_USE;
-
-  const environment = await openDemo(folder, night, interruptedNight?.now ?? night.fleet.at);
+  const siteJobs = await readSiteJobs(jobs);
+  const { folder, night, resumedAt } = await chooseNight(options);
+  const environment = await openDemo(folder, night, { now: resumedAt ?? night.fleet.at, siteJobs });
   try {
-    announce(environment, folder, night, interruptedNight?.now);
+    announce(environment, folder, night, resumedAt);
     const before = seedFleet(night.fleet);
     const deeds = () => countChanges(before, environment.simulator.world.state);
     const watch = new Watch(environment, screen, () => {
@@ -74,6 +83,23 @@ async function main(): Promise<number> {
   }
 }
 
+/** Continues or begins a night in the first folder that no other demo is using. */
+async function chooseNight({
+  fresh,
+  ...options
+}: Omit<DemoOptions, 'jobs'>): Promise<{ folder: Folder; night: Night; resumedAt: number | undefined }> {
+  for (let number = 1; number <= MAX_DEMOS; number += 1) {
+    const folder = folderOf(number, process.env);
+    if (lock(folder)) {
+      const earlier = fresh ? undefined : findInterruptedNight(folder);
+      const night = earlier?.night ?? (await beginNight(folder, options, NIGHT_AT));
+      if (night !== false) return { folder, night, resumedAt: earlier?.now };
+    }
+    printLines([`Another demo is running in ${folder.name}; this one uses its own folder.`]);
+  }
+  throw new PermanentError(`${MAX_DEMOS} demos are already running; stop one of them.`);
+}
+
 function announce(
   environment: DemoEnvironment,
   folder: Folder,
@@ -95,6 +121,7 @@ function announce(
     at: new Date(night.fleet.at),
     ...(resumedAt === undefined ? {} : { resumedAt: new Date(resumedAt) }),
     window: { startBy, backBy },
+    startOver: `${demoCommand}${byNpm ? ' --' : ''} --new`,
   });
   printLines(lines);
 }
@@ -122,7 +149,16 @@ function printNextSteps(
   { runs }: Extract<Ending, { runs: unknown }>,
 ): void {
   const apiUrl = screen.interactive ? { apiUrl: environment.server.url } : {};
-  const sights = suggestionsFor({ runs, folder: folder.name, otherRedis, token: TOKEN, ...apiUrl });
+  const hasExamples = environment.installation.config.jobsDir === EXAMPLE_JOBS;
+  const sights = suggestionsFor({
+    runs,
+    program,
+    folder: folder.name,
+    otherRedis,
+    hasExamples,
+    token: TOKEN,
+    ...apiUrl,
+  });
   screen.say(layOutSuggestions(sights, screen.width));
   printLines(['Times of runs are real, times of steps are simulated.']);
   if (screen.interactive)
@@ -131,7 +167,7 @@ function printNextSteps(
 
 function interrupted({ clock }: DemoEnvironment, stop: Stop): number {
   screen.show([]);
-  printLines([`Stopped at ${formatTime(clock.now())} simulated time; npm run demo continues from there.`]);
+  printLines([`Stopped at ${formatTime(clock.now())} simulated time; ${demoCommand} continues from there.`]);
   return screen.interactive ? 0 : 128 + constants.signals[stop.by];
 }
 

@@ -1,6 +1,8 @@
 /** Configuration files of the demo: an ordinary configuration that points to the simulated cloud. */
 import { createHash } from 'node:crypto';
+import { resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { siteJobs as loadSiteJobs } from '../app/jobs.ts';
 import type { Simulator } from '../simulator/simulator.ts';
 import { type Folder, stateDir } from './folder.ts';
 
@@ -43,6 +45,20 @@ const jobsAt = (pollMs: number) => ({
   },
 });
 
+export const EXAMPLE_JOBS = resolve(import.meta.dirname, '../../config/jobs');
+
+/** Jobs to try on the simulated cloud. All of them are armed. */
+export interface SiteJobs {
+  readonly folder: string;
+  readonly names: readonly string[];
+}
+
+/** Throws if a job in the folder is invalid. */
+export async function readSiteJobs(given: string): Promise<SiteJobs> {
+  const folder = resolve(given);
+  return { folder, names: [...(await loadSiteJobs(folder)).keys()] };
+}
+
 /** Contents of the files that must be in the folder before the installation is opened, by name. */
 export function siteFiles(
   folder: Folder,
@@ -50,7 +66,13 @@ export function siteFiles(
     simulator,
     apiPort,
     pace,
-  }: { simulator: Pick<Simulator, 'env' | 'ssh' | 'world'>; apiPort: number; pace: number },
+    siteJobs,
+  }: {
+    simulator: Pick<Simulator, 'env' | 'ssh' | 'world'>;
+    apiPort: number;
+    pace: number;
+    siteJobs: SiteJobs;
+  },
 ): Readonly<Record<string, string>> {
   const pollMs = Math.max(MIN_POLL_MS, Math.round(POLL_SIMULATED_MS / pace));
   const configuration = {
@@ -65,7 +87,7 @@ export function siteFiles(
       listen: `127.0.0.1:${apiPort}`,
       tokens: [{ name: 'demo', may: 'operate', sha256: createHash('sha256').update(TOKEN).digest('hex') }],
     },
-    clouds: { main: { cloud: 'demo' } },
+    clouds: { main: { cloud: 'demo', file: folder.at('clouds.yaml') } },
     ssh: {
       user: simulator.ssh.user,
       key: `file:${folder.at('ssh-key')}`,
@@ -74,11 +96,12 @@ export function siteFiles(
     },
     mail: { folder: folder.at('mail'), from: 'Nightshift <nightshift@demo.example>' },
     feeds: { list: { drop: { file: folder.at(PATCHES_FILE), listsClean: true } } },
-    jobs: jobsAt(pollMs),
+    jobsDir: siteJobs.folder,
+    jobs: { ...jobsAt(pollMs), ...Object.fromEntries(siteJobs.names.map((name) => [name, { armed: true }])) },
     // Short leases, so that a killed demo can be continued soon.
     engine: { leaseMs: 3000, renewMs: 750, reconcileMs: 500 },
   };
-  const note = 'Overwritten by `npm run demo` at every start';
+  const note = 'Overwritten by the demo at every start';
   return {
     'nightshift.yaml': `# ${note}. An ordinary configuration for a simulated cloud.\n${stringify(configuration)}`,
     'clouds.yaml': `# ${note}.\n${stringify({ clouds: { demo: cloudEntry(simulator.env) } })}`,

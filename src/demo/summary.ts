@@ -1,6 +1,7 @@
 /** Texts that the demo prints before and after the night. */
 
 import { formatCount, formatDay } from '../common/format.ts';
+import { asTyped } from '../common/shell-quote.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 import { isOver, type RunRecord } from '../engine/runs.ts';
 import type { NightChanges } from './fleet.ts';
@@ -15,7 +16,6 @@ export interface Introduction {
   readonly cloudUrl: string;
   readonly apiUrl: string;
   readonly token: string;
-  /** The folder, as a relative path. */
   readonly folder: string;
   readonly pace: number;
   /** Start of the night, in simulated time. */
@@ -23,6 +23,8 @@ export interface Introduction {
   /** Simulated time at which an interrupted night continues. */
   readonly resumedAt?: Date;
   readonly window: { readonly startBy: string; readonly backBy: string };
+  /** The command that begins a new night. */
+  readonly startOver: string;
 }
 
 export function formatIntroduction(beginning: Introduction): string[] {
@@ -32,7 +34,7 @@ export function formatIntroduction(beginning: Introduction): string[] {
     resumedAt === undefined
       ? []
       : [
-          `Continues the interrupted night at ${formatTime(resumedAt)}. To start a new one: npm run demo -- --new`,
+          `Continues the interrupted night at ${formatTime(resumedAt)}. To start a new one: ${beginning.startOver}`,
         ];
   return [
     `nightshift ${version} · demo: a simulated cloud of ${hypervisors} hypervisors and ${servers} servers (seed ${seed})`,
@@ -111,6 +113,10 @@ function count(n: number, noun: string): string {
 export interface SuggestionOptions {
   readonly runs: readonly RunRecord[];
   readonly folder: string;
+  /** What to type for Nightshift, such as `npx nightshift`. */
+  readonly program: string;
+  /** Whether the example jobs are loaded. */
+  readonly hasExamples?: boolean;
   /** REDIS_URL is set to another Redis, so the commands must unset it. */
   readonly otherRedis: boolean;
   /** URL of the API, if the daemon keeps running. */
@@ -122,11 +128,13 @@ export interface SuggestionOptions {
 export function suggestionsFor({
   runs,
   folder,
+  program,
+  hasExamples = false,
   otherRedis,
   apiUrl,
   token,
 }: SuggestionOptions): (readonly [string, string])[] {
-  const nightshift = `${otherRedis ? 'env -u REDIS_URL ' : ''}npx nightshift --config ${folder}/nightshift.yaml`;
+  const nightshift = `${otherRedis ? 'env -u REDIS_URL ' : ''}${program} --config ${asTyped([`${folder}/nightshift.yaml`])}`;
   // The last root run is the campaign.
   const run = runs.findLast(({ parent }) => parent === undefined);
   const unfinished = runs.flatMap(({ notes }) => notes).filter(({ verdict }) => verdict !== 'done');
@@ -145,6 +153,11 @@ export function suggestionsFor({
       : ['the api', `curl -H 'Authorization: Bearer ${token}' ${apiUrl}/api/v1/runs`],
     apiUrl === undefined || run === undefined ? undefined : ['a dry run', `${nightshift} run ${run.job}`],
   ];
+  if (apiUrl !== undefined && hasExamples)
+    sights.push(
+      ['a TypeScript job', `${nightshift} run list-kernels`],
+      ['a YAML job', `${nightshift} run restart-nova-compute --go --follow`],
+    );
   return sights.filter((sight) => sight !== undefined);
 }
 

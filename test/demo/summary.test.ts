@@ -98,7 +98,13 @@ describe('the suggestions', () => {
     { subject: 'hypervisor hv03', verdict: 'done', why: '' },
     { subject: 'hypervisor hv11', verdict: 'held', why: '' },
   ];
-  const sights = { runs: [run({ notes })], folder: 'var/demo', otherRedis: false, token: 'demo' };
+  const sights = {
+    runs: [run({ notes })],
+    program: 'npx nightshift',
+    folder: 'var/demo',
+    otherRedis: false,
+    token: 'demo',
+  };
 
   it('explain the first hypervisor that was not done', () => {
     expect(suggestionsFor(sights)).toEqual([

@@ -1,5 +1,6 @@
-/** Command line options of the demo. */
+/** Options and help of `nightshift demo`. The demo is a program of its own, which the entry point starts. */
 import { Command, InvalidArgumentError } from 'commander';
+import { UserError } from '../common/user-error.ts';
 
 export interface DemoOptions {
   readonly seed: number;
@@ -9,6 +10,8 @@ export interface DemoOptions {
   readonly pace: number;
   /** Begin a new night even if an interrupted one could be continued. */
   readonly fresh: boolean;
+  /** A folder with jobs to try instead of the examples. */
+  readonly jobs?: string;
 }
 
 /** A simulated minute takes a second. */
@@ -18,9 +21,16 @@ const DEFAULT_PACE = 60;
 const SERVERS_EACH = 13;
 const MIN_HYPERVISORS = 6;
 
-/** Throws commander's `CommanderError` after printing the message; also for --help. */
-export function parseOptions(args: readonly string[]): DemoOptions {
-  const command = new Command('npm run demo --')
+export function registerDemoCommand(program: Command): void {
+  // Reached only if a global option comes first.
+  defineDemo(program.command('demo')).action(() => {
+    throw new UserError('The demo takes neither --config nor --json. To start it: nightshift demo');
+  });
+}
+
+function defineDemo(command: Command): Command {
+  return command
+    .summary('watch a night of maintenance on a simulated cloud')
     .description('A night of maintenance on a simulated cloud, in about a minute.')
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
@@ -32,14 +42,19 @@ export function parseOptions(args: readonly string[]): DemoOptions {
       DEFAULT_PACE,
     )
     .option('--new', 'begin a new night instead of continuing an interrupted one', false)
-    .allowExcessArguments(false)
-    .exitOverride();
+    .option('--jobs <dir>', 'folder with your own jobs, to try them on the simulated cloud');
+}
+
+/** Throws commander's `CommanderError` after printing the message; also for --help. */
+export function parseDemoOptions(args: readonly string[]): DemoOptions {
+  const command = defineDemo(new Command('nightshift demo')).exitOverride();
   const parsed = command.parse(args, { from: 'user' }).opts<{
     seed: number;
     hypervisors: number;
     servers?: number;
     pace: number;
     new: boolean;
+    jobs?: string;
   }>();
   const { new: fresh, servers = defaultServers(parsed.hypervisors), ...others } = parsed;
   return { ...others, servers, fresh };

@@ -2,10 +2,12 @@
  * Builds a simulated cloud from a fleet file. What the file does not contain is generated from the seed. NUMA cells and
  * extra resources are not simulated.
  */
+
+import type { RandomState } from '../common/random.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../features/fleet/fleet-file.ts';
 import { noFaults } from './faults.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
-import { drawHex, drawInt, drawUuid, type RandomState } from './random.ts';
+import { drawHex, drawInt, drawUuid } from './random.ts';
 import { hasDevice, sizesOf } from './scheduler.ts';
 import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, User } from './state.ts';
 import { PACE, type SimulatedTimings } from './timings.ts';

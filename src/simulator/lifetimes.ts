@@ -1,6 +1,7 @@
 /** Lifetimes of servers that cannot be moved, and the servers that replace them. */
+
+import { draw, type RandomState } from '../common/random.ts';
 import { isUp } from './power.ts';
-import { draw, type RandomState } from './random.ts';
 import { newServer, purgeServer, settleOn } from './servers.ts';
 import type { Lifetimes, Server } from './state.ts';
 import type { Handlers, World } from './world.ts';

@@ -1,17 +1,5 @@
-/** Seeded random numbers and ids: the same seed gives the same sequence. */
-
-/** State of the generator; `chance` changes with each draw. */
-export interface RandomState {
-  chance: number;
-}
-
-/** From 0 (inclusive) to 1 (exclusive), like Math.random. */
-export function draw(dice: RandomState): number {
-  dice.chance = (dice.chance + 0x6d2b79f5) | 0;
-  let mixed = Math.imul(dice.chance ^ (dice.chance >>> 15), 1 | dice.chance);
-  mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-  return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-}
+/** Seeded random choices and ids: the same seed gives the same sequence. */
+import { draw, type RandomState } from '../common/random.ts';
 
 /** From 0 to `below` - 1. */
 export function drawInt(dice: RandomState, below: number): number {

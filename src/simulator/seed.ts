@@ -1,7 +1,9 @@
 /** Generates a cloud from a seed: hypervisors, projects with owners, and servers. */
+
+import { draw, type RandomState } from '../common/random.ts';
 import { noFaults } from './faults.ts';
 import { agentsOf } from './network-agents.ts';
-import { draw, drawHex, drawInt, drawUuid, pick, type RandomState } from './random.ts';
+import { drawHex, drawInt, drawUuid, pick } from './random.ts';
 import { chooseHost, hasDevice } from './scheduler.ts';
 import { newServer, settleOn } from './servers.ts';
 import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, Stock, User } from './state.ts';

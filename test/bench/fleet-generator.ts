@@ -2,8 +2,10 @@
  * Generates a fleet that has grown and shrunk: three kinds of hypervisors in three zones, filled to 86 % of memory by a
  * scheduler that spreads servers, which are then deleted at random until 60 % is used.
  */
+
+import { draw, type RandomState } from '../../src/common/random.ts';
 import { type FleetFile, parseFleet } from '../../src/features/fleet/fleet-file.ts';
-import { draw, drawInt, pick, type RandomState } from '../../src/simulator/random.ts';
+import { drawInt, pick } from '../../src/simulator/random.ts';
 
 export interface FleetSize {
   readonly seed: number;

@@ -1,4 +1,6 @@
 /** Empties hypervisors that are cheap to empty: with the moves of their own servers and a few that make way. */
+
+import { randomFrom } from '../../../common/random.ts';
 import type { DefragmentPolicy } from '../defragment-plan.ts';
 import { boundOf } from './bound.ts';
 import { CandidatePlan } from './candidate-plan.ts';
@@ -9,7 +11,6 @@ import { improveWithSolver } from './improve-with-solver.ts';
 import type { Model } from './model.ts';
 import { Placement } from './placement.ts';
 import type { Solve } from './program.ts';
-import { randomFrom } from './random.ts';
 
 export interface CheapWinsLimits extends FinalizeLimits, Pick<DefragmentPolicy, 'makeWay'> {}
 

@@ -1,10 +1,11 @@
 /** Order in which to empty hypervisors, derived from the relaxed program by server class. */
+
+import { randomFrom } from '../../../common/random.ts';
 import { classModelOf } from './class-model.ts';
 import { programScopeOf } from './classes.ts';
 import type { Model } from './model.ts';
 import { Placement } from './placement.ts';
 import type { Solve } from './program.ts';
-import { randomFrom } from './random.ts';
 
 /** Hypervisors per program. This size takes seconds to solve; ten times as many take minutes. */
 const BLOCK = 1000;

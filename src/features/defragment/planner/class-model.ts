@@ -1,10 +1,11 @@
 /** Integer program that decides which hypervisors to empty, with servers counted by class. */
+
+import { randomFrom } from '../../../common/random.ts';
 import { cellChoices } from './cell-choices.ts';
 import { CapacityRows, type Place } from './class-rooms.ts';
 import type { ProgramScope, ServerClass, Stock } from './classes.ts';
 import type { Model } from './model.ts';
 import { Entries, type Program, ProgramDraft } from './program.ts';
-import { randomFrom } from './random.ts';
 
 /** Number of places per class that a sketch considers: a minimum, and more for each unit. */
 const SKETCHED = { least: 10, perUnit: 2 };

@@ -1,8 +1,9 @@
 /** Empties one hypervisor within a plan: all of its servers move elsewhere, or none. */
+
+import type { Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { eject } from './ejection-chain.ts';
 import type { Weights } from './heuristic-weights.ts';
-import type { Random } from './random.ts';
 import { bestFor, NOWHERE } from './room.ts';
 
 /** Default maximum number of servers per hypervisor for which others make way. */

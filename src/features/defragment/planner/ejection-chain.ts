@@ -1,9 +1,10 @@
 /** Makes room for a server by moving a smaller one on to a third hypervisor. */
+
+import { pick, type Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import type { Weights } from './heuristic-weights.ts';
 import type { Model } from './model.ts';
 import type { Placement } from './placement.ts';
-import { pick, type Random } from './random.ts';
 import { bestFor, NOWHERE } from './room.ts';
 
 /** Maximum number of ejections tried per server, and number of successful ones after which the best is taken. */

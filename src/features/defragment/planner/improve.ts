@@ -1,8 +1,9 @@
 /** Local search step: gives some hypervisors back, empties others, and keeps the change if it is no worse. */
+
+import { pick, type Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { drain } from './drain.ts';
 import type { Weights } from './heuristic-weights.ts';
-import { pick, type Random } from './random.ts';
 
 export interface Change {
   readonly maxMoves: number;

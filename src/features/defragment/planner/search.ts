@@ -1,5 +1,6 @@
 /** Heuristic search for the hypervisors to empty: many greedy starts, then local improvement of the best. */
 
+import { type Random, randomFrom } from '../../../common/random.ts';
 import { CandidatePlan } from './candidate-plan.ts';
 import { classOrder } from './class-guide.ts';
 import { cutsOf } from './cuts.ts';
@@ -8,7 +9,6 @@ import { emptyingCostOf, orderOf, type Weights, weightsOf } from './heuristic-we
 import { changeOnce, compare, returnHome, worth } from './improve.ts';
 import type { Model } from './model.ts';
 import type { Solve } from './program.ts';
-import { type Random, randomFrom } from './random.ts';
 import { relaxedOrders } from './relaxed-order.ts';
 
 export interface SearchLimits {

@@ -1,11 +1,12 @@
 /** Sequence of waves that leads a fleet from one placement to another, and the servers that cannot move. */
+
+import { randomFrom } from '../../../common/random.ts';
 import type { Limits } from '../move-order.ts';
 import { migrationSeconds } from './makespan.ts';
 import type { Model } from './model.ts';
 import { dependenciesOf } from './move-dependencies.ts';
 import { type Dropped, movesBetween, placementAt, type UnitMove } from './moves.ts';
 import { type Order, orderOf, type Preference } from './order.ts';
-import { randomFrom } from './random.ts';
 import type { Move } from './timetable.ts';
 import { wavesOf } from './waves.ts';
 

@@ -1,5 +1,5 @@
 /** Shortens the waves of a timetable by repeatedly refilling some of them. */
-import { pick, type Random } from './random.ts';
+import { pick, type Random } from '../../../common/random.ts';
 import type { Move, Timetable } from './timetable.ts';
 
 /** Maximum number of rounds, and of positions tried, so that long plans take no longer than short ones. */

@@ -1,8 +1,9 @@
 /** Groups moves into few and short waves. Execution follows `MoveOrder`, which may start moves earlier. */
+
+import type { Random } from '../../../common/random.ts';
 import type { Limits } from '../move-order.ts';
 import { wavesBound } from './makespan.ts';
 import type { UnitMove } from './moves.ts';
-import type { Random } from './random.ts';
 import { shorten } from './shorten.ts';
 import { type Move, Timetable } from './timetable.ts';
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { randomFrom } from '../../../../src/common/random.ts';
 import { loadSolver } from '../../../../src/features/defragment/planner/highs.ts';
 import {
   Entries,
@@ -6,7 +7,6 @@ import {
   ProgramDraft,
   restrictedTo,
 } from '../../../../src/features/defragment/planner/program.ts';
-import { randomFrom } from '../../../../src/features/defragment/planner/random.ts';
 
 const solve = await loadSolver();
 

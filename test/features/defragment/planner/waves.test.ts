@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { randomFrom } from '../../../../src/common/random.ts';
 import type { Limits } from '../../../../src/features/defragment/move-order.ts';
 import {
   makespanBound,
@@ -7,7 +8,6 @@ import {
   wavesBound,
 } from '../../../../src/features/defragment/planner/makespan.ts';
 import type { UnitMove } from '../../../../src/features/defragment/planner/moves.ts';
-import { randomFrom } from '../../../../src/features/defragment/planner/random.ts';
 import type { Move } from '../../../../src/features/defragment/planner/timetable.ts';
 import { wavesOf } from '../../../../src/features/defragment/planner/waves.ts';
 import { fleetOf, hypervisor, server } from './support/small-fleets.ts';

@@ -186,7 +186,7 @@ function apisOf(config: Config): Pick<Clients, 'prometheus' | 'alertmanager' | '
     }),
     ...(kubernetes && {
       kubernetes: {
-        list: async (kind) => (await open.kubernetes()).list(kind),
+        list: async (kind, labels) => (await open.kubernetes()).list(kind, labels),
         create: async (kind, resource) => (await open.kubernetes()).create(kind, resource),
         patch: async (kind, name, change) => (await open.kubernetes()).patch(kind, name, change),
       },

@@ -97,7 +97,7 @@ function parseResponse<T>(
 ): T {
   if (status < 200 || status > 299) {
     const retryable = status >= 500 || TEMPORARY.has(status);
-    const details = messageIn(text).replaceAll(/\s+/g, ' ').trim().slice(0, 200) || 'no details given';
+    const details = messageIn(text).replaceAll(/\s+/g, ' ').trim().slice(0, 1000) || 'no details given';
     throw new MonitoringError(`${called} returned ${status}: ${details}`, { retryable, status });
   }
   const read = answer.safeParse(parsed(text));

@@ -27,6 +27,8 @@ export interface StepDependencies {
   readonly resumes: number;
   readonly acting: boolean;
   readonly journal: Map<string, StepRecord>;
+  /** The version of the job, if the job has changed since the run began. */
+  readonly changedTo: number | undefined;
   /** Calls a script on this run, with its fence. */
   readonly call: (name: ScriptName, args: object, blob?: Buffer) => Promise<ScriptResult>;
   /** No step runs without it. */
@@ -161,6 +163,7 @@ export class Attempts {
       key,
       record: JSON.stringify(record),
       timeoutMs: overdueAfterMs(options),
+      changedTo: this.#deps.changedTo,
       ...(options.disruptive ? { disruptive: true } : {}),
     });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);

@@ -13,6 +13,7 @@ import {
 import type { Json, Trigger } from './job.ts';
 import type { RegisteredJob, Registry } from './registry.ts';
 import { timestampForId } from './run-id-time.ts';
+import { appliedDefaults } from './run-options.ts';
 import type { CallScript } from './scripts.ts';
 
 export interface NewRun {
@@ -95,6 +96,8 @@ export class RunFactory<Clients> {
       trigger: JSON.stringify(trigger),
       acting: acting ? '1' : '',
       definition,
+      jobVersion: job.version ?? 1,
+      defaults: JSON.stringify(appliedDefaults(job.options, options)),
       ...(source === undefined ? {} : { source }),
       by: trigger.by ?? trigger.kind,
       ...(job.timeoutMs === undefined ? {} : { timeoutMs: job.timeoutMs }),

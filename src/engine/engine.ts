@@ -12,6 +12,7 @@ import { type Clock, REAL_CLOCK, redisNow } from './clock.ts';
 import { type HeldSchedules, heldSchedules } from './clock-guard.ts';
 import { type NewRun, RunFactory } from './create-run.ts';
 import { Cron, type CronJob } from './cron.ts';
+import { checkStateFormat, NewerFormat } from './data-format.ts';
 import type { Revive } from './definition.ts';
 import { Housekeeping } from './housekeeping.ts';
 import type { IdempotentRequest } from './idempotency-key.ts';
@@ -46,6 +47,8 @@ export interface Timings {
   readonly drainMs: number;
   /** How long a mail that is being sent is hidden from other senders: longer than sending can take. */
   readonly hideMailMs: number;
+  /** How long a run that no daemon understands waits for one that does, before a person is asked. */
+  readonly declineMs: number;
 }
 
 const TIMINGS: Timings = {
@@ -55,6 +58,7 @@ const TIMINGS: Timings = {
   graceMs: 30_000,
   drainMs: 60_000,
   hideMailMs: 120_000,
+  declineMs: 600_000,
 };
 
 /** How long a shutdown waits for running housekeeping tasks, such as a mail being sent. */
@@ -269,8 +273,10 @@ export class Engine<Clients extends object = object> {
       return connection;
     };
     try {
+      checkStateFormat(options.stateDir, { stamp: options.access === undefined });
       const engine = new Engine({ ...options, redis: { ...options.redis, connect } });
       await engine.#trust.check(engine.#redis);
+      if (engine.newerFormat) throw new NewerFormat(engine.doubt);
       return engine;
     } catch (error) {
       for (const connection of connections) connection.disconnect();
@@ -282,6 +288,11 @@ export class Engine<Clients extends object = object> {
   /** Why nothing is started: Redis was flushed, rolled back or replaced. Undefined if it is trusted. */
   get doubt(): string | undefined {
     return this.#trust.doubt;
+  }
+
+  /** The reason for `doubt` is that a newer release has upgraded the data. */
+  get newerFormat(): boolean {
+    return this.#trust.newerFormat;
   }
 
   /**
@@ -367,7 +378,7 @@ export class Engine<Clients extends object = object> {
     return this.#worker.work(run);
   }
 
-  /** Like `work`, for the run and those that it started, until message of them can continue for now. */
+  /** Like `work`, for the run and those that it started, until none of them can continue for now. */
   async workRunTree(run: string): Promise<void> {
     for (;;) {
       const runTree = (await this.control.due()).filter((id) => id === run || id.startsWith(`${run}~`));

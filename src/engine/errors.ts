@@ -1,5 +1,6 @@
 /** Errors by which the engine stops working on something. Jobs never need to catch them. */
 import { PermanentError } from '../common/errors.ts';
+import type { StepConflict } from './replay-check.ts';
 
 /** The run has another owner or has ended: write nothing more. */
 export class FenceLost extends Error {
@@ -7,10 +8,16 @@ export class FenceLost extends Error {
   readonly retryable = false;
 }
 
-/** Redis was flushed, rolled back or replaced since this process last used it. */
+/** Redis was flushed, rolled back or replaced since this process last used it, or upgraded by a newer release. */
 export class RedisDistrusted extends Error {
   override readonly name = 'RedisDistrusted';
   readonly retryable = false;
+  /** Accepting this Redis would not help. */
+  readonly newerFormat: boolean;
+  constructor(message: string | undefined, { newerFormat = false } = {}) {
+    super(message);
+    this.newerFormat = newerFormat;
+  }
 }
 
 /** The run was cancelled. Thrown where a disruption would begin, so that the job can clean up. */
@@ -71,6 +78,8 @@ export interface Block {
   readonly wakeInMs?: number;
   /** It continues when the freeze ends. */
   readonly frozen?: true;
+  /** The step that does not match the journal. */
+  readonly conflict?: StepConflict;
   /** Outbox items that are posted when the run parks. */
   readonly mails?: readonly { readonly id: string; readonly body: string }[];
 }

@@ -6,9 +6,9 @@
  * parked, and the next owner replays it.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import type { z } from 'zod';
 import { messageOf } from '../common/errors.ts';
 import { HANDED_OVER, type StepDependencies } from './attempt.ts';
+import type { Continuation } from './definition.ts';
 import {
   type Block,
   Blocked,
@@ -18,8 +18,10 @@ import {
   RedisDistrusted,
   StepFailed,
 } from './errors.ts';
-import type { ChildEnd, EngineContext, Job, Json, Mail, Trigger } from './job.ts';
+import type { ChildEnd, EngineContext, Json, Mail, Trigger } from './job.ts';
 import type { StepRecord } from './journal.ts';
+import { ReplayCheck } from './replay-check.ts';
+import type { OptionValues } from './run-options.ts';
 import { Steps } from './step.ts';
 import { type WaitDependencies, Waits } from './waits.ts';
 
@@ -30,7 +32,15 @@ export interface AcquiredRun {
   readonly job: string;
   /** Digest of the definition that the run began with. */
   readonly definition: string;
+  /** The highest version of the job that has created or advanced it. */
+  readonly jobVersion: number;
+  /** Another definition has added steps to its journal. */
+  readonly jobChanged: boolean;
+  /** Digest of a definition that would have ended it too early, about which a person was asked. */
+  readonly endQuestioned: string | undefined;
   readonly options: Json;
+  /** The defaults that applied when it was created. */
+  readonly defaults: OptionValues;
   readonly trigger: Trigger;
   readonly acting: boolean;
   /** How often a person resumed it. */
@@ -46,8 +56,13 @@ export interface AcquiredRun {
 /** `lost`: another owner has the run, or Redis is not trusted; nothing more was written. */
 export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-decision' | 'queued' | 'lost';
 
-export type ExecutionDependencies = Omit<StepDependencies, 'runId' | 'resumes' | 'acting' | 'journal'> &
+export type ExecutionDependencies = Omit<
+  StepDependencies,
+  'runId' | 'resumes' | 'acting' | 'journal' | 'changedTo'
+> &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
+    /** Leaves the run to other daemons; false if all of them have tried it. */
+    readonly decline: (why: string) => Promise<boolean>;
     /** Creates a child run, or finds the existing one. */
     readonly makeChild: (child: ChildRun) => Promise<void>;
   };
@@ -68,6 +83,7 @@ export interface ChildRun {
 type Parking = Omit<Block, 'lease' | 'slot'> & {
   readonly leases?: readonly string[];
   readonly slots?: readonly string[];
+  readonly endQuestioned?: string;
 };
 
 /** `result`: what the job returned, as JSON. */
@@ -79,9 +95,11 @@ interface StatusUpdate {
   progress?: string;
 }
 
-export class Execution {
+export class Execution<Clients extends object> {
   readonly #run: AcquiredRun;
   readonly #deps: ExecutionDependencies;
+  readonly #continuation: Continuation<Clients>;
+  readonly #check: ReplayCheck;
   readonly #steps: Steps;
   readonly #waits: Waits;
   readonly #stopped = Promise.withResolvers<Parking | 'lost'>();
@@ -99,22 +117,23 @@ export class Execution {
   #update: StatusUpdate = { notes: {} };
   #updating: Promise<void> | undefined;
 
-  constructor(run: AcquiredRun, deps: ExecutionDependencies) {
+  constructor(run: AcquiredRun, continuation: Continuation<Clients>, deps: ExecutionDependencies) {
     this.#run = run;
     this.#deps = deps;
     const { id, resumes, acting, journal } = run;
-    this.#steps = new Steps({ ...deps, runId: id, resumes, acting, journal });
+    const { job, changed } = continuation;
+    const changedTo = changed ? (job.version ?? 1) : undefined;
+    this.#continuation = continuation;
+    this.#check = new ReplayCheck(journal, { changed, removedSteps: job.removedSteps });
+    this.#steps = new Steps({ ...deps, runId: id, resumes, acting, journal, changedTo }, this.#check);
     this.#waits = new Waits({ ...deps, steps: this.#steps, runId: id });
     if (run.cancel !== undefined) this.#steps.cancel(run.cancel);
     if (run.expired) this.expire();
   }
 
   /** Runs the job to its end or next wait, whatever it does. Resolves with the outcome. */
-  async work<Clients extends object>(
-    job: Job<z.ZodType, Clients>,
-    clients: () => Promise<Clients>,
-  ): Promise<Outcome> {
-    const body = this.#body(job, clients);
+  async work(clients: () => Promise<Clients>): Promise<Outcome> {
+    const body = this.#body(clients);
     try {
       const end = await Promise.race([body, this.#stopped.promise]);
       if (end === 'lost') return 'lost';
@@ -164,13 +183,10 @@ export class Execution {
     this.#settle();
   }
 
-  async #body<Clients extends object>(
-    job: Job<z.ZodType, Clients>,
-    clients: () => Promise<Clients>,
-  ): Promise<BodyEnd> {
+  async #body(clients: () => Promise<Clients>): Promise<BodyEnd> {
     try {
-      const options = job.options.parse(this.#run.options);
-      const ctx = this.#context(options);
+      const { job, options } = this.#continuation;
+      const ctx = this.#context(job.options.parse(options));
       if (this.#run.alone) await ctx.lease(`job ${this.#run.job}`, 'one run of it at a time');
       const result = await job.run({ ...(await clients()), ...ctx });
       return { error: undefined, result: result === undefined ? undefined : serializeResult(result) };
@@ -186,7 +202,7 @@ export class Execution {
 
   #context(options: unknown): EngineContext<unknown> {
     const steps = this.#steps;
-    const { id, trigger, acting } = this.#run;
+    const { id, trigger, acting, journal } = this.#run;
     return {
       options,
       runId: id,
@@ -196,6 +212,7 @@ export class Execution {
       log: this.#deps.runLog.log,
       now: () => steps.now,
       step: (key, options, fn) => this.#guarded(() => steps.run(key, options, fn)),
+      predates: (key, next) => !journal.has(key) && journal.has(next),
       waitUntil: (key, wait, look) => this.#guarded(() => this.#waits.until(key, wait, look)),
       sleep: (key, ms) => this.#guarded(() => this.#waits.sleep(key, ms)),
       approval: (key, question) => this.#guarded(() => this.#waits.approval(key, question)),
@@ -294,8 +311,11 @@ export class Execution {
     if (this.#over) return new Promise<never>(() => {});
     this.#inFlight += 1;
     try {
-      return await act();
+      const acting = act();
+      if (this.#check.held > 0) this.#settle();
+      return await acting;
     } catch (error) {
+      if (error instanceof Cancelled) this.#check.relax();
       if (error instanceof Blocked) this.#blocks.push(error.block);
       else if (error instanceof FenceLost || error instanceof RedisDistrusted) this.lose();
       else throw error;
@@ -310,8 +330,10 @@ export class Execution {
   /** Parks the run when something blocks it and nothing has been in flight for a turn of the event loop. */
   #settle(): void {
     // A later block calls this again.
-    if (!this.#handingOver && this.#blocks.length === 0) return;
+    if (!this.#handingOver && this.#blocks.length === 0 && this.#check.held === 0) return;
     setImmediate(() => {
+      // No branch is left that could reach the journalled steps which the held ones wait for.
+      if (this.#inFlight === this.#check.held) this.#check.release();
       if (this.#inFlight > 0 || (this.#over && !this.#handingOver)) return;
       const parking = this.#handingOver ? HANDED_OVER : joined(this.#blocks);
       if (parking !== undefined) this.#stopped.resolve(parking);
@@ -319,6 +341,9 @@ export class Execution {
   }
 
   async #park({ wakeInMs, ...parking }: Parking): Promise<Outcome> {
+    const isMismatch = parking.conflict !== undefined || parking.endQuestioned !== undefined;
+    if (isMismatch && (await this.#deps.decline('a daemon whose version of the job matches its steps')))
+      return 'waiting';
     const { alarms } = this.#deps.clock;
     if (wakeInMs !== undefined) alarms?.set(this.#run.id, wakeInMs);
     const { rest } = await this.#call('park-run', {
@@ -330,10 +355,12 @@ export class Execution {
   }
 
   async #end({ error, result }: BodyEnd): Promise<Outcome> {
-    const forgotten = error === undefined ? this.#steps.forgotten() : undefined;
-    if (forgotten !== undefined) {
-      const why = `a person: step "${forgotten}" was run by another version of this job, and the current version does not call it`;
-      return this.#park({ state: 'needs-decision', why });
+    const { definition } = this.#continuation;
+    const forgotten = error === undefined || this.#check.strict ? this.#check.forgotten : undefined;
+    if (forgotten !== undefined && this.#run.endQuestioned !== definition) {
+      const ends = error === undefined ? 'ends' : `fails (${this.#deps.sayable(messageOf(error))})`;
+      const why = `a person: step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it. Correct the job or check what that step left behind, then resume the run`;
+      return this.#park({ state: 'needs-decision', why, endQuestioned: definition });
     }
     if (error === undefined) {
       await this.#call('end-run', { state: 'succeeded', ...(result === undefined ? {} : { result }) });
@@ -360,7 +387,10 @@ export class Execution {
  * Combines the blocks of all branches: any of them may end the wait, and one that needs a person takes
  * precedence.
  */
-function joined(blocks: readonly Block[]): Parking | undefined {
+function joined(all: readonly Block[]): Parking | undefined {
+  // A branch that waits for its turn has not been replayed completely, so a conflict may still resolve itself.
+  const isQueued = all.some(({ lease, slot }) => (lease ?? slot) !== undefined);
+  const blocks = isQueued ? all.filter(({ conflict }) => conflict === undefined) : all;
   const first = blocks.find(({ state }) => state === 'needs-decision') ?? blocks[0];
   if (first === undefined) return undefined;
   const { lease: _, slot: __, ...parking } = first;

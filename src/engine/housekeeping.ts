@@ -212,7 +212,7 @@ export class Housekeeping {
     this.#loggedDoubt = why;
     this.#options.log.error('Redis is not trusted: nothing is started', {
       why,
-      next: 'nightshift accept-redis',
+      next: this.#options.trust.newerFormat ? 'upgrade this daemon' : 'nightshift accept-redis',
     });
   }
 }

@@ -67,6 +67,10 @@ export interface StepOptions<T> {
    * Cleanup steps are not disruptive.
    */
   readonly disruptive?: boolean;
+  /** The key or effect that this step had in earlier versions of the job. Runs that began it then keep its record. */
+  readonly formerly?: { readonly key?: string; readonly effect?: Effect };
+  /** Earlier versions of the job lacked this step, and runs that are already past it catch up on it. */
+  readonly added?: boolean;
 }
 
 /**
@@ -258,6 +262,11 @@ export interface EngineContext<Options> {
     fn: (scope: StepScope) => Promise<T>,
   ): Promise<T>;
   /**
+   * Whether this run passed the place of the step `key` before that step was added to the job. `next` is the key of a
+   * step that always follows it; the key of `approval(KEY)` is `approval KEY`.
+   */
+  predates(key: string, next: string): boolean;
+  /**
    * Acquires the exclusive lease `name`. Parks the run while another run holds it; first come, first served.
    * Kept until `release` or the end of the run. A replay does not acquire again what the run has released
    * since. Acquiring it twice in a run gives one lease.
@@ -306,6 +315,17 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly options: Schema;
   /** Time limit for a run, including waits. */
   readonly timeoutMs?: number;
+  /**
+   * A whole number, 1 by default. Raise it when steps change: daemons with a lower version then leave the runs that
+   * this one has created or advanced to other daemons.
+   */
+  readonly version?: number;
+  /** Keys of steps with an effect that earlier versions had and this one no longer calls. */
+  readonly removedSteps?: readonly (string | RegExp)[];
+  /** Converts the options of a run that an earlier version created. Called only if they do not fit `options`. */
+  readonly upgradeOptions?: (
+    stored: Readonly<Record<string, Json | undefined>>,
+  ) => Record<string, Json | undefined>;
   /** The return value is kept with the run, up to 64 KiB, and passed to the run that called it. */
   run(ctx: EngineContext<z.output<Schema>> & Clients): Promise<Json | void>;
 }

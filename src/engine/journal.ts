@@ -26,6 +26,19 @@ export interface StepRecord {
   readonly leavesTrace?: true;
   /** A person requested another run of it. */
   readonly again?: true;
+  /** A replay need not reach it: it was renamed, or it followed a failure that was resumed. */
+  readonly optional?: true;
+  /** Position of the first new step that a person declared to be different from this one. */
+  readonly reviewedAt?: number;
+}
+
+const STATES: readonly StepState[] = ['begun', 'done', 'skipped', 'failed', 'unknown'];
+const EFFECTS: readonly Effect[] = ['read', 'idempotent', 'verify', 'once'];
+
+/** The part of a record that only a newer release understands, such as `the state "undone"`, if there is one. */
+export function unknownPartOf({ state, effect }: StepRecord): string | undefined {
+  if (!STATES.includes(state)) return `the state "${state}"`;
+  return EFFECTS.includes(effect) ? undefined : `the effect "${effect}"`;
 }
 
 /** Larger results are stored beside the journal, compressed; anything above the cap is refused. */

@@ -20,6 +20,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Redis } from 'ioredis';
+import { DATA_FORMAT, formatRefusal } from './data-format.ts';
 import { RefusedError } from './errors.ts';
 
 interface Mark {
@@ -43,6 +44,7 @@ export class RedisTrust {
   #epoch = '';
   #seq = 0;
   #doubt: string | undefined;
+  #newerFormat = false;
   #saving: NodeJS.Timeout | undefined;
 
   constructor(file: string, metaKey: string, access?: Access) {
@@ -62,6 +64,10 @@ export class RedisTrust {
   get doubt(): string | undefined {
     return this.#doubt;
   }
+  /** The reason for the doubt is that a newer release has upgraded the data. */
+  get newerFormat(): boolean {
+    return this.#newerFormat;
+  }
 
   /** Compares Redis with the mark of this machine; without a mark, Redis is adopted. Safe to repeat. */
   async check(redis: Redis): Promise<void> {
@@ -69,6 +75,12 @@ export class RedisTrust {
     if (known === undefined && this.#access !== 'reads')
       await redis.hsetnx(this.#metaKey, 'epoch', randomUUID());
     const meta = await redis.hgetall(this.#metaKey);
+    const refusal = formatRefusal('Redis', meta.format);
+    this.#newerFormat = refusal !== undefined;
+    if (refusal !== undefined) {
+      this.#doubt = refusal;
+      return;
+    }
     const seq = Number(meta.seq ?? 0);
     const accepted = known !== undefined && parseEpochs(meta.replaces).includes(known.epoch);
     if (known === undefined || accepted || (meta.epoch === known.epoch && seq >= known.seq)) {
@@ -76,6 +88,8 @@ export class RedisTrust {
       this.#seq = accepted ? seq : Math.max(seq, this.#seq);
       this.#doubt = undefined;
       this.#saveSoon();
+      if (meta.format === undefined && this.#access === undefined)
+        await redis.hsetnx(this.#metaKey, 'format', DATA_FORMAT);
       return;
     }
     this.#epoch = known.epoch;

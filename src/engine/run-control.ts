@@ -10,6 +10,7 @@ import type { Answered, Json } from './job.ts';
 import { parseJournal, type StepRecord } from './journal.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { RedisTrust } from './redis-trust.ts';
+import { type StepConflict, settleConflict } from './replay-check.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 import type { CallScript } from './scripts.ts';
 import { tableIn } from './tables.ts';
@@ -86,11 +87,21 @@ export class RunControl {
 
   /** Records a person's decision on a step whose outcome is unknown; the run continues. */
   async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
-    const { state } = await this.#get(id);
-    const { journal, fence, killed } = await this.#journal(id);
+    const { state, steps } = await this.#get(id);
+    const { journal, fence, killed, conflict } = await this.#journal(id);
     if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has ended already (${state})`);
+    if (conflict?.key === step) {
+      const decision = {
+        happened,
+        value,
+        why: `${by} decided: ${happened} (${why})`,
+        at: new Date().toISOString(),
+      };
+      const records = serialized(Object.entries(settleConflict(journal, conflict, decision)));
+      return this.#amend(id, fence, { act: 'decide', by, why, records, jobChanged: true });
+    }
     const record = journal.get(step);
-    const open = [...journal].filter(([, one]) => one.state === 'unknown').map(([key]) => `"${key}"`);
+    const open = steps.filter((one) => one.state === 'unknown').map(({ key }) => `"${key}"`);
     if (record?.state !== 'unknown') {
       const hint =
         open.length === 0
@@ -247,12 +258,24 @@ export class RunControl {
     if (isOver(run.state)) throw new RefusedError(`${id} has ended already (${run.state})`);
   }
 
-  async #journal(id: string): Promise<{ journal: Map<string, StepRecord>; fence: string; killed: boolean }> {
+  async #journal(
+    id: string,
+  ): Promise<{
+    journal: Map<string, StepRecord>;
+    fence: string;
+    killed: boolean;
+    conflict: StepConflict | undefined;
+  }> {
     await this.#get(id);
     const { redis, prefix } = this.#options;
-    const [fence, killed] = await redis.hmget(`${prefix}:run:${id}`, 'fence', 'killed');
+    const [fence, killed, conflict] = await redis.hmget(`${prefix}:run:${id}`, 'fence', 'killed', 'conflict');
     const flat = Object.entries(await redis.hgetall(`${prefix}:run:${id}:journal`)).flat();
-    return { journal: parseJournal(flat), fence: fence ?? '', killed: killed === '1' };
+    return {
+      journal: parseJournal(flat),
+      fence: fence ?? '',
+      killed: killed === '1',
+      conflict: conflict ? (JSON.parse(conflict) as StepConflict) : undefined,
+    };
   }
 
   async #amend(id: string, expect: string, change: object): Promise<void> {
@@ -282,14 +305,22 @@ function rewind(
   if (failed === undefined) return { records: {}, drop: [] };
   const later = [...journal].filter(([, record]) => record.n > failed.n);
   const again = [[failedStep ?? '', { ...failed, again: true }] as const];
-  const asked = later
-    .filter(([, { effect }]) => effect === 'verify')
-    .map(([key, record]) => [key, { ...record, state: 'begun' }] as const);
+  // These may have been the cleanup after the failure, which is not needed if the step succeeds now.
+  const kept = later
+    .filter(([, { effect }]) => effect === 'verify' || effect === 'once')
+    .map(
+      ([key, record]) =>
+        [
+          key,
+          { ...record, state: record.effect === 'verify' ? 'begun' : record.state, optional: true },
+        ] as const,
+    );
   const drop = later
     .filter(([, { effect }]) => effect === 'read' || effect === 'idempotent')
     .map(([key]) => key);
-  return {
-    records: Object.fromEntries([...again, ...asked].map(([key, record]) => [key, JSON.stringify(record)])),
-    drop,
-  };
+  return { records: serialized([...again, ...kept]), drop };
+}
+
+function serialized(records: readonly (readonly [string, StepRecord])[]): Record<string, string> {
+  return Object.fromEntries(records.map(([key, record]) => [key, JSON.stringify(record)]));
 }

@@ -1,7 +1,8 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
 import type { Effect, Json, Note, Report, Trigger } from './job.ts';
-import { parseJournal, type StepState } from './journal.ts';
+import { parseJournal, type StepRecord, type StepState, unknownPartOf } from './journal.ts';
+import { describeConflict, type StepConflict } from './replay-check.ts';
 
 export const RUN_STATES = [
   'queued',
@@ -148,7 +149,7 @@ export class Runs {
       // The end of a child wakes the run. If the run was read before and the child after, the run would seem
       // to wait for a child that has ended.
       const [state, claims] = await this.#redis.hmget(`${this.#prefix}:run:${id}`, 'state', 'claims');
-      if (state === run.state && Number(claims) === run.claims) return run;
+      if (knownState(state) === run.state && Number(claims) === run.claims) return run;
     }
   }
 
@@ -171,15 +172,10 @@ export class Runs {
       ...(fields.report === undefined ? {} : { report: JSON.parse(fields.report) as Report }),
       children: (await Promise.all(started)).flat(),
       notes: Object.values(notes).map((note) => JSON.parse(note) as Note),
-      steps: steps.map(([key, { state, effect, tries, startedAt, endedAt, why }]) => ({
-        key,
-        state,
-        effect,
-        tries,
-        startedAt,
-        ...(endedAt === undefined ? {} : { endedAt }),
-        ...(why === undefined ? {} : { why }),
-      })),
+      steps: withConflict(
+        steps.map(([key, record]) => viewOf(key, record)),
+        fields,
+      ),
       claims: Number(fields.claims),
       resumes: Number(fields.resumes ?? 0),
     };
@@ -187,9 +183,8 @@ export class Runs {
 
   /** The state of the run; undefined if there is none with that id. */
   async state(id: string): Promise<RunState | undefined> {
-    return ((await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state')) ?? undefined) as
-      | RunState
-      | undefined;
+    const state = await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state');
+    return state === null ? undefined : knownState(state);
   }
 
   /** Ids of the runs that have not ended. */
@@ -228,7 +223,8 @@ export class Runs {
       for (const [i, { id }] of places.entries()) {
         const fields = rows[i] ?? {};
         place = places[i];
-        if (fields.state === undefined || (state !== undefined && fields.state !== state)) continue;
+        if (fields.state === undefined || (state !== undefined && knownState(fields.state) !== state))
+          continue;
         runs.push(summaryOf(id, fields));
         if (runs.length === limit) return withNext(runs, place);
       }
@@ -296,6 +292,52 @@ export class Runs {
   }
 }
 
+/** A run in a state that this release does not know is waiting for one that does. */
+function knownState(state: string | null | undefined): RunState {
+  return RUN_STATES.find((known) => known === state) ?? 'waiting';
+}
+
+function viewOf(key: string, record: StepRecord): StepView {
+  const { state, effect, tries, startedAt, endedAt, why } = record;
+  const unknown = unknownPartOf(record);
+  if (unknown !== undefined)
+    return {
+      key,
+      state: 'begun',
+      effect: 'once',
+      tries,
+      startedAt,
+      why: `a newer Nightshift gave it ${unknown}`,
+    };
+  return {
+    key,
+    state,
+    effect,
+    tries,
+    startedAt,
+    ...(endedAt === undefined ? {} : { endedAt }),
+    ...(why === undefined ? {} : { why }),
+  };
+}
+
+/** A step that does not match the journal is shown, and decided, like one whose outcome is unknown. */
+function withConflict(steps: StepView[], fields: Record<string, string>): StepView[] {
+  if (fields.conflict === undefined || fields.state !== 'needs-decision') return steps;
+  const conflict = JSON.parse(fields.conflict) as StepConflict;
+  const { key, effect } = conflict;
+  return [
+    ...steps.filter((step) => step.key !== key),
+    {
+      key,
+      state: 'unknown',
+      effect,
+      tries: 0,
+      startedAt: iso(fields.waitingSince ?? 0),
+      why: describeConflict(conflict),
+    },
+  ];
+}
+
 function withNext(runs: RunSummary[], next: RunPlace | undefined): RunPage {
   return next === undefined ? { runs } : { runs, next };
 }
@@ -328,7 +370,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
   return {
     id,
     job: fields.job ?? '',
-    state: fields.state as RunState,
+    state: knownState(fields.state),
     trigger: JSON.parse(fields.trigger ?? '{}') as Trigger,
     options: JSON.parse(fields.options ?? '{}') as Json,
     acting: fields.acting === '1',
@@ -339,11 +381,19 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
       ? {}
       : { progress: JSON.parse(progress) as NonNullable<RunSummary['progress']> }),
     ...waitingOf(fields),
+    ...(knownState(fields.state) === fields.state
+      ? {}
+      : {
+          waiting: {
+            for: `a newer Nightshift that knows the state "${fields.state}"`,
+            since: iso(fields.waitingSince ?? fields.createdAt ?? 0),
+          },
+        }),
     ...(parent === undefined ? {} : { parent }),
     ...(cancel === undefined ? {} : { cancel }),
     ...(error === undefined ? {} : { error }),
     ...(failedStep === undefined ? {} : { failedStep }),
-    ...(owner === undefined ? {} : { owner }),
+    ...(owner ? { owner } : {}),
     definition: fields.definition ?? '',
   };
 }

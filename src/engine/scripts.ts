@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
+import { DATA_FORMAT } from './data-format.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
 import type { RedisTrust } from './redis-trust.ts';
 
@@ -18,6 +19,7 @@ export type ScriptName =
   | 'cancel'
   | 'acquire-run'
   | 'create-run'
+  | 'decline-run'
   | 'end-run'
   | 'finish-step'
   | 'forget-instants'
@@ -80,11 +82,15 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
     const script = scripts.get(name);
     if (script === undefined) throw new Error(`unknown script ${name}`);
     const run = (): Promise<unknown[]> => {
-      const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq });
+      const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq, format: DATA_FORMAT });
       return blob === undefined ? script(prefix, json) : script(prefix, json, blob);
     };
     const answer = await retryWhileUnavailable(run);
     const [verdict, seq] = answer;
+    if (verdict === 'FORMAT') {
+      await trust.check(redis);
+      throw new RedisDistrusted(trust.doubt, { newerFormat: true });
+    }
     if (verdict === 'EPOCH' || verdict === 'ROLLBACK') {
       trust.distrust();
       throw new RedisDistrusted(trust.doubt);

@@ -15,6 +15,7 @@ import { Blocked, Cancelled, CancelledInDoubt, Halted, MisuseError, StepFailed }
 import type { Json, Retry, StepOptions, StepScope, Verdict } from './job.ts';
 import { digestOf, type StepRecord, unpack } from './journal.ts';
 import { messageIdOf, toOutboxItems } from './outbox.ts';
+import { describeConflict, type ReplayCheck, type StepConflict } from './replay-check.ts';
 
 /** A dry run is watched by a person and easily repeated, so it retries less. */
 const DRY_RUN_TRIES = 2;
@@ -25,11 +26,13 @@ type Outcome<T> = Exclude<Verdict<T>, { happened: 'failed' }>;
 export class Steps {
   readonly #deps: StepDependencies;
   readonly #attempts: Attempts;
+  readonly #check: ReplayCheck;
   readonly #asked = new Set<string>();
   /** Journal position of the next new step. Concurrent steps never share one; dropped steps leave gaps. */
   #next: number;
 
-  constructor(deps: StepDependencies) {
+  constructor(deps: StepDependencies, check: ReplayCheck) {
+    this.#check = check;
     this.#deps = deps;
     this.#attempts = new Attempts(deps);
     this.#next = Math.max(-1, ...[...deps.journal.values()].map(({ n }) => n)) + 1;
@@ -49,11 +52,6 @@ export class Steps {
   /** True while the function of a step is running. */
   get acting(): boolean {
     return this.#attempts.acting;
-  }
-
-  /** A journalled step that the job did not call, which means that its code has changed since. */
-  forgotten(): string | undefined {
-    return [...this.#deps.journal.keys()].find((key) => !this.#asked.has(key));
   }
 
   /** Revokes running disruptions; no new one begins. */
@@ -77,10 +75,21 @@ export class Steps {
   }
 
   /** See `EngineContext.step`. Throws `Blocked` when the run must be parked. */
-  async run<T>(key: string, options: StepOptions<T>, fn: (scope: StepScope) => Promise<T>): Promise<T> {
+  async run<T>(name: string, options: StepOptions<T>, fn: (scope: StepScope) => Promise<T>): Promise<T> {
+    const { journal } = this.#deps;
+    const { effect, formerly = {} } = options;
+    // Remote effects are named after the key, so a renamed step keeps the one that it began with.
+    const key =
+      !journal.has(name) && formerly.key !== undefined && journal.has(formerly.key) ? formerly.key : name;
     this.#permit(key, options);
+    this.#check.reach(key);
     const inputs = options.inputs === undefined ? undefined : digestOf(options.inputs);
-    const record = this.#deps.journal.get(key);
+    const record = journal.get(key);
+    if (record === undefined && this.#check.mightRepeat(options) !== undefined) {
+      await this.#check.hold();
+      const earlier = this.#check.mightRepeat(options);
+      if (earlier !== undefined) throw blockedBy({ key, effect, inputs, earlier });
+    }
     const attempt: Attempt<T> = {
       key,
       options,
@@ -91,10 +100,8 @@ export class Steps {
       tries: record?.tries ?? 0,
     };
     if (record === undefined || record.again) return this.#try(attempt);
-    if (record.effect !== options.effect || record.inputs !== inputs) {
-      const why = `a person: step "${key}" differs from when it ran: the job or its inputs have changed`;
-      throw new Blocked({ state: 'needs-decision', why });
-    }
+    if ((record.effect !== effect && record.effect !== formerly.effect) || record.inputs !== inputs)
+      throw blockedBy({ key, effect, inputs, earlier: key });
     switch (record.state) {
       case 'done':
       case 'skipped':
@@ -270,4 +277,9 @@ export class Steps {
       throw new MisuseError(`step "${key}" would change something in a dry run`);
     }
   }
+}
+
+function blockedBy(conflict: StepConflict): Blocked {
+  const why = `a person to say whether "${conflict.key}" happened: ${describeConflict(conflict)}`;
+  return new Blocked({ state: 'needs-decision', why, conflict });
 }

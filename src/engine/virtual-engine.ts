@@ -58,7 +58,13 @@ const ENDS: ReadonlySet<Outcome | 'refused'> = new Set(['succeeded', 'failed', '
  * between two renewals or sleep with its machine. Nothing needs to be completed at the end, because no real
  * system is affected.
  */
-const TIMINGS: Partial<Timings> = { leaseMs: 86_400_000, renewMs: 12_000, graceMs: 3_600_000, drainMs: 0 };
+const TIMINGS: Partial<Timings> = {
+  leaseMs: 86_400_000,
+  renewMs: 12_000,
+  graceMs: 3_600_000,
+  drainMs: 0,
+  declineMs: 0,
+};
 
 /** See `Engine.open`. The caller closes its `engine`. */
 export async function openVirtualEngine<Clients extends object>(

@@ -2,12 +2,12 @@
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
 import type { Clock } from './clock.ts';
-import { type Revive, resolveJob } from './definition.ts';
+import { type Continuation, continuationOf, type Revive } from './definition.ts';
 import { type Moment, momentNow } from './elapsed.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
 import { type AcquiredRun, type ChildRun, Execution, type Outcome } from './execution.ts';
 import type { Answered, ChildEnd, Json, Log, Mail, Question, Trigger } from './job.ts';
-import { parseJournal } from './journal.ts';
+import { digestOf, parseJournal } from './journal.ts';
 import { Lease } from './lease.ts';
 import type { Registry } from './registry.ts';
 import type { RunLogs } from './run-log.ts';
@@ -19,7 +19,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly call: CallScript;
   readonly redis: Redis;
   readonly prefix: string;
-  readonly timings: { readonly leaseMs: number; readonly renewMs: number };
+  readonly timings: { readonly leaseMs: number; readonly renewMs: number; readonly declineMs: number };
   readonly logs: RunLogs;
   /** Removes secrets from a text. */
   readonly redact: (text: string) => string;
@@ -47,7 +47,7 @@ const MAX_ERROR_LENGTH = 4000;
 export class Worker<Clients extends object> {
   readonly #options: WorkerOptions<Clients>;
   readonly #inHand = new Map<string, Promise<Worked>>();
-  readonly #executions = new Set<Execution>();
+  readonly #executions = new Set<Execution<Clients>>();
   /** Runs that were lost because Redis did not respond, and not through their own fault. */
   readonly #cutOff = new Set<string>();
   #leaving = false;
@@ -83,7 +83,7 @@ export class Worker<Clients extends object> {
   }
 
   async #work(id: string): Promise<Worked> {
-    const { call, node, timings, log } = this.#options;
+    const { call, node, timings } = this.#options;
     const patienceMs = Math.max(0, Math.ceil(timings.leaseMs - (performance.now() - this.#reachableSince)));
     const acquiredAt = momentNow();
     try {
@@ -91,6 +91,7 @@ export class Worker<Clients extends object> {
         run: id,
         node,
         leaseMs: timings.leaseMs,
+        worker: this.#identity(),
         patienceMs,
         mostLosses: this.#options.mostLosses,
         ...(this.#cutOff.delete(id) ? { cutOff: true } : {}),
@@ -98,17 +99,48 @@ export class Worker<Clients extends object> {
       if (answer.verdict !== 'OK') return 'refused';
       this.#options.clock.alarms?.clear(id);
       const run = parseAcquired(id, answer);
-      const found = await resolveJob(run, this.#options);
-      if ('lacks' in found) {
-        log.error('no job definition for this run', { run: id, job: run.job, why: found.lacks });
-        await call('park-run', { run: id, fence: run.fence, state: 'needs-decision', why: found.lacks });
-        return 'needs-decision';
-      }
-      return await this.#execute(run, found.job, acquiredAt);
+      const found = await continuationOf(run, this.#options);
+      return await ('lacks' in found
+        ? this.#giveBack(run, found.lacks)
+        : this.#execute(run, found, acquiredAt));
     } catch (error) {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'refused';
       throw error;
     }
+  }
+
+  /** This process with the jobs that it has now: after a reload it tries the runs that it declined again. */
+  #identity(): string {
+    const { node, jobs } = this.#options;
+    return `${node}/${digestOf([...jobs.values()].map(({ name, definition }) => name + definition))}`;
+  }
+
+  /** Leaves a run that this process cannot execute to other daemons, and to a person if none takes it in time. */
+  async #giveBack(run: AcquiredRun, why: string): Promise<Outcome> {
+    const { call, log } = this.#options;
+    const owned = { run: run.id, fence: run.fence };
+    if (run.cancel !== undefined && run.journal.size === 0) {
+      await call('end-run', { ...owned, state: 'cancelled', error: `cancelled by ${run.cancel}` });
+      return 'cancelled';
+    }
+    if (await this.#decline(run, { why, patient: true })) return 'waiting';
+    log.error('no daemon can continue this run', { run: run.id, waitsFor: why });
+    await call('park-run', { ...owned, state: 'needs-decision', why, cancelKnown: true });
+    return 'needs-decision';
+  }
+
+  /** False if it is time to ask a person instead. `patient`: also waits for daemons that have yet to start. */
+  async #decline({ id, fence }: AcquiredRun, reason: { why: string; patient: boolean }): Promise<boolean> {
+    const { call, log, timings } = this.#options;
+    const { verdict } = await call('decline-run', {
+      run: id,
+      fence,
+      worker: this.#identity(),
+      declineMs: timings.declineMs,
+      ...reason,
+    });
+    if (verdict === 'OK') log.info('leaving a run to other daemons', { run: id, waitsFor: reason.why });
+    return verdict === 'OK';
   }
 
   /**
@@ -133,7 +165,7 @@ export class Worker<Clients extends object> {
 
   async #execute(
     run: AcquiredRun,
-    job: Parameters<Execution['work']>[0],
+    continuation: Continuation<Clients>,
     acquiredAt: Moment,
   ): Promise<Outcome> {
     const {
@@ -157,7 +189,8 @@ export class Worker<Clients extends object> {
     if (runLog.lost !== undefined)
       log.error('the log of a run cannot be written', { run: run.id, why: runLog.lost });
     const lease = this.#leaseOf(run, acquiredAt, () => execution);
-    const execution: Execution = new Execution(run, {
+    const execution: Execution<Clients> = new Execution(run, continuation, {
+      decline: (why) => this.#decline(run, { why, patient: false }),
       lease,
       call: (name, args, blob) => call(name, { run: run.id, fence: run.fence, ...args }, blob),
       redis,
@@ -179,7 +212,7 @@ export class Worker<Clients extends object> {
     this.#executions.add(execution);
     if (this.#leaving) execution.handOver();
     try {
-      const outcome = await execution.work(job, () =>
+      const outcome = await execution.work(() =>
         // The permissions of a run are those of its first ancestor, whose job its id begins with.
         clientsFor({ job: run.id.split('~')[0] ?? run.job, acting: run.acting, log: runLog.log }),
       );
@@ -202,7 +235,7 @@ export class Worker<Clients extends object> {
   }
 
   /** Creates the lease of a run. Each renewal also reports cancel, halt, deadline and loss of the run. */
-  #leaseOf(run: AcquiredRun, acquiredAt: Moment, executionOf: () => Execution): Lease {
+  #leaseOf(run: AcquiredRun, acquiredAt: Moment, executionOf: () => Execution<Clients>): Lease {
     const { call, timings, log } = this.#options;
     const renew = async (): Promise<boolean> => {
       const execution = executionOf();
@@ -233,6 +266,10 @@ function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
     fence,
     job: fields.get('job') ?? '',
     definition: fields.get('definition') ?? '',
+    jobVersion: Number(fields.get('jobVersion') ?? 1),
+    jobChanged: fields.has('jobChanged'),
+    endQuestioned: fields.get('endQuestioned'),
+    defaults: JSON.parse(fields.get('defaults') ?? '{}') as AcquiredRun['defaults'],
     options: JSON.parse(fields.get('options') ?? '{}') as Json,
     trigger: JSON.parse(fields.get('trigger') ?? '{}') as Trigger,
     acting: fields.get('acting') === '1',

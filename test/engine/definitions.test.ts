@@ -96,7 +96,10 @@ it.each([
 ])('that $what has the run wait for a person', async ({ lose, revive, says }) => {
   const id = await halfDone('old');
   await lose();
-  const { engine } = await testBed.engine({}, { jobs: new Map([['say', stored('new')]]), revive });
+  const { engine } = await testBed.engine(
+    {},
+    { jobs: new Map([['say', stored('new')]]), revive, timings: { leaseMs: 300, renewMs: 75, declineMs: 0 } },
+  );
 
   await eventually('parking', async () => (await engine.work(id)) === 'needs-decision');
 

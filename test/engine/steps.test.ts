@@ -483,7 +483,7 @@ describe('a run', () => {
     it('parks when another version of the job no longer asks for a step, or declares it otherwise', async () => {
       let version = 1;
       const { engine } = await engineFor(async (ctx) => {
-        if (version < 3) await ctx.step('old', { effect: 'read', inputs: { version } }, async () => {});
+        if (version < 3) await ctx.step('old', { effect: 'idempotent', inputs: { version } }, async () => {});
         await ctx.step('stuck', { effect: 'once', timeoutMs: version === 1 ? 10 : 1000 }, () =>
           version === 1 ? new Promise<void>(() => {}) : Promise.resolve(),
         );

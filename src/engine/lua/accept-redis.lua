@@ -1,11 +1,14 @@
 -- Accepts a Redis that lost data: a new epoch begins. Open runs may have done more than their journals say,
 -- so each waits for a person. Safe to repeat if the reply was lost.
+if distrust() == 'FORMAT' then return { 'FORMAT' } end
 local meta = redis.call('HMGET', key('meta'), 'epoch', 'replaces')
 local replaces = meta[2] and cjson.decode(meta[2]) or {}
 for _, epoch in ipairs(args.replaces) do replaces[#replaces + 1] = epoch end
 if meta[1] and meta[1] ~= args.newEpoch then replaces[#replaces + 1] = meta[1] end
 redis.call('HSET', key('meta'), 'epoch', args.newEpoch, 'replaces', cjson.encode(replaces))
 redis.call('HSETNX', key('meta'), 'seq', 0)
+-- Scheduled runs since the copy was made may have happened, so schedules begin now and catch up on nothing.
+for _, schedule in ipairs(redis.call('HKEYS', key('cursor'))) do redis.call('HSET', key('cursor'), schedule, now_ms) end
 local parked = 0
 for _, run in ipairs(redis.call('ZRANGE', key('open'), 0, -1)) do
   local hash = run_key(run)

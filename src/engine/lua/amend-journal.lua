@@ -15,12 +15,14 @@ for _, step in ipairs(args.drop or {}) do redis.call('HDEL', hash .. ':journal',
 -- very run.
 if terminal[was[1]] then redis.call('UNLINK', hash .. ':released') end
 redis.call('HSET', hash, 'said', args.nonce)
-redis.call('HDEL', hash, 'endedAt', 'error', 'failedStep', 'losses', 'killed', 'killedIn')
+redis.call('HDEL', hash, 'endedAt', 'error', 'failedStep', 'losses', 'killed', 'killedIn', 'conflict', 'declinedBy', 'declinedUntil')
+if args.jobChanged then redis.call('HSET', hash, 'jobChanged', '1') end
 if args.act == 'resume' then
   redis.call('HDEL', hash, 'cancel')
   redis.call('HINCRBY', hash, 'resumes', 1)
 end
 if args.act == 'resume' or terminal[was[1]] then set_deadline(args.run) end
+reserve(args.run, now_ms)
 requeue(args.run)
 audit(args.run, args.act, args.by, args.why)
 return { 'OK', next_seq() }

@@ -8,6 +8,11 @@ if args.disruptive then
   local mode = redis.call('HMGET', key('meta'), 'mode', 'modeWhy')
   if mode[1] and mode[1] ~= '' then return { 'FROZEN', 0, mode[2] or '' } end
 end
-redis.call('HSET', hash .. ':journal', args.key, args.record)
+local is_new = redis.call('HSET', hash .. ':journal', args.key, args.record) == 1
+-- From now on the journal has steps of another version of the job than the one that the run began with.
+if is_new and args.changedTo then
+  redis.call('HSET', hash, 'jobVersion', args.changedTo, 'jobChanged', '1')
+  reserve(args.run, tonumber(redis.call('ZSCORE', key('open'), args.run)))
+end
 redis.call('ZADD', hash .. ':steps', now_ms + args.timeoutMs, args.key)
 return { 'OK', next_seq() }

@@ -7,8 +7,10 @@ if held[1] == args.fence and held[2] ~= 'running' and not terminal[held[2]] then
 end
 local stop = fenced(args.run)
 if stop then return { stop } end
-redis.call('HDEL', hash, 'owner', 'leaseUntil')
-redis.call('DEL', hash .. ':steps')
+disown(args.run)
+redis.call('HDEL', hash, 'declinedBy', 'declinedUntil')
+if args.conflict then redis.call('HSET', hash, 'conflict', cjson.encode(args.conflict)) end
+if args.endQuestioned then redis.call('HSET', hash, 'endQuestioned', args.endQuestioned) end
 post(args.mails)
 if args.state == 'queued' then
   requeue(args.run)

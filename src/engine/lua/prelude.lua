@@ -14,7 +14,8 @@ local function text(number) return string.format('%.0f', number) end
 
 -- A flushed Redis has no epoch or a new one; a rolled-back one has a lower count than the caller saw.
 local function distrust()
-  local meta = redis.call('HMGET', key('meta'), 'epoch', 'seq')
+  local meta = redis.call('HMGET', key('meta'), 'epoch', 'seq', 'format')
+  if (tonumber(meta[3] or '1') or math.huge) > args.format then return 'FORMAT' end
   if meta[1] ~= args.epoch then return 'EPOCH' end
   if tonumber(meta[2] or '0') < args.mark then return 'ROLLBACK' end
   return nil
@@ -27,6 +28,32 @@ local function audit(run, act, by, why)
 end
 
 local terminal = { succeeded = true, failed = true, cancelled = true, quarantined = true }
+-- A run in any other state belongs to a newer release, and is left alone.
+local open_state = { queued = true, running = true, waiting = true, ['needs-decision'] = true }
+
+local function contains(whole, part) return string.find(whole, part, 1, true) ~= nil end
+
+local function live_daemons() return redis.call('ZRANGEBYSCORE', key('nodes'), now_ms, '+inf') end
+
+-- Legacy daemons are those of the first release. They know no job versions and never decline a run.
+local function is_legacy(node) return redis.call('SISMEMBER', key('nodes', 'versioned'), node) == 0 end
+
+-- A legacy daemon stays away only from runs that seem to have an owner. So a run that a later release created
+-- or advanced is reserved: its owner is '' while it has none, and `leaseUntil` lies ahead. The reservation runs
+-- out soon after the last newer daemon has gone, unless the run needs a later version of its job.
+local RESERVE_MS, FOREVER_MS = 30000, 100 * 365 * 86400000
+local function reserve(run, from_ms)
+  local version = tonumber(redis.call('HGET', run_key(run), 'jobVersion') or '0')
+  if version == 0 then return end
+  redis.call('HSETNX', run_key(run), 'owner', '')
+  redis.call('HSET', run_key(run), 'leaseUntil', text(from_ms + (version > 1 and FOREVER_MS or RESERVE_MS)))
+end
+
+local function disown(run)
+  redis.call('HDEL', run_key(run), 'owner', 'leaseUntil')
+  redis.call('DEL', run_key(run) .. ':steps')
+  reserve(run, now_ms)
+end
 
 -- Larger than any earlier fence, even after a rollback of Redis, because it follows the time.
 local function next_fence(run)
@@ -60,6 +87,13 @@ end
 
 local function wake(run, at)
   redis.call('ZADD', key('open'), at or now_ms, run)
+end
+
+-- Starts or renews the lease of a run's owner. The lease ends when the run is due again.
+local function extend_lease(run)
+  redis.call('HSET', run_key(run), 'leaseUntil', now_ms + args.leaseMs)
+  reserve(run, now_ms + args.leaseMs)
+  wake(run, now_ms + args.leaseMs)
 end
 
 -- Queues a waiting run. Its next owner replays it, and either finds what it waited for or waits again.
@@ -161,7 +195,9 @@ end
 local function create_run()
   local hash = run_key(args.run)
   redis.call('HSET', hash, 'job', args.job, 'state', 'queued', 'createdAt', now_ms, 'fence', '0', 'claims', 0, 'nonce', args.nonce,
-    'options', args.options, 'trigger', args.trigger, 'acting', args.acting, 'definition', args.definition)
+    'options', args.options, 'trigger', args.trigger, 'acting', args.acting, 'definition', args.definition,
+    'jobVersion', args.jobVersion, 'defaults', args.defaults)
+  reserve(args.run, now_ms)
   if args.timeoutMs then redis.call('HSET', hash, 'timeoutMs', text(args.timeoutMs)) end
   set_deadline(args.run)
   if args.alone then redis.call('HSET', hash, 'alone', '1') end
@@ -262,6 +298,7 @@ function cancel(run, by, why)
   local is = redis.call('HMGET', hash, 'state', 'claims')
   if not is[1] or terminal[is[1]] then return end
   redis.call('HSET', hash, 'cancel', by .. ': ' .. why)
+  redis.call('HDEL', hash, 'declinedUntil')
   audit(run, 'cancel', by, why)
   cancel_called(run, by, why)
   if is[2] == '0' then

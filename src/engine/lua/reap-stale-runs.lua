@@ -20,8 +20,7 @@ local function follow_clock(by)
   for _, run in ipairs(redis.call('ZRANGE', key('open'), 0, -1)) do
     local hash = run_key(run)
     if redis.call('HGET', hash, 'state') == 'running' then
-      redis.call('HSET', hash, 'leaseUntil', now_ms + args.leaseMs)
-      wake(run, now_ms + args.leaseMs)
+      extend_lease(run)
     elseif by < 0 then
       redis.call('ZINCRBY', key('open'), by, run)
     end
@@ -53,7 +52,7 @@ end
 local function reap(run)
   local hash = run_key(run)
   local was = redis.call('HMGET', hash, 'state', 'claims')
-  if not was[1] or terminal[was[1]] then return false end
+  if not open_state[was[1]] then return false end
 
   local noticed = redis.call('HEXISTS', hash, 'expiredAt') == 1
   local expired = expire(run)
@@ -75,8 +74,7 @@ local function reap(run)
   local step = redis.call('ZRANGE', hash .. ':steps', 0, 0, 'WITHSCORES')
   if was[1] ~= 'running' or not step[2] or tonumber(step[2]) + args.graceMs >= now_ms then return false end
   redis.call('HSET', hash, 'fence', next_fence(run))
-  redis.call('HDEL', hash, 'owner', 'leaseUntil')
-  redis.call('DEL', hash .. ':steps')
+  disown(run)
   requeue(run)
   audit(run, 'seize', args.node, 'step ' .. step[1] .. ' exceeded its time limit')
   return true
@@ -95,10 +93,30 @@ local function alert_long_wait(run)
   raise('waiting', { job = job, run = run, state = state, why = why, since = tonumber(since), promised = tonumber(promised or nil) })
 end
 
+-- Records that the caller is not a legacy daemon, and returns whether one is running.
+local function register()
+  local versioned = key('nodes', 'versioned')
+  for _, node in ipairs(redis.call('SMEMBERS', versioned)) do
+    if not redis.call('ZSCORE', key('nodes'), node) then redis.call('SREM', versioned, node) end
+  end
+  redis.call('SADD', versioned, args.node)
+  for _, node in ipairs(live_daemons()) do
+    if is_legacy(node) then return true end
+  end
+  return false
+end
+
+local function renew_reservation(run)
+  local is = redis.call('HMGET', run_key(run), 'state', 'leaseUntil')
+  if is[1] ~= 'running' and tonumber(is[2] or '0') < now_ms + RESERVE_MS / 2 then reserve(run, now_ms) end
+end
+
+local beside_legacy = register()
 local by = clock_was_set()
 if by ~= 0 then follow_clock(by) end
 local reaped = 0
 for _, run in ipairs(redis.call('ZRANGE', key('open'), 0, -1)) do
+  if beside_legacy then renew_reservation(run) end
   if reap(run) then reaped = reaped + 1 else alert_long_wait(run) end
 end
 return { 'OK', reaped > 0 and next_seq() or redis.call('HGET', key('meta'), 'seq') }

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Alertmanager, Matchers } from '../common/monitoring.ts';
 import { shellQuote } from '../common/shell-quote.ts';
-import { MonitoringError, type MonitoringSettings, openMonitoring } from './monitoring-http.ts';
+import { HttpError } from './http/error.ts';
+import { type JsonApiSettings, openJsonApi } from './http/json-api.ts';
 
 const Alerts = z.array(z.object({ labels: z.record(z.string(), z.string()), startsAt: z.string() }));
 
@@ -27,8 +28,8 @@ const Silences = z.array(
 type Silence = z.output<typeof Silences>[number];
 
 /** Sends no request before the first call. */
-export function openAlertmanager(settings: MonitoringSettings): Alertmanager {
-  const request = openMonitoring('Alertmanager', settings);
+export function openAlertmanager(settings: JsonApiSettings): Alertmanager {
+  const request = openJsonApi('Alertmanager', settings);
 
   /** `createdBy` holds the mark, which neither people nor other runs use. */
   async function unexpired(mark: string): Promise<Silence[]> {
@@ -89,7 +90,7 @@ export function openAlertmanager(settings: MonitoringSettings): Alertmanager {
     try {
       await request({ method: 'DELETE', path: `/api/v2/silence/${id}`, answer: z.unknown() });
     } catch (error) {
-      if (!(error instanceof MonitoringError) || error.status !== 404) throw error;
+      if (!(error instanceof HttpError) || error.status !== 404) throw error;
     }
   }
 }

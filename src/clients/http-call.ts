@@ -1,58 +1,37 @@
-/** HTTP calls of jobs. Implements the `CallHttp` port. */
-import { messageOf } from '../common/errors.ts';
+/** HTTP calls of jobs. Implements the `CallHttp` port. Errors name only the host, because the URL may hold a token. */
+import { readFile } from 'node:fs/promises';
+import { readingFault } from '../common/errors.ts';
 import type { CallHttp } from '../common/http-call.ts';
 import { assertMayAct } from '../common/step-guard.ts';
+import { readStart } from './http/body.ts';
+import { openHttpClient } from './http/client.ts';
+import { HttpError, isTlsError, noResponse } from './http/error.ts';
 
-/** A call without a response. The message names only the host, because the URL may hold a token. */
-export class HttpCallError extends Error {
-  override readonly name = 'HttpCallError';
-  readonly retryable: boolean;
-  /** The request may have reached the server. */
-  readonly sent: boolean;
+const MAX_LENGTH = 1024 * 1024;
 
-  constructor(message: string, how: { retryable: boolean; sent: boolean; cause?: unknown }) {
-    super(message, { cause: how.cause });
-    this.retryable = how.retryable;
-    this.sent = how.sent;
-  }
-}
-
-const MOST_CHARACTERS = 1024 * 1024;
-/** The server was not reached, or could not prove its identity. */
-const NOT_REACHED =
-  /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|UND_ERR_CONNECT_TIMEOUT)$|CERT|SIGNATURE|ISSUER|^ERR_(TLS|SSL)/;
-/** Certificate errors, which a retry does not fix. */
-const UNTRUSTED = /CERT|SIGNATURE|ISSUER|^ERR_(TLS|SSL)/;
-
-export const callHttp: CallHttp = async ({ method, url, headers, body }, { timeoutMs, signal }) => {
+export const callHttp: CallHttp = async (call, { timeoutMs, signal, ca }) => {
+  const client = openHttpClient(ca === undefined ? {} : { ca: await readCa(ca) });
+  const url = new URL(call.url);
+  const headers = {
+    ...(call.body !== undefined && { 'content-type': 'text/plain;charset=UTF-8' }),
+    ...call.headers,
+    'accept-encoding': 'identity',
+  };
+  // Even a GET of a job may change something.
   assertMayAct();
-  const { host } = new URL(url);
-  const timeout = AbortSignal.timeout(timeoutMs);
   try {
-    const answer = await fetch(url, {
-      method,
-      // An open connection would keep the process alive.
-      headers: { connection: 'close', ...headers },
-      redirect: 'manual',
-      signal: AbortSignal.any([timeout, signal]),
-      ...(body === undefined ? {} : { body }),
-    });
-    return { status: answer.status, body: (await answer.text()).slice(0, MOST_CHARACTERS) };
+    const response = await client.stream({ ...call, url, headers, signal, answerMs: timeoutMs });
+    return { status: response.status, body: await readStart(response, MAX_LENGTH) };
   } catch (error) {
     signal.throwIfAborted();
-    if (timeout.aborted) {
-      const why = `${host} did not respond within ${timeoutMs / 1000} s`;
-      throw new HttpCallError(why, { retryable: true, sent: true, cause: error });
-    }
-    const code = codeOf(error);
-    throw new HttpCallError(`cannot call ${host}: ${code === '' ? messageOf(error) : code}`, {
-      retryable: !UNTRUSTED.test(code),
-      sent: !NOT_REACHED.test(code),
-    });
+    throw noResponse(`${call.method} to ${url.host}`, error, { retryable: !isTlsError(error) });
+  } finally {
+    client.close();
   }
 };
 
-function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return '';
-  return 'code' in error && typeof error.code === 'string' ? error.code : codeOf(error.cause);
+function readCa(path: string): Promise<string> {
+  return readFile(path, 'utf8').catch((error: unknown) => {
+    throw new HttpError(`ca: ${path} ${readingFault(error)}`, { retryable: false, sent: false });
+  });
 }

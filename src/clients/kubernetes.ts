@@ -1,9 +1,10 @@
 /** Client for resources of a Kubernetes cluster. Implements the `Kubernetes` port. */
 import { z } from 'zod';
 import type { Kind, Kubernetes } from '../common/kubernetes.ts';
-import { MonitoringError, type MonitoringSettings, openMonitoring } from './monitoring-http.ts';
+import { HttpError } from './http/error.ts';
+import { type JsonApiSettings, openJsonApi } from './http/json-api.ts';
 
-export interface KubernetesSettings extends MonitoringSettings {
+export interface KubernetesSettings extends JsonApiSettings {
   readonly namespace: string;
 }
 
@@ -11,7 +12,7 @@ const List = z.object({ items: z.array(z.unknown()) });
 
 /** Sends no request before the first call. */
 export function openKubernetes({ namespace, ...settings }: KubernetesSettings): Kubernetes {
-  const request = openMonitoring('Kubernetes', settings);
+  const request = openJsonApi('Kubernetes', settings);
   const pathOf = ({ group, version, plural }: Kind): string =>
     `/apis/${group}/${version}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
 
@@ -27,7 +28,7 @@ export function openKubernetes({ namespace, ...settings }: KubernetesSettings): 
         await request({ method: 'POST', path: pathOf(kind), body, answer: z.unknown() });
         return true;
       } catch (error) {
-        if (error instanceof MonitoringError && error.status === 409) return false;
+        if (error instanceof HttpError && error.status === 409) return false;
         throw error;
       }
     },

@@ -1,5 +1,4 @@
 /** Mail transport over SMTP. Its errors say whether a retry may help. */
-
 import { buffer } from 'node:stream/consumers';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
@@ -19,7 +18,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
-import { trustedAuthorities } from './tls.ts';
+import { secureContextOf } from './tls.ts';
 
 export { mailFolder } from './mail-folder.ts';
 export type { MailTransport, OutgoingMail } from './mail-message.ts';
@@ -178,7 +177,7 @@ function relayOf({ url, user, password, ca, insecure, timeoutMs }: SmtpSettings)
       secure,
       ignoreTLS: plain,
       requireTLS: !secure && !plain,
-      ...(!plain && { tls: { ca: ca ?? trustedAuthorities() } }),
+      ...(!plain && { tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca } }),
       allowInternalNetworkInterfaces: loopback,
       connectionTimeout: CONNECT_MS,
       greetingTimeout: CONNECT_MS,

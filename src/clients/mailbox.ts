@@ -1,11 +1,10 @@
 /** IMAP client that reads and watches a mailbox. Implements the `Mailbox` port. */
-
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ImapFlow, type ImapFlowError } from 'imapflow';
 import type { Mailbox, MailboxCursor, MailboxPage, MailboxWatcher, PageLimits } from '../common/mailbox.ts';
 import { quoteReply } from '../common/smtp-status.ts';
-import { trustedAuthorities } from './tls.ts';
+import { secureContextOf } from './tls.ts';
 
 export interface MailboxSettings {
   /** Name in the configuration, for messages. */
@@ -217,7 +216,7 @@ class Connection {
       secure,
       ...(!secure && { doSTARTTLS: true }),
       auth: { user, pass: password },
-      tls: { ca: ca ?? trustedAuthorities() },
+      tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca },
       logger: false,
       disableAutoIdle: true,
       connectionTimeout: CONNECT_MS,

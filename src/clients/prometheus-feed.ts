@@ -3,10 +3,11 @@ import { z } from 'zod';
 import { formatCount, formatList } from '../common/format.ts';
 import { quoteValue } from '../common/validation-messages.ts';
 import type { PatchFeed, Poll, ReportedHost } from '../features/patching/patch-feed.ts';
-import { type CallApi, MonitoringError, type MonitoringSettings, openMonitoring } from './monitoring-http.ts';
+import { HttpError } from './http/error.ts';
+import { type CallApi, type JsonApiSettings, openJsonApi } from './http/json-api.ts';
 import { type Machine, type MachineLabels, MOST_UPDATES, machinesOf, Series } from './prometheus-machines.ts';
 
-export interface PrometheusFeedSettings extends MonitoringSettings, MachineLabels {
+export interface PrometheusFeedSettings extends JsonApiSettings, MachineLabels {
   /** Selects the machines among the targets: label → regular expression for the whole value. */
   readonly targets: Readonly<Record<string, string>>;
 }
@@ -29,10 +30,10 @@ const METRICS = {
 /**
  * Lists machines that are up and have metrics about updates or reboots, even if nothing is pending. Others are not in the
  * poll, because nothing is known about them. Sends no request before the first poll.
- * @throws MonitoringError if a poll fails, or no machine has these metrics
+ * @throws HttpError if a poll fails, or no machine has these metrics
  */
 export function openPrometheusFeed(name: string, settings: PrometheusFeedSettings): PatchFeed {
-  const ask = openMonitoring('Prometheus', { timeoutMs: TIMEOUT_MS, ...settings });
+  const ask = openJsonApi('Prometheus', { timeoutMs: TIMEOUT_MS, ...settings });
   return {
     name,
     async poll(signal) {
@@ -117,14 +118,14 @@ function assertNotEmpty(
     Object.keys(targets).length === 0
       ? ''
       : ` that matches \`targets\` (${quoteValue(formatMatchers(targets))})`;
-  if (count === 0) throw new MonitoringError(`${at} has no target${chosen}`, { retryable: false });
+  if (count === 0) throw new HttpError(`${at} has no target${chosen}`, { retryable: false });
   if (up === 0) {
     const why = `${at} cannot reach any of ${formatCount(count, 'target')}: is its network working?`;
-    throw new MonitoringError(why, { retryable: true });
+    throw new HttpError(why, { retryable: true });
   }
   if (hosts > 0) return;
   const why = `${at}: ${formatCount(up, 'machine')} up, but none has metrics about updates or reboots (${METRICS.apt}, ${METRICS.yum}, ${METRICS.reboot}): is a collector installed?`;
-  throw new MonitoringError(why, { retryable: false });
+  throw new HttpError(why, { retryable: false });
 }
 
 function formatSilent(silent: readonly Machine[]): string[] {

@@ -1,7 +1,7 @@
 /** Client for instant queries to Prometheus. Implements the `Prometheus` port. */
 import { z } from 'zod';
 import type { Prometheus, Sample } from '../common/monitoring.ts';
-import { type MonitoringSettings, openMonitoring } from './monitoring-http.ts';
+import { type JsonApiSettings, openJsonApi } from './http/json-api.ts';
 
 /** Time and value, in Prometheus's notation: `1.5`, `NaN`, `+Inf`. */
 const Point = z.tuple([z.number(), z.string()]).transform(([, value]) => valueOf(value));
@@ -17,8 +17,8 @@ const QueryResponse = z.object({
 });
 
 /** Sends no request before the first call. */
-export function openPrometheus(settings: MonitoringSettings): Prometheus {
-  const ask = openMonitoring('Prometheus', settings);
+export function openPrometheus(settings: JsonApiSettings): Prometheus {
+  const ask = openJsonApi('Prometheus', settings);
   return {
     async query(query): Promise<readonly Sample[]> {
       const request = {

@@ -1,5 +1,22 @@
 /** The certificate authorities that outgoing connections trust. Verification is never switched off. */
-import { getCACertificates } from 'node:tls';
+import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+
+export interface TlsSettings {
+  /** CA certificates (PEM) to trust in addition to the system's. */
+  readonly ca?: string | undefined;
+  /** Client certificate (PEM). */
+  readonly certificate?: { readonly cert: string; readonly key: string } | undefined;
+}
+
+const contexts = new Map<string | undefined, SecureContext>();
+
+/** Shared per CA, because parsing all authorities for each connection would block the event loop. */
+export function secureContextOf({ ca, certificate }: TlsSettings): SecureContext {
+  if (certificate) return createSecureContext({ ca: trustedAuthorities(ca), ...certificate });
+  const context = contexts.get(ca) ?? createSecureContext({ ca: trustedAuthorities(ca) });
+  contexts.set(ca, context);
+  return context;
+}
 
 /**
  * Node's built-in authorities, those of the operating system, and `ca` (PEM). Node alone ignores the system's, so it

@@ -54,6 +54,12 @@ export function messageOf(error: unknown): string {
   return cause === '' || error.message.includes(cause) ? error.message : `${error.message}: ${cause}`;
 }
 
+/** The code of a file or network error, such as `ENOENT`, however deeply wrapped; empty if there is none. */
+export function codeOf(error: unknown): string {
+  if (!(error instanceof Error)) return '';
+  return 'code' in error && typeof error.code === 'string' ? error.code : codeOf(error.cause);
+}
+
 /** Why a file cannot be read or run, to be put behind its name. */
 export function readingFault(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);

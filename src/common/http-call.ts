@@ -20,5 +20,10 @@ export interface HttpAnswer {
  */
 export type CallHttp = (
   call: HttpCall,
-  options: { timeoutMs: number; signal: AbortSignal },
+  options: {
+    timeoutMs: number;
+    signal: AbortSignal;
+    /** Path of a file with CA certificates to trust in addition to the system's. */
+    ca?: string | undefined;
+  },
 ) => Promise<HttpAnswer>;

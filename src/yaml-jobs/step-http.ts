@@ -52,6 +52,7 @@ const Step = z
       headers: Headers.default({}),
       /** Strings are sent unchanged, everything else as JSON. */
       body: z.json().optional(),
+      ca: z.string().startsWith('/', { error: 'must be the absolute path of a PEM file' }).optional(),
     }),
     ...FallibleStepKeys,
     effect: EffectWord.exclude(['verify']).optional(),
@@ -109,7 +110,7 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
     },
     async ({ signal, revoked, log }) => {
       const answer = await ctx
-        .http(call, { timeoutMs, signal: AbortSignal.any([signal, revoked]) })
+        .http(call, { timeoutMs, signal: AbortSignal.any([signal, revoked]), ca: step.http.ca })
         .catch((error: unknown) => {
           if (effect === 'once' && error instanceof Error && 'sent' in error && error.sent === false)
             throw new PermanentError(`the request was not sent: ${messageOf(error)}`, { cause: error });

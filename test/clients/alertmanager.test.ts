@@ -134,7 +134,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
 
   it('reports a refusal with its own message, as a permanent error', async () => {
     await expect(manager.alerts({ instance: 'hv(' })).rejects.toMatchObject({
-      name: 'MonitoringError',
+      name: 'HttpError',
       retryable: false,
       message: expect.stringMatching(
         /^Alertmanager at 127\.0\.0\.1:\d+: GET \/api\/v2\/alerts returned 400: .*missing closing/,

@@ -240,7 +240,7 @@ describe('a pitfall of Prometheus', () => {
     const { poll } = await prometheus({ up: [of('vm1', '1')] }, { status, body });
 
     await expect(poll()).rejects.toMatchObject({
-      name: 'MonitoringError',
+      name: 'HttpError',
       retryable,
       message: expect.stringContaining(words),
     });

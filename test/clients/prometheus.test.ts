@@ -32,7 +32,7 @@ describe.skipIf(!HAS_PROMETHEUS)('a query to Prometheus (prometheus is installed
 
   it('that is invalid is a permanent error with its message', async () => {
     await expect(prometheus.query('sum(')).rejects.toMatchObject({
-      name: 'MonitoringError',
+      name: 'HttpError',
       retryable: false,
       status: 400,
       message: expect.stringContaining('parse error'),

@@ -4,7 +4,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ping, WebhookError, type WebhookMessage, webhook } from '../../src/clients/webhook.ts';
+import { HttpError } from '../../src/clients/http/error.ts';
+import { ping, type WebhookMessage, webhook } from '../../src/clients/webhook.ts';
 import { makeCertificate } from '../support/smtp.ts';
 
 const POST: WebhookMessage = {
@@ -50,9 +51,9 @@ function urlOf(path = '/hook/s3cret-token?key=s3cret', at = server): string {
 }
 
 /** The error of the call, after checking that it does not contain the token. */
-async function refusal(calling: Promise<void>): Promise<WebhookError> {
-  const error = (await calling.catch((error: unknown) => error)) as WebhookError;
-  expect(error).toBeInstanceOf(WebhookError);
+async function refusal(calling: Promise<void>): Promise<HttpError> {
+  const error = (await calling.catch((error: unknown) => error)) as HttpError;
+  expect(error).toBeInstanceOf(HttpError);
   expect(`${error.message} ${String(error.cause)}`).not.toContain('s3cret');
   return error;
 }

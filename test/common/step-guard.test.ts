@@ -3,8 +3,8 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { openHttpClient } from '../../src/clients/http/client.ts';
 import { callHttp } from '../../src/clients/http-call.ts';
-import { openHttpClient } from '../../src/clients/openstack/http-client.ts';
 import { sshHosts } from '../../src/clients/ssh.ts';
 import { assertMayAct, guarded, unguarded } from '../../src/common/step-guard.ts';
 import type { CallScript } from '../../src/engine/scripts.ts';
@@ -46,7 +46,7 @@ describe('a step that may not act any more', () => {
   });
 
   it('asks an OpenStack, and has it change nothing', async () => {
-    const exchange = openHttpClient();
+    const exchange = openHttpClient().send;
     const limits = { url, headers: {}, connectMs: 10_000, answerMs: 10_000 };
 
     await guarded(refuse, () => exchange({ method: 'GET', ...limits }));

@@ -525,15 +525,15 @@ finally:\n  - mail: { to: operators, template: report }`),
         '{ method: POST, url: "http://127.0.0.1:CLOSED/x" }',
         '',
         'failed',
-        'the request was not sent: cannot call 127.0.0.1:CLOSED: ECONNREFUSED',
+        'the request was not sent: POST to 127.0.0.1:CLOSED got no response: connect ECONNREFUSED 127.0.0.1:CLOSED',
       ],
       ['{ method: POST, url: URL/silent }', 'timeout: 1s', 'needs-decision', undefined],
     ])('%s %s: %s', async (call, more, state, error) => {
-      const step = `  - { http: ${call.replace('URL', url).replace('CLOSED', String(closed))}${more === '' ? '' : `, ${more}`} }`;
+      const step = `  - { http: ${call.replace('URL', url).replaceAll('CLOSED', String(closed))}${more === '' ? '' : `, ${more}`} }`;
       const run = await world.run(job(step, ''), { place: place() });
 
       expect(run.state).toBe(state);
-      expect(run.error).toBe(error?.replace('CLOSED', String(closed)));
+      expect(run.error).toBe(error?.replaceAll('CLOSED', String(closed)));
     });
 
     it.each(['.', '..'])('sends nothing if the value %j would lead to another path', async (word) => {

@@ -10,7 +10,7 @@ import type {
   SourceCursor,
   SourcePage,
 } from '../../features/releases/announcement-source.ts';
-import type { StreamedResponse } from '../http-stream.ts';
+import type { StreamedResponse } from '../http/client.ts';
 import { getIfChanged, type Version, type WebSource } from './conditional-get.ts';
 import { SourceError } from './error.ts';
 import { mboxSource } from './mbox.ts';

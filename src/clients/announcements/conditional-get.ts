@@ -1,15 +1,11 @@
 /** Conditional GET: fetches a URL only if it has changed since it was last read. */
 import { isRetryable, messageOf } from '../../common/errors.ts';
-import {
-  type HttpSourceSettings,
-  inOneLine,
-  openHttpSource,
-  readExcerpt,
-  type StreamedResponse,
-} from '../http-stream.ts';
+import { inOneLine, readExcerpt } from '../http/body.ts';
+import { type HttpSettings, openHttpClient, type StreamedResponse } from '../http/client.ts';
+import { statusError } from '../http/error.ts';
 import { SourceError } from './error.ts';
 
-export interface WebSource extends HttpSourceSettings {
+export interface WebSource extends HttpSettings {
   /** Errors name only its host, because the query may hold a key. */
   readonly url: string;
 }
@@ -32,7 +28,7 @@ export async function getIfChanged<T>(
 ): Promise<T | undefined> {
   signal.throwIfAborted();
   const url = new URL(place.url);
-  const source = openHttpSource(place);
+  const source = openHttpClient(place);
   try {
     const answer = await source.get(url, signal, {
       ...(known.etag !== undefined && { 'if-none-match': known.etag }),
@@ -40,7 +36,7 @@ export async function getIfChanged<T>(
     });
     try {
       if (answer.status === 304) return undefined;
-      if (answer.status !== 200) throw await statusError(answer);
+      if (answer.status !== 200) throw statusError('the server', answer.status, await readExcerpt(answer));
       const { etag, 'last-modified': modified } = answer.headers;
       return await use(answer, { ...(etag && { etag }), ...(modified && { modified }) });
     } finally {
@@ -56,16 +52,6 @@ export async function getIfChanged<T>(
   } finally {
     source.close();
   }
-}
-
-async function statusError(answer: StreamedResponse): Promise<SourceError> {
-  const { status } = answer;
-  const retryable = status >= 500 || status === 429 || status === 408;
-  const isMoved = status >= 300 && status < 400;
-  const details = isMoved ? 'it has moved; configure its new URL' : await readExcerpt(answer);
-  return new SourceError(`the server returned ${status}${details === '' ? '' : `: ${details}`}`, {
-    retryable,
-  });
 }
 
 /** An error of the file system, or damaged gzip data. */

@@ -6,7 +6,7 @@ import type {
   NewsEntry,
   SourceCursor,
 } from '../../features/releases/announcement-source.ts';
-import { readBody } from '../http-stream.ts';
+import { readBody } from '../http/body.ts';
 import { getIfChanged, type Version, type WebSource } from './conditional-get.ts';
 import { readNewsFeed } from './read-news-feed.ts';
 

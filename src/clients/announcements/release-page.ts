@@ -1,7 +1,7 @@
 /** Fetches pages of release notes and upgrade guides. */
 import { messageOf } from '../../common/errors.ts';
 import { formatUrl, type Mirror, type MirrorSettings, openMirror } from '../bundles/mirror.ts';
-import { inOneLine, readBody } from '../http-stream.ts';
+import { inOneLine, readBody } from '../http/body.ts';
 import { SourceError } from './error.ts';
 
 const MOST_CHARACTERS = 5_000_000;

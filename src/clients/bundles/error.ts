@@ -20,9 +20,3 @@ export class BundleError extends Error {
     this.away = how.away === true;
   }
 }
-
-/** Error code of the file system or the network, such as `ENOENT`; empty if there is none. */
-export function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return '';
-  return 'code' in error && typeof error.code === 'string' ? error.code : codeOf(error.cause);
-}

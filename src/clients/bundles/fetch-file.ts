@@ -1,14 +1,15 @@
 /** Downloads a file from a mirror with retries, and resumes interrupted downloads. */
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf } from '../../common/errors.ts';
 import type { Progress } from '../../features/releases/bundle.ts';
 import {
   type Meaning,
   parseRangeResponse,
   type RangeAnswer,
 } from '../../features/releases/http-range-response.ts';
-import type { StreamedResponse } from '../http-stream.ts';
-import { BundleError, codeOf } from './error.ts';
+import type { StreamedResponse } from '../http/client.ts';
+import { BundleError } from './error.ts';
 import { formatUrl, type Mirror, networkError } from './mirror.ts';
 import { PartialDownload } from './partial-download.ts';
 import { freeBytes } from './unpack.ts';

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { BundleRequest } from '../../features/releases/bundle.ts';
 import { fileNameOf } from '../../features/releases/bundle-name.ts';
 import { parseRangeResponse } from '../../features/releases/http-range-response.ts';
-import type { StreamedResponse } from '../http-stream.ts';
+import type { StreamedResponse } from '../http/client.ts';
 import { BundleError } from './error.ts';
 import { toRangeAnswer } from './fetch-file.ts';
 import { formatUrl, type Mirror, networkError } from './mirror.ts';

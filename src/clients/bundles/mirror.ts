@@ -1,16 +1,18 @@
 /** HTTPS client that fetches only from a channel's allowed hosts, even when redirected, and never from private addresses. */
 import { lookup as systemLookup } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
-import { isRetryable, messageOf } from '../../common/errors.ts';
-import { type HttpSource, openHttpSource, type StreamedResponse } from '../http-stream.ts';
-import { BundleError, codeOf } from './error.ts';
+import { codeOf, isRetryable, messageOf } from '../../common/errors.ts';
+import { type HttpClient, openHttpClient, type StreamedResponse } from '../http/client.ts';
+import { isTlsError } from '../http/error.ts';
+import { proxyFor } from '../http/proxy.ts';
+import { BundleError } from './error.ts';
 import { isPublicAddress } from './public-address.ts';
 import { LinkRefused } from './refused.ts';
 
 export interface MirrorSettings {
   /** Allowed hosts, matched exactly: `downloads.example.org`, with the port if it is not 443. */
   readonly hosts: readonly string[];
-  /** CA certificates (PEM) to trust in addition to the public ones. */
+  /** CA certificates (PEM) to trust in addition to the system's. */
   readonly ca?: string;
   /**
    * Addresses of mirrors inside the site, by host name: `192.0.2.20`, or `192.0.2.20:8443`, since links have no port. All
@@ -42,17 +44,16 @@ const WHOLE_MS = 6 * 3_600_000;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 /** Errors of the local disk. */
 const FULL = new Set(['ENOSPC', 'EDQUOT', 'EIO', 'EROFS']);
-/** Certificate errors, which a retry does not fix. */
-const UNTRUSTED = /CERT|SIGNATURE|ISSUER|^ERR_(TLS|SSL)/;
 
 /** Opens no connection before the first call. */
 export function openMirror(settings: MirrorSettings): Mirror {
   const { hosts, ca, silentMs = SILENT_MS, wholeMs = WHOLE_MS } = settings;
-  const source = openHttpSource({
+  const source = openHttpClient({
     ...(ca !== undefined && { ca }),
     silentMs,
     wholeMs,
     lookup: guardedLookup(settings),
+    directHosts: Object.keys(settings.addresses ?? {}),
   });
   const allowed = new Set(hosts.map((host) => host.toLowerCase()));
   const assertAllowed = (url: URL): void => {
@@ -99,20 +100,22 @@ function nextHop(from: URL, location: string | undefined): URL {
 }
 
 async function ask(
-  source: HttpSource,
+  source: HttpClient,
   url: URL,
   {
-    addresses,
     signal,
     headers,
-  }: Pick<MirrorSettings, 'addresses'> & {
+    ...settings
+  }: MirrorSettings & {
     readonly signal: AbortSignal;
     readonly headers: Readonly<Record<string, string>> | undefined;
   },
 ): Promise<StreamedResponse> {
   const place = new URL(url);
-  if (url.port === '') place.port = siteAddress(url.hostname, addresses)?.port ?? '';
+  const inSite = siteAddress(url.hostname, settings.addresses);
+  if (url.port === '') place.port = inSite?.port ?? '';
   try {
+    if (inSite === undefined && proxyFor(url, process.env)) await checkProxiedHost(url.hostname, settings);
     // The `Host` header keeps the name in the link, so that redirects use it, too.
     return await source.get(place, signal, { host: url.host, 'accept-encoding': 'identity', ...headers });
   } catch (error) {
@@ -127,27 +130,37 @@ export function networkError(error: unknown, url: URL): Error {
   if (error instanceof Error && error.cause instanceof LinkRefused) return error.cause;
   const code = codeOf(error);
   if (FULL.has(code)) return error as Error;
-  const why = UNTRUSTED.test(code) ? `its certificate is not trusted (${code})` : messageOf(error) || code;
+  const why = isTlsError(error) ? `its certificate is not trusted (${code})` : messageOf(error) || code;
   const retryable =
-    !UNTRUSTED.test(code) && (isRetryable(error) || code === 'ENOTFOUND' || code.startsWith('HPE_'));
+    !isTlsError(error) && (isRetryable(error) || code === 'ENOTFOUND' || code.startsWith('HPE_'));
   return new BundleError(`${url.host} cannot be read: ${why}`, { retryable, away: true, cause: error });
 }
 
-/** Checks the addresses of each connection, which prevents DNS rebinding. */
-function guardedLookup({ addresses: known, resolve = resolveBySystem }: MirrorSettings): LookupFunction {
+/** The proxy resolves the name itself. Behind one, public names often do not resolve here, which is no error. */
+async function checkProxiedHost(host: string, settings: MirrorSettings): Promise<void> {
+  await allowedAddresses(host, settings).catch((error: unknown) => {
+    if (error instanceof LinkRefused) throw error;
+  });
+}
+
+/** Throws `LinkRefused` if the host has a private address that is not configured for it. */
+async function allowedAddresses(
+  host: string,
+  { addresses: known, resolve = resolveBySystem }: MirrorSettings,
+): Promise<{ address: string; family: number }[]> {
+  const given = siteAddress(host, known)?.address;
+  const addresses = given === undefined ? await resolve(host) : [given];
+  const inside = addresses.find((address) => address !== given && !isPublicAddress(address));
+  if (inside !== undefined)
+    throw new LinkRefused(`${host} has the address ${inside}, which is not a public one`);
+  if (addresses.length === 0) throw Object.assign(new Error(`${host} has no address`), { code: 'ENOTFOUND' });
+  return addresses.map((address) => ({ address, family: isIP(address) }));
+}
+
+/** Checks the addresses of each direct connection, which prevents DNS rebinding. */
+function guardedLookup(settings: MirrorSettings): LookupFunction {
   return (host, { all }, answer) => {
-    const given = siteAddress(host, known)?.address;
-    const asked = given === undefined ? resolve(host) : Promise.resolve([given]);
-    const looking = asked.then((addresses) => {
-      const inside = addresses.find((address) => address !== given && !isPublicAddress(address));
-      if (inside !== undefined)
-        throw new LinkRefused(`${host} has the address ${inside}, which is not a public one`);
-      const [first] = addresses;
-      if (first === undefined)
-        throw Object.assign(new Error(`${host} has no address`), { code: 'ENOTFOUND' });
-      return addresses.map((address) => ({ address, family: isIP(address) }));
-    });
-    looking.then(
+    allowedAddresses(host, settings).then(
       (found) => (all ? answer(null, found) : answer(null, found[0]?.address ?? '', found[0]?.family)),
       (error: unknown) => answer(error as NodeJS.ErrnoException, all ? [] : ''),
     );

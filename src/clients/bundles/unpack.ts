@@ -15,6 +15,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { extract } from 'tar-stream';
+import { codeOf } from '../../common/errors.ts';
 import {
   ArchiveMembers,
   type Budget,
@@ -23,7 +24,7 @@ import {
 } from '../../features/releases/archive-members.ts';
 import { ArchiveRefused } from '../../features/releases/archive-refused.ts';
 import { checkBundleSums, INNER_SUMS } from '../../features/releases/bundle-sha256sums.ts';
-import { BundleError, codeOf } from './error.ts';
+import { BundleError } from './error.ts';
 import { asStream, type OnPacked, unpackedTar } from './gunzip.ts';
 
 export interface UnpackOptions {

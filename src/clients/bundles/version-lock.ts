@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { open, readFile, rename, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { z } from 'zod';
-import { BundleError, codeOf } from './error.ts';
+import { codeOf } from '../../common/errors.ts';
+import { BundleError } from './error.ts';
 
 const Holder = z.object({ host: z.string(), pid: z.int(), id: z.string() });
 

@@ -4,7 +4,7 @@ import { messageOf } from '../../common/errors.ts';
 import { formatCount } from '../../common/format.ts';
 import { didYouMeanMessage, quoteValue } from '../../common/validation-messages.ts';
 import { readRows } from '../csv-rows.ts';
-import { inOneLine } from '../http-stream.ts';
+import { inOneLine } from '../http/body.ts';
 import { DropError } from './error.ts';
 import { CUT_OFF, type FeedLines, type LineReader, lineCollector } from './gather.ts';
 import type { ReadReport } from './host-schema.ts';

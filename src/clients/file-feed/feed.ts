@@ -4,7 +4,9 @@ import { stat } from 'node:fs/promises';
 import { isRetryable, messageOf } from '../../common/errors.ts';
 import { formatDuration, formatInstant } from '../../common/format.ts';
 import type { PatchFeed, Poll } from '../../features/patching/patch-feed.ts';
-import { type HttpSourceSettings, inOneLine, openHttpSource, readExcerpt } from '../http-stream.ts';
+import { inOneLine, readExcerpt } from '../http/body.ts';
+import { type HttpSettings, openHttpClient } from '../http/client.ts';
+import { statusError } from '../http/error.ts';
 import { futureFault, USUAL_TAGS } from '../parse-feed-values.ts';
 import { DropError } from './error.ts';
 import type { FeedLines, LineReader } from './gather.ts';
@@ -18,7 +20,7 @@ export type FileFeedSource =
   | { readonly url: string }
   | { readonly machineFiles: string };
 
-export interface FileFeedSettings extends HttpSourceSettings {
+export interface FileFeedSettings extends HttpSettings {
   readonly place: FileFeedSource;
   /** Time zone of times without an offset: `Europe/London`. */
   readonly timezone: string;
@@ -114,16 +116,12 @@ async function readUrl(
   settings: FileFeedSettings,
   { tools, signal }: { tools: LineReader; signal: AbortSignal },
 ): Promise<FeedContent> {
-  const source = openHttpSource(settings);
+  const source = openHttpClient(settings);
   try {
     const answer = await source.get(url, signal);
     try {
       const { status, headers, body } = answer;
-      if (status !== 200) {
-        const retryable = status >= 500 || status === 429 || status === 408;
-        const details = (await readExcerpt(answer)) || 'no details given';
-        throw new DropError(`the server returned ${status}: ${details}`, { retryable });
-      }
+      if (status !== 200) throw statusError('the server', status, await readExcerpt(answer));
       const told = await readLines(body, tools);
       const writtenAt = Date.parse(headers['last-modified'] ?? '');
       return { ...told, ...(!Number.isNaN(writtenAt) && { writtenAt }) };

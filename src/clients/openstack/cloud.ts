@@ -1,12 +1,12 @@
 /** Client for an OpenStack cloud: Nova, Placement, Neutron and Keystone. Implements the `Cloud` port. */
 import type { Cloud } from '../../features/fleet/cloud.ts';
+import type { SendHttpRequest } from '../http/client.ts';
 import { listActions, readWhyMigrationFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
 import { listDevices } from './devices.ts';
 import { OpenStackError } from './error.ts';
 import { readFleet } from './fleet.ts';
 import { readHealth } from './health.ts';
-import type { SendHttpRequest } from './http-client.ts';
 import { needService, setService, toComputeService } from './hypervisors.ts';
 import { abort, forceComplete, listMigrations, readProgress } from './migrations.ts';
 import { readOccupancy } from './occupancy.ts';

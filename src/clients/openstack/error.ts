@@ -1,5 +1,7 @@
 /** Errors of OpenStack calls, with the service's own message and whether a retry may help. */
-import { isRetryable, messageOf } from '../../common/errors.ts';
+import { parseRetryAfter } from '../../common/retry-after.ts';
+import type { HttpResponse } from '../http/client.ts';
+import { noResponse } from '../http/error.ts';
 
 export interface OpenStackFault {
   readonly retryable: boolean;
@@ -36,20 +38,12 @@ export class OpenStackError extends Error {
   }
 }
 
-export interface HttpResponse {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  readonly text: string;
-  /** The parsed text, if it is already available. */
-  readonly body?: unknown;
-}
-
 /** Error for a response with an error status. `call` names the request: `Nova: GET /servers`. */
 export function statusError(call: string, answer: HttpResponse): OpenStackError {
   const { status } = answer;
   const requestId = header(answer, 'x-openstack-request-id') ?? header(answer, 'x-compute-request-id');
   const said = ownMessage(answer.text);
-  const retryAfterMs = parseRetryAfter(header(answer, 'retry-after'), Date.now());
+  const retryAfterMs = parseRetryAfter(header(answer, 'retry-after'), new Date());
   const details = said ?? (plainText(answer.text) || 'no details given');
   const trace = requestId === undefined ? '' : ` [${requestId}]`;
   return new OpenStackError(`${call} returned ${status}: ${details}${trace}`, {
@@ -63,17 +57,8 @@ export function statusError(call: string, answer: HttpResponse): OpenStackError 
 
 /** Error for a missing or incomplete response. */
 export function connectionError(call: string, cause: unknown): OpenStackError {
-  const retryable = isRetryable(cause);
-  const advice = /CERT|SIGNATURE|TLS/.test(codeOf(cause) ?? '')
-    ? ' (if its certificate was issued by a private CA, set `cacert` to the certificate of that CA)'
-    : '';
-  const what = messageOf(cause) || codeOf(cause) || 'the connection failed';
-  return new OpenStackError(`${call} got no response: ${what}${advice}`, { retryable, cause });
-}
-
-/** Code of a network error, such as ECONNREFUSED. */
-export function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error ? String(error.code) : undefined;
+  const { message, retryable } = noResponse(call, cause, { caKey: 'cacert' });
+  return new OpenStackError(message, { retryable, cause });
 }
 
 /**
@@ -94,15 +79,6 @@ export async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
     if (error instanceof OpenStackError && error.status === 404 && error.said !== undefined) return undefined;
     throw error;
   }
-}
-
-/** `Retry-After` (seconds, or a date) in ms from `nowMs`. */
-export function parseRetryAfter(value: string | undefined, nowMs: number): number | undefined {
-  if (value === undefined || value.trim() === '') return undefined;
-  const seconds = Number(value);
-  if (Number.isFinite(seconds)) return Math.max(0, seconds * 1000);
-  const at = Date.parse(value);
-  return Number.isNaN(at) ? undefined : Math.max(0, at - nowMs);
 }
 
 export function header(answer: HttpResponse, name: string): string | undefined {

@@ -1,8 +1,8 @@
 /** Sends requests to OpenStack with retries where they are safe, and parses the responses. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
-import { connectionError, type HttpResponse, OpenStackError, statusError } from './error.ts';
-import type { HttpRequest, SendHttpRequest } from './http-client.ts';
+import type { HttpRequest, HttpResponse, SendHttpRequest } from '../http/client.ts';
+import { connectionError, OpenStackError, statusError } from './error.ts';
 import { pauseBeforeRetry, type Timing } from './retry.ts';
 
 interface ApiRequest {
@@ -62,7 +62,7 @@ export function openRequester(timing: Timing, exchange: SendHttpRequest): Send {
       answer = await exchange({
         method,
         url: target,
-        headers: { accept: 'application/json', 'user-agent': 'nightshift', ...content, ...headers },
+        headers: { accept: 'application/json', ...content, ...headers },
         ...(body && { body: JSON.stringify(body) }),
         connectMs: timing.connectMs,
         answerMs,

@@ -1,5 +1,6 @@
 /** Retry policy of the OpenStack client. */
-import { codeOf, type OpenStackError } from './error.ts';
+import { codeOf } from '../../common/errors.ts';
+import type { OpenStackError } from './error.ts';
 
 /** All in ms. */
 export interface Timing {

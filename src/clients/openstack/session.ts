@@ -1,8 +1,8 @@
 /** Authenticated calls to Nova, Placement, Neutron and Keystone, with endpoints from the catalog and a common microversion. */
 import type { z } from 'zod';
+import { openHttpClient, type SendHttpRequest } from '../http/client.ts';
 import { type EndpointQuery, findEndpoint, hasService } from './catalog.ts';
 import { OpenStackError } from './error.ts';
-import { type HttpRequest, openHttpClient, type SendHttpRequest } from './http-client.ts';
 import {
   chooseMicroversion,
   offerOf,
@@ -26,7 +26,7 @@ const NAMES: Record<Service, string> = {
 
 export interface Call {
   readonly service: Service;
-  readonly method: HttpRequest['method'];
+  readonly method: 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
   /** Path below the service's endpoint: `/servers/detail`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -59,7 +59,7 @@ interface Endpoint {
 /** Sends no request before the first call. */
 export function openSession(
   settings: OpenStackSettings,
-  exchange: SendHttpRequest = openHttpClient(settings.ca),
+  exchange: SendHttpRequest = openHttpClient(settings).send,
 ): Session {
   const timing = { ...TIMING, ...settings.timing };
   const send = openRequester(timing, exchange);

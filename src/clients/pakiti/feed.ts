@@ -4,17 +4,11 @@ import { formatCount, formatInstant, formatList } from '../../common/format.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
 import type { PatchFeed, Poll } from '../../features/patching/patch-feed.ts';
 import { readRows } from '../csv-rows.ts';
+import { HttpError } from '../http/error.ts';
 import { futureFault } from '../parse-feed-values.ts';
 import { readAdvice, readExceptions } from './exports.ts';
 import { type Listing, readListing } from './hosts.ts';
-import {
-  emptyResponse,
-  openPakitiApi,
-  type PakitiApi,
-  PakitiError,
-  type PakitiServer,
-  tryOptional,
-} from './http.ts';
+import { emptyResponse, openPakitiApi, type PakitiApi, type PakitiServer, tryOptional } from './http.ts';
 import { readPackages } from './packages.ts';
 import { hostsOf, newestOf } from './reported.ts';
 
@@ -33,7 +27,7 @@ export interface PakitiSettings extends PakitiServer {
 
 /**
  * Pakiti lists only machines with a tagged CVE. A patched machine leaves the list; one that no longer reports stays, with
- * its old report. Sends no request before the first poll. @throws PakitiError if a poll fails
+ * its old report. Sends no request before the first poll. @throws HttpError if a poll fails
  */
 export function openPakiti(name: string, settings: PakitiSettings): PatchFeed {
   return {
@@ -106,7 +100,7 @@ async function askHosts(ask: PakitiApi, hostGroup: string | undefined): Promise<
   // Pakiti returns all machines if it does not know the group.
   if (hostGroup !== undefined && listing.rows > 0 && listing.rows === listing.ofOthers) {
     const why = `Pakiti lists no machine of the host group ${quoteValue(hostGroup)}, but ${formatCount(listing.rows, 'row')} of others, as it does for an unknown group`;
-    throw new PakitiError(why, { retryable: false, status: 200 });
+    throw new HttpError(why, { retryable: false, status: 200 });
   }
   return listing;
 }

@@ -1,35 +1,14 @@
 /** HTTP client for the API of a Pakiti server. */
-import { isRetryable, messageOf } from '../../common/errors.ts';
-import {
-  type HttpSourceSettings,
-  inOneLine,
-  openHttpSource,
-  readBody,
-  readExcerpt,
-  type StreamedResponse,
-} from '../http-stream.ts';
+import { codeOf, isRetryable, messageOf } from '../../common/errors.ts';
+import { inOneLine, readBody, readExcerpt } from '../http/body.ts';
+import { type HttpSettings, openHttpClient, type StreamedResponse } from '../http/client.ts';
+import { HttpError, noResponse, statusError } from '../http/error.ts';
 
-export interface PakitiServer extends HttpSourceSettings {
+export interface PakitiServer extends HttpSettings {
   /** The URL above `api/hosts.php`: `https://pakiti.example.org/pakiti`. */
   readonly url: string;
 }
 
-/** A failed poll. Its message contains no credentials. */
-export class PakitiError extends Error {
-  override readonly name = 'PakitiError';
-  readonly retryable: boolean;
-  /** HTTP status; undefined if there was no response. */
-  readonly status: number | undefined;
-
-  constructor(message: string, how: { retryable: boolean; status?: number; cause?: unknown }) {
-    super(message, { cause: how.cause });
-    this.retryable = how.retryable;
-    this.status = how.status;
-  }
-}
-
-/** Timeouts and rate limits, which are retryable. */
-const TEMPORARY = new Set([408, 425, 429]);
 const MOST_EXPORT = 64 * 1024 * 1024;
 /** Responses that are web pages instead of data. A retry does not help. */
 const WEB_PAGE = new Set(['text/html', 'application/xhtml+xml']);
@@ -39,7 +18,7 @@ type ReadResponse<T> = (answer: StreamedResponse, called: string) => Promise<T>;
 
 /** The API during one poll. */
 export interface PakitiApi {
-  /** Parses the response with `read`, whose errors mean that the response is invalid. @throws PakitiError */
+  /** Parses the response with `read`, whose errors mean that the response is invalid. @throws HttpError */
   read<T>(script: string, query: object, read: ReadResponse<T>): Promise<T>;
   /** Like `read`, for a text that fits into memory. */
   readText<T>(script: string, query: object, read: (text: string) => T): Promise<T>;
@@ -47,7 +26,7 @@ export interface PakitiApi {
 }
 
 export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortSignal): PakitiApi {
-  const source = openHttpSource(settings);
+  const source = openHttpClient(settings);
   const base = url.replace(/\/+$/, '');
   const { host } = new URL(base);
 
@@ -67,11 +46,11 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
       return await read(answer, called);
     } catch (error) {
       signal.throwIfAborted();
-      if (error instanceof PakitiError) throw error;
+      if (error instanceof HttpError) throw error;
       const isBrokenOff = isRetryable(error);
       const why = isBrokenOff ? 'broke off' : 'is not valid';
       const { status } = answer;
-      throw new PakitiError(`${called}: the response ${why}: ${inOneLine(messageOf(error))}`, {
+      throw new HttpError(`${called}: the response ${why}: ${inOneLine(messageOf(error))}`, {
         retryable: isBrokenOff,
         status,
         cause: error,
@@ -96,36 +75,31 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
 /** Throws for responses that are not data. Without its database, Pakiti returns 200 and an empty web page. */
 async function assertData(called: string, answer: StreamedResponse): Promise<void> {
   const { status, headers } = answer;
-  if (status !== 200) {
-    const retryable = status >= 500 || TEMPORARY.has(status);
-    const details = (await readExcerpt(answer)) || 'no details given';
-    throw new PakitiError(`${called} returned ${status}: ${details}`, { retryable, status });
-  }
+  if (status !== 200) throw statusError(called, status, await readExcerpt(answer));
   const [type = ''] = (headers['content-type'] ?? '').split(';');
   if (!WEB_PAGE.has(type.trim().toLowerCase())) return;
   const words = await readExcerpt(answer);
   if (words === '') throw emptyResponse(called, answer);
-  throw new PakitiError(`${called} returned a web page instead of data: ${words}`, {
+  throw new HttpError(`${called} returned a web page instead of data: ${words}`, {
     retryable: false,
     status,
   });
 }
 
-export function emptyResponse(called: string, { status }: StreamedResponse): PakitiError {
+export function emptyResponse(called: string, { status }: StreamedResponse): HttpError {
   const why = 'returned an empty response, as Pakiti does when its database is down';
-  return new PakitiError(`${called} ${why}`, { retryable: true, status });
+  return new HttpError(`${called} ${why}`, { retryable: true, status });
 }
 
 /** Apache closes the connection if it requires a client certificate and gets none. */
-function noAnswer(called: string, error: unknown, isAnonymous: boolean): PakitiError {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const isReset = /^(ECONNRESET|EPIPE)$|ALERT/.test(code);
-  const hint = isAnonymous && isReset ? ' (does it require a client certificate? set `cert` and `key`)' : '';
-  const why = `${called} got no response: ${messageOf(error)}${hint}`;
-  return new PakitiError(why, { retryable: isRetryable(error), cause: error });
+function noAnswer(called: string, error: unknown, isAnonymous: boolean): HttpError {
+  const failure = noResponse(called, error);
+  if (isAnonymous && /^(ECONNRESET|EPIPE)$|ALERT/.test(codeOf(error)))
+    failure.message += ' (does it require a client certificate? set `cert` and `key`)';
+  return failure;
 }
 
-/** For optional data: returns `otherwise` and the fault after a `PakitiError`. Other errors are thrown. */
+/** For optional data: returns `otherwise` and the fault after a `HttpError`. Other errors are thrown. */
 export async function tryOptional<T>(
   ask: () => Promise<T>,
   otherwise: T,
@@ -133,7 +107,7 @@ export async function tryOptional<T>(
   try {
     return { got: await ask(), faults: [] };
   } catch (error) {
-    if (!(error instanceof PakitiError)) throw error;
+    if (!(error instanceof HttpError)) throw error;
     return { got: otherwise, faults: [messageOf(error)] };
   }
 }

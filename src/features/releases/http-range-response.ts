@@ -1,5 +1,5 @@
 /** Interprets the response to an HTTP range request that resumes a download. */
-import { parseRetryAfter } from './retry-after.ts';
+import { parseRetryAfter } from '../../common/retry-after.ts';
 
 export interface RangeAnswer {
   readonly status: number;

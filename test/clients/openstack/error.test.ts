@@ -4,7 +4,6 @@ import {
   connectionError,
   isTemporaryStatus,
   OpenStackError,
-  parseRetryAfter,
   statusError,
   unlessGone,
 } from '../../../src/clients/openstack/error.ts';
@@ -94,22 +93,6 @@ describe('a missing response', () => {
 
     expect(error.retryable).toBe(retryable);
     expect(error.message).toMatch(/^Nova: GET \/servers got no response: it failed/);
-  });
-});
-
-describe('Retry-After', () => {
-  const now = Date.parse('2026-11-24T22:00:00Z');
-  it.each([
-    ['3', 3000],
-    ['0.5', 500],
-    ['-1', 0],
-    ['Tue, 24 Nov 2026 22:00:07 GMT', 7000],
-    ['Tue, 24 Nov 2026 21:00:00 GMT', 0],
-    ['soon', undefined],
-    ['', undefined],
-    [undefined, undefined],
-  ])('%s is %s ms', (value, ms) => {
-    expect(parseRetryAfter(value, now)).toBe(ms);
   });
 });
 

@@ -359,7 +359,7 @@ describe('over TLS', () => {
     const error = await errorOf(openSession(secure.settings)(list, Anything));
 
     expect(error.retryable).toBe(false);
-    expect(error.message).toContain('set `cacert` to the certificate of that CA');
+    expect(error.message).toContain('or set `cacert`');
     expect(secure.keystone.requests).toEqual([]);
   });
 });

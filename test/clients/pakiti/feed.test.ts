@@ -121,7 +121,7 @@ describe('a poll of Pakiti', () => {
     await expect(
       poll(server, { login: { ...login, password: 's3cret' }, ca: certificate.ca }),
     ).rejects.toMatchObject({
-      name: 'PakitiError',
+      name: 'HttpError',
       retryable: false,
       status: 401,
       message: expect.not.stringContaining('s3cret'),
@@ -134,7 +134,7 @@ describe('a poll of Pakiti', () => {
 
     expect(await poll(server, { certificate, ca: certificate.ca })).toMatchObject({ complete: true });
     await expect(poll(server, { ca: certificate.ca })).rejects.toMatchObject({
-      name: 'PakitiError',
+      name: 'HttpError',
       message: expect.stringContaining('client certificate'),
     });
   });
@@ -164,7 +164,7 @@ describe('a pitfall of Pakiti', () => {
     server.answer('hosts.php', 'database away');
 
     await expect(poll(server)).rejects.toMatchObject({
-      name: 'PakitiError',
+      name: 'HttpError',
       retryable: true,
       message: expect.stringMatching(
         /^Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php returned an empty response, as Pakiti does/,
@@ -458,7 +458,7 @@ describe('a pitfall of Pakiti', () => {
     });
     await expect(poll(server, { wholeMs: 50 })).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining('it took longer than 0.05 s'),
+      message: expect.stringContaining('the request took longer than 0.05 s'),
     });
   });
 });
@@ -494,7 +494,7 @@ describe('an incomplete response of Pakiti', () => {
       list((response) => response.end(body)),
     );
 
-    await expect(poll(server)).rejects.toMatchObject({ name: 'PakitiError', ...error });
+    await expect(poll(server)).rejects.toMatchObject({ name: 'HttpError', ...error });
   });
 
   it('breaks off with its connection: a retryable error', async () => {
@@ -504,7 +504,7 @@ describe('an incomplete response of Pakiti', () => {
       list((response) => response.write(ROW, () => response.destroy())),
     );
 
-    await expect(poll(server)).rejects.toMatchObject({ name: 'PakitiError', retryable: true });
+    await expect(poll(server)).rejects.toMatchObject({ name: 'HttpError', retryable: true });
   });
 
   it.each([

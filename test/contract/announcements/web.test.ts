@@ -201,7 +201,7 @@ describe('an archive', () => {
   it.each([
     [404, false, 'the server returned 404: gone away'],
     [503, true, 'the server returned 503: gone away'],
-    [302, false, 'the server returned 302: it has moved; configure its new URL'],
+    [302, false, 'the server returned 302: redirects are not followed, so configure the final URL'],
   ])('that responds with %i is an error', async (status, retryable, says) => {
     const { url } = await serving((_, response) =>
       response.writeHead(status, { location: '/x' }).end('gone away'),

@@ -1,5 +1,5 @@
 /** Requirements of the cloud contract on each side: a real OpenStack, and the simulator. */
-import type { SendHttpRequest } from '../../../src/clients/openstack/http-client.ts';
+import type { SendHttpRequest } from '../../../src/clients/http/client.ts';
 import type { OpenStackSettings } from '../../../src/clients/openstack/settings.ts';
 import type { SshSettings } from '../../../src/clients/ssh.ts';
 import type { Host } from '../../../src/features/fleet/cloud.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { parseRetryAfter } from '../../../src/common/retry-after.ts';
 import { parseRangeResponse, strongEtag } from '../../../src/features/releases/http-range-response.ts';
-import { parseRetryAfter } from '../../../src/features/releases/retry-after.ts';
 
 const now = new Date('2026-11-24T10:00:00Z');
 
@@ -19,7 +19,7 @@ describe('Retry-After', () => {
     ['99999999999', undefined],
     ['soon', undefined],
     ['-5', undefined],
-    ['1.5', undefined],
+    ['1.5', 1500],
     ['2026', 2_026_000],
     ['', undefined],
     [undefined, undefined],

@@ -2,7 +2,8 @@
 
 /** Longer values are cut to this. */
 const LONGEST_MS = 24 * 3_600_000;
-const SECONDS = /^\d{1,10}$/;
+/** Some rate limiters send fractions. */
+const SECONDS = /^\d{1,10}(\.\d+)?$/;
 /** The three date formats of HTTP, all in GMT; other formats that `Date` accepts are invalid. */
 const DATE = /^[A-Z][a-z]{2,8},? .*(?: GMT|\d{4})$/;
 

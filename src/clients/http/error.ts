@@ -1,0 +1,63 @@
+/** The error of all HTTP calls. Its message never contains credentials or the query of a URL. */
+import { codeOf, isRetryable, messageOf } from '../../common/errors.ts';
+
+interface Details {
+  readonly retryable: boolean;
+  readonly status?: number;
+  readonly sent?: boolean;
+  readonly cause?: unknown;
+}
+
+export class HttpError extends Error {
+  override readonly name = 'HttpError';
+  readonly retryable: boolean;
+  /** Undefined if there was no response. */
+  readonly status: number | undefined;
+  /** False only if the request cannot have reached the server. */
+  readonly sent: boolean;
+
+  constructor(message: string, { retryable, status, sent = true, cause }: Details) {
+    super(message, { cause });
+    this.retryable = retryable;
+    this.status = status;
+    this.sent = sent;
+  }
+
+  /** For the outbox, which limits the retries of a message that may have been accepted. */
+  get outcome(): 'not sent' | 'unknown' {
+    return this.sent && this.status === undefined ? 'unknown' : 'not sent';
+  }
+}
+
+/** Server errors, timeouts and rate limits. */
+export function isRetryableStatus(status: number): boolean {
+  return status >= 500 || status === 408 || status === 425 || status === 429;
+}
+
+/** Certificate and handshake errors, which a retry does not fix. */
+export function isTlsError(error: unknown): boolean {
+  return /CERT|SIGNATURE|ISSUER|^ERR_(TLS|SSL)/.test(codeOf(error));
+}
+
+/** `call` names the request: `Prometheus at example.org: GET /api/v1/query`. */
+export function statusError(call: string, status: number, details: string): HttpError {
+  const isRedirect = status >= 300 && status <= 399;
+  const why = isRedirect ? 'redirects are not followed, so configure the final URL' : details;
+  return new HttpError(`${call} returned ${status}${why && `: ${why}`}`, {
+    retryable: isRetryableStatus(status),
+    status,
+  });
+}
+
+/** Adds the name of the request to an error of the client. `caKey` is the setting for this server's CA. */
+export function noResponse(
+  call: string,
+  cause: unknown,
+  { retryable = isRetryable(cause), caKey = 'ca' }: { retryable?: boolean; caKey?: string } = {},
+): HttpError {
+  const advice = /SELF_SIGNED|LEAF_SIGNATURE|ISSUER/.test(codeOf(cause))
+    ? ` (add its CA to the system's certificates, or set \`${caKey}\`)`
+    : '';
+  const sent = !(cause instanceof HttpError) || cause.sent;
+  return new HttpError(`${call} got no response: ${messageOf(cause)}${advice}`, { retryable, sent, cause });
+}

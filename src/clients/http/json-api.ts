@@ -56,7 +56,7 @@ export function openJsonApi(name: string, settings: JsonApiSettings): CallApi {
 }
 
 function parseResponse<T>(called: string, { status, text }: HttpResponse, answer: z.ZodType<T>): T {
-  if (status < 200 || status > 299) throw statusError(called, status, inOneLine(messageIn(text)));
+  if (status < 200 || status > 299) throw statusError(called, status, inOneLine(messageIn(text), 1000));
   const read = answer.safeParse(parsed(text));
   if (read.success) return read.data;
   const [fault] = read.error.issues;

@@ -11,7 +11,7 @@ import { PermanentError } from '../common/errors.ts';
 import type { Mailbox } from '../common/mailbox.ts';
 import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
-import type { Config } from '../config/read-config.ts';
+import { type Config, secretsIn } from '../config/read-config.ts';
 import { Secret } from '../config/secret.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, OutgoingMail, Pace } from '../engine/outbox.ts';
@@ -26,6 +26,7 @@ import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { ownServer } from './own-server.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
+import { withCurrentSecrets } from './with-current-secrets.ts';
 
 export interface OpenedClients {
   /** The clients in a run's `ctx`. Opens nothing: errors appear on the first call to a client. */
@@ -44,17 +45,17 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   const closing: (() => void)[] = [];
   const actingCloud = onDemand(once(() => openCloud(config, secrets)));
   const dryRunCloud = readOnly(onDemand(once(() => openCloud(config, secrets, { inDryRun: true }))));
-  const hosts = once(async () => {
+  const hosts = withCurrentSecrets(config.ssh, async () => {
     const opened = await openHosts(config);
     closing.push(() => opened.close());
     return opened;
   });
-  const sink = once(async () => {
+  const sink = withCurrentSecrets(config.mail, async () => {
     const opened = await openMail(config);
     closing.push(() => opened.close());
     return opened;
   });
-  const hook = once(async () => {
+  const hook = withCurrentSecrets(config.operators, async () => {
     const opened = await openWebhook(config);
     closing.push(() => opened.close());
     return opened;
@@ -160,15 +161,15 @@ async function openHosts({ ssh }: Config) {
 function apisOf(config: Config): Pick<Clients, 'prometheus' | 'alertmanager' | 'kubernetes' | 'osism'> {
   const { prometheus, alertmanager, kubernetes, osism } = config;
   const open = {
-    prometheus: once(async () => {
+    prometheus: withCurrentSecrets(prometheus, async () => {
       const { openPrometheus } = await import('../clients/prometheus.ts');
       return openPrometheus(await apiSettings(prometheus!));
     }),
-    alertmanager: once(async () => {
+    alertmanager: withCurrentSecrets(alertmanager, async () => {
       const { openAlertmanager } = await import('../clients/alertmanager.ts');
       return openAlertmanager(await apiSettings(alertmanager!));
     }),
-    kubernetes: once(async () => {
+    kubernetes: withCurrentSecrets(kubernetes, async () => {
       const { openKubernetes } = await import('../clients/kubernetes.ts');
       const { namespace, ...api } = kubernetes!;
       return openKubernetes({ namespace, ...(await apiSettings(api)) });
@@ -200,12 +201,16 @@ function apisOf(config: Config): Pick<Clients, 'prometheus' | 'alertmanager' | '
   };
 }
 
-/** By name; each is opened on its first poll. */
+/** By name; each is opened for every poll, so that renewed tokens and client certificates are used. */
 function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<string, PatchFeed> {
   return new Map(
     Object.entries(feeds).map(([name, feed]) => {
-      const opened = once(() => openFeed(name, feed, { zone: timezone, now }));
-      return [name, { name, poll: async (signal) => (await opened()).poll(signal) }];
+      const secrets = secretsIn(feed);
+      const poll: PatchFeed['poll'] = async (signal) => {
+        await Promise.all(secrets.map((secret) => secret.refresh()));
+        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal);
+      };
+      return [name, { name, poll }];
     }),
   );
 }
@@ -253,7 +258,7 @@ function mailboxesOf({ mailboxes }: Config): ReadonlyMap<string, Mailbox> {
       const opened = once(async () => {
         const { imapMailbox } = await import('../clients/mailbox.ts');
         const trusted = ca === undefined ? {} : { ca: await readFile(ca, 'utf8') };
-        return imapMailbox({ name, url: imap, user, password: password.reveal(), folder, ...trusted });
+        return imapMailbox({ name, url: imap, user, password: () => password.refresh(), folder, ...trusted });
       });
       const mailbox: Mailbox = {
         read: async (after, limits) => (await opened()).read(after, limits),
@@ -280,11 +285,13 @@ export function operatorsOf({ operators: { mail, webhook } }: Config): readonly 
   return webhook === undefined ? mail : [...mail, OPERATORS_WEBHOOK];
 }
 
-async function openWebhook({ operators: { webhook: url, webhookSecret } }: Config): Promise<Webhook> {
+async function openWebhook({
+  operators: { webhook: url, webhookSecret, webhookCa },
+}: Config): Promise<Webhook> {
   const { webhook } = await import('../clients/webhook.ts');
   if (url === undefined) throw new PermanentError('`operators.webhook` is not configured any more');
   const secret = webhookSecret === undefined ? {} : { secret: webhookSecret.reveal() };
-  return webhook({ url: url.reveal(), ...secret });
+  return webhook({ url: url.reveal(), ...secret, ca: webhookCa && (await readFile(webhookCa, 'utf8')) });
 }
 
 function postOf({ messageId, subject, text, headers }: OutgoingMail): WebhookMessage {

@@ -1,5 +1,5 @@
 /** Heartbeat for external monitoring: a file or a URL that is updated only while the daemon is healthy. */
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../common/errors.ts';
 import type { Config } from '../config/read-config.ts';
@@ -26,10 +26,10 @@ export function heartbeatTasks(
   log: Log,
 ): readonly PeriodicTask[] {
   if (heartbeat === undefined) return [];
-  const { file, url, everySeconds } = heartbeat;
+  const { file, url, ca, everySeconds } = heartbeat;
   const methods: [Method, () => Promise<void>][] = [];
   if (file !== undefined) methods.push(['file', () => writeHeartbeat(file, daemon.node())]);
-  if (url !== undefined) methods.push(['url', () => call(url.reveal())]);
+  if (url !== undefined) methods.push(['url', async () => call(await url.refresh(), ca)]);
   const reported = new Map<string, string>();
 
   /** Logs a problem once, and its end. */
@@ -65,7 +65,7 @@ async function writeHeartbeat(file: string, node: string): Promise<void> {
   await rename(temporary, file);
 }
 
-async function call(url: string): Promise<void> {
+async function call(url: string, ca: string | undefined): Promise<void> {
   const { ping } = await import('../clients/webhook.ts');
-  await ping(url);
+  await ping(url, ca && (await readFile(ca, 'utf8')));
 }

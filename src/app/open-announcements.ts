@@ -15,6 +15,7 @@ import type { ReleaseSite } from '../features/releases/release-site.ts';
 import { once } from './once.ts';
 import { signInOf } from './open-feed.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
+import { withCurrentSecrets } from './with-current-secrets.ts';
 
 type Settings = NonNullable<Config['announcements']>;
 type SourceSettings = Settings['sources'][string];
@@ -92,7 +93,7 @@ function sourceOf(
   name: string,
   source: SourceSettings,
 ): AnnouncementSource {
-  const opened = once(() => openSource(installation, name, source));
+  const opened = withCurrentSecrets(source, () => openSource(installation, name, source));
   const { mailbox } = source;
   return {
     name,
@@ -181,7 +182,10 @@ async function deliveryTo(
   { ssh }: Config,
 ): Promise<Delivery> {
   const { sftpDelivery } = await import('../clients/bundles/sftp-delivery.ts');
-  if (ssh !== undefined) return sftpDelivery({ ssh: sshSettingsOf(ssh), host, dir });
+  if (ssh !== undefined) {
+    const opened = withCurrentSecrets(ssh, async () => sftpDelivery({ ssh: sshSettingsOf(ssh), host, dir }));
+    return { host, put: async (...args) => (await opened()).put(...args) };
+  }
   const why = `\`ssh\` is not configured, so nothing can be delivered to ${host}`;
   return { host, put: () => Promise.reject(new PermanentError(why)) };
 }

@@ -1,5 +1,5 @@
 /** Removes secrets from log lines, in any common encoding. */
-import type { Secret } from '../config/secret.ts';
+import { revisionOf, type Secret } from '../config/secret.ts';
 
 const MASK = '[secret]';
 
@@ -28,8 +28,8 @@ export function redactor(secrets: readonly Secret[]): (line: string) => string {
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [hide(key), clean(inner, key)]));
   }
   return (line) => {
-    if (secrets.length !== known) {
-      known = secrets.length;
+    if (revisionOf(secrets) !== known) {
+      known = revisionOf(secrets);
       hide = hider(secrets);
     }
     try {
@@ -41,7 +41,7 @@ export function redactor(secrets: readonly Secret[]): (line: string) => string {
 }
 
 function hider(secrets: readonly Secret[]): (text: string) => string {
-  const texts = new Set(secrets.flatMap((secret) => partsOf(secret.reveal())));
+  const texts = new Set(secrets.flatMap((secret) => secret.revealRecent()).flatMap(partsOf));
   if (texts.size === 0) return (text) => text;
   // Longest first, as a secret may contain another.
   const longestFirst = [...texts].toSorted((a, b) => b.length - a.length);

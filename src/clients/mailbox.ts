@@ -12,7 +12,8 @@ export interface MailboxSettings {
   /** `imaps://host[:993]`, or `imap://host[:143]` with STARTTLS; never without TLS. */
   readonly url: string;
   readonly user: string;
-  readonly password: string;
+  /** A function is called before each login, so that a long `watch` survives a change of the password. */
+  readonly password: string | (() => Promise<string>);
   /** Default: INBOX. */
   readonly folder?: string;
   /** CA certificates (PEM) to trust instead of the system's. Certificates are always verified. */
@@ -139,7 +140,7 @@ async function listen(client: ImapFlow, watcher: MailboxWatcher, pollMs: number)
   throw new Error('the connection was closed');
 }
 
-/** Connects and logs in. After a refused login, waits for the backoff before the next try. */
+/** Connects and logs in. After a refused login, waits for the backoff or a new password before the next try. */
 class Connection {
   readonly #settings: MailboxSettings;
   readonly #at: string;
@@ -147,6 +148,7 @@ class Connection {
   #refusals = 0;
   #notBefore = 0;
   #refusal = '';
+  #password = '';
 
   constructor(settings: MailboxSettings) {
     this.#settings = settings;
@@ -160,6 +162,10 @@ class Connection {
   }
 
   async open(signal: AbortSignal): Promise<ImapFlow> {
+    const { password } = this.#settings;
+    const current = typeof password === 'string' ? password : await password();
+    if (current !== this.#password) this.#notBefore = 0;
+    this.#password = current;
     signal.throwIfAborted();
     const waitMs = this.#notBefore - Date.now();
     if (waitMs > 0) {
@@ -207,7 +213,7 @@ class Connection {
   }
 
   #client(): ImapFlow {
-    const { url, user, password, ca } = this.#settings;
+    const { url, user, ca } = this.#settings;
     const { protocol, hostname, port } = new URL(url);
     const secure = protocol === 'imaps:';
     return new ImapFlow({
@@ -215,7 +221,7 @@ class Connection {
       port: Number(port || (secure ? 993 : 143)),
       secure,
       ...(!secure && { doSTARTTLS: true }),
-      auth: { user, pass: password },
+      auth: { user, pass: this.#password },
       tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca },
       logger: false,
       disableAutoIdle: true,

@@ -40,7 +40,8 @@ export function secret(site: ResolveContext, literalFault?: (literal: string) =>
   const error = ({ input }: { input?: unknown }) => (literalFault || input === null ? undefined : NO_LITERAL);
   return z.string({ error }).transform(async (given, ctx) => {
     try {
-      if (literalFault === undefined || isReference(given)) return await readSecret(given, site);
+      if (literalFault === undefined || isReference(given))
+        return await readSecret(given, site, (rotated) => literalFault?.(rotated) === undefined);
       const fault = literalFault(given);
       if (fault === undefined) return new Secret(given);
       ctx.addIssue(fault);

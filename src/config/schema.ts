@@ -148,6 +148,7 @@ function operatorsSchema(site: Site) {
     mail: z.array(text(form.addressFault)).default([]),
     webhook: webUrl(site).optional(),
     webhookSecret: secret(site).optional(),
+    webhookCa: file(site).optional(),
   });
   return keys.superRefine(({ webhook, webhookSecret }, ctx) => {
     if (!webhookSecret || webhook) return;
@@ -163,6 +164,7 @@ function heartbeatSchema(site: Site) {
   const keys = z.strictObject({
     file: path(site).optional(),
     url: webUrl(site).optional(),
+    ca: file(site).optional(),
     everySeconds: Positive.default(60),
   });
   return keys.superRefine(({ file, url }, ctx) => {

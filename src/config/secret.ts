@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { inspect, promisify } from 'node:util';
 import { readingFault } from '../common/errors.ts';
@@ -12,16 +12,45 @@ import { choosePath } from './places.ts';
 
 const MASK = '[secret]';
 
+/** How many replaced values are still removed from logs. Limited, because some tokens change every hour. */
+const KEPT_VALUES = 3;
+
 /** A value that is revealed only by an explicit call. */
 export class Secret {
-  readonly #value: string;
+  #value: string;
+  #previous: readonly string[] = [];
+  #revision = 0;
+  readonly #reread: (() => Promise<string | undefined>) | undefined;
 
-  constructor(value: string) {
+  /** `reread` returns the current value, or undefined to keep the last one. */
+  constructor(value: string, reread?: () => Promise<string | undefined>) {
     this.#value = value;
+    this.#reread = reread;
   }
 
   reveal(): string {
     return this.#value;
+  }
+
+  /** Reads the secret again if it can change, and reveals it. */
+  async refresh(): Promise<string> {
+    const value = await this.#reread?.();
+    if (value && value !== this.#value) {
+      this.#previous = this.revealRecent().slice(0, KEPT_VALUES);
+      this.#value = value;
+      this.#revision += 1;
+    }
+    return this.#value;
+  }
+
+  /** The value and those that it replaced, which may still be valid. */
+  revealRecent(): readonly string[] {
+    return [this.#value, ...this.#previous];
+  }
+
+  /** How often the value has changed. */
+  get revision(): number {
+    return this.#revision;
   }
 
   toString(): string {
@@ -35,6 +64,11 @@ export class Secret {
   [inspect.custom](): string {
     return MASK;
   }
+}
+
+/** A number that grows when a secret is added to the list or changes. */
+export function revisionOf(secrets: readonly Secret[]): number {
+  return secrets.reduce((sum, { revision }) => sum + revision, secrets.length);
 }
 
 /** The secret cannot be read. The message contains its location, never its content. */
@@ -72,19 +106,35 @@ export function isReference(text: string): boolean {
 
 /**
  * Reads the secret that `reference` points to, without a final newline. Commands run without a shell: words
- * are split at spaces, and quotes have no meaning. Throws SecretError.
+ * are split at spaces, and quotes have no meaning. `isValid` checks later contents of a file. Throws SecretError.
  */
-export async function readSecret(reference: string, context: ResolveContext): Promise<Secret> {
+export async function readSecret(
+  reference: string,
+  context: ResolveContext,
+  isValid: (value: string) => boolean = () => true,
+): Promise<Secret> {
   if (!isReference(reference)) throw new SecretError(NO_LITERAL);
   const place = reference.slice(reference.indexOf(':') + 1).trim();
+  const path = reference.startsWith('file:') ? locate(place, context) : '';
   const read = {
     env: () => fromEnv(place, context.env),
-    file: () => fromFile(locate(place, context)),
+    file: () => fromFile(path),
     cmd: () => fromCommand(place, context),
   };
   const value = await read[reference.slice(0, reference.indexOf(':')) as keyof typeof read]();
   if (value === '') throw new SecretError(`${reference} is empty`);
-  return new Secret(value);
+  return new Secret(value, path === '' ? undefined : () => reread(path, isValid));
+}
+
+/** Undefined while the file is missing or invalid, as during its replacement, and for a pipe, which can be read only once. */
+async function reread(path: string, isValid: (value: string) => boolean): Promise<string | undefined> {
+  try {
+    if (!(await stat(path)).isFile()) return undefined;
+    const value = await fromFile(path);
+    return isValid(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function fromEnv(name: string, env: ResolveContext['env']): string {

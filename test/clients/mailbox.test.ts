@@ -131,6 +131,17 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(String(refused) + String(held)).not.toContain('hunter2');
     });
 
+    it('is tried again at once when the refused password has been replaced', async () => {
+      inbox('one');
+      let password = 'expired';
+      const mailbox = open({ password: () => Promise.resolve(password) });
+      await expect(read(mailbox)).rejects.toThrow('was refused');
+
+      ({ password } = peers);
+
+      expect((await read(mailbox)).mails).toHaveLength(1);
+    });
+
     it.each([
       { title: 'an untrusted CA', change: () => ({ ca: makeCertificate().ca }) },
       { title: 'another name', change: () => ({ url: peers.imapsUrl.replace('127.0.0.1', 'localhost') }) },

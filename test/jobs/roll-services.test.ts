@@ -426,25 +426,32 @@ describe('packages that restart their own service', () => {
     it.each([
       ['all at once', toAll, ['restart ctl3', 'restart ctl1']],
       ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
-    ])('delay only that machine, and restart nothing when they arrive: offered %s', async (place, offer, acts) => {
-      const machines = breaking('ctl2');
+    ])(
+      'delay only that machine, and restart nothing when they arrive: offered %s',
+      async (place, offer, acts) => {
+        const machines = breaking('ctl2');
 
-      const { error } = await play(machines, { place, options: { ...SOON, before: [offer] } });
+        const { error } = await play(machines, { place, options: { ...SOON, before: [offer] } });
 
-      expect(error).toMatch(/^packages were not installed in time on ctl2 \(updateProbe reports a pending update\)\./);
-      expect([machines.acts, guarded(machines)]).toEqual([acts, ['ctl2']]);
-      machines.host('ctl2').hasBrokenMirror = false;
-      await machines.host('ctl2').run(['sh', '-c', UPDATE_PROBE]);
-      expect((await play(machines, { place, options: SOON })).error).toBeUndefined();
-      expect([machines.acts, guarded(machines)]).toEqual([[...acts, 'restart ctl2'], []]);
-    });
+        expect(error).toMatch(
+          /^packages were not installed in time on ctl2 \(updateProbe reports a pending update\)\./,
+        );
+        expect([machines.acts, guarded(machines)]).toEqual([acts, ['ctl2']]);
+        machines.host('ctl2').hasBrokenMirror = false;
+        await machines.host('ctl2').run(['sh', '-c', UPDATE_PROBE]);
+        expect((await play(machines, { place, options: SOON })).error).toBeUndefined();
+        expect([machines.acts, guarded(machines)]).toEqual([[...acts, 'restart ctl2'], []]);
+      },
+    );
 
     it('are offered to no more machines after the second', async () => {
       const machines = breaking('ctl2', 'ctl3');
 
       const { report } = await play(machines, { options: { ...SOON, before: [toOne] } });
 
-      expect(report?.lines).toContain('held  ctl1  it is offered no packages while ctl2 and ctl3 have not installed theirs');
+      expect(report?.lines).toContain(
+        'held  ctl1  it is offered no packages while ctl2 and ctl3 have not installed theirs',
+      );
       expect([machines.acts, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
     });
 

@@ -76,7 +76,7 @@ export interface Certificate {
   readonly cert: string;
 }
 
-/** A certificate for 127.0.0.1 and the authority that signed it. */
+/** A certificate for 127.0.0.1 and service.test, and the authority that signed it. */
 export function makeCertificate(): Certificate {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-ca-'));
   const openssl = (...args: string[]) => execFileSync('openssl', args, { cwd: dir, stdio: 'ignore' });
@@ -96,7 +96,7 @@ export function makeCertificate(): Certificate {
       '/CN=Test CA',
     );
     openssl('req', ...newKey, '-keyout', 'key.pem', '-out', 'csr.pem', '-subj', '/CN=relay');
-    writeFileSync(join(dir, 'san'), 'subjectAltName=IP:127.0.0.1\n');
+    writeFileSync(join(dir, 'san'), 'subjectAltName=IP:127.0.0.1,DNS:service.test\n');
     openssl(
       'x509',
       '-req',

@@ -28,7 +28,8 @@ it('offers packages to one machine if any argument of the command contains {{ ma
 describe('a snapshot', () => {
   const before = [offer('aquilon', 'select', '{{ machine }}', '{{snapshot}}')];
   const locked = { old: { name: 's1' }, ahead: { name: 's3' }, silent: { unknown: 'no answer' } };
-  const plan = (settings: object) => planOffers({ before, ...settings }, Object.keys(locked), { locked, late: [] });
+  const plan = (settings: object) =>
+    planOffers({ before, ...settings }, Object.keys(locked), { locked, late: [] });
 
   it('is not selected where that may be a downgrade', () => {
     expect(plan({ snapshot: 's2' })).toEqual({
@@ -41,7 +42,9 @@ describe('a snapshot', () => {
   });
 
   it('is selected everywhere if downgrades are allowed', () => {
-    expect(Object.keys(plan({ snapshot: 's2', allowOlderSnapshot: true }).offers)).toEqual(Object.keys(locked));
+    expect(Object.keys(plan({ snapshot: 's2', allowOlderSnapshot: true }).offers)).toEqual(
+      Object.keys(locked),
+    );
   });
 
   it('is not selected unless one is named', () => {

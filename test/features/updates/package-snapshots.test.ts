@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { describeSnapshots, parseSnapshot, whyDowngrade } from '../../../src/features/updates/package-snapshots.ts';
+import {
+  describeSnapshots,
+  parseSnapshot,
+  whyDowngrade,
+} from '../../../src/features/updates/package-snapshots.ts';
 
 it.each([
   [0, '20261201\n', { name: '20261201' }],
@@ -24,15 +28,24 @@ it('orders dated snapshots by their dates', () => {
   const day = fc.nat(30_000);
   fc.assert(
     fc.property(day, day, fc.constantFrom('', '-', '/'), (now, wanted, separator) => {
-      const nameOf = (n: number) => new Date(n * 86_400_000).toISOString().slice(0, 10).replaceAll('-', separator);
+      const nameOf = (n: number) =>
+        new Date(n * 86_400_000).toISOString().slice(0, 10).replaceAll('-', separator);
       expect(whyDowngrade({ name: nameOf(now) }, nameOf(wanted)) !== undefined).toBe(wanted < now);
     }),
   );
 });
 
 it('compares snapshots with the wanted one, and within each cluster', () => {
-  const services = { database: { units: [], members: ['a', 'b', 'c'] }, proxy: { units: [], members: ['c', 'd'] } };
-  const locked = { a: { name: 's10' }, b: { name: 's9' }, c: { name: 's9' }, d: { unknown: 'connection refused' } };
+  const services = {
+    database: { units: [], members: ['a', 'b', 'c'] },
+    proxy: { units: [], members: ['c', 'd'] },
+  };
+  const locked = {
+    a: { name: 's10' },
+    b: { name: 's9' },
+    c: { name: 's9' },
+    d: { unknown: 'connection refused' },
+  };
 
   expect(describeSnapshots(services, locked, 's10')).toEqual([
     'snapshot  s9  b and c (wanted: s10)',

@@ -1,113 +1,141 @@
 /**
- * Parses the parts of a MIME mail, as far as delivery reports (RFC 3462) need it: each part with its fields,
- * without nesting. The work is bounded by the size of the mail, whatever it contains.
+ * The MIME parser: splits a mail into its parts, in time proportional to its length. Text is Latin-1 here: one character
+ * is one byte. mailparser cannot replace it: it drops the original bytes, which signatures and digests need, and folds
+ * the status of a delivery report into the text.
  */
 
-export interface MailPart {
-  /** Fields by name in lower case, unfolded; values in order. */
-  readonly fields: Fields;
-  /** Such as `message/delivery-status`; `text/plain` if not specified. */
-  readonly type: string;
-  /** The content, with its transfer encoding decoded. */
-  readonly body: string;
-}
-
+/** Unfolded but not decoded, by lower-case name; values in the order of the header. */
 export type Fields = ReadonlyMap<string, readonly string[]>;
 
-/** Longer header lines are truncated. */
-const LONGEST_FIELD = 4096;
-const MOST_FIELDS = 500;
-const MOST_PARTS = 50;
-
-/** The fields of the mail itself, and its parts in order; none if it is not multipart. */
-export function mailParts(raw: string): { readonly whole: MailPart; readonly parts: readonly MailPart[] } {
-  const whole = partOf(raw);
-  const boundary = parameterOf(whole.fields.get('content-type')?.[0] ?? '', 'boundary');
-  if (!whole.type.startsWith('multipart/') || boundary === undefined) return { whole, parts: [] };
-  return { whole, parts: cut(whole.body, `--${boundary}`).map(partOf) };
+export interface MimePart {
+  /** Header and body, unchanged. */
+  readonly raw: string;
+  readonly head: string;
+  readonly body: string;
+  readonly fields: Fields;
+  /** `text/plain`, in lower case. */
+  readonly type: string;
+  /** Empty if this is not a multipart. */
+  readonly parts: readonly MimePart[];
 }
 
-/** Blocks of fields separated by empty lines, as in `message/delivery-status`. */
-export function fieldBlocks(body: string): readonly Fields[] {
-  return body
-    .split(/\r?\n(?:[ \t]*\r?\n)+/, MOST_PARTS + 1)
-    .filter((block) => block.trim() !== '')
-    .map(fieldsOf);
+/** Limits beyond which a mail is not read further. No announcement comes near them. */
+const LONGEST_HEAD = 256 * 1024;
+const MOST_FIELDS = 2000;
+const MOST_PARTS = 1000;
+const DEEPEST = 8;
+
+/** Number of parts that may still be read. Decoding a part costs far more than its few bytes suggest. */
+export interface PartBudget {
+  parts: number;
 }
 
-/** The value of `name=` in a field such as `multipart/report; report-type=delivery-status`. */
-export function parameterOf(field: string, name: string): string | undefined {
-  for (const part of field.split(';').slice(1)) {
-    const at = part.indexOf('=');
-    if (at === -1 || part.slice(0, at).trim().toLowerCase() !== name) continue;
-    return part
-      .slice(at + 1)
-      .trim()
-      .replaceAll(/^"|"$/g, '');
-  }
-  return undefined;
+/** For one mail, including the mails attached to it. */
+export function newPartBudget(): PartBudget {
+  return { parts: MOST_PARTS };
 }
 
-function partOf(text: string): MailPart {
-  const end = /\r?\n\r?\n/.exec(text);
-  const fields = fieldsOf(end === null ? text : text.slice(0, end.index));
-  const body = end === null ? '' : text.slice(end.index + end[0].length);
-  const [type = ''] = (fields.get('content-type')?.[0] ?? '').split(';');
+export function mimeTree(
+  raw: string,
+  { usual = 'text/plain', depth = 0, room = newPartBudget() } = {},
+): MimePart {
+  const { head, body } = splitHeader(raw);
+  const fields = fieldsOf(head);
+  const given = fields.get('content-type')?.[0] ?? usual;
+  const type = given.split(';', 1)[0]!.trim().toLowerCase() || usual;
+  const boundary = type.startsWith('multipart/') ? parameter(given, 'boundary') : undefined;
+  const inner = {
+    usual: type === 'multipart/digest' ? 'message/rfc822' : 'text/plain',
+    depth: depth + 1,
+    room,
+  };
+  const isFull = depth >= DEEPEST || room.parts === 0;
+  const parts = boundary === undefined || isFull ? [] : splitParts(body, boundary, room.parts);
+  room.parts -= parts.length;
+  return { raw, head, body, fields, type, parts: parts.map((part) => mimeTree(part, inner)) };
+}
+
+/** The part and all parts below it, parents first. */
+export function allParts(part: MimePart): MimePart[] {
+  return [part, ...part.parts.flatMap(allParts)];
+}
+
+/** The value of `name=` in a field such as `text/plain; charset="utf-8"`. */
+export function parameter(field: string, name: string): string | undefined {
+  const found = new RegExp(`;\\s*${name}\\s*=\\s*(?:"([^"]*)"|([^\\s;]*))`, 'i').exec(field.slice(0, 4096));
+  return found?.[1] ?? found?.[2];
+}
+
+/** The fields of a part, with their values read as UTF-8 (RFC 6532). */
+export function unicodeFields({ fields }: Pick<MimePart, 'fields'>): Fields {
+  const decode = (value: string) => Buffer.from(value, 'latin1').toString();
+  return new Map([...fields].map(([name, values]) => [name, values.map(decode)]));
+}
+
+/** The first blocks of fields in a body such as `message/delivery-status`, where empty lines separate them. */
+export function fieldBlocks(part: MimePart, most: number): Fields[] {
+  const blocks = decodedBody(part)
+    .toString()
+    .trim()
+    .split(/\r?\n(?:[ \t]*\r?\n)+/, most);
+  return blocks.filter((block) => block !== '').map((block) => fieldsOf(block.slice(0, LONGEST_HEAD)));
+}
+
+/** The body without its transfer encoding. */
+function decodedBody({ fields, body }: MimePart): Buffer {
+  const encoding = fields.get('content-transfer-encoding')?.[0]?.toLowerCase();
+  if (encoding !== 'quoted-printable') return Buffer.from(body, encoding === 'base64' ? encoding : 'latin1');
+  const bytes = body
+    .replaceAll(/=[ \t]*\r?\n/g, '')
+    .replaceAll(/=([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return Buffer.from(bytes, 'latin1');
+}
+
+/** A part without a header begins with an empty line. */
+function splitHeader(raw: string): { head: string; body: string } {
+  const empty = /^\r?\n/.exec(raw);
+  if (empty !== null) return { head: '', body: raw.slice(empty[0].length) };
+  const end = /\r?\n\r?\n/.exec(raw);
+  if (end === null) return { head: raw.slice(0, LONGEST_HEAD), body: '' };
   return {
-    fields,
-    type: type.trim().toLowerCase() || 'text/plain',
-    body: decoded(body, fields.get('content-transfer-encoding')?.[0] ?? ''),
+    head: raw.slice(0, Math.min(end.index, LONGEST_HEAD)),
+    body: raw.slice(end.index + end[0].length),
   };
 }
 
 function fieldsOf(head: string): Fields {
   const fields = new Map<string, string[]>();
-  const lines = head.replaceAll(/\r?\n[ \t]+/g, ' ').split(/\r?\n/, MOST_FIELDS);
-  for (const line of lines) {
+  for (const line of head.replaceAll(/\r?\n(?=[ \t])/g, '').split(/\r?\n/, MOST_FIELDS)) {
     const at = line.indexOf(':');
-    const name = line.slice(0, at).trim().toLowerCase();
-    if (at < 1 || !/^[!-9;-~]+$/.test(name)) continue;
-    const value = line.slice(at + 1, at + 1 + LONGEST_FIELD).trim();
-    fields.set(name, [...(fields.get(name) ?? []), value]);
+    const name = line.slice(0, Math.max(0, at)).trimEnd().toLowerCase();
+    if (!/^[!-9;-~]{1,100}$/.test(name)) continue;
+    const all = fields.get(name);
+    const value = line.slice(at + 1).trim();
+    if (all === undefined) fields.set(name, [value]);
+    else all.push(value);
   }
   return fields;
 }
 
-/** The parts between boundary lines. A last part without a closing boundary counts, too. */
-function cut(body: string, mark: string): string[] {
+/** The text between boundary lines. The line break before a boundary belongs to the boundary (RFC 2046). */
+function splitParts(body: string, boundary: string, most: number): string[] {
   const parts: string[] = [];
+  const mark = `--${boundary}`;
   let from = -1;
-  for (let at = 0; parts.length < MOST_PARTS; ) {
-    const next = body.startsWith(mark, at) ? at : lineWith(body, mark, at);
-    if (next === -1) break;
-    if (from !== -1) parts.push(body.slice(from, next).replace(/\r?\n$/, ''));
-    const line = body.indexOf('\n', next);
-    from = line === -1 ? body.length : line + 1;
-    if (body.startsWith('--', next + mark.length)) return parts;
-    at = from;
+  for (let at = lineStart(body, mark, 0); at !== -1; at = lineStart(body, mark, at + mark.length)) {
+    const end = body.indexOf('\n', at);
+    const rest = body.slice(at + mark.length, end === -1 ? body.length : end);
+    if (!/^(?:--)?[ \t]*\r?$/.test(rest.slice(0, 200))) continue;
+    if (from !== -1) parts.push(body.slice(from, at).replace(/\r?\n$/, ''));
+    if (rest.startsWith('--') || end === -1 || parts.length >= most) return parts;
+    from = end + 1;
   }
-  return from === -1 ? parts : [...parts, body.slice(from)].slice(0, MOST_PARTS);
+  // The closing boundary is missing.
+  return from === -1 ? parts : [...parts, body.slice(from)];
 }
 
-function lineWith(body: string, mark: string, from: number): number {
+function lineStart(body: string, mark: string, from: number): number {
+  if (from === 0 && body.startsWith(mark)) return 0;
   const at = body.indexOf(`\n${mark}`, Math.max(0, from - 1));
   return at === -1 ? -1 : at + 1;
-}
-
-function decoded(body: string, encoding: string): string {
-  switch (encoding.trim().toLowerCase()) {
-    case 'base64':
-      return Buffer.from(body, 'base64').toString();
-    case 'quoted-printable':
-      return Buffer.from(
-        body
-          .replaceAll(/=[ \t]*\r?\n/g, '')
-          .replaceAll(/=([0-9A-Fa-f]{2})/g, (_, hex: string) =>
-            String.fromCharCode(Number.parseInt(hex, 16)),
-          ),
-        'latin1',
-      ).toString();
-    default:
-      return body;
-  }
 }

@@ -1,6 +1,6 @@
 /** Decodes a mail's header and text parts with mailparser: charsets, encodings, flowed lines. */
 import type { AddressObject, ParsedMail } from 'mailparser';
-import { type MimePart, parameter } from './mime-tree.ts';
+import { type MimePart, parameter } from '../../common/mime.ts';
 
 export interface MailHead {
   readonly subject: string;

@@ -1,8 +1,8 @@
 /** Authenticates the sender of a mail by DKIM, ARC, PGP and the results of the site's own mail server. Never throws. */
 
+import type { MimePart } from '../../common/mime.ts';
 import type { MailProof } from '../../features/releases/announcement-mail.ts';
 import type { Channel } from '../../features/releases/channel.ts';
-import type { MimePart } from './mime-tree.ts';
 import { type DnsAnswers, readDkim } from './read-mail-dkim.ts';
 import { pgpReader } from './read-mail-pgp.ts';
 

@@ -1,5 +1,5 @@
 /** Extracts the mails of a mailing list digest, in MIME or plain-text form (RFC 1153). */
-import { allParts, type MimePart } from './mime-tree.ts';
+import { allParts, type MimePart } from '../../common/mime.ts';
 
 /** RFC 1153, 2.3: 70 dashes end the preamble, 30 dashes end each mail. */
 const PREAMBLE_END = /^-{70}[ \t]*$/m;

@@ -2,8 +2,8 @@
 import { Resolver } from 'node:dns/promises';
 import type { DKIMResult } from 'mailauth';
 import { messageOf } from '../../common/errors.ts';
+import type { MimePart } from '../../common/mime.ts';
 import type { MailProof } from '../../features/releases/announcement-mail.ts';
-import type { MimePart } from './mime-tree.ts';
 
 /** Returns records in the form of `node:dns`. Throws with the `code` ENOTFOUND if the name does not exist. */
 export type DnsAnswers = (name: string, type: string) => Promise<string[][] | string[]>;

@@ -1,10 +1,10 @@
 /** Verifies a mail's PGP signature against pinned keys, and returns the text that it covers. */
 import type { Message, PublicKey, VerifyMessageResult } from 'openpgp';
 import { isOfMachine } from '../../common/errors.ts';
+import { allParts, type MimePart, mimeTree } from '../../common/mime.ts';
 import type { PgpProof } from '../../features/releases/announcement-mail.ts';
 import type { Channel } from '../../features/releases/channel.ts';
 import { decodeText } from './decode-part.ts';
-import { allParts, type MimePart, mimeTree } from './mime-tree.ts';
 import { fingerprintOf, publicKeysIn } from './pgp-keys.ts';
 
 const BEGIN = '-----BEGIN PGP SIGNED MESSAGE-----';

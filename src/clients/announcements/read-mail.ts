@@ -1,10 +1,17 @@
 /** Parses the raw bytes of a mailing list mail: header, text, attachments, digest, and proof of its sender. */
 import { createHash } from 'node:crypto';
+import {
+  allParts,
+  type MimePart,
+  mimeTree,
+  newPartBudget,
+  type PartBudget,
+  unicodeFields,
+} from '../../common/mime.ts';
 import type { AnnouncementMail } from '../../features/releases/announcement-mail.ts';
 import type { Channel } from '../../features/releases/channel.ts';
 import { decodeHead, decodeText, fileName } from './decode-part.ts';
 import { authenticateMail, type DnsAnswers } from './mail-authentication.ts';
-import { allParts, type MimePart, mimeTree, newPartBudget, type PartBudget } from './mime-tree.ts';
 import { mailsOfDigest } from './read-mail-digest.ts';
 
 export interface MailReaderOptions {
@@ -48,7 +55,7 @@ export function mailReader(
     return {
       ...(messageId !== undefined && { messageId }),
       ...head,
-      fields: unicode(tree.fields),
+      fields: unicodeFields(tree),
       text: shown.text.slice(0, MOST_CHARACTERS),
       html: shown.html.slice(0, MOST_CHARACTERS),
       attachments: shown.attachments,
@@ -117,15 +124,6 @@ function asSent(bytes: Buffer): Buffer {
 /** Removes a byte order mark and the `From ` line of an mbox. */
 function withoutEnvelope(raw: string): string {
   return raw.replace(/^(?:\xef\xbb\xbf)?(?:>?From [^\n]*\n)?/, '');
-}
-
-function unicode(fields: MimePart['fields']): AnnouncementMail['fields'] {
-  return new Map(
-    [...fields].map(([name, values]) => [
-      name,
-      values.map((value) => Buffer.from(value, 'latin1').toString()),
-    ]),
-  );
 }
 
 function fingerprintOf(said: readonly (string | undefined)[]): string {

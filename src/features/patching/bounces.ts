@@ -1,5 +1,12 @@
 /** Parser for the mails in a bounce mailbox: delivery reports (RFC 3464) and complaints (RFC 5965). */
-import { type Fields, fieldBlocks, type MailPart, mailParts, parameterOf } from '../../common/mime.ts';
+import {
+  type Fields,
+  fieldBlocks,
+  type MimePart,
+  mimeTree,
+  parameter,
+  unicodeFields,
+} from '../../common/mime.ts';
 import { classifyStatus, quoteReply } from '../../common/smtp-status.ts';
 import { readerIn } from '../../common/verp.ts';
 import { type AddressProblem, stateFor } from './undeliverable-addresses.ts';
@@ -24,6 +31,7 @@ const COMPLAINTS = new Set(['abuse', 'fraud', 'opt-out', 'opt-out-list']);
 /** More recipients than any of our mails has. */
 const MAX_RECIPIENTS = 50;
 const MAX_ADDRESS_LENGTH = 254;
+const MAX_FIELD_LENGTH = 4096;
 
 /**
  * Reads a delivery report or a complaint. The recipient is the one encoded in the envelope sender, else the original
@@ -32,10 +40,15 @@ const MAX_ADDRESS_LENGTH = 254;
  * that encodes a recipient. Runs in linear time on any input.
  */
 export function readBounce({ raw, receivedAt }: ReceivedBounce, mailbox: BounceMailbox): BounceReading {
-  const { whole, parts } = mailParts(new TextDecoder().decode(raw));
-  const kind = parameterOf(whole.fields.get('content-type')?.[0] ?? '', 'report-type')?.toLowerCase();
+  const whole = mimeTree(
+    Buffer.from(raw)
+      .toString('latin1')
+      .replace(/^\xef\xbb\xbf/, ''),
+  );
+  const { parts } = whole;
+  const kind = parameter(whole.fields.get('content-type')?.[0] ?? '', 'report-type')?.toLowerCase();
   const mail = originalId(parts, mailbox);
-  const reader = readerOf(whole, mailbox);
+  const reader = readerOf(unicodeFields(whole), mailbox);
   const context = { mail, reader, at: dateOf(whole, receivedAt) };
   if (whole.type !== 'multipart/report') return { ignored: 'it is not a report' };
   if (mail === undefined && reader === undefined) return { ignored: 'it names none of our mails' };
@@ -51,11 +64,11 @@ interface BounceContext {
   readonly at: string;
 }
 
-function readReport(parts: readonly MailPart[], { mail, reader, at }: BounceContext): BounceReading {
+function readReport(parts: readonly MimePart[], { mail, reader, at }: BounceContext): BounceReading {
   const status = parts.find(({ type }) => /^message\/(global-)?delivery-status$/.test(type));
   if (status === undefined) return { ignored: 'it has no delivery status' };
-  const [, ...blocks] = fieldBlocks(status.body);
-  const failed = blocks.slice(0, MAX_RECIPIENTS).filter((block) => is(block, 'action', 'failed'));
+  const [, ...blocks] = fieldBlocks(status, MAX_RECIPIENTS + 1);
+  const failed = blocks.filter((block) => is(block, 'action', 'failed'));
   if (failed.length === 0) {
     const actions = new Set(blocks.map((block) => quoteReply(first(block, 'action')).toLowerCase()));
     return { ignored: `nothing failed (${[...actions].slice(0, 3).join(', ') || 'it names no recipient'})` };
@@ -73,11 +86,12 @@ function readReport(parts: readonly MailPart[], { mail, reader, at }: BounceCont
 }
 
 function readComplaint(
-  parts: readonly MailPart[],
+  parts: readonly MimePart[],
   { mail, reader, at }: BounceContext,
   { address: ours }: BounceMailbox,
 ): BounceReading {
-  const [report] = fieldBlocks(parts.find(({ type }) => type === 'message/feedback-report')?.body ?? '');
+  const feedback = parts.find(({ type }) => type === 'message/feedback-report');
+  const report = feedback && fieldBlocks(feedback, 1)[0];
   if (report === undefined) return { ignored: 'it has no feedback report' };
   const kind = first(report, 'feedback-type').toLowerCase();
   if (!COMPLAINTS.has(kind)) return { ignored: `it is feedback, but not a complaint (${quoteReply(kind)})` };
@@ -97,7 +111,7 @@ function readComplaint(
  * The recipient encoded in our envelope sender, read from what the mail server recorded as the delivery address, else
  * from `To`.
  */
-function readerOf({ fields }: MailPart, { address }: BounceMailbox): string | undefined {
+function readerOf(fields: Fields, { address }: BounceMailbox): string | undefined {
   const given = ['delivered-to', 'x-original-to', 'envelope-to', 'to'].flatMap(
     (name) => fields.get(name) ?? [],
   );
@@ -109,11 +123,11 @@ function readerOf({ fields }: MailPart, { address }: BounceMailbox): string | un
 }
 
 /** The Message-ID of the reported mail, if it is one of ours. */
-function originalId(parts: readonly MailPart[], { host }: BounceMailbox): string | undefined {
+function originalId(parts: readonly MimePart[], { host }: BounceMailbox): string | undefined {
   const original = parts.findLast(({ type }) =>
     /^(message\/(rfc822|global)(-headers)?|text\/rfc822-headers)$/.test(type),
   );
-  const [block] = fieldBlocks(original?.body.trimStart() ?? '');
+  const block = original && fieldBlocks(original, 1)[0];
   const id = /^<[^\s<>]{1,250}>$/.exec(first(block, 'message-id'))?.[0];
   const at = id?.slice(id.lastIndexOf('@') + 1, -1).toLowerCase();
   return at === host.toLowerCase() || at?.endsWith(`.${host.toLowerCase()}`) ? id : undefined;
@@ -137,13 +151,13 @@ function addressIn(text: string): string | undefined {
 }
 
 /** The date of the mail, but no later than when it was received. */
-function dateOf({ fields }: MailPart, receivedAt: Date): string {
+function dateOf({ fields }: MimePart, receivedAt: Date): string {
   const sentAt = Date.parse(fields.get('date')?.[0] ?? '');
   return new Date(Math.min(receivedAt.getTime(), sentAt || Number.POSITIVE_INFINITY)).toISOString();
 }
 
 function first(fields: Fields | undefined, name: string): string {
-  return fields?.get(name)?.[0] ?? '';
+  return (fields?.get(name)?.[0] ?? '').slice(0, MAX_FIELD_LENGTH).replaceAll(/[ \t]+/g, ' ');
 }
 
 function is(fields: Fields, name: string, value: string): boolean {

@@ -5,18 +5,14 @@
 import type { Redis } from 'ioredis';
 import { type Clock, redisNow } from './clock.ts';
 import type { Log } from './job.ts';
+import type { HeldSchedules } from './records.ts';
+
+export type { HeldSchedules } from './records.ts';
 
 /** A difference that is logged. */
 export const NOTEWORTHY_MS = 2000;
 /** Schedules are paused from this difference on. */
 const TOO_FAR_MS = 30_000;
-
-/** A daemon whose schedules are paused. */
-export interface HeldSchedules {
-  readonly daemon: string;
-  /** Completes "schedules paused: …". */
-  readonly why: string;
-}
 
 export interface ClockGuardOptions {
   readonly clock: Clock;

@@ -5,31 +5,18 @@
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
 import type { Json, Log } from './job.ts';
+import type { Instant, ScheduleFault } from './records.ts';
 import { timestampForId } from './run-id-time.ts';
 import { type Due, LATE_MS, nextInstants, planTick, type Schedule } from './schedule.ts';
 import type { CallScript } from './scripts.ts';
+
+export type { Instant, ScheduleFault } from './records.ts';
 
 /** When and how a scheduled job runs. */
 export interface CronJob extends Schedule {
   readonly job: string;
   readonly options: Json;
   readonly acting: boolean;
-}
-
-/** One entry of the ledger or the forecast. */
-export interface Instant {
-  readonly job: string;
-  readonly at: string;
-  /** The run that was created for it. */
-  readonly run?: string;
-  /** Why there is no run. */
-  readonly leftOut?: string;
-}
-
-/** A job whose schedule cannot be evaluated, so it is not started. */
-export interface ScheduleFault {
-  readonly job: string;
-  readonly why: string;
 }
 
 export interface CronOptions {

@@ -7,15 +7,10 @@
  */
 import type { z } from 'zod';
 import type { Timers } from './clock.ts';
+import type { Answered, Json, Note, Report, Trigger } from './records.ts';
 import type { Compute } from './worker-thread.ts';
 
-export type Json =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Json[]
-  | { readonly [key: string]: Json | undefined };
+export type { Answered, Json, Note, Report, Sheet, Trigger } from './records.ts';
 
 /**
  * What happens to a step whose owner died before its end was journalled: `read` and `idempotent` run again,
@@ -155,40 +150,6 @@ export interface StepScope {
   mail(key: string, mail: Mail): void;
 }
 
-/** A fact that a run reports to people. A later note on the same subject replaces it. */
-export type Note = {
-  /** A noun and a name, such as `hypervisor hv11`; `why` looks facts up by it. */
-  readonly subject: string;
-  /** One word or two: held, done, waits, failed, needs you … */
-  readonly verdict: string;
-  readonly why: string;
-  readonly evidence?: string;
-  /** When it began, ISO 8601 in UTC; `until`: when it ends at the latest. */
-  readonly since?: string;
-  readonly until?: string;
-  /** The details, as a table. */
-  readonly sheet?: Sheet;
-  /** Sentences below the table. */
-  readonly lines?: readonly string[];
-};
-
-/** A text, a number, an instant (ISO 8601 in UTC, shown in the reader's time zone), or nothing. */
-type Cell = string | number | null | { readonly at: string };
-
-/** A table for people; numbers are aligned right. */
-export type Sheet = {
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly Cell[])[];
-};
-
-/** Summary of the result of a run, as the command line and mails show it. */
-export interface Report {
-  readonly headline: string;
-  readonly sheet?: Sheet;
-  /** Lines below the table: what is held or left out, and why. */
-  readonly lines?: readonly string[];
-}
-
 /** What a run waits for, and for how long. */
 export interface Wait {
   /** Completes the sentence "waits for …"; a function is called after each check. */
@@ -210,13 +171,6 @@ export interface Question {
   readonly otherwise: 'yes' | 'no';
 }
 
-export type Answered = {
-  readonly answer: 'yes' | 'no';
-  /** A person's name, or `nobody` if the time ran out. */
-  readonly by: string;
-  readonly why: string;
-};
-
 /** How a child run ended: with its return value, or the reason why it failed. */
 export type ChildEnd = {
   readonly id: string;
@@ -226,14 +180,6 @@ export type ChildEnd = {
   /** What it reported to people. */
   readonly notes: readonly Note[];
 };
-
-export interface Trigger {
-  readonly kind: 'cron' | 'http' | 'cli' | 'run' | 'mail';
-  /** Who started it: the name of a person or a token, the id of a run, or the name of a mail source. */
-  readonly by?: string;
-  /** When a run started by cron was due. */
-  readonly instant?: string;
-}
 
 /** What every run receives in addition to the clients. */
 export interface EngineContext<Options> {

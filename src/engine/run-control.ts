@@ -9,10 +9,13 @@ import { RefusedError } from './errors.ts';
 import type { Answered, Json } from './job.ts';
 import { parseJournal, type StepRecord } from './journal.ts';
 import { type Reception, waitForReception } from './reception.ts';
+import type { Mode } from './records.ts';
 import type { RedisTrust } from './redis-trust.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 import type { CallScript } from './scripts.ts';
 import { tableIn } from './tables.ts';
+
+export type { Mode } from './records.ts';
 
 /** Who requests an action, and the reason, for the audit. */
 export interface Actor {
@@ -33,12 +36,6 @@ export interface Row {
   readonly table: string;
   readonly key: string;
   readonly value?: Json;
-}
-
-export interface Mode {
-  readonly mode: 'freeze' | 'halt' | '';
-  readonly why: string;
-  readonly since: string | undefined;
 }
 
 export interface RunControlOptions {

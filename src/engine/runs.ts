@@ -1,18 +1,12 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
-import type { Effect, Json, Note, Report, Trigger } from './job.ts';
-import { parseJournal, type StepState } from './journal.ts';
+import type { Json, Note, Report, Trigger } from './job.ts';
+import { parseJournal } from './journal.ts';
+import type { ChildView, LeaseTurn, RUN_STATES, RunRecord, RunSummary, SubjectNote } from './records.ts';
 
-export const RUN_STATES = [
-  'queued',
-  'running',
-  'waiting',
-  'needs-decision',
-  'succeeded',
-  'failed',
-  'cancelled',
-  'quarantined',
-] as const;
+export type { ChildView, LeaseTurn, RunRecord, RunSummary, StepView, SubjectNote } from './records.ts';
+export { RUN_STATES } from './records.ts';
+
 export type RunState = (typeof RUN_STATES)[number];
 
 const TERMINAL: ReadonlySet<RunState> = new Set(['succeeded', 'failed', 'cancelled', 'quarantined']);
@@ -20,68 +14,6 @@ const TERMINAL: ReadonlySet<RunState> = new Set(['succeeded', 'failed', 'cancell
 /** True if the run has ended. */
 export function isOver(state: RunState): boolean {
   return TERMINAL.has(state);
-}
-
-export interface StepView {
-  readonly key: string;
-  readonly state: StepState;
-  readonly effect: Effect;
-  readonly tries: number;
-  readonly startedAt: string;
-  readonly endedAt?: string;
-  readonly why?: string;
-}
-
-/** A run as shown in lists. Times are ISO 8601 in UTC. */
-export interface RunSummary {
-  readonly id: string;
-  readonly job: string;
-  readonly state: RunState;
-  readonly trigger: Trigger;
-  readonly options: Json;
-  readonly acting: boolean;
-  readonly createdAt: string;
-  readonly startedAt?: string;
-  readonly endedAt?: string;
-  readonly progress?: { readonly done: number; readonly total: number; readonly unit: string };
-  /** What it waits for, completing "waits for …", and since when. */
-  readonly waiting?: { readonly for: string; readonly since: string; readonly until?: string };
-  /** The run that started it. */
-  readonly parent?: string;
-  /** Who cancelled it, and why. */
-  readonly cancel?: string;
-  readonly error?: string;
-  readonly failedStep?: string;
-  /** The process that executes it, if any. */
-  readonly owner?: string;
-  readonly definition: string;
-}
-
-/** Summary of a run that was started by another run. */
-export interface ChildView {
-  readonly id: string;
-  readonly state: RunState;
-  /** What it waits for, completing "waits for …"; null if it is not waiting. */
-  readonly for: string | null;
-  /** Since when it has been in its state. */
-  readonly since: string;
-  /** When the wait ends at the latest, if known. */
-  readonly until: string | null;
-}
-
-/** A run with all details. */
-export interface RunRecord extends RunSummary {
-  /** The runs that it started, in that order. */
-  readonly children: readonly ChildView[];
-  /** The return value of its job. */
-  readonly result?: Json;
-  readonly report?: Report;
-  readonly notes: readonly Note[];
-  /** In the order in which they began. */
-  readonly steps: readonly StepView[];
-  /** How often an owner acquired it, and how often a person resumed it. */
-  readonly claims: number;
-  readonly resumes: number;
 }
 
 export interface RunFilter {
@@ -103,25 +35,6 @@ export interface RunPlace {
 export interface RunPage {
   readonly runs: readonly RunSummary[];
   readonly next?: RunPlace;
-}
-
-/** A run that holds the lease of a subject or waits for it. */
-export interface LeaseTurn {
-  readonly run: string;
-  /** What it needs the lease for. */
-  readonly why: string;
-  readonly since: string;
-}
-
-/** The latest note on a subject, with the runs that hold or wait for its lease. */
-export interface SubjectNote {
-  readonly run: string;
-  readonly at: string;
-  readonly note: Note;
-  /** The run that holds the lease of that name, if any. */
-  readonly held?: LeaseTurn;
-  /** The runs that wait for it, in order. */
-  readonly queue: readonly LeaseTurn[];
 }
 
 /** Number of records read at a time, and at most for one page. */

@@ -1,25 +1,26 @@
 /** Marks of mail addresses with delivery problems, derived from refusals, bounces and complaints. */
+
+import { z } from 'zod';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import type { AddressVerdict } from '../../common/smtp-status.ts';
 
 /** The table of marks: `addressKey` → `DeliveryProblem`. An address without a row has no problem. */
 export const ADDRESSES = 'addresses';
 
-export type DeliveryProblem = {
+export const DeliveryProblemSchema = z.object({
   /**
-   * `bounced`: no more mail is sent there. `doubtful`: a mail was rejected, but not because of the address.
-   * `complained`: a reader reported a mail as unwanted. Both still get mail. `clear`: a person has cleared the
-   * address.
+   * `doubtful`: a mail was rejected, but not because of the address. `complained`: a reader reported a mail as
+   * unwanted. `clear`: a person has cleared the address.
    */
-  readonly state: 'bounced' | 'complained' | 'doubtful' | 'clear';
-  /** ISO 8601 in UTC. Problems from before an address was cleared are ignored. */
-  readonly since: string;
-  readonly why: string;
-  readonly source: 'refusal' | 'bounce' | 'complaint' | 'person';
-  /** Message-ID of the rejected or unwanted mail. */
-  readonly mail?: string;
-  /** Who cleared it. */
-  readonly by?: string;
-};
+  state: z.enum(['bounced', 'complained', 'doubtful', 'clear']).describe('Mail goes to all but `bounced`'),
+  /** Problems from before an address was cleared are ignored. */
+  since: Timestamp,
+  why: z.string(),
+  source: z.enum(['refusal', 'bounce', 'complaint', 'person']),
+  mail: z.string().optional().describe('Message-ID of the mail in question'),
+  by: z.string().optional().describe('Who cleared it'),
+});
+export type DeliveryProblem = RecordOf<typeof DeliveryProblemSchema>;
 
 /** One refusal, bounce or complaint. */
 export interface AddressProblem {

@@ -1,7 +1,9 @@
 /** Circuit breakers that stop all reboots, or those into one kernel, until an operator resets them. */
 
+import { z } from 'zod';
 import { formatCount, formatDuration, formatInstant, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import type { RebootRecord, RebootRecords } from './reboot-record.ts';
 
 /** The table of breakers: name → `Breaker`. */
@@ -10,14 +12,14 @@ export const BREAKERS = 'breakers';
 /** The breaker that stops every reboot campaign. */
 export const ALL_REBOOTS = 'reboot-hypervisors';
 
-export type Breaker = {
-  readonly state: 'open' | 'closed';
-  /** ISO 8601 in UTC. Failures from before a breaker was closed do not open it again. */
-  readonly since: string;
-  readonly why: string;
-  /** Who closed it. */
-  readonly by?: string;
-};
+export const BreakerSchema = z.object({
+  state: z.enum(['open', 'closed']),
+  /** Failures from before a breaker was closed do not open it again. */
+  since: Timestamp,
+  why: z.string(),
+  by: z.string().optional().describe('Who closed it'),
+});
+export type Breaker = RecordOf<typeof BreakerSchema>;
 
 export type Breakers = Readonly<Record<string, Breaker>>;
 

@@ -1,16 +1,19 @@
 /** Claims: hypervisors that a person has reserved for a while, so that Nightshift leaves them alone. */
+
+import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 
 /** The table of claims: hypervisor → `Claim`. */
 export const CLAIMS = 'claims';
 
-export type Claim = {
-  readonly by: string;
-  readonly reason: string;
-  /** `since` and `until` are ISO 8601 in UTC. The claim expires at `until`. */
-  readonly since: string;
-  readonly until: string;
-};
+export const ClaimSchema = z.object({
+  by: z.string(),
+  reason: z.string(),
+  since: Timestamp,
+  until: Timestamp,
+});
+export type Claim = RecordOf<typeof ClaimSchema>;
 
 export type Claims = Readonly<Record<string, Claim>>;
 

@@ -6,22 +6,23 @@ import { messageOf } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
-import { registerAddressCommands } from './address-commands.ts';
+import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
+import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
+import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
-import { registerBreakerCommands } from './breaker-commands.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
-import { registerClaimCommands } from './claim-commands.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
-import { registerExemptionCommands } from './exemption-commands.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerMailCommands } from './mail-commands.ts';
-import { registerPersonCommands } from './person-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
 import { registerQueryCommands } from './query-commands.ts';
 import { registerRehearseCommand } from './rehearse-command.ts';
-import { registerReleaseCommands } from './release-commands.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
 import { registerRunControlCommands } from './run-control-commands.ts';
@@ -51,15 +52,15 @@ function commandLine(): Command {
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
     ['Releases:', registerAnnouncementCommand],
-    ['Releases:', registerReleaseCommands],
+    ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],
-    ['Holds and exceptions:', registerClaimCommands],
-    ['Holds and exceptions:', registerBreakerCommands],
-    ['Holds and exceptions:', registerAddressCommands],
-    ['Holds and exceptions:', registerExemptionCommands],
+    ['Holds and exceptions:', actionCommands(CLAIM_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
-    ['Installation:', registerPersonCommands],
+    ['Installation:', actionCommands(PERSON_ACTIONS)],
   ] as const) {
     program.commandsGroup(group);
     register(program);

@@ -1,14 +1,59 @@
 /** Operator actions on undeliverable mail addresses, shared by the command line and the API. */
+
+import { z } from 'zod';
 import { didYouMean } from '../common/did-you-mean.ts';
-import type { Engine } from '../engine/engine.ts';
+import { type RecordOf } from '../common/record-type.ts';
 import { RefusedError } from '../engine/errors.ts';
-import { ADDRESSES, addressKey, type DeliveryProblem } from '../features/patching/undeliverable-addresses.ts';
+import type { RunControl } from '../engine/run-control.ts';
+import {
+  ADDRESSES,
+  addressKey,
+  type DeliveryProblem,
+  DeliveryProblemSchema,
+} from '../features/patching/undeliverable-addresses.ts';
+import { defineAction, Why } from './action.ts';
 
-type RunControl = Engine['control'];
+const AddressSchema = z
+  .object({ address: z.string(), ...DeliveryProblemSchema.shape })
+  .meta({ id: 'Address', description: 'A mail address that bounced a mail or filed a complaint' });
+type ShownAddress = RecordOf<typeof AddressSchema>;
 
-export interface ShownAddress extends DeliveryProblem {
-  readonly address: string;
-}
+export const ADDRESS_ACTIONS = [
+  defineAction({
+    id: 'addresses',
+    route: ['GET', '/addresses', 'List undeliverable mail addresses, newest first'],
+    result: z.array(AddressSchema),
+    run: (_, { control }) => listAddresses(control),
+    command: [
+      'addresses',
+      'list undeliverable mail addresses',
+      'Lists addresses that refused or bounced a mail or filed a complaint, newest first. Addresses that bounced get no ' +
+        'more mail; operators are told what could not be sent.',
+    ],
+    print(addresses) {
+      if (addresses.length === 0) return ['No undeliverable addresses.'];
+      const rows = addresses.map(({ address, state, since, why }) => [address, state, { at: since }, why]);
+      const hint = "To resume mail to one: nightshift address clear ADDRESS --reason '…'";
+      return [{ columns: ['address', 'state', 'since', 'why'], rows }, '', hint];
+    },
+  }),
+  defineAction({
+    id: 'clearAddress',
+    route: ['POST', '/addresses/:address/clear', 'Resume mail to an address; past bounces are ignored'],
+    params: z.object({ address: z.string().min(1) }),
+    body: z.strictObject({ why: Why.describe('What was wrong and how it was fixed') }),
+    result: AddressSchema,
+    run: (input, { control, by, now }) => clearAddress(control, { ...input, by }, now),
+    parent: ['address', 'resume mail to an address', 'Manages undeliverable mail addresses.'],
+    command: [
+      'clear <address>',
+      'resume mail to an address',
+      'Resumes mail to an address. Past bounces are ignored; a new bounce blocks it again.',
+    ],
+    options: { why: { flag: '--reason <text>', help: 'what was wrong and how it was fixed; recorded' } },
+    print: ({ address, why }) => [`${address} will get mail again: ${why}.`],
+  }),
+];
 
 /** All marked addresses, the latest first. */
 export async function listAddresses(control: RunControl): Promise<readonly ShownAddress[]> {
@@ -20,7 +65,7 @@ export async function listAddresses(control: RunControl): Promise<readonly Shown
 }
 
 /** Resumes mail to an address; bounces from before `now` no longer count. Throws `RefusedError` if it is not marked. */
-export async function clearAddress(
+async function clearAddress(
   control: RunControl,
   { address, by, why }: { readonly address: string; readonly by: string; readonly why: string },
   now: Date,

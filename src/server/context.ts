@@ -22,7 +22,8 @@ export interface SchemaTypes extends FastifyTypeProvider {
   serializer: this['schema'] extends z.ZodType ? Frozen<z.output<this['schema']>> : unknown;
 }
 
-type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T;
+/** The first branch ends the recursion at arbitrary JSON. */
+type Frozen<T> = string | number | boolean extends T ? T : { readonly [Key in keyof T]: Frozen<T[Key]> };
 
 export type App = FastifyInstance<
   RawServerDefault,

@@ -3,6 +3,7 @@ import { UserError } from '../common/user-error.ts';
 import { formatPath } from '../common/validation-messages.ts';
 import { RedisDistrusted, RefusedError } from '../engine/errors.ts';
 import { IdempotencyKeyReused } from '../engine/idempotency-key.ts';
+import { InvalidField } from '../operator-actions/action.ts';
 import { faulty, Problem, type ProblemKind } from './problem.ts';
 import { RedisAway } from './redis-timeout.ts';
 
@@ -17,6 +18,7 @@ const SOON = { 'retry-after': '2' };
 
 export function toProblem(error: unknown, request: FailedRequest): Problem {
   if (error instanceof Problem) return error;
+  if (error instanceof InvalidField) return faulty([error.fault]);
   if (error instanceof UserError) {
     if (error.faults.length === 0) return new Problem('not-found', error.message);
     return faulty(

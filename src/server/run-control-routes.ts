@@ -1,18 +1,12 @@
 /** Routes that control runs (cancel, kill, resume, decide, approve) and the mode (freeze, halt, thaw). */
 import type { z } from 'zod';
+import { AnsweredSchema, ModeSchema, RunSchema } from '../engine/records.ts';
 import type { Actor } from '../engine/run-control.ts';
+import { ReasonBody } from '../operator-actions/action.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
 import { findRun, isValidRunId, runNotFound } from './find-run.ts';
 import { Problem } from './problem.ts';
-import {
-  AnsweredSchema,
-  ApprovalBody,
-  DecisionBody,
-  ModeSchema,
-  Reason,
-  RunParams,
-  RunSchema,
-} from './schemas.ts';
+import { ApprovalBody, DecisionBody, RunParams } from './schemas.ts';
 
 /** An operation on a run: last part of its path, summary, and schema of the body. */
 interface Operation<Body> {
@@ -51,15 +45,15 @@ export function addRunControlRoutes(app: App, context: ServerContext): void {
   }
 
   addOperation(
-    { name: 'cancel', summary: 'Stop a run gracefully: clean up, then end', body: Reason },
+    { name: 'cancel', summary: 'Stop a run gracefully: clean up, then end', body: ReasonBody },
     (id, actor) => engine.control.cancel(id, actor),
   );
   addOperation(
-    { name: 'kill', summary: 'Kill a run immediately, without cleanup', body: Reason },
+    { name: 'kill', summary: 'Kill a run immediately, without cleanup', body: ReasonBody },
     (id, actor) => engine.control.kill(id, actor),
   );
   addOperation(
-    { name: 'resume', summary: 'Resume a run from its last completed step', body: Reason },
+    { name: 'resume', summary: 'Resume a run from its last completed step', body: ReasonBody },
     (id, actor) => engine.control.resume(id, actor),
   );
   addOperation(
@@ -104,7 +98,12 @@ export function addRunControlRoutes(app: App, context: ServerContext): void {
     app.route({
       method: 'POST',
       url: `/api/v1/${name}`,
-      schema: { operationId: name, summary, body: Reason, response: { 200: ModeSchema, ...ERROR_RESPONSES } },
+      schema: {
+        operationId: name,
+        summary,
+        body: ReasonBody,
+        response: { 200: ModeSchema, ...ERROR_RESPONSES },
+      },
       handler: (request) =>
         ask(async () => {
           await engine.control.setMode(mode, { by: userOf(request), why: request.body.why });

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import type { IdempotentRequest } from '../engine/idempotency-key.ts';
+import { RunSchema } from '../engine/records.ts';
 import { startRun } from '../operator-actions/start-run.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
@@ -15,7 +16,6 @@ import {
   RunPageSchema,
   RunParams,
   RunQuery,
-  RunSchema,
   StartedRunSchema,
 } from './schemas.ts';
 

@@ -8,14 +8,17 @@ import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
-import { addAddressRoutes } from './address-routes.ts';
+import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
+import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
+import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { addActionRoute } from './action-routes.ts';
 import { isReadOnly, registerAuth } from './auth.ts';
-import { addBreakerRoutes } from './breaker-routes.ts';
 import { checkRequest } from './check-request.ts';
-import { addClaimRoutes } from './claim-routes.ts';
 import type { App, SchemaTypes, ServerContext } from './context.ts';
 import { createErrorHandler, registerNotFoundHandler } from './error-handler.ts';
-import { addExemptionRoutes } from './exemption-routes.ts';
 import { acceptOnlyJson } from './json-body.ts';
 import { LIMITS, type Limits } from './limits.ts';
 import { type Certificate, createHttpServer, refuseConnection } from './listener.ts';
@@ -24,10 +27,8 @@ import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
 import { addPages } from './pages/routes.ts';
-import { addPersonRoutes } from './person-routes.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
-import { addReleaseRoutes } from './release-routes.ts';
 import { addRunControlRoutes } from './run-control-routes.ts';
 import { addRunRoutes } from './run-routes.ts';
 import { addServiceRoutes } from './service-routes.ts';
@@ -50,6 +51,15 @@ export interface OpenServer {
 class ServerError extends PermanentError {
   override readonly name = 'ServerError';
 }
+
+const ACTIONS = [
+  CLAIM_ACTIONS,
+  BREAKER_ACTIONS,
+  ADDRESS_ACTIONS,
+  EXEMPTION_ACTIONS,
+  PERSON_ACTIONS,
+  RELEASE_ACTIONS,
+];
 
 /** Longer path parameters are answered with 404. */
 const MAX_PARAM_LENGTH = 500;
@@ -114,12 +124,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addRunRoutes(app, context);
   addLogRoute(app, context);
   addRunControlRoutes(app, context);
-  addClaimRoutes(app, context);
-  addBreakerRoutes(app, context);
-  addAddressRoutes(app, context);
-  addExemptionRoutes(app, context);
-  addPersonRoutes(app, context);
-  addReleaseRoutes(app, context);
+  for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
   addPreviewRoute(app, context);
   addPages(app, context);
   addOpenApiRoute(app);

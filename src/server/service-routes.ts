@@ -1,12 +1,13 @@
 /** Routes for the installation: liveness, readiness, schedule, and explanations of a subject's state. */
 import { z } from 'zod';
 import type { ScheduleFault } from '../engine/cron.ts';
+import { WhySchema } from '../engine/records.ts';
 import type { SubjectNote } from '../engine/runs.ts';
 import { explainPatching } from '../operator-actions/explain.ts';
 import { whyRelease } from '../operator-actions/releases.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
-import { ScheduleFaults, ScheduleQuery, ScheduleSchema, WhySchema } from './schemas.ts';
+import { ScheduleFaults, ScheduleQuery, ScheduleSchema } from './schemas.ts';
 
 const LIVES = z.object({ status: z.literal('lives') });
 const READY = z.object({

@@ -1,4 +1,6 @@
 /** Port for the store of release bundles. */
+import { z } from 'zod';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 
 /** A request for a bundle that an announcement, its release notes or a person named. */
 export interface BundleRequest {
@@ -19,31 +21,28 @@ export interface BundleRequest {
 }
 
 /** Only a `verified` bundle may be used without a person. */
-export type BundleState = 'verified' | 'unverified' | 'refused';
+export type BundleState = ObtainedBundle['state'];
 
 /** A bundle that was fetched and verified, or refused. */
-export interface ObtainedBundle {
-  readonly version: string;
-  readonly state: BundleState;
-  /** A sentence for people. */
-  readonly why: string;
-  /** For a refused bundle, a short name of the reason: `place`, `checksum`, `signature`, … */
-  readonly reason?: string;
+export const ObtainedBundleSchema = z.object({
+  version: z.string(),
+  state: z.enum(['verified', 'unverified', 'refused']),
+  why: z.string(),
+  reason: z.string().optional().describe('Short name of the reason, if refused'),
   /** Folder with its contents; absent for a refused bundle. */
-  readonly path?: string;
-  /** The downloaded file; absent for a refused bundle. */
-  readonly archive?: string;
-  /** Size of the archive. */
-  readonly bytes: number;
-  /** SHA-256 of the archive; lower-case hexadecimal. */
-  readonly sha256: string;
+  path: z.string().optional(),
+  /** The downloaded file, which `bytes` and `sha256` describe; absent for a refused bundle. */
+  archive: z.string().optional(),
+  bytes: z.number(),
+  sha256: z.string(),
   /** Key of the valid signature: `PGP C43D…A941`, `minisign 2898123F586C3701`. */
-  readonly signedBy?: string;
+  signedBy: z.string().optional(),
   /** Number of unpacked files. */
-  readonly files: number;
+  files: z.number(),
   /** Where it was last copied to and checked again. */
-  readonly delivered?: { readonly host: string; readonly path: string; readonly at: string };
-}
+  delivered: z.object({ host: z.string(), path: z.string(), at: Timestamp }).optional(),
+});
+export type ObtainedBundle = RecordOf<typeof ObtainedBundleSchema>;
 
 /** The mirror does not have the bundle yet, which is normal soon after the mail. */
 export interface AbsentBundle {

@@ -13,6 +13,11 @@ export type DowntimeClass = (typeof DOWNTIME_CLASSES)[number];
 
 /** A range of minutes. */
 export type Minutes = readonly [from: number, to: number];
+/** An array instead of a tuple, which many OpenAPI clients cannot read. */
+export const MinuteRange = z
+  .array(z.number())
+  .length(2)
+  .describe('From, to') as unknown as z.ZodType<Minutes>;
 
 const Words = z.string().min(1).max(500);
 const MinutesSchema = z

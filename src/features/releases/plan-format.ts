@@ -1,6 +1,9 @@
-/** Types of an update plan (format `update-plan/1`) and of its inputs. */
-import type { Component, DowntimeClass, DowntimeMatrix, Minutes } from './downtime-matrix.ts';
-import type { ReleaseRecord } from './release-record.ts';
+/** An update plan (format `update-plan/1`) and its inputs. */
+
+import { z } from 'zod';
+import { type RecordOf, Strings } from '../../common/record-type.ts';
+import { DOWNTIME_CLASSES, type DowntimeMatrix, MinuteRange } from './downtime-matrix.ts';
+import { RELEASE_STATES, type ReleaseRecord } from './release-record.ts';
 import type { SiteInventory } from './site-inventory.ts';
 import type { Guide } from './upgrade-guide.ts';
 
@@ -16,83 +19,81 @@ export interface PlanRequest {
   readonly names: readonly string[];
 }
 
-/** The highest part of the version number that changes. */
-export type ChangeKind = 'major' | 'minor' | 'patch';
-
 /** The update of one component. */
-export type PlanStep = {
-  readonly component: string;
-  readonly name: string;
-  /** Why it changes. */
-  readonly why: string;
-  readonly downtime: DowntimeClass;
-  /** Length of the downtime, per node if it is updated node by node; absent if unknown. */
-  readonly minutes?: Minutes;
-  readonly affected: readonly string[];
-  readonly unaffected: readonly string[];
-  readonly before: readonly string[];
-  /** Program and arguments; `{node}` stands for the current node. */
-  readonly commands: readonly (readonly string[])[];
-  /** Effects of settings, if the downtime depends on them. */
-  readonly impacts: readonly Component['impacts'][number][];
-  readonly gates: readonly string[];
-  readonly verify: readonly string[];
-  readonly after: readonly string[];
-  readonly rollback?: string;
-  /** For a component that is updated node by node. */
-  readonly nodes?: {
-    readonly names: readonly string[];
-    readonly atOnce: number;
-    readonly totalMinutes?: number;
-  };
-};
+const StepSchema = z
+  .object({
+    component: z.string(),
+    name: z.string(),
+    why: z.string(),
+    downtime: z.enum(DOWNTIME_CLASSES),
+    /** Length of the downtime, per node if it is updated node by node; absent if unknown. */
+    minutes: MinuteRange.optional(),
+    affected: Strings,
+    unaffected: Strings,
+    before: Strings,
+    commands: z.array(Strings).describe('Program and arguments of each command, for information only'),
+    /** Effects of settings, if the downtime depends on them. */
+    impacts: z.array(
+      z.object({ change: z.string(), affects: z.string(), minutes: MinuteRange, apply: Strings }),
+    ),
+    gates: Strings,
+    verify: Strings,
+    after: Strings,
+    rollback: z.string().optional(),
+    nodes: z
+      .object({ names: Strings, atOnce: z.number(), totalMinutes: z.number().optional() })
+      .optional()
+      .describe('For a component that is updated node by node'),
+  })
+  .meta({ id: 'UpdateStep' });
+export type PlanStep = RecordOf<typeof StepSchema>;
 
-/** A group of people to notify before the update starts. */
-export type PlannedNotice = {
-  readonly who: string;
-  /** Notice period from the inventory, such as `5wd`; absent if unknown. */
-  readonly before?: string;
-  readonly at: readonly string[];
-  readonly component: string;
-  readonly why: string;
-};
-
-/** A release between the installed and the planned one. */
-export type SkippedRelease = {
-  readonly version: string;
-  readonly state: ReleaseRecord['state'];
-  readonly security: boolean;
-  readonly upgradeGuide?: string;
-};
-
-/** Format `update-plan/1`. */
-export type UpdatePlan = {
-  readonly format: 'update-plan/1';
-  readonly product: string;
-  readonly version: string;
-  readonly installed?: string;
-  readonly change: ChangeKind;
-  readonly verdict: 'update' | 'nothing';
-  readonly why: string;
-  /** Reasons why a person has to agree before it starts; empty if no approval is needed. */
-  readonly approval: readonly string[];
-  readonly steps: readonly PlanStep[];
-  readonly downtime: {
-    readonly worst: DowntimeClass;
-    /** Total length of the windows; absent if there are none, or the length of one is unknown. */
-    readonly windowMinutes?: Minutes;
-    /** Names of steps of unknown length. */
-    readonly unknown: readonly string[];
-  };
-  readonly tell: readonly PlannedNotice[];
-  readonly read: readonly { readonly what: string; readonly version: string; readonly url?: string }[];
-  readonly skipped: readonly SkippedRelease[];
-  /** Assumptions, and what is unknown. */
-  readonly assumes: readonly string[];
-  /** Absent if there is no bundle. */
-  readonly bundle?: {
-    readonly path: string;
-    readonly sha256: string;
-    readonly state: 'verified' | 'unverified';
-  };
-};
+export const UpdatePlanSchema = z
+  .object({
+    format: z.literal('update-plan/1'),
+    product: z.string(),
+    version: z.string(),
+    installed: z.string().optional(),
+    /** The highest part of the version number that changes. */
+    change: z.enum(['major', 'minor', 'patch']),
+    verdict: z.enum(['update', 'nothing']),
+    why: z.string(),
+    approval: Strings.describe('Reasons why the update needs approval; empty: none needed'),
+    steps: z.array(StepSchema),
+    /** `windowMinutes`: all windows together, if the length of each is known. `unknown`: steps of unknown length. */
+    downtime: z.object({
+      worst: z.enum(DOWNTIME_CLASSES),
+      windowMinutes: MinuteRange.optional(),
+      unknown: Strings,
+    }),
+    /** Groups of people to notify before the update starts. */
+    tell: z.array(
+      z.object({
+        who: z.string(),
+        before: z.string().optional().describe('`5wd` for working days, `2w`, `1d`'),
+        at: Strings,
+        component: z.string(),
+        why: z.string(),
+      }),
+    ),
+    read: z.array(z.object({ what: z.string(), version: z.string(), url: z.string().optional() })),
+    /** Releases between the installed and the planned one. */
+    skipped: z.array(
+      z.object({
+        version: z.string(),
+        state: z.enum(RELEASE_STATES),
+        security: z.boolean(),
+        upgradeGuide: z.string().optional(),
+      }),
+    ),
+    /** Assumptions, and what is unknown. */
+    assumes: Strings,
+    bundle: z
+      .object({ path: z.string(), sha256: z.string(), state: z.enum(['verified', 'unverified']) })
+      .optional(),
+  })
+  .meta({ id: 'UpdatePlan', description: 'The steps that update the site to a release' });
+export type UpdatePlan = RecordOf<typeof UpdatePlanSchema>;
+export type ChangeKind = UpdatePlan['change'];
+export type PlannedNotice = UpdatePlan['tell'][number];
+export type SkippedRelease = UpdatePlan['skipped'][number];

@@ -1,123 +1,13 @@
 /** The stored record of a release, with its state. */
-import type { Announcement, Level } from './announcement.ts';
-import type { ObtainedBundle } from './bundle.ts';
-import type { DowntimeClass, Minutes } from './downtime-matrix.ts';
+import { z } from 'zod';
+import { type RecordOf, Strings, Timestamp } from '../../common/record-type.ts';
+import { ObtainedBundleSchema } from './bundle.ts';
+import { DOWNTIME_CLASSES, MinuteRange } from './downtime-matrix.ts';
 
 /** Table: `releaseKey` → `ReleaseRecord`. */
 export const RELEASES = 'releases';
 /** Table: `releaseKey` → `UpdatePlan`, the latest plan. */
 export const RELEASE_PLANS = 'release-plans';
-
-/** Where an announcement was read. A feed is only a hint: it never overrides a mail. */
-export type ReleaseSource = {
-  /** Name in the configuration. */
-  readonly name: string;
-  readonly kind: 'mail' | 'feed';
-};
-
-/** What one announcement says about one release. */
-export type AnnouncementFacts = {
-  readonly messageId: string;
-  readonly kind: 'release' | 'withdrawal' | 'correction';
-  /** When it was written; absent if unknown. */
-  readonly date?: string;
-  /** Its query may be secret, so it is never shown whole. */
-  readonly url?: string;
-  readonly sha256?: string;
-  readonly checksumUrl?: string;
-  readonly signatureUrls: readonly string[];
-  readonly notes?: string;
-  readonly upgradeGuide?: string;
-  readonly download: boolean | string;
-  readonly security: boolean;
-  readonly nodeOs: boolean;
-  readonly maintenanceWindow: boolean;
-  readonly components: readonly string[];
-  readonly cves: readonly string[];
-  readonly author: Announcement['author'];
-  readonly why: string;
-  readonly source: ReleaseSource;
-  /** When it was first read. All times here are ISO 8601 in UTC. */
-  readonly at: string;
-};
-
-/** The result of verifying the bundle, and what that was based on. */
-export type BundleFacts = Pick<ObtainedBundle, keyof ObtainedBundle> & {
-  readonly at: string;
-  readonly basis: BundleBasis;
-};
-
-/** What the bundle was verified by. If it changes, the bundle has to be verified again. */
-export type BundleBasis = {
-  readonly sha256?: string;
-  readonly corrections: number;
-  readonly author: Author | 'person';
-};
-
-/**
- * How far the author of an announcement is proven. `claimed`: a plausible mail without proof; `hint`: an entry of a feed.
- */
-export type Author = Announcement['author']['state'] | 'hint';
-
-/** Summary of an update plan; the plan itself is in `RELEASE_PLANS`. */
-export type PlanFacts = {
-  readonly verdict: 'update' | 'nothing';
-  readonly why: string;
-  readonly worst: DowntimeClass;
-  /** Total length of windows; absent if unknown. */
-  readonly minutes?: Minutes;
-  readonly needsApproval: boolean;
-  /** Its downtime for people: `no downtime`. */
-  readonly said: string;
-  readonly at: string;
-};
-
-/** A checksum that a person has confirmed. Checksums announced later may dispute it again. */
-export type Confirmation = {
-  readonly sha256: string;
-  /** All checksums known at that time. */
-  readonly over: readonly string[];
-  readonly by: string;
-  readonly why: string;
-  readonly at: string;
-};
-
-/** Why the bundle could not be fetched yet. */
-type Wait = {
-  readonly why: string;
-  readonly since: string;
-  /** Time of the next attempt. */
-  readonly until: string;
-};
-
-/** A row of the table `releases`. */
-export type ReleaseRecord = {
-  readonly product: string;
-  readonly version: string;
-  readonly level: Level;
-  /** All announcements, in an order that is independent of their arrival. */
-  readonly announcements: readonly AnnouncementFacts[];
-  /** This and the following facts are derived from all announcements. */
-  readonly security: boolean;
-  readonly nodeOs: boolean;
-  readonly maintenanceWindow: boolean;
-  readonly components: readonly string[];
-  readonly cves: readonly string[];
-  readonly state: ReleaseState;
-  /** Why it is in this state: a sentence for people. */
-  readonly why: string;
-  /** Since when it is in this state. */
-  readonly since: string;
-  /** The checksum that a person has confirmed. */
-  readonly confirmed?: Confirmation;
-  readonly waiting?: Wait;
-  readonly bundle?: BundleFacts;
-  readonly plan?: PlanFacts;
-  /** Mails that were sent to operators. */
-  readonly told: readonly { readonly what: string; readonly at: string }[];
-  /** Set if the site has this version or a later one. */
-  readonly acted?: { readonly at: string; readonly installed: string };
-};
 
 export const RELEASE_STATES = [
   'announced',
@@ -129,6 +19,98 @@ export const RELEASE_STATES = [
   'withdrawn',
 ] as const;
 export type ReleaseState = (typeof RELEASE_STATES)[number];
+
+const AnnouncementSchema = z
+  .object({
+    messageId: z.string(),
+    kind: z.enum(['release', 'withdrawal', 'correction']),
+    date: Timestamp.optional(),
+    /** Stored with its query, which may be secret and is removed for display. */
+    url: z.string().optional().describe('Links never include their query string'),
+    sha256: z.string().optional(),
+    checksumUrl: z.string().optional(),
+    signatureUrls: Strings,
+    notes: z.string().optional(),
+    upgradeGuide: z.string().optional(),
+    download: z.union([z.boolean(), z.string()]),
+    security: z.boolean(),
+    nodeOs: z.boolean(),
+    maintenanceWindow: z.boolean(),
+    components: Strings,
+    cves: Strings,
+    author: z.object({ state: z.enum(['signed', 'list', 'claimed']), why: z.string() }),
+    why: z.string(),
+    /** Where it was read. A feed is only a hint: it never overrides a mail. */
+    source: z.object({ name: z.string(), kind: z.enum(['mail', 'feed']) }),
+    at: Timestamp.describe('When it was first read'),
+  })
+  .meta({ id: 'Announcement', description: 'What a single announcement says about a release' });
+export type AnnouncementFacts = RecordOf<typeof AnnouncementSchema>;
+export type ReleaseSource = AnnouncementFacts['source'];
+
+/**
+ * How far the author of an announcement is proven. `claimed`: a plausible mail without proof; `hint`: an entry of a feed.
+ */
+export type Author = AnnouncementFacts['author']['state'] | 'hint';
+
+const BundleSchema = z
+  .object({
+    ...ObtainedBundleSchema.shape,
+    at: Timestamp,
+    basis: z
+      .object({
+        sha256: z.string().optional(),
+        corrections: z.number(),
+        author: z.string() as z.ZodType<Author | 'person'>,
+      })
+      .describe('The evidence at the time of the check'),
+  })
+  .meta({ id: 'Bundle' });
+/** What the bundle was verified by. If it changes, the bundle has to be verified again. */
+export type BundleBasis = RecordOf<typeof BundleSchema>['basis'];
+
+/** Summary of an update plan; the plan itself is in `RELEASE_PLANS`. */
+const PlanFactsSchema = z.object({
+  verdict: z.enum(['update', 'nothing']),
+  why: z.string(),
+  worst: z.enum(DOWNTIME_CLASSES),
+  minutes: MinuteRange.optional(),
+  needsApproval: z.boolean(),
+  said: z.string().describe('The downtime in words'),
+  at: Timestamp,
+});
+
+/** A row of the table `releases`. */
+export const ReleaseRecordSchema = z.object({
+  product: z.string(),
+  version: z.string(),
+  level: z.enum(['major', 'minor', 'patch', 'pre-release']),
+  /** In an order that is independent of their arrival. The facts and the state are derived from them. */
+  announcements: z.array(AnnouncementSchema),
+  security: z.boolean(),
+  nodeOs: z.boolean(),
+  maintenanceWindow: z.boolean(),
+  components: Strings,
+  cves: Strings,
+  state: z.enum(RELEASE_STATES),
+  why: z.string(),
+  since: Timestamp,
+  confirmed: z
+    .object({ sha256: z.string(), over: Strings, by: z.string(), why: z.string(), at: Timestamp })
+    .optional()
+    .describe('A person confirmed the checksum; `over`: the checksums announced at that time'),
+  /** Why the bundle could not be fetched yet; `until` is the time of the next attempt. */
+  waiting: z.object({ why: z.string(), since: Timestamp, until: Timestamp }).optional(),
+  bundle: BundleSchema.optional(),
+  plan: PlanFactsSchema.optional(),
+  told: z.array(z.object({ what: z.string(), at: Timestamp })).describe('Mails to operators'),
+  acted: z
+    .object({ at: Timestamp, installed: z.string() })
+    .optional()
+    .describe('The site has this release or a later one'),
+});
+export type ReleaseRecord = RecordOf<typeof ReleaseRecordSchema>;
+export type Confirmation = NonNullable<ReleaseRecord['confirmed']>;
 
 /** Key of a release in `RELEASES` and `RELEASE_PLANS`. */
 export function releaseKey({ product, version }: Pick<ReleaseRecord, 'product' | 'version'>): string {

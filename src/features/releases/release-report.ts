@@ -1,27 +1,33 @@
 /** Views of known releases for people: the list of all, and the details of one. */
 
+import { z } from 'zod';
 import { formatInstant, formatList } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { asTyped } from '../../common/shell-quote.ts';
 import { formatBytes, formatDowntime, formatPlannedNotice, formatWorst, whatToDo } from './format-release.ts';
-import type { UpdatePlan } from './plan-format.ts';
+import { type UpdatePlan, UpdatePlanSchema } from './plan-format.ts';
 import { supersededBy } from './release-order.ts';
-import { type AnnouncementFacts, type ReleaseRecord, redactUrl, releaseKey } from './release-record.ts';
+import {
+  type AnnouncementFacts,
+  type ReleaseRecord,
+  ReleaseRecordSchema,
+  redactUrl,
+  releaseKey,
+} from './release-record.ts';
 import { disputedSums } from './release-state.ts';
 import { announcedAt, authorOf, combineOffers } from './statements.ts';
 import type { UpdateProgress } from './update-progress.ts';
 import { compareVersions } from './version.ts';
 
 /** A release as shown by the CLI and the API, without secrets in its links. */
-export type ReleaseView = Omit<ReleaseRecord, 'announcements'> & {
-  /** ISO 8601 in UTC. */
-  readonly announcedAt: string;
-  readonly announcements: readonly AnnouncementFacts[];
-  /** The version that supersedes it. */
-  readonly supersededBy?: string;
-  /** What a person has to do about it. */
-  readonly toDo: string;
-};
+export const ReleaseViewSchema = ReleaseRecordSchema.extend({
+  announcedAt: Timestamp,
+  updatePlan: UpdatePlanSchema.optional(),
+  supersededBy: z.string().optional().describe('The version that replaced it'),
+  toDo: z.string(),
+}).meta({ id: 'Release' });
+export type ReleaseView = RecordOf<typeof ReleaseViewSchema>;
 
 /** Same structure as a note. */
 export interface ReleaseExplanation {

@@ -16,6 +16,8 @@ import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
+import { registerCompletionCommands } from './completion-commands.ts';
+import { registerDemoCommand } from './demo-command.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
@@ -43,6 +45,8 @@ function commandLine(): Command {
     .addHelpText('after', `\n${EXIT_CODES}`)
     .exitOverride();
   for (const [group, register] of [
+    ['Get started:', registerDemoCommand],
+    ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', registerRunControlCommands],
     ['Inspect:', registerQueryCommands],

@@ -96,7 +96,9 @@ describe('a minor update', () => {
 
     expect(run).toMatchObject({
       state: 'succeeded',
-      report: { headline: 'OpenStack is up to date: 18.0.4 is deployed.' },
+      report: {
+        headline: 'OpenStack 18.0.4 is deployed. 4 nodes could not be checked for a pending reboot.',
+      },
     });
     expect(run.notes.map(({ verdict }) => verdict)).toEqual(['done', 'done', 'done']);
     expect(operators.acts).toEqual(UPDATED);
@@ -129,7 +131,7 @@ describe('a minor update', () => {
 
     expect(run.state).toBe('failed');
     expect(run.error).toContain(
-      'nightshift-ovn-18-0-4-a1 failed on compute-1: backoff limit reached; look at its jobs: oc describe',
+      "nightshift-ovn-18-0-4-a1 failed on compute-1: backoff limit reached; for Ansible's output, run `oc logs",
     );
     expect(await play(operators)).toMatchObject({ state: 'succeeded' });
     expect(operators.acts).toEqual(UPDATED.toSpliced(2, 0, 'create nightshift-ovn-18-0-4-a2'));
@@ -155,14 +157,12 @@ describe('a minor update', () => {
       options: { pollSeconds: 0.005, version: '18.0.9' },
       acting: false,
     });
-    expect(foreseen.report?.headline).toContain(
-      'Next: nothing until a person has dealt with this: the operators offer 18.0.4, not 18.0.9.',
-    );
+    expect(foreseen).toMatchObject({ state: 'failed', error: run.error });
     expect(operators.acts).toEqual([]);
   });
 
   it('does not start if its services are missing', async () => {
-    const operators = new OpenStackOperators({ services: ['bootstrap', 'ovn', 'nova', 'update'] });
+    const operators = new OpenStackOperators({ services: ['bootstrap', 'ovn', 'nova'] });
 
     const { state, error } = await play(operators);
 
@@ -212,8 +212,8 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     const run = await begin(operators);
     await run.waitsFor(inItsWay);
 
-    expect(foreseen.report?.lines).toEqual([`First it waits for ${inItsWay}.`]);
-    expect(operators.acts).toEqual(UPDATED.slice(0, 1));
+    expect(foreseen.report?.headline).toContain(`Next: wait for ${inItsWay}.`);
+    expect(operators.acts).toEqual([]);
     operators.held.clear();
     expect(await run.end()).toMatchObject({ state: 'succeeded' });
     expect(operators.overlaps).toEqual(new Set());
@@ -314,6 +314,19 @@ describe('all other packages', () => {
       servicesOverride: ['update-system'],
       ansibleExtraVars: { edpm_update_system_exclude_packages: ['qemu-kvm'] },
     });
-    expect(run.report?.lines).toEqual([expect.stringContaining('nightshift run reboot-hypervisors')]);
+    expect(run.report?.lines).toEqual([
+      'Not updated on edge: qemu-kvm.',
+      expect.stringContaining('nightshift run reboot-hypervisors'),
+    ]);
   });
+});
+
+it('fails to list the nodes that need a reboot if some do not say, and names them', async () => {
+  const run = await play(new OpenStackOperators(), {
+    options: { phase: 'reboots', nodeSets: ['edge'] },
+    acting: false,
+  });
+
+  expect(run.state).toBe('failed');
+  expect(run.report?.sheet?.rows.map(([node]) => node)).toEqual(['edge-0', 'edge-1']);
 });

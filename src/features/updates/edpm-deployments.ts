@@ -14,13 +14,19 @@ const Condition = z.object({
   reason: z.string().optional(),
   severity: z.string().optional(),
   message: z.string().optional(),
-  lastTransitionTime: z.string().optional(),
+  // The API server writes null for a time that is not set.
+  lastTransitionTime: z
+    .string()
+    .nullable()
+    .transform((time) => time ?? undefined)
+    .optional(),
 });
 export type Condition = z.output<typeof Condition>;
 
 export const Conditions = z.array(Condition).default([]);
 export const Named = z.object({
   name: z.string(),
+  namespace: z.string().optional(),
   labels: z.record(z.string(), z.string()).default({}),
 });
 
@@ -63,7 +69,9 @@ export interface DeploymentInfo {
   readonly state: 'runs' | 'done' | 'failed';
   /** Message of the operators. */
   readonly why: string;
-  /** Nodes on which it failed. */
+  /** When the operators last changed its state, ISO 8601. */
+  readonly changedAt?: string | undefined;
+  /** Nodes on which it failed; the operators report them from 18.0 FR6 on. */
   readonly hosts: readonly string[];
   /** Node sets on which Ansible may still be running for it. */
   readonly workingOn: readonly string[];
@@ -119,6 +127,7 @@ export function deploymentsIn(
         services: spec.servicesOverride,
         state,
         why: whyOf(status.conditions),
+        changedAt: status.conditions.find(({ type }) => type === 'DeploymentReady')?.lastTransitionTime,
         hosts: [...new Set(hosts)].toSorted(),
         workingOn: state === 'done' ? [] : working,
       };

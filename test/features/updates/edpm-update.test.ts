@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { type EdpmState, edpmStateOf } from '../../../src/features/updates/edpm.ts';
+import { previewMinorUpdate } from '../../../src/features/updates/edpm-preview.ts';
 import {
+  type Choices,
+  defaultVersion,
   LABELS,
+  lastProgress,
   nextAction,
   nextSystemAction,
   type Phase,
@@ -22,6 +26,9 @@ interface World {
   readonly deployments?: readonly object[];
   readonly services?: readonly object[];
   readonly sets?: Readonly<Record<string, readonly string[]>>;
+  /** Ansible settings of a node set. */
+  readonly ansible?: Readonly<Record<string, object>>;
+  readonly oldOvn?: string;
   /** Status of a node set. */
   readonly states?: Readonly<Record<string, object>>;
 }
@@ -42,12 +49,16 @@ function seen(world: World): EdpmState {
       availableVersion: available,
       deployedVersion: deployed,
       containerImages: { ovnControllerImage: 'ovn:2' },
+      containerImageVersionDefaults: {
+        '1.0.0': { ovnControllerImage: world.oldOvn ?? 'ovn:1' },
+        '1.0.1': { ovnControllerImage: 'ovn:2' },
+      },
       conditions: world.conditions ?? (done === undefined ? [] : stages),
     },
   };
   const nodeSets = Object.entries(sets).map(([name, services]) => ({
     metadata: { name },
-    spec: { services, nodes: { [`${name}-0`]: {} } },
+    spec: { services, nodeTemplate: { ansible: world.ansible?.[name] }, nodes: { [`${name}-0`]: {} } },
     status: world.states?.[name],
   }));
   const empty = { metadata: { name: 'unused' }, spec: { services: ['ovn'], nodes: {} } };
@@ -76,14 +87,45 @@ const foreign = (condition: object) => ({
 });
 
 describe('a minor update', () => {
-  it.each<[string, World, object]>([
+  it.each<[string, World & Choices, object]>([
+    [
+      'names the part of the control plane that it waits for',
+      { done: 2 },
+      { why: expect.stringMatching(/^RabbitMQ/) },
+    ],
+    ['falls back to the type update', { done: 4, services: [service('update')] }, { services: ['update'] }],
+    [
+      'uses the type update on request',
+      { done: 4, services: [...SERVICES, service('update')], serviceType: 'update' },
+      { services: ['update'] },
+    ],
+    [
+      'deploys OVN to further node sets on request',
+      {
+        done: 1,
+        sets: { a: ['ovn'], c: [] },
+        ovnNodeSets: ['c'],
+        deployments: [deployment('x-a1', 'ovn', DONE)],
+      },
+      { nodeSets: ['c'], attempt: 2 },
+    ],
+    [
+      'takes a free name after a deployment was deleted',
+      { done: 1, deployments: [deployment('x-a2', 'ovn', FAILED)] },
+      { attempt: 3 },
+    ],
+    [
+      'excludes packages from phase 1',
+      { done: 4, excludePackages: ['podman'] },
+      { extraVars: { edpm_update_services_exclude_packages: ['podman'] } },
+    ],
     ['is over', { deployed: '1.0.1' }, { act: 'nothing' }],
     ['starts by setting the target', { target: '1.0.0' }, { act: 'set target', version: '1.0.1' }],
     ['waits until the operators have noticed the target', {}, { act: 'wait' }],
     [
       'waits for OVN of the control plane',
       { done: 0 },
-      { act: 'wait', why: 'OVN of the control plane to be updated' },
+      { act: 'wait', why: expect.stringMatching(/^OVN of the control plane to be updated.*oc describe/) },
     ],
     [
       'deploys OVN to the nodes that have it',
@@ -144,7 +186,11 @@ describe('a minor update', () => {
       { done: 1, deployments: [deployment('one', 'ovn', DONE, '1.0.0')] },
       { act: 'deploy', attempt: 1 },
     ],
-    ['waits for the control plane', { done: 3 }, { act: 'wait', why: 'the control plane to be updated' }],
+    [
+      'waits for the control plane',
+      { done: 3 },
+      { act: 'wait', why: expect.stringMatching(/^the control plane to be updated.*oc describe/) },
+    ],
     [
       'deploys the services to all nodes',
       { done: 4, sets: { a: ['ovn'], b: ['nova'] } },
@@ -153,8 +199,8 @@ describe('a minor update', () => {
     ['waits for the operators to report it as deployed', { done: 5 }, { act: 'wait' }],
     ['does not interfere with another update', { target: '1.0.2', available: '1.0.2' }, { act: 'none' }],
     [
-      'does not start if the operators are too old for it',
-      { target: '1.0.0', services: [service('ovn'), service('update')] },
+      'does not start without a service that updates the nodes',
+      { target: '1.0.0', services: [service('ovn')] },
       { act: 'none', why: expect.stringContaining('of type update-services') },
     ],
     [
@@ -176,10 +222,15 @@ describe('a minor update', () => {
           },
         ],
       },
-      { act: 'none', why: 'OVN of the control plane cannot be updated: images do not match' },
+      {
+        act: 'none',
+        why: expect.stringMatching(
+          /^OVN of the control plane cannot be updated: images do not match.*oc describe/,
+        ),
+      },
     ],
   ])('%s', (_, world, act) => {
-    expect(nextAction(seen(world), '1.0.1')).toMatchObject(act);
+    expect(nextAction(seen(world), '1.0.1', world)).toMatchObject(act);
   });
 });
 
@@ -189,28 +240,32 @@ describe('a stage that does not end although its nodes are deployed', () => {
   const waits = (done: number, phase: Phase, states: Readonly<Record<string, object>>, more: World = {}) => {
     const deployments = [deployment('one', phase, DONE), ...(more.deployments ?? [])];
     const act = nextAction(seen({ done, states, ...more, deployments }), '1.0.1');
-    return act.act === 'wait' ? act.why : act;
+    return act.act === 'wait' ? act.blocker : act;
   };
 
   it.each([
     [
-      'a node set that was once deployed together with another one that has OVN',
+      'a node set that has changed since',
       waits(1, 'ovn', { a: NEW, b: { containerImages: { OvnControllerImage: 'ovn:1' } } }),
-      'the deployment: b still reports OVN of another version',
+      'the old OVN image is still recorded for b',
     ],
     [
       'a deployment with OVN that has failed',
-      waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)] }),
-      'until it is removed: oc delete openstackdataplanedeployment by-hand',
+      waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)], oldOvn: 'ovn:2' }),
+      'remove it with `oc delete openstackdataplanedeployment by-hand',
     ],
-    ['an unknown reason', waits(1, 'ovn', { a: NEW, b: NEW }), 'the operators to notice the deployment'],
+    [
+      'an unknown reason, not a failed deployment, if the image is new',
+      waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)] }),
+      'the resources show no reason',
+    ],
     [
       'node sets that are not ready, or at another version',
       waits(4, 'update-services', {
         a: { ...NEW, ...ready('False', 'Deployment in progress') },
         b: { ...ready('True', 'NodeSet Ready'), deployedVersion: '1.0.0' },
       }),
-      'the deployment: a is not ready (Deployment in progress) and b is at 1.0.0',
+      'a is not ready (Deployment in progress) and b is at 1.0.0',
     ],
   ])('waits for %s', (_, why, words) => {
     expect(why).toContain(words);
@@ -226,7 +281,12 @@ describe('the rest of the packages', () => {
       { act: 'deploy', phase: 'update-system', nodeSets: ['a', 'b'], attempt: 1 },
     ],
     ['goes only to the named node sets', {}, ['b'], { act: 'deploy', nodeSets: ['b'] }],
-    ['needs existing node sets', {}, ['c'], { act: 'none', why: 'there is no node set c with nodes' }],
+    [
+      'needs existing node sets',
+      {},
+      ['c'],
+      { act: 'none', why: 'there is no node set c with nodes; known: a, b' },
+    ],
     [
       'is followed',
       { deployments: [deployment('one', 'update-system', RUNS, 'run-1')] },
@@ -235,7 +295,7 @@ describe('the rest of the packages', () => {
     ],
     ['is over', { deployments: [deployment('one', 'update-system', DONE, 'run-1')] }, [], { act: 'nothing' }],
   ])('%s', (_, world, sets, act) => {
-    expect(nextSystemAction(seen(world), sets, 'run-1')).toMatchObject(act);
+    expect(nextSystemAction(seen(world), 'run-1', { nodeSets: sets })).toMatchObject(act);
   });
 });
 
@@ -249,4 +309,47 @@ it('names the nodes on which a deployment failed', () => {
   expect(deployments).toMatchObject([
     { state: 'failed', why: 'backoff limit reached', hosts: ['compute-1', 'compute-2'] },
   ]);
+});
+
+it.each([
+  [
+    ['qemu-kvm'],
+    { nodeSets: ['a'], extraVars: { edpm_update_system_exclude_packages: ['kernel', 'qemu-kvm'] } },
+  ],
+  [['kernel'], { nodeSets: ['a', 'b'], extraVars: { edpm_update_system_exclude_packages: ['kernel'] } }],
+  ['{{ pinned }}', { act: 'none', why: expect.stringContaining('of node set a is not a plain list') }],
+])('never replaces the exclusions %j of a node set', (own, action) => {
+  const edpm = seen({ ansible: { a: { ansibleVars: { edpm_update_system_exclude_packages: own } } } });
+
+  expect(nextSystemAction(edpm, 'run-1', { excludePackages: ['kernel'] })).toMatchObject(action);
+});
+
+it('warns in a dry run of exclusions that it cannot read, and of a stage that will block', () => {
+  const edpm = seen({
+    target: '1.0.0',
+    sets: { a: ['swift'] },
+    ansible: { a: { ansibleVarsFrom: [{ configMapRef: { name: 'vars' } }] } },
+    states: { a: { containerImages: { OvnControllerImage: 'ovn:1' } } },
+  });
+
+  expect(previewMinorUpdate(edpm, '1.0.1', { excludePackages: ['podman'] }).slice(1)).toEqual([
+    expect.stringContaining('replaces any exclusions in its ansibleVarsFrom'),
+    expect.stringContaining('will stop at OVN: the operators expect the new OVN image on a'),
+  ]);
+});
+
+it.each([
+  ['1.0.0', '1.0.2'],
+  ['1.0.1', '1.0.1'],
+])('with the target %s and 1.0.2 on offer, updates to %s', (target, version) => {
+  expect(defaultVersion(seen({ target, available: '1.0.2' }))).toBe(version);
+});
+
+it.each([
+  ['2026-11-24T22:00:00Z', Date.UTC(2026, 10, 24, 22)],
+  [null, 5],
+])('counts the end of a deployment at %s as progress', (lastTransitionTime, ms) => {
+  expect(lastProgress(seen({ deployments: [foreign({ ...DONE, lastTransitionTime })] }), new Date(5))).toBe(
+    ms,
+  );
 });

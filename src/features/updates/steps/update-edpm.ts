@@ -1,6 +1,6 @@
 /**
- * Runs the minor update of a cloud with an EDPM data plane: creates the deployments that the operators wait for, and
- * follows each until Ansible has ended on every node. No other run may act on the nodes until then, even if this run fails
+ * The steps of an EDPM update, which create the deployments that the operators wait for, and
+ * follow each until Ansible has ended on every node. No other run may act on the nodes until then, even if this run fails
  * or is cancelled.
  */
 
@@ -8,24 +8,35 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatInstant, formatList } from '../../../common/format.ts';
 import { isForbidden, type Kubernetes } from '../../../common/kubernetes.ts';
 import { type WindowSettings, waitForWindow } from '../../../common/steps/maintenance-window.ts';
+import { whyNotNow } from '../../../common/window.ts';
 import type { Context, StepScope } from '../../../context.ts';
-import { type EdpmState, edpmStateOf, KINDS } from '../edpm.ts';
+import { type EdpmState, edpmStateOf, KINDS, oc } from '../edpm.ts';
 import { isOver, selectJobs } from '../edpm-deployments.ts';
-import { type DeploymentEnd, endOf, formatNextAction, LABELS, type NextAction } from '../edpm-update.ts';
+import {
+  type DeploymentEnd,
+  endOf,
+  formatNextAction,
+  formatWait,
+  LABELS,
+  lastProgress,
+  type NextAction,
+} from '../edpm-update.ts';
 
 interface EdpmSettings extends WindowSettings {
   /** Expected length of a stage, to check whether the window is long enough. */
   readonly stageMinutes: number;
   /** After this time a person has to look at the stage. */
   readonly stageWithinHours: number;
+  /** Time that the operators get to complete a stage once its deployments are done. */
+  readonly blockedAfterMinutes: number;
   readonly pollSeconds: number;
 }
 
 type Ctx = Context<EdpmSettings>;
 type Deploy = Extract<NextAction, { act: 'deploy' }>;
 
-/** Ansible extra variables for the playbook of a phase. */
-export type ExtraVars = Readonly<Record<string, unknown>>;
+/** Decides what to do in a given state of the cluster. */
+export type Next = (edpm: EdpmState) => NextAction;
 
 const FLEET = 'fleet';
 /** Shown if Jobs are needed but cannot be listed. */
@@ -36,32 +47,10 @@ export const MISSING_RIGHT =
  * Repeats until `next` returns `nothing`, and returns its reason. All state comes from the cluster, so a new run continues
  * where a failed one stopped. Permanent error if the operators or a deployment need a person to continue.
  */
-export async function updateEdpm(
-  ctx: Ctx,
-  version: string,
-  next: (sight: EdpmState) => NextAction,
-  extraVars: ExtraVars = {},
-): Promise<string> {
-  const { stageMinutes, stageWithinHours, pollSeconds } = ctx.options;
+export async function updateEdpm(ctx: Ctx, version: string, next: Next): Promise<string> {
+  const { stageMinutes } = ctx.options;
   for (let stage = 1; ; stage += 1) {
-    let waitsFor = 'the control plane to do its part of the update';
-    const wait = {
-      why: () => waitsFor,
-      withinMs: stageWithinHours * 3_600_000,
-      everyMs: pollSeconds * 1000,
-    };
-    const act = await ctx.waitUntil<NextAction>(`stage ${stage}`, wait, async (scope) => {
-      const sight = await readEdpmState(ctx, scope);
-      const act = next(sight);
-      const subject = `update ${version}`;
-      if (act.act !== 'wait') {
-        ctx.note({ subject, verdict: 'next', why: formatNextAction(act) });
-        return act;
-      }
-      waitsFor = [act.why, ...doubtsOf(sight)].join('; ');
-      ctx.note({ subject, verdict: 'waits', why: `for ${waitsFor}`, since: scope.since.toISOString() });
-      return undefined;
-    });
+    const act = await awaitAction(ctx, { stage, version, next });
     switch (act.act) {
       case 'nothing':
         return act.why;
@@ -69,11 +58,11 @@ export async function updateEdpm(
         throw new PermanentError(act.why);
       case 'set target':
         await waitForWindow(ctx, `window for stage ${stage}`, stageMinutes * 60_000);
-        await setTarget(ctx, act.version);
+        await setTarget(ctx, { stage, version, next });
         break;
       case 'deploy':
         await waitForWindow(ctx, `window for stage ${stage}`, stageMinutes * 60_000);
-        await inFleet(ctx, () => deploy(ctx, { stage, version, act, next, extraVars }));
+        await inFleet(ctx, () => deploy(ctx, { stage, version, act, next }));
         break;
       case 'follow':
         await inFleet(ctx, () => follow(ctx, { stage, deployment: act.deployment }));
@@ -82,6 +71,39 @@ export async function updateEdpm(
         break;
     }
   }
+}
+
+interface Stage {
+  readonly stage: number;
+  readonly version: string;
+  readonly next: Next;
+}
+
+/** Waits until there is something to do. Fails inside the step if a person is needed, so that a resumed run checks again. */
+function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<NextAction> {
+  const { stageWithinHours, blockedAfterMinutes, pollSeconds } = ctx.options;
+  const subject = `update ${version}`;
+  let waitsFor = 'the control plane to do its part of the update';
+  const wait = { why: () => waitsFor, withinMs: stageWithinHours * 3_600_000, everyMs: pollSeconds * 1000 };
+  const stop = (why: string): never => {
+    ctx.note({ subject, verdict: 'stopped', why: 'it cannot continue without a person' });
+    throw new PermanentError(why);
+  };
+  return ctx.waitUntil<NextAction>(`stage ${stage}`, wait, async (scope) => {
+    const edpm = await readEdpmState(ctx, scope);
+    const act = next(edpm);
+    if (act.act === 'none') stop(act.why);
+    if (act.act !== 'wait') {
+      ctx.note({ subject, verdict: 'next', why: formatNextAction(act) });
+      return act;
+    }
+    const idleMs = scope.now().getTime() - lastProgress(edpm, scope.since);
+    if (act.blocker !== undefined && idleMs >= blockedAfterMinutes * 60_000)
+      stop(`the update to ${version} is blocked: ${act.blocker}`);
+    waitsFor = [formatWait(act), ...doubtsOf(edpm)].join('; ');
+    ctx.note({ subject, verdict: 'waits', why: `for ${waitsFor}`, since: scope.since.toISOString() });
+    return undefined;
+  });
 }
 
 /** Reads the current state; includes the Jobs of deployments in `followed` even if these were removed. Permanent error if the namespace has no cloud. */
@@ -105,19 +127,30 @@ export async function readEdpmState(
       throw error;
     });
   const staleBefore = new Date(now().getTime() - ctx.options.stageWithinHours * 3_600_000);
-  const sight = edpmStateOf({ versions, nodeSets, services, deployments, jobs }, staleBefore);
-  if (sight === undefined)
+  const edpm = edpmStateOf({ versions, nodeSets, services, deployments, jobs }, staleBefore);
+  if (edpm === undefined)
     throw new PermanentError(
       'there is no OpenStackVersion in the namespace of `kubernetes`: is it the right one?',
     );
-  return sight;
+  return edpm;
 }
 
-async function setTarget(ctx: Ctx, version: string): Promise<void> {
-  await ctx.step(`set target ${version}`, { effect: 'idempotent', disruptive: true }, async (scope) => {
-    const { version: current } = await readEdpmState(ctx, scope);
-    await clusterOf(ctx).patch(KINDS.versions, current.name, { spec: { targetVersion: version } });
+/** Does nothing if something else has become due while the run waited for the window. */
+async function setTarget(ctx: Ctx, { stage, version, next }: Stage): Promise<void> {
+  const key = `set target ${version}${stage === 1 ? '' : ` in stage ${stage}`}`;
+  await ctx.step(key, { effect: 'idempotent', disruptive: true }, async (scope) => {
+    const edpm = await readEdpmState(ctx, scope);
+    const due = next(edpm);
+    const whyNot = due.act === 'set target' ? whyClosed(ctx, scope) : `due now: ${formatNextAction(due)}`;
+    if (whyNot !== undefined) return scope.skipped(whyNot);
+    await clusterOf(ctx).patch(KINDS.versions, edpm.version.name, { spec: { targetVersion: version } });
   });
+}
+
+/** The window may have closed during a freeze or the wait for a lease. */
+function whyClosed({ window, options }: Ctx, { now }: StepScope): string | undefined {
+  if (window === undefined || options.outsideWindow) return undefined;
+  return whyNotNow(window, now(), options.stageMinutes * 60_000);
 }
 
 /** Holds the lease `fleet` meanwhile, so that no other run moves servers or reboots hypervisors. */
@@ -128,12 +161,8 @@ async function inFleet<T>(ctx: Ctx, work: () => Promise<T>): Promise<T> {
   return done;
 }
 
-interface Deploying {
-  readonly stage: number;
-  readonly version: string;
+interface Deploying extends Stage {
   readonly act: Deploy;
-  readonly next: (sight: EdpmState) => NextAction;
-  readonly extraVars: ExtraVars;
 }
 
 /** Creates the deployment, unless something else is due by now, and follows it to its end. */
@@ -155,20 +184,25 @@ async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
 async function make(
   ctx: Ctx,
   name: string,
-  { stage, version, act: { phase, services, nodeSets }, next, extraVars }: Deploying,
+  { stage, version, act: { phase }, next }: Deploying,
 ): Promise<boolean> {
   const made = await ctx.step<'not due' | undefined>(
     `deploy ${phase} in stage ${stage}`,
     { effect: 'idempotent', disruptive: true },
     async (scope) => {
       // The run may have waited for days for the window and the lease, and others deploy to the nodes as well.
-      const sight = await readEdpmState(ctx, scope);
-      const due = next(sight);
-      const isThere = sight.deployments.some((one) => one.name === name);
-      if (!isThere && (due.act !== 'deploy' || nameOf(version, due) !== name)) {
-        scope.skipped(`due now: ${formatNextAction(due)}`);
+      const edpm = await readEdpmState(ctx, scope);
+      const due = next(edpm);
+      if (edpm.deployments.some((one) => one.name === name)) {
+        scope.skipped(`${name} already exists`);
+        return undefined;
+      }
+      const closed = whyClosed(ctx, scope);
+      if (closed !== undefined || due.act !== 'deploy' || nameOf(version, due) !== name) {
+        scope.skipped(closed ?? `due now: ${formatNextAction(due)}`);
         return 'not due';
       }
+      const { nodeSets, services, extraVars = {} } = due;
       const isNew = await clusterOf(ctx).create(KINDS.deployments, {
         metadata: { name, labels: { [LABELS.phase]: phase, [LABELS.version]: version } },
         spec: {
@@ -191,10 +225,10 @@ interface Followed {
 
 async function follow(ctx: Ctx, followed: Followed): Promise<void> {
   const { deployment } = followed;
-  const { state, why, hosts } = await awaitEnd(ctx, followed);
+  const { state, why, hosts, logs = `\`oc ${logsOf(deployment)}\`` } = await awaitEnd(ctx, followed);
   if (state === 'done') return;
   if (state === 'absent') throw new PermanentError(`somebody has removed ${deployment}`);
-  const look = `look at its jobs: oc describe openstackdataplanedeployment ${deployment}`;
+  const look = `for Ansible's output, run ${logs}`;
   if (state === 'late')
     throw new PermanentError(
       `${deployment} is not deployed after ${ctx.options.stageWithinHours} h: ${why}; the operators are still trying; ${look}`,
@@ -203,8 +237,15 @@ async function follow(ctx: Ctx, followed: Followed): Promise<void> {
   throw new PermanentError(`${deployment} failed${where}: ${why}; ${look}; a new run creates another one`);
 }
 
+function logsOf(deployment: string): string {
+  return `logs -l openstackdataplanedeployment=${deployment} --tail=50`;
+}
+
+/** Journals of older releases lack the optional fields. */
+type Ended = DeploymentEnd & { readonly at?: string; readonly cancelled?: string; readonly logs?: string };
+
 /** Waits until Ansible is not running on any node for it, without a time limit, because neither a cancel nor a failure stops Ansible. */
-async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<DeploymentEnd> {
+async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ended> {
   const { stageWithinHours, pollSeconds } = ctx.options;
   const subject = `deployment ${deployment}`;
   let waitsFor = `${deployment} to be deployed`;
@@ -214,25 +255,26 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Depl
     everyMs: pollSeconds * 1000,
     throughCancel: true,
   } as const;
-  const end = await ctx.waitUntil<DeploymentEnd & { readonly at?: string; readonly cancelled?: string }>(
-    `end of stage ${stage}`,
-    wait,
-    async (scope) => {
-      const { since, now, cancelled } = scope;
-      const sight = await readEdpmState(ctx, scope, [deployment]);
-      const isLate = now().getTime() - since.getTime() >= stageWithinHours * 3_600_000;
-      const end = endOf(sight, deployment, isLate);
-      if (!('waitsFor' in end))
-        return { ...end, at: now().toISOString(), ...(cancelled !== undefined && { cancelled }) };
-      waitsFor = [
-        end.waitsFor,
-        ...(cancelled === undefined ? [] : ['the run is cancelled, but the deployment continues']),
-        ...doubtsOf(sight),
-      ].join('; ');
-      ctx.note({ subject, verdict: 'runs', why: `waits for ${waitsFor}`, since: since.toISOString() });
-      return undefined;
-    },
-  );
+  const end = await ctx.waitUntil<Ended>(`end of stage ${stage}`, wait, async (scope) => {
+    const { since, now, cancelled } = scope;
+    const edpm = await readEdpmState(ctx, scope, [deployment]);
+    const isLate = now().getTime() - since.getTime() >= stageWithinHours * 3_600_000;
+    const end = endOf(edpm, deployment, isLate);
+    if (!('waitsFor' in end))
+      return {
+        ...end,
+        at: now().toISOString(),
+        logs: oc(edpm, logsOf(deployment)),
+        ...(cancelled !== undefined && { cancelled }),
+      };
+    waitsFor = [
+      end.waitsFor,
+      ...(cancelled === undefined ? [] : ['the run is cancelled, but the deployment continues']),
+      ...doubtsOf(edpm),
+    ].join('; ');
+    ctx.note({ subject, verdict: 'runs', why: `waits for ${waitsFor}`, since: since.toISOString() });
+    return undefined;
+  });
   const { state, why, hosts, at, cancelled } = end;
   const where = hosts.length === 0 ? '' : ` on ${formatList(hosts)}`;
   const description = {
@@ -241,7 +283,6 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Depl
     late: `${why}${where}`,
     absent: 'it does not exist',
   }[state];
-  // Journals of older releases have no time.
   const over = at === undefined ? '' : `, and was over ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
   const wentOn =
     cancelled === undefined ? '' : `; it continued after the run was cancelled by ${cancelled}${over}`;

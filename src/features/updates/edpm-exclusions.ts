@@ -1,0 +1,46 @@
+/**
+ * Package exclusions of an EDPM deployment. Its extra variables override those of the node sets, so a list given to the job
+ * is merged with the site's own.
+ */
+import { z } from 'zod';
+import type { NodeSetInfo } from './edpm.ts';
+
+const SERVICES = 'edpm_update_services_exclude_packages';
+const SYSTEM = 'edpm_update_system_exclude_packages';
+
+/** The variables that each service type reads. Those of `update` depend on the release of edpm-ansible. */
+const VARIABLES = {
+  ovn: [],
+  'update-services': [SERVICES],
+  'update-system': [SYSTEM],
+  update: ['edpm_update_exclude_packages', SERVICES, SYSTEM],
+} as const;
+
+export type ServiceType = keyof typeof VARIABLES;
+export type Exclusions = Readonly<Record<string, readonly string[]>>;
+
+const Packages = z.array(z.string());
+
+/** Extra variables that exclude `added` and everything that the node set or one of its nodes excludes. */
+export function exclusionsFor(set: NodeSetInfo, type: ServiceType, added: readonly string[]): Exclusions {
+  if (added.length === 0) return {};
+  const own = valuesOf(set, type).flatMap(({ value }) => Packages.safeParse(value).data ?? []);
+  const packages = [...new Set([...own, ...added])].toSorted();
+  return Object.fromEntries(VARIABLES[type].map((variable) => [variable, packages]));
+}
+
+/** Why nothing can be added to the exclusions of these node sets, such as a template that only Ansible can evaluate. */
+export function whyNotMergeable(sets: readonly NodeSetInfo[], type: ServiceType): string | undefined {
+  for (const set of sets) {
+    const other = valuesOf(set, type).find(({ value }) => !Packages.safeParse(value).success);
+    if (other !== undefined)
+      return `${other.variable} of node set ${set.name} is not a plain list, so excludePackages would replace it: add the packages there and leave the option out`;
+  }
+  return undefined;
+}
+
+function valuesOf({ ansibleVars }: NodeSetInfo, type: ServiceType) {
+  return ansibleVars.flatMap((vars) =>
+    VARIABLES[type].flatMap((variable) => (variable in vars ? [{ variable, value: vars[variable] }] : [])),
+  );
+}

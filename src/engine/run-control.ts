@@ -9,11 +9,14 @@ import { RefusedError } from './errors.ts';
 import type { Answered, Json } from './job.ts';
 import { parseJournal, type StepRecord } from './journal.ts';
 import { type Reception, waitForReception } from './reception.ts';
+import type { Mode } from './records.ts';
 import type { RedisTrust } from './redis-trust.ts';
 import { type StepConflict, settleConflict } from './replay-check.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 import type { CallScript } from './scripts.ts';
 import { tableIn } from './tables.ts';
+
+export type { Mode } from './records.ts';
 
 /** Who requests an action, and the reason, for the audit. */
 export interface Actor {
@@ -34,12 +37,6 @@ export interface Row {
   readonly table: string;
   readonly key: string;
   readonly value?: Json;
-}
-
-export interface Mode {
-  readonly mode: 'freeze' | 'halt' | '';
-  readonly why: string;
-  readonly since: string | undefined;
 }
 
 export interface RunControlOptions {
@@ -258,9 +255,7 @@ export class RunControl {
     if (isOver(run.state)) throw new RefusedError(`${id} has ended already (${run.state})`);
   }
 
-  async #journal(
-    id: string,
-  ): Promise<{
+  async #journal(id: string): Promise<{
     journal: Map<string, StepRecord>;
     fence: string;
     killed: boolean;

@@ -15,6 +15,7 @@ import { fileURLToPath } from 'node:url';
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 
 if (major > 24 || (major === 24 && minor >= 12)) {
+  stopWithLauncher();
   // Not in Node's default, a directory below /tmp: cached code is executed.
   module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'nightshift'));
   void import('./tune-gc.js')
@@ -32,6 +33,15 @@ if (major > 24 || (major === 24 && minor >= 12)) {
   }
 }
 
+/** A launcher that is killed cannot pass the signal on, but its channel closes. Otherwise a daemon would keep its port. */
+function stopWithLauncher() {
+  if (!process.send) return;
+  const stop = () => process.kill(process.pid, 'SIGTERM');
+  if (!process.connected) stop();
+  process.once('disconnect', stop);
+  if (process.channel) process.channel.unref();
+}
+
 function bundledNode() {
   try {
     const require = module.createRequire(import.meta.url);
@@ -44,7 +54,9 @@ function bundledNode() {
 /** @param {string} node */
 function runOn(node) {
   const self = fileURLToPath(import.meta.url);
-  const child = spawn(node, [...process.execArgv, self, ...process.argv.slice(2)], { stdio: 'inherit' });
+  const child = spawn(node, [...process.execArgv, self, ...process.argv.slice(2)], {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+  });
   const signals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']);
   for (const signal of signals)
     process.on(signal, () => {

@@ -18,6 +18,10 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => co
 console.log(JSON.stringify(start));
 for await (const line of process.stdin) {
   const text = String(line).trim();
+  if (text === 'serve') {
+    process.removeAllListeners('SIGTERM');
+    setTimeout(() => {}, 600_000);
+  }
   if (text === 'die') process.kill(process.pid, 'SIGKILL');
   else console.log('read ' + text);
 }
@@ -129,6 +133,18 @@ describe.each([
         const rest = [await line(), await line()];
         expect(rest.filter((text) => text?.includes('SIGINT'))).toEqual([]);
         expect((await end()).code).toBe(5);
+      });
+
+      it('leaves no process behind when it is killed', async () => {
+        const { child, line, end } = nightshift();
+        await line();
+        child.stdin.write('serve\n');
+        await line();
+
+        child.kill('SIGKILL');
+
+        // The output closes only when the last process that holds it has ended.
+        expect((await end()).signal).toBe('SIGKILL');
       });
 
       it('ends with the same signal as its command line', async () => {

@@ -61,6 +61,12 @@ const ACTIONS = [
   RELEASE_ACTIONS,
 ];
 
+/** The previous daemon may still be stopping, or the network starting, so a supervisor should try again. */
+class AddressUnavailable extends Error {
+  override readonly name = 'AddressUnavailable';
+  readonly retryable = true;
+}
+
 /** Longer path parameters are answered with 404. */
 const MAX_PARAM_LENGTH = 500;
 
@@ -76,7 +82,11 @@ export async function openServer({ engine, config, log, limits: given }: ServerO
     await app.listen({ host, port });
   } catch (error) {
     await app.close();
-    throw new ServerError(`http.listen: cannot listen on ${host}:${port}: ${messageOf(error)}`);
+    const message = `http.listen: cannot listen on ${host}:${port}: ${messageOf(error)}`;
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL'
+      ? new AddressUnavailable(message)
+      : new ServerError(message);
   }
   return {
     url: `${certificate === undefined ? 'http' : 'https'}://${authorityOf(app.server.address() as AddressInfo)}`,

@@ -186,9 +186,10 @@ describe('listening', () => {
     await new Promise((resolve) => taken.once('listening', resolve));
     const { port } = taken.address() as { port: number };
 
-    await expect(open({ http: `listen: "127.0.0.1:${port}"` })).rejects.toThrow(
-      new RegExp(`^http\\.listen: cannot listen on 127\\.0\\.0\\.1:${port}: .*EADDRINUSE`),
-    );
+    await expect(open({ http: `listen: "127.0.0.1:${port}"` })).rejects.toMatchObject({
+      message: expect.stringContaining(`http.listen: cannot listen on 127.0.0.1:${port}: listen EADDRINUSE`),
+      retryable: true,
+    });
     taken.close();
   });
 });

@@ -86,7 +86,7 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
       if (error.exitCode !== 0) terminalFor(common).json({ error: why.replace(/^error: /, '') });
     } else {
       process.exitCode = codeOfError(error);
-      const hint = error instanceof RedisDistrusted ? [ACCEPT_HINT] : [];
+      const hint = error instanceof RedisDistrusted && !error.newerFormat ? [ACCEPT_HINT] : [];
       terminalFor(common).warn(messageOf(error), ...hint);
       terminalFor(common).json({ error: messageOf(error), ...faultsOf(error) });
     }

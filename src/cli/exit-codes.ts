@@ -7,6 +7,7 @@ import { isRetryable } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { WrongUser } from '../config/state.ts';
+import { NewerFormat } from '../engine/data-format.ts';
 import { RedisDistrusted, RefusedError } from '../engine/errors.ts';
 import type { RunState } from '../engine/runs.ts';
 
@@ -47,7 +48,8 @@ const BAD_INPUT = [UserError, RefusedError, DataFileError, NoState, WrongUser];
 
 /** The exit code for a command that failed with an error. */
 export function codeOfError(error: unknown): number {
-  if (error instanceof ConfigError || isServerError(error)) return EXIT.configuration;
+  if (error instanceof ConfigError || error instanceof NewerFormat || isServerError(error))
+    return EXIT.configuration;
   if (BAD_INPUT.some((kind) => error instanceof kind)) return EXIT.badInput;
   if (error instanceof RedisDistrusted || error instanceof RedisAway) return EXIT.away;
   return isRetryable(error) ? EXIT.tryAgain : EXIT.failed;

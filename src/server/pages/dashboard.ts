@@ -43,7 +43,9 @@ export function dashboard({ engine, config, ask }: ServerContext, now: Date) {
     );
     const grid = await hypervisorGrid(engine, open, last);
     const needs: DashboardAction[] = [
-      ...(engine.doubt === undefined ? [] : [acceptRedisAction(engine.doubt)]),
+      ...(engine.doubt === undefined
+        ? []
+        : [engine.newerFormat ? { what: engine.doubt, commands: [] } : acceptRedisAction(engine.doubt)]),
       ...open.flatMap((run) => pendingActions(run).map((need) => ({ ...need, run: run.id }))),
       ...engine.cron.faults(now).map(scheduleFaultAction),
       ...breakers.filter(({ state }) => state === 'open').map((breaker) => openBreakerAction(breaker, zone)),

@@ -177,7 +177,7 @@ export class RunControl {
   }
 
   /**
-   * Accepts a Redis that lost data. Runs that had begun wait for a person, because they may have done more
+   * Accepts a Redis that lost data. Unfinished runs wait for a person, because they may have done more
    * than their journals say. Returns how many.
    */
   async acceptRedis({ by }: Pick<Actor, 'by'>): Promise<number> {

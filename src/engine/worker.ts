@@ -7,7 +7,7 @@ import { type Moment, momentNow } from './elapsed.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
 import { type AcquiredRun, type ChildRun, Execution, type Outcome } from './execution.ts';
 import type { Answered, ChildEnd, Json, Log, Mail, Question, Trigger } from './job.ts';
-import { digestOf, parseJournal } from './journal.ts';
+import { parseJournal } from './journal.ts';
 import { Lease } from './lease.ts';
 import type { Registry } from './registry.ts';
 import type { RunLogs } from './run-log.ts';
@@ -91,7 +91,6 @@ export class Worker<Clients extends object> {
         run: id,
         node,
         leaseMs: timings.leaseMs,
-        worker: this.#identity(),
         patienceMs,
         mostLosses: this.#options.mostLosses,
         ...(this.#cutOff.delete(id) ? { cutOff: true } : {}),
@@ -107,12 +106,6 @@ export class Worker<Clients extends object> {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'refused';
       throw error;
     }
-  }
-
-  /** This process with the jobs that it has now: after a reload it tries the runs that it declined again. */
-  #identity(): string {
-    const { node, jobs } = this.#options;
-    return `${node}/${digestOf([...jobs.values()].map(({ name, definition }) => name + definition))}`;
   }
 
   /** Leaves a run that this process cannot execute to other daemons, and to a person if none takes it in time. */
@@ -131,11 +124,11 @@ export class Worker<Clients extends object> {
 
   /** False if it is time to ask a person instead. `patient`: also waits for daemons that have yet to start. */
   async #decline({ id, fence }: AcquiredRun, reason: { why: string; patient: boolean }): Promise<boolean> {
-    const { call, log, timings } = this.#options;
+    const { call, node, log, timings } = this.#options;
     const { verdict } = await call('decline-run', {
       run: id,
       fence,
-      worker: this.#identity(),
+      node,
       declineMs: timings.declineMs,
       ...reason,
     });

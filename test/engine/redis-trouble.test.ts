@@ -140,6 +140,33 @@ describe('a Redis that lost its past', () => {
     redis.disconnect();
   });
 
+  it('starts neither queued nor scheduled runs that may have happened since the copy was made', async () => {
+    const redis = testBed.redis.connect();
+    const twoHoursAgo = new Date(Date.now() - 2 * 3_600_000);
+    const cron = `0 ${twoHoursAgo.getUTCHours()} * * *`;
+    const schedule = {
+      job: 'try',
+      options: {},
+      acting: true,
+      cron,
+      zone: 'UTC',
+      overlap: 'queue',
+      catchUp: 'last',
+    } as const;
+    const { engine } = await testBed.engine({ try: jobOf(run) }, { schedules: [schedule] });
+    await engine.cron.tick(new Date(Date.now() - 3 * 86_400_000));
+    const id = await engine.create({ job: 'try', ...CLI });
+    await redis.hincrby('{nightshift}:meta', 'seq', -1);
+    expect(await engine.work(id)).toBe('refused');
+
+    await engine.control.acceptRedis({ by: 'kim' });
+    await engine.cron.tick(new Date());
+
+    expect(await engine.runs.list({})).toMatchObject([{ id, state: 'needs-decision' }]);
+    expect(await redis.hlen('{nightshift}:alerts')).toBe(0);
+    redis.disconnect();
+  });
+
   it('leaves no place taken by a run that waits for a person', async () => {
     const redis = testBed.redis.connect();
     const job = jobOf(async (ctx) => {

@@ -35,7 +35,7 @@ export async function openMortalEngine(
   let dead = false;
   const reached = new Set<Unfinished>();
   const isLost = (name: string, { run, key }: { run?: string; key?: string }): boolean => {
-    const found = unfinished.find((one) => name === 'finish' && one.run === run && one.step === key);
+    const found = unfinished.find((one) => name === 'finish-step' && one.run === run && one.step === key);
     if (found !== undefined) reached.add(found);
     return dead || found !== undefined;
   };

@@ -1,5 +1,6 @@
 -- Accepts a Redis that lost data: a new epoch begins. Open runs may have done more than their journals say,
--- so each waits for a person. Safe to repeat if the reply was lost.
+-- even those that had not started in this copy, so each waits for a person.
+-- Safe to repeat if the reply was lost.
 if distrust() == 'FORMAT' then return { 'FORMAT' } end
 local meta = redis.call('HMGET', key('meta'), 'epoch', 'replaces')
 local replaces = meta[2] and cjson.decode(meta[2]) or {}
@@ -12,16 +13,14 @@ for _, schedule in ipairs(redis.call('HKEYS', key('cursor'))) do redis.call('HSE
 local parked = 0
 for _, run in ipairs(redis.call('ZRANGE', key('open'), 0, -1)) do
   local hash = run_key(run)
-  if redis.call('HGET', hash, 'claims') ~= '0' then
-    redis.call('HSET', hash, 'fence', next_fence(run), 'state', 'needs-decision', 'waitingSince', now_ms,
-      'waitingFor', 'Redis lost data, so this run may have done more than its journal says. Check it, then resume or kill it')
-    redis.call('HDEL', hash, 'owner', 'leaseUntil', 'waitingUntil', 'frozen')
-    redis.call('DEL', hash .. ':steps')
-    wake(run, '+inf')
-    release_slots(run)
-    leave_slot_queues(run)
-    parked = parked + 1
-  end
+  redis.call('HSET', hash, 'fence', next_fence(run), 'state', 'needs-decision', 'waitingSince', now_ms,
+    'waitingFor', 'Redis lost data, so this run may have done more than its journal says. Check it, then resume or kill it')
+  redis.call('HDEL', hash, 'owner', 'leaseUntil', 'waitingUntil', 'frozen')
+  redis.call('DEL', hash .. ':steps')
+  wake(run, '+inf')
+  release_slots(run)
+  leave_slot_queues(run)
+  parked = parked + 1
 end
 audit('', 'accept-redis', args.by, '')
 return { 'OK', next_seq(), parked }

@@ -14,7 +14,7 @@ if state == 'running' and owner ~= args.node then
   local left = math.max(due - now_ms, args.patienceMs)
   if left > 0 then return { 'BUSY', 0, text(left) } end
 end
-if not contains(was[3] or '', args.worker) then
+if not contains(was[3] or '', args.node) then
   redis.call('HDEL', hash, 'declinedUntil')
 elseif tonumber(was[4] or '0') > now_ms then
   -- Otherwise this daemon would seem to neglect a run that has long been due.

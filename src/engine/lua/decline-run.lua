@@ -10,7 +10,7 @@ local stop = fenced(args.run)
 if stop then return { stop } end
 
 local declined_by = is[3] or ''
-if not contains(declined_by, args.worker) then declined_by = declined_by .. ' ' .. args.worker end
+if not contains(declined_by, args.node) then declined_by = declined_by .. ' ' .. args.node end
 local untried = false
 for _, node in ipairs(live_daemons()) do
   if not is_legacy(node) and not contains(declined_by, node) then untried = true end
@@ -22,5 +22,5 @@ redis.call('HSET', hash, 'state', 'waiting', 'waitingFor', args.why, 'waitingSin
   'declinedBy', declined_by, 'declinedUntil', text(now_ms + args.declineMs))
 disown(args.run)
 wake(args.run)
-audit(args.run, 'decline', args.worker, args.why)
+audit(args.run, 'decline', args.node, args.why)
 return { 'OK', next_seq() }

@@ -390,6 +390,18 @@ export class Engine<Clients extends object = object> {
     for (const run of handedOver ?? []) await within(REDIS_END_MS, this.#notify(run));
   }
 
+  /**
+   * Makes way for another engine in this process. Unlike `handOver`, it waits without a time limit for steps that
+   * cannot be interrupted and for mails being sent, so no outcome becomes unknown. `close` must follow.
+   */
+  async retire(): Promise<void> {
+    const handedOver = this.#worker.handOver();
+    await this.#housekeeping.end();
+    await within(REDIS_END_MS, this.#runQueue.stopListening());
+    for (const run of await handedOver) await within(REDIS_END_MS, this.#notify(run));
+    await this.#housekeeping.settled();
+  }
+
   /** Turns pending alerts into mails and sends the mails that are due; returns how many were sent. */
   async sendMails(): Promise<number> {
     await this.#housekeeping.postAlerts();

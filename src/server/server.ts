@@ -37,6 +37,8 @@ export interface ServerOptions {
   readonly config: Config;
   readonly log: Log;
   readonly limits?: Partial<Limits>;
+  /** Called when everything else is ready, to free the port. */
+  readonly beforeListen?: () => Promise<void>;
 }
 
 export interface OpenServer {
@@ -55,7 +57,13 @@ class ServerError extends PermanentError {
 const MAX_PARAM_LENGTH = 500;
 
 /** Starts to listen as configured. Throws `ServerError`; then nothing is left listening. */
-export async function openServer({ engine, config, log, limits: given }: ServerOptions): Promise<OpenServer> {
+export async function openServer({
+  engine,
+  config,
+  log,
+  limits: given,
+  beforeListen,
+}: ServerOptions): Promise<OpenServer> {
   const limits = { ...LIMITS, ...given };
   const closing = new AbortController();
   const ask = withRedisTimeout({ probe: () => engine.control.mode(), ...limits });
@@ -63,6 +71,8 @@ export async function openServer({ engine, config, log, limits: given }: ServerO
   const app = await appFor({ engine, config, log, ask, limits, closing: closing.signal }, certificate);
   const { host, port } = config.http.listen;
   try {
+    await app.ready();
+    await beforeListen?.();
     await app.listen({ host, port });
   } catch (error) {
     await app.close();

@@ -34,6 +34,8 @@ export interface MailTransport {
    * @throws MailError
    */
   send(mail: OutgoingMail, done?: readonly string[]): Promise<void>;
+  /** Connects to the relay and logs in, without sending. Absent if there is no relay. Errors have nodemailer's `code`. */
+  verify?(): Promise<void>;
   /** Aborts mails that are being sent. */
   close(): void;
 }

@@ -110,6 +110,14 @@ export function smtpTransport(settings: SmtpSettings): MailTransport {
       }
       if (tally.refused.length > 0) throw refusal(tally);
     },
+    async verify() {
+      const lent = connections.lend({ fresh: true });
+      await lent.open().catch((error: Error) => {
+        lent.breakOff(error);
+        throw error;
+      });
+      lent.giveBack();
+    },
     close() {
       connections.close();
     },

@@ -27,6 +27,8 @@ export interface PooledConnection {
    * `handedOver` then says whether the relay may have the mail.
    */
   send(envelope: Envelope, bytes: Buffer): Promise<readonly SmtpError[]>;
+  /** Connects and logs in without sending a mail. */
+  open(): Promise<void>;
   /** The whole mail was transmitted after DATA. */
   readonly handedOver: boolean;
   /** Connected, and logged in if a user is configured. */
@@ -135,6 +137,10 @@ class Connection implements PooledConnection {
     } finally {
       this.#mails += 1;
     }
+  }
+
+  open(): Promise<void> {
+    return Promise.race([this.#broken.promise, this.#begin()]);
   }
 
   async #begin(): Promise<void> {

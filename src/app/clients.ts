@@ -220,7 +220,7 @@ async function apiSettings({ url, ...signIn }: NonNullable<Config['prometheus']>
   return { url, ...(await signInOf(signIn)) };
 }
 
-async function openMail({ mail, stateDir }: Config): Promise<MailTransport> {
+export async function openMail({ mail, stateDir }: Config): Promise<MailTransport> {
   const { mailFolder, smtpTransport } = await import('../clients/mail.ts');
   if (mail === undefined || 'folder' in mail) {
     return mailFolder(mail?.folder ?? join(stateDir, 'mail'), mail);

@@ -70,6 +70,14 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
   throw new NoState(`Redis (${engine.redisName})`);
 }
 
+/** Does nothing if the state directory cannot be determined; reading the whole configuration then says why. */
+export async function becomeServiceUser(path: string | undefined): Promise<void> {
+  const settings = await readControlSettings({ path, env: process.env, cwd: process.cwd() }).catch(
+    () => undefined,
+  );
+  if (settings !== undefined) becomeOwner(settings.stateDir);
+}
+
 /**
  * Root switches to the user of the service. Otherwise the service could not use files written to the state directory,
  * or a private Redis started here.

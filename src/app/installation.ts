@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { mayAct } from '../common/dry-run.ts';
 import { messageOf } from '../common/errors.ts';
+import { withProgram } from '../common/suggested-commands.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import { linkState, writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
@@ -46,6 +47,10 @@ export interface OpenOptions {
   readonly clock?: Clock;
   /** True for the service: commands then use its Redis. */
   readonly isDaemon?: boolean;
+  /** See `Config.program`. */
+  readonly program?: string;
+  /** A further check of the configuration, before anything is opened. Throws to refuse it. */
+  readonly check?: (config: Config) => Promise<void>;
 }
 
 /** Redis cannot be reached or is not usable. */
@@ -63,8 +68,14 @@ export async function openInstallation({
   logTo,
   clock,
   isDaemon = false,
+  program,
+  check,
 }: OpenOptions = {}): Promise<Installation> {
-  const config = await checkConfig(path, { forDaemon: isDaemon });
+  const config: Config = {
+    ...(await checkConfig(path, { forDaemon: isDaemon })),
+    ...(program && { program }),
+  };
+  await check?.(config);
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : await siteJobs(config.jobsDir);
@@ -94,7 +105,7 @@ export async function openInstallation({
     stateDir,
     jobs,
     clientsFor: async (run) => clients.forRun(run),
-    deliver: clients.deliver,
+    deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,
     revive: restoreYamlJob,

@@ -3,7 +3,8 @@ import { userInfo } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { checkConfig } from '../app/check-config.ts';
-import { type Controls, NoState, openControls } from '../app/controls.ts';
+import { becomeServiceUser, type Controls, NoState, openControls } from '../app/controls.ts';
+import { formatOutdated, outdatedDaemons } from '../app/daemon-status.ts';
 import { type Installation, openInstallation } from '../app/installation.ts';
 import { messageOf } from '../common/errors.ts';
 import { formatCount } from '../common/format.ts';
@@ -12,6 +13,7 @@ import type { Access as EngineAccess } from '../engine/redis-trust.ts';
 import { renderLogLine } from '../operator-actions/format-log.ts';
 import { EXIT } from './exit-codes.ts';
 import { runWithCleanup } from './exit-handling.ts';
+import { configFlag, programAsTyped } from './invocation.ts';
 import type { View } from './render-runs.ts';
 import { type Terminal, terminalOn } from './terminal.ts';
 
@@ -49,14 +51,15 @@ export function withInstallation(
 ): (...given: unknown[]) => Promise<void> {
   return async (...given) => {
     const { self, common, terminal, args } = partsOf(given);
-    const isDaemon = self.name() === 'daemon';
+    await actAsService(common);
     process.exitCode = await runWithCleanup({
-      open: () => openInstallationForCommand(common, terminal, { isDaemon }),
-      act: (installation) => {
-        const { engine, config, log } = installation;
-        for (const note of config.notes ?? [])
-          if (isDaemon) log.warn(note);
-          else terminal.warn(note);
+      open: () => openInstallationForCommand(common, terminal),
+      act: async (installation) => {
+        const { engine, config } = installation;
+        terminal.warn(
+          ...(config.notes ?? []),
+          ...(await outdatedDaemons(config.stateDir)).map(formatOutdated),
+        );
         if (self.name() !== 'accept-redis') warnOfDoubt(engine, terminal);
         return act(
           { installation, engine, terminal, view: viewOf(config.timezone, terminal), common },
@@ -73,11 +76,20 @@ export function withInstallation(
 export function openInstallationForCommand(
   { config }: GlobalOptions,
   terminal: Terminal,
-  { isDaemon = false } = {},
 ): Promise<Installation> {
-  // A daemon logs JSON, unless somebody started it on a terminal.
-  const forPeople = !isDaemon || process.stderr.isTTY;
-  return openInstallation({ path: config, isDaemon, ...(forPeople && { logTo: logOn(terminal) }) });
+  return openInstallation({
+    path: config,
+    logTo: logOn(terminal),
+    program: `nightshift${configFlag(config)}`,
+  });
+}
+
+/** Lets root continue as the user of the service: it then sees what the service sees, and leaves no files of root. */
+export async function actAsService({ config }: GlobalOptions): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  const user = currentUser();
+  await becomeServiceUser(config);
+  if (process.getuid() !== 0) rememberedUser = user;
 }
 
 /**
@@ -120,7 +132,7 @@ function partsOf(given: readonly unknown[]) {
   return { self, common, terminal: terminalFor(common), args: given.slice(0, -1) as never[] };
 }
 
-function logOn(terminal: Terminal): { write(line: string): void } {
+export function logOn(terminal: Terminal): { write(line: string): void } {
   return { write: (line) => terminal.warn(renderLogLine(line.trimEnd())) };
 }
 
@@ -135,12 +147,15 @@ function viewOf(zone: string, { width }: Terminal): View {
   };
 }
 
-function warnOfDoubt({ doubt }: Installation['engine'], terminal: Terminal): void {
+export function warnOfDoubt({ doubt }: Installation['engine'], terminal: Terminal): void {
   if (doubt !== undefined) terminal.warn(`${doubt}.`, ACCEPT_HINT);
 }
 
 /** Never rejects: the answer is given, and a full disk on closing does not make it wrong. */
-async function closeQuietly(installation: { close(): Promise<void> }, terminal: Terminal): Promise<void> {
+export async function closeQuietly(
+  installation: { close(): Promise<void> },
+  terminal: Terminal,
+): Promise<void> {
   await installation
     .close()
     .catch((error: unknown) => terminal.warn(`Error while closing: ${messageOf(error)}`));
@@ -161,8 +176,9 @@ async function warnOfFaults(path: string | undefined, terminal: Terminal): Promi
   }
 }
 
-export function terminalFor({ json }: GlobalOptions): Terminal {
-  return terminalOn({ out: process.stdout, err: process.stderr }, { json: json === true });
+export function terminalFor({ json, config }: GlobalOptions): Terminal {
+  const program = `${programAsTyped(process.env)}${configFlag(config)}`;
+  return terminalOn({ out: process.stdout, err: process.stderr }, { json: json === true, program });
 }
 
 /** Kept, because root may continue as another user. */

@@ -4,20 +4,25 @@ import { Command, CommanderError } from 'commander';
 import { DataFileError } from '../common/data-file.ts';
 import { messageOf } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
+import { findConfigFile } from '../config/config-file.ts';
+import { readEnvironmentFile } from '../config/environment-file.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
 import { registerAddressCommands } from './address-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBreakerCommands } from './breaker-commands.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
+import { registerCheckConfigCommand } from './check-config-command.ts';
 import { registerClaimCommands } from './claim-commands.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
 import { registerCompletionCommands } from './completion-commands.ts';
+import { registerDaemonCommands } from './daemon-commands.ts';
 import { registerDemoCommand } from './demo-command.ts';
 import { registerExemptionCommands } from './exemption-commands.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
+import { registerInitCommand } from './init-command.ts';
 import { registerMailCommands } from './mail-commands.ts';
 import { registerPersonCommands } from './person-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
@@ -30,7 +35,7 @@ import { registerRunControlCommands } from './run-control-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
 import { registerTokenCommand } from './token-command.ts';
 
-function commandLine(): Command {
+export function commandLine(): Command {
   const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
     version: string;
   };
@@ -42,9 +47,12 @@ function commandLine(): Command {
     .configureHelp({ showGlobalOptions: true })
     .showHelpAfterError('(for usage, add --help)')
     .addHelpText('after', `\n${EXIT_CODES}`)
+    .hook('preAction', (self) => loadEnvironment(self.opts()))
     .exitOverride();
   for (const [group, register] of [
     ['Get started:', registerDemoCommand],
+    ['Get started:', registerInitCommand],
+    ['Get started:', registerCheckConfigCommand],
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', registerRunControlCommands],
@@ -61,6 +69,7 @@ function commandLine(): Command {
     ['Holds and exceptions:', registerBreakerCommands],
     ['Holds and exceptions:', registerAddressCommands],
     ['Holds and exceptions:', registerExemptionCommands],
+    ['Installation:', registerDaemonCommands],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
     ['Installation:', registerPersonCommands],
@@ -71,13 +80,23 @@ function commandLine(): Command {
   return program.helpCommand('help [command]');
 }
 
+/** Adds the variables of the service that this shell lacks. */
+function loadEnvironment({ config }: GlobalOptions): void {
+  const file = findConfigFile(config, { env: process.env, cwd: process.cwd() });
+  if (file === undefined) return;
+  for (const [name, value] of Object.entries(readEnvironmentFile(file))) process.env[name] ??= value;
+}
+
 /** Runs the command that the arguments name. Resolves once `process.exitCode` is set; never rejects. */
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   const program = commandLine();
   try {
     await program.parseAsync(args, { from: 'user' });
   } catch (error) {
-    const common: GlobalOptions = args.includes('--json') ? { json: true } : {};
+    const common: GlobalOptions = {
+      ...program.opts<GlobalOptions>(),
+      ...(args.includes('--json') && { json: true }),
+    };
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.badInput;
       // commander has already printed the message for people.

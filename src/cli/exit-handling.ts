@@ -81,10 +81,10 @@ export async function runWithCleanup<Resource>({
  * Aborts when the person (Ctrl-C) or the system asks the command to end. The handlers are then removed, so a second
  * signal kills the process at once.
  */
-export function interruptSignal(...more: readonly NodeJS.Signals[]): AbortSignal {
+export function interruptSignal(): AbortSignal {
   yieldSignals();
   const controller = new AbortController();
-  const signals = ['SIGINT', 'SIGTERM', ...more] as const;
+  const signals = ['SIGINT', 'SIGTERM'] as const;
   const stop = (): void => {
     yieldSignals();
     controller.abort();

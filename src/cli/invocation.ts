@@ -1,4 +1,15 @@
 /** How the person called Nightshift, so that the commands that it suggests work in the same shell. */
+import { asTyped } from '../common/shell-quote.ts';
+import { findConfigFile } from '../config/config-file.ts';
+
+/** ` -c FILE`, or nothing if the file is the one that is found anyway. */
+export function configFlag(path: string | undefined): string {
+  const surroundings = { env: process.env, cwd: process.cwd() };
+  const file = findConfigFile(path, surroundings);
+  return file === undefined || file === findConfigFile(undefined, surroundings)
+    ? ''
+    : ` -c ${asTyped([file])}`;
+}
 
 /** `nightshift`, with the `npx` or `sudo` that it was started by. */
 export function programAsTyped(env: NodeJS.ProcessEnv): string {

@@ -1,4 +1,5 @@
 /** Output of a command: lines for people, or JSON for programs. */
+import { withProgram } from '../common/suggested-commands.ts';
 
 export interface Terminal {
   /** Available columns; infinite if the output is not a terminal. */
@@ -22,7 +23,11 @@ export interface Streams {
   readonly err: NodeJS.WriteStream;
 }
 
-export function terminalOn({ out, err }: Streams, { json }: { json: boolean }): Terminal {
+/** `program`: how the commands that are suggested in the output begin. */
+export function terminalOn(
+  { out, err }: Streams,
+  { json, program }: { json: boolean; program?: string },
+): Terminal {
   const interactive = out.isTTY && !json;
   const width = out.columns || DEFAULT_WIDTH;
   let overwritable = false;
@@ -36,11 +41,11 @@ export function terminalOn({ out, err }: Streams, { json }: { json: boolean }): 
     print(...lines) {
       if (json) return;
       clear();
-      for (const line of lines) out.write(`${line}\n`);
+      for (const line of lines) out.write(`${withProgram(line, program)}\n`);
     },
     warn(...lines) {
       clear();
-      for (const line of lines) err.write(`${line}\n`);
+      for (const line of lines) err.write(`${withProgram(line, program)}\n`);
     },
     json(value) {
       clear();

@@ -20,16 +20,21 @@ export function registerTokenCommand(program: Command): void {
     .addHelpText('after', '\nExample: nightshift token kim --may operate')
     .action((name: string, _: unknown, self: Command) => {
       const { may, ...common } = self.optsWithGlobals<GlobalOptions & { may: string }>();
-      const token = `ns_${randomBytes(TOKEN_BYTES).toString('base64url')}`;
-      const sha256 = createHash('sha256').update(token).digest('hex');
+      const { token, sha256 } = createToken();
       const terminal = terminalFor(common);
       terminal.print(
         `Token (shown only once): ${token}`,
-        'Add this line below http.tokens in the configuration, then restart the daemon:',
+        'Add this line below http.tokens in the configuration, then run `nightshift reload`:',
         `    - { name: ${name}, may: ${may}, sha256: "${sha256}" }`,
       );
       terminal.json({ token, name, may, sha256 });
     });
+}
+
+/** A new token, and its hash for the configuration. */
+export function createToken(): { token: string; sha256: string } {
+  const token = `ns_${randomBytes(TOKEN_BYTES).toString('base64url')}`;
+  return { token, sha256: createHash('sha256').update(token).digest('hex') };
 }
 
 /** Accepts only names that need no quotes in YAML. */

@@ -1,9 +1,10 @@
 /** Finds, reads and validates the configuration file, and reports all errors with their lines. */
-import { access, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { z } from 'zod';
 import { messageOf, readingFault } from '../common/errors.ts';
 import { type Fault, issuesOf, zodMessage } from '../common/validation-messages.ts';
+import { findConfigFile } from './config-file.ts';
 import { formatFileFaults, JobFilesError } from './job-files.ts';
 import { type Bases, basesOf } from './places.ts';
 import { configSchema, jobSettingsSchema, type Site, STATE_DIR } from './schema.ts';
@@ -18,6 +19,8 @@ export type Config = z.output<ReturnType<typeof configSchema>> & {
   readonly notes?: readonly string[];
   /** The expected state directory, if it is still where an earlier version put it. */
   readonly stateBelongs?: string;
+  /** How commands in mails and on pages begin, if `nightshift` alone would not find this file. */
+  readonly program?: string;
 };
 
 export interface ConfigOptions extends Pick<ResolveContext, 'env'> {
@@ -48,8 +51,6 @@ export class ConfigError extends Error {
     this.faults = sorted;
   }
 }
-
-const DEFAULT_LOCATIONS = ['config/nightshift.yaml', '/etc/nightshift/nightshift.yaml'];
 
 /** The part of the configuration about jobs, and its file. */
 export type JobSettings = z.output<ReturnType<typeof jobSettingsSchema>> & Pick<Config, 'file'>;
@@ -121,7 +122,7 @@ export async function readFirst({ path, env, cwd }: Pick<ConfigOptions, 'path' |
   readonly place: string;
   readonly text: string;
 }> {
-  const file = await findFile(path ?? env.NIGHTSHIFT_CONFIG, cwd);
+  const file = findConfigFile(path, { env, cwd });
   if (file === undefined) return { file, place: 'configuration', text: '' };
   const place = placeOf(file, cwd);
   try {
@@ -163,18 +164,6 @@ function formatEarlier(paths: readonly string[], { own }: Bases): string[] {
 export function secretsIn(value: unknown): Secret[] {
   if (value instanceof Secret) return [value];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(secretsIn) : [];
-}
-
-async function findFile(path: string | undefined, cwd: string): Promise<string | undefined> {
-  if (path !== undefined && path !== '') return resolve(cwd, path);
-  for (const place of DEFAULT_LOCATIONS.map((location) => resolve(cwd, location))) {
-    const exists = await access(place).then(
-      () => true,
-      (error: NodeJS.ErrnoException) => error.code !== 'ENOENT' && error.code !== 'ENOTDIR',
-    );
-    if (exists) return place;
-  }
-  return undefined;
 }
 
 /** Loads the site's own jobs first, because the rest of the configuration sets their options. */

@@ -4,6 +4,7 @@ import { appendFileSync, readFileSync, utimesSync, writeFileSync } from 'node:fs
 import net from 'node:net';
 import { type Installation, openInstallation } from '../app/installation.ts';
 import { messageOf } from '../common/errors.ts';
+import { asTyped } from '../common/shell-quote.ts';
 import { ensurePrivateRedis } from '../engine/private-redis.ts';
 import { type OpenServer, openServer } from '../server/server.ts';
 import { openSimulator, type Simulator } from '../simulator/simulator.ts';
@@ -30,7 +31,7 @@ const PORT_STEP = 10;
 export async function openDemo(
   folder: Folder,
   night: Night,
-  { now, siteJobs }: { now: number; siteJobs: SiteJobs },
+  { now, siteJobs, program }: { program: string; now: number; siteJobs: SiteJobs },
 ): Promise<DemoEnvironment> {
   const began = performance.now();
   await ensurePrivateRedis({ stateDir: stateDir(folder) });
@@ -54,7 +55,7 @@ export async function openDemo(
     ))
       writeFileSync(folder.at(name), text, { mode: 0o600 });
     utimesSync(folder.at(PATCHES_FILE), PATCHES_AT, PATCHES_AT);
-    return openDaemon(folder, clock);
+    return openDaemon(folder, clock, program);
   });
   return {
     installation,
@@ -74,9 +75,16 @@ export async function openDemo(
 async function openDaemon(
   folder: Folder,
   clock: DemoClock,
+  program: string,
 ): Promise<{ installation: Installation; server: OpenServer }> {
   const logTo = { write: (line: string) => appendFileSync(folder.at('daemon.log'), line) };
-  const installation = await openInstallation({ path: folder.at('nightshift.yaml'), logTo, clock });
+  const path = folder.at('nightshift.yaml');
+  const installation = await openInstallation({
+    path,
+    logTo,
+    clock,
+    program: `${program} -c ${asTyped([path])}`,
+  });
   const { engine, config, log } = installation;
   try {
     return { installation, server: await openServer({ engine, config, log }) };

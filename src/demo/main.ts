@@ -46,7 +46,7 @@ async function main(): Promise<number> {
   const stop = handleSignals();
   const siteJobs = await readSiteJobs(jobs);
   const { folder, night, resumedAt } = await chooseNight(options);
-  const environment = await openDemo(folder, night, { now: resumedAt ?? night.fleet.at, siteJobs });
+  const environment = await openDemo(folder, night, { now: resumedAt ?? night.fleet.at, siteJobs, program });
   try {
     announce(environment, folder, night, resumedAt);
     const before = seedFleet(night.fleet);

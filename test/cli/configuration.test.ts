@@ -12,7 +12,7 @@ afterAll(() => site.close());
 it('is reported as valid', async () => {
   const { exit, out } = await site.nightshift('check-config');
 
-  expect(out).toBe(`${join(site.dir, 'nightshift.yaml')}: no faults.\n`);
+  expect(out).toContain(`${join(site.dir, 'nightshift.yaml')}: no faults.\n`);
   expect(exit).toBe(0);
   expect(await site.json('check-config')).toEqual({ file: join(site.dir, 'nightshift.yaml'), faults: [] });
 });

@@ -1,5 +1,6 @@
 /** Routes of the web pages. They are read-only: changes are made with the command line or the API. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { withProgram } from '../../common/suggested-commands.ts';
 import type { App, ServerContext } from '../context.ts';
 import { applyProblem } from '../error-handler.ts';
 import { findRun } from '../find-run.ts';
@@ -12,12 +13,14 @@ const IDLE_REFRESH = 60;
 
 export function addPages(app: App, context: ServerContext): void {
   const { timezone: zone } = context.config;
+  const program = context.config.program?.replaceAll(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 
   async function send(reply: FastifyReply, page: string, data: { isActive: boolean }): Promise<FastifyReply> {
     // Loaded on the first request, so that a daemon whose pages nobody opens saves the memory.
     const { renderPage: fill, headers } = await import('./template.ts');
     const refresh = data.isActive ? ACTIVE_REFRESH : IDLE_REFRESH;
-    return reply.headers(headers).send(await fill(page, { now: new Date(), zone, refresh, ...data }));
+    const html = await fill(page, { now: new Date(), zone, refresh, ...data });
+    return reply.headers(headers).send(withProgram(html, program));
   }
 
   const page = {

@@ -1,0 +1,61 @@
+/** One connection check: its time limit, its result, and advice for network faults that any service can have. */
+import { once } from 'node:events';
+import { messageOf } from '../../common/errors.ts';
+
+export interface Connection {
+  /** `Keystone`, `feed pakiti`. */
+  readonly name: string;
+  readonly result: 'ok' | 'failed' | 'skipped';
+  /** What was found, what went wrong, or why it was not tried. */
+  readonly detail: string;
+  readonly fix?: string;
+}
+
+export interface Check {
+  readonly name: string;
+  /** The setting that holds the address: `mail.smtp`. */
+  readonly address: string;
+  /** The setting for a private certificate authority. */
+  readonly ca?: string;
+  /** Advice for any fault other than those of the network. */
+  readonly fix: string;
+}
+
+const LIMIT_S = 60;
+
+/** Never rejects. `probe` resolves with what it found. */
+export async function runCheck(
+  check: Check,
+  probe: (signal: AbortSignal) => Promise<string>,
+): Promise<Connection> {
+  const signal = AbortSignal.timeout(LIMIT_S * 1000);
+  const late = once(signal, 'abort').then(() => Promise.reject(new Error(`timed out after ${LIMIT_S} s`)));
+  try {
+    return { name: check.name, result: 'ok', detail: await Promise.race([late, probe(signal)]) };
+  } catch (error) {
+    const detail = messageOf(error).trim();
+    return { name: check.name, result: 'failed', detail, fix: adviceFor(detail, check) };
+  }
+}
+
+export function skipped(name: string, detail: string): Connection {
+  return { name, result: 'skipped', detail };
+}
+
+/** Goes by the message, because the libraries behind the clients replace Node's error codes with their own. */
+function adviceFor(message: string, { address, ca, fix }: Check): string {
+  if (/ENOTFOUND|EAI_AGAIN/.test(message))
+    return `The name does not resolve on this machine. Check DNS and ${address}.`;
+  if (message.includes('ECONNREFUSED'))
+    return `The port is closed. Check that the service is running, and check ${address}.`;
+  if (/ETIMEDOUT|E(HOST|NET)UNREACH|timed out|timeout|never received|within \d+ s/i.test(message))
+    return `Check that routes and firewalls let this machine through, and check ${address}.`;
+  if (/wrong version number|packet length too long/.test(message))
+    return `That port does not speak TLS. Check the scheme and port of ${address}.`;
+  if (message.includes('altnames')) return `Use a name that the certificate lists in ${address}.`;
+  if (message.includes('certificate has expired'))
+    return "Renew the certificate, or correct this machine's clock.";
+  if (ca !== undefined && /self.signed|unable to (verify|get)/.test(message))
+    return `Set ${ca} to the file of the CA that issued the certificate.`;
+  return fix;
+}

@@ -1,0 +1,98 @@
+/** Connection checks of an OpenStack cloud. Each service gets a request that needs the rights that jobs need. */
+import { listAgents } from '../../clients/openstack/agents.ts';
+import { listNodes, needServices } from '../../clients/openstack/hypervisors.ts';
+import { Trees } from '../../clients/openstack/placement.ts';
+import { INTERACTIVE_TIMING } from '../../clients/openstack/retry.ts';
+import { openSession, type Session } from '../../clients/openstack/session.ts';
+import { readOpenStackSettings } from '../../clients/openstack/settings.ts';
+import { formatCount } from '../../common/format.ts';
+import type { Config } from '../../config/read-config.ts';
+import { Secret } from '../../config/secret.ts';
+import { cloudChoiceOf } from '../cloud-choice.ts';
+import { type Check, type Connection, runCheck, skipped } from './check.ts';
+
+export interface CloudConnections {
+  readonly connections: readonly Connection[];
+  /** A hypervisor that is up, to try SSH on. */
+  readonly hypervisor?: string | undefined;
+}
+
+const KEYSTONE: Check = {
+  name: 'Keystone',
+  address: '`auth_url` in clouds.yaml (OS_AUTH_URL)',
+  ca: '`cacert` in clouds.yaml (OS_CACERT)',
+  fix: 'Check the URL, user, password, project and domains in clouds.yaml or your openrc file. `openstack token issue` must work with them.',
+};
+
+/** Adds the cloud's credential to `secrets`. */
+export async function checkCloud(
+  cloud: Config['clouds'][string] | undefined,
+  secrets: Secret[],
+): Promise<CloudConnections> {
+  let session: Session | undefined;
+  const keystone = await runCheck(KEYSTONE, async () => {
+    const settings = readOpenStackSettings(cloudChoiceOf(cloud));
+    const { credential } = settings;
+    secrets.push(new Secret('secret' in credential ? credential.secret : credential.password));
+    session = openSession({ ...settings, timing: INTERACTIVE_TIMING });
+    await session.userId();
+    return `signed in at ${settings.authUrl}`;
+  });
+  // Further attempts with a wrong password could lock the account.
+  if (session === undefined || keystone.result !== 'ok')
+    return {
+      connections: [
+        keystone,
+        ...['Nova', 'Placement', 'Neutron'].map((name) => skipped(name, 'needs Keystone')),
+      ],
+    };
+  const [{ nova, hypervisor }, ...others] = await Promise.all([
+    checkNova(session),
+    checkPlacement(session),
+    checkNeutron(session),
+  ]);
+  return { connections: [keystone, nova, ...others], hypervisor };
+}
+
+async function checkNova(session: Session) {
+  let hypervisor: string | undefined;
+  const nova = await runCheck(serviceCheck('Nova', 'compute'), async () => {
+    const hostsUp = new Set(
+      (await needServices(session)).filter(({ state }) => state === 'up').map(({ host }) => host),
+    );
+    const nodes = await listNodes(session);
+    const up = nodes.filter(({ serviceHost }) => hostsUp.has(serviceHost));
+    hypervisor = up[0]?.name;
+    return `${formatCount(nodes.length, 'hypervisor')}, ${up.length} up`;
+  });
+  return { nova, hypervisor };
+}
+
+function checkPlacement(session: Session): Promise<Connection> {
+  return runCheck(serviceCheck('Placement', 'placement'), async () => {
+    const found = await session({ service: 'placement', method: 'GET', path: '/resource_providers' }, Trees);
+    return formatCount(found.resource_providers.length, 'resource provider');
+  });
+}
+
+async function checkNeutron(session: Session): Promise<Connection> {
+  if (!(await session.hasNetwork()))
+    return skipped('Neutron', 'not in the catalog, or turned off by `has_network`');
+  const check = serviceCheck('Neutron', 'network');
+  const fix = `${check.fix} If this Neutron has no agents, set \`has_network: false\` in clouds.yaml.`;
+  return runCheck({ ...check, fix }, async () => {
+    const { length } = await listAgents(session);
+    if (length === 0)
+      throw new Error('it lists no agents, which is also its answer to users without the admin role');
+    return formatCount(length, 'agent');
+  });
+}
+
+function serviceCheck(name: string, type: string): Check {
+  return {
+    ...KEYSTONE,
+    name,
+    address: `its endpoint in the catalog (\`interface\` or \`${type}_endpoint_override\` in clouds.yaml selects another)`,
+    fix: `Check that the user has the admin role, and that \`openstack catalog show ${type}\` lists a working endpoint for your region and interface.`,
+  };
+}

@@ -1,0 +1,20 @@
+/**
+ * Adaptation of suggested commands to the way Nightshift is called. Jobs write `nightshift resume …` into reports and
+ * journals without knowing who will read them, so this happens on output.
+ */
+
+/** The commands that texts suggest and that depend on the installation. */
+export const SUGGESTED_COMMANDS =
+  `accept-redis address addresses approve audit breaker cancel check-config claim claims
+  daemon decide exempt freeze halt init jobs kill log release releases reload reset-breaker resume run runs schedule
+  show thaw token unclaim unexempt why`.split(/\s+/);
+
+const PROGRAM = new RegExp(
+  `(?<![\\w/.-]|-u |npx )nightshift(?= (?:${SUGGESTED_COMMANDS.join('|')})(?![\\w~-]))`,
+  'g',
+);
+
+/** Replaces `nightshift` at the start of each command, for example with `sudo nightshift -c /srv/lab.yaml`. */
+export function withProgram(text: string, program = 'nightshift'): string {
+  return program === 'nightshift' ? text : text.replaceAll(PROGRAM, () => program);
+}

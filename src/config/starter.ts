@@ -1,0 +1,37 @@
+/** The text of the first configuration: short, valid, and unable to change anything in the cloud. */
+import { stringify } from 'yaml';
+
+export interface Starter {
+  /** Path of the reference of all settings. */
+  readonly reference: string;
+  readonly timezone: string;
+  readonly stateDir: string;
+  /** Undefined: the cloud of the OS_* variables, or the only one in clouds.yaml. */
+  readonly cloud: { readonly cloud: string; readonly file: string } | undefined;
+  readonly ssh: { readonly user: string } & ({ readonly key: string } | { readonly agent: string });
+  readonly tokenHash: string;
+}
+
+export function formatStarter({ reference, timezone, stateDir, cloud, ssh, tokenHash }: Starter): string {
+  const clouds =
+    cloud === undefined
+      ? '#clouds: { main: { cloud: prod } }   # an entry of clouds.yaml; default: the OS_* variables'
+      : `clouds: ${inline({ main: cloud })}`;
+  return `# All settings are explained in ${reference}
+dryRun: true   # nothing in the cloud is changed until this is false
+timezone: ${inline(timezone)}
+stateDir: ${inline(stateDir)}
+${clouds}
+ssh: ${inline(ssh)}
+http:
+  tokens:
+    - { name: admin, may: operate, sha256: "${tokenHash}" }
+windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }
+jobs:
+  reboot-hypervisors: { armed: false, schedule: "30 22 * * mon-thu", window: nightly, options: { limit: 5 } }
+`;
+}
+
+function inline(value: unknown): string {
+  return stringify(value, { collectionStyle: 'flow', blockQuote: false, lineWidth: 0 }).trimEnd();
+}

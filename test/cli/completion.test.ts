@@ -1,0 +1,32 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { openSite, type Site } from '../support/nightshift.ts';
+
+let site: Site;
+
+beforeAll(async () => {
+  site = await openSite();
+  await site.ring();
+});
+
+afterAll(() => site.close());
+
+it.each([
+  ['fre', ['freeze']],
+  ['help fre', ['freeze']],
+  ['_', []],
+  ['fleet ex', ['export']],
+  ['--json run --g', ['--go']],
+  ['run --go ring-b', ['ring-bell']],
+  ['run ring-bell ', []],
+  ['run ring-bell -o ti', ['times=']],
+  ['runs --state f', ['failed']],
+  ['runs --state=f', ['--state=failed']],
+  ['completion ', ['bash', 'zsh', 'fish']],
+  ['-c ', [':files']],
+  ['show ', [expect.stringMatching(/^ring-bell~/)]],
+  ['-c missing.yaml show ', []],
+])('completes "%s"', async (line, values) => {
+  const { exit, out, err } = await site.nightshift('__complete', '--', ...line.split(' '));
+
+  expect({ exit, err, values: out.match(/^[^\t\n]+/gm) ?? [] }).toEqual({ exit: 0, err: '', values });
+});

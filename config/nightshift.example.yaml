@@ -1,314 +1,319 @@
-# Every setting of Nightshift. Copy this to config/nightshift.yaml or /etc/nightshift/nightshift.yaml and keep what
-# you need: whatever is left out has the value shown here, unless a comment says otherwise. It is safe as it stands:
-# nothing in the cloud is changed. `nightshift check-config` names every fault with its line.
+# Reference of all settings. For a first configuration, run `nightshift init`, then copy what you need from here.
 #
-# Secrets are never written here but referred to: env:NAME, file:/path or cmd:command args (no shell, 10 s).
+# This file is valid as it stands, and changes nothing in the cloud. To use an optional part, remove the # in the first
+# column; an indented #key is a further option or an alternative. Names, addresses and paths are examples. Other values
+# are the defaults, unless a comment names one. `nightshift check-config` lists every fault with its line.
+#
+# Secrets are given by reference: env:NAME, file:/path or cmd:command args (no shell, 10 s).
 # Relative paths start at the folder of this file.
 
-# Absolute: nothing is changed and owners get no mail until this is false.
+# Until this is false, nothing in the cloud is changed and owners get no mail.
 dryRun: true
 
-# Times of day, schedules and dates below are on this zone's clocks. Left out: UTC.
+# Time zone of all times, schedules and dates below. Default: UTC.
 timezone: Europe/London
 
-# When work may be done. A window belongs to the day on which it opens: this one covers Friday 02:00, not Monday 02:00.
-# Left out: there is none. In the night when clocks go forward, a job that is due in the skipped hour starts right after it; a
-# window whose time from open to startBy is all skipped has as much right after it.
+# Maintenance windows. Default: none. A window belongs to the day on which it opens: this one covers Friday 02:00, but
+# not Monday 02:00. When clocks go forward, a job that is due in the skipped hour starts right after it; a window whose
+# whole time from open to startBy is skipped gets the same time after it.
 windows:
   nightly:
     open: "22:00"
-    startBy: "04:00"                        # from here on nothing new is started
-    backBy: "05:00"                         # by then everything is handed back
-    days: [mon, tue, wed, thu]              # left out: every day
+    startBy: "04:00"                        # nothing new starts after this time
+    backBy: "05:00"                         # everything is back in service by this time
+    days: [mon, tue, wed, thu]              # default: every day
     except: [2026-12-24..2027-01-02, 2027-04-02]
 
-# Who is told what happened and what needs a decision. Left out: nobody.
-operators:
-  mail: [cloud-ops@example.org]
-  # The same as JSON to a URL: { id, subject, text, run, at }, id also in the header Idempotency-Key. It may hold a token.
-  #webhook: env:OPERATORS_WEBHOOK           # or https://…, or http://… on this machine
-  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
+# Who receives reports and requests for a decision. Default: nobody.
+#operators:
+#  mail: [cloud-ops@example.org]
+#  # Also posts them as JSON { id, subject, text, run, at }, with the id as Idempotency-Key. The URL may contain a token.
+#  #webhook: env:OPERATORS_WEBHOOK           # or https://…, or http://… on this machine
+#  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
+#  #webhookCa: /etc/nightshift/ca.pem       # trusted in addition to the system's CAs, like every `ca` below
 
-# A sign of life for another monitor, given only while the daemon trusts Redis, looks at its runs and schedules, and takes
-# what is due: let that monitor alarm when it stays away. Left out: there is none.
-heartbeat:
-  file: /run/nightshift/heartbeat           # holds the time and the daemon's name, written anew each time
-  #url: env:HEARTBEAT_URL                   # asked with GET, as healthchecks.io and Uptime Kuma want it
-  everySeconds: 60
+# A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
+# work that is due. Alert when it stops. Default: none.
+#heartbeat:
+#  file: /run/nightshift/heartbeat           # rewritten with the time and the daemon's name
+#  #url: env:HEARTBEAT_URL                   # requested with GET, as healthchecks.io and Uptime Kuma expect
+#  #ca: /etc/nightshift/ca.pem
+#  everySeconds: 60
 
-# Left out: REDIS_URL from the environment, else a private Redis whose files are in stateDir.
-redis:
-  url: env:REDIS_URL
+# Default: REDIS_URL from the environment, or else a private Redis in stateDir.
+#redis:
+#  url: env:REDIS_URL
+#  #ca: /etc/nightshift/ca.pem              # for rediss://
 
-# The private Redis, logs of runs, the files that say how to undo what Nightshift holds, and daemon.json (readable to the
-# daemon's user only), which leads commands to the daemon's Redis whatever their environment is.
-stateDir: var/nightshift
+# Holds the private Redis, logs of runs, instructions for undoing changes by hand, and daemon.json, by which commands
+# find the daemon's Redis.
+#stateDir: var/nightshift
 
-# A folder with jobs of this site, beside those that come with Nightshift: a YAML file each (config/jobs/ has one to copy),
-# or a TypeScript file whose default export comes from defineJob in Nightshift's src/context.ts. Left out: there are none.
+# A folder with your own jobs, one YAML or TypeScript file each. config/jobs/ has examples. Default: none.
 #jobsDir: /etc/nightshift/jobs
 
-# A folder with the site's own wording of mails to owners, in Liquid: copy what is to be changed from config/mail/. Each is
-# checked at the start, with its line. Left out: ours.
+# A folder with your own Liquid templates for mail to owners: copy those that you want to change from config/mail/. They
+# are checked with the configuration. Default: the built-in templates.
 #mailTemplates: /etc/nightshift/mail
 
-# The HTTP interface.
-http:
-  listen: 127.0.0.1:7460                    # where others can reach it, say how tokens are kept from them:
-  #tls: { cert: /etc/nightshift/tls.pem, key: file:/etc/nightshift/tls-key.pem }
-  #insecure: true                           # instead of tls: something before it encrypts
-  # Left out: nobody may ask. `nightshift token kim --may operate` makes a token and prints its entry, which holds only
-  # its digest. `may` is read or operate.
-  #tokens: [{ name: kim, may: operate, sha256: "64 digits that it prints" }]
+# The HTTP API and the web pages.
+#http:
+#  listen: 127.0.0.1:7460                    # any address other than loopback needs one of the next two
+#  #tls: { cert: /etc/nightshift/tls.pem, key: file:/etc/nightshift/tls-key.pem }
+#  #insecure: true                           # instead of tls, behind a proxy that encrypts
+#  # Default: no access. `nightshift token kim --may operate` creates a token and prints its entry, which contains only
+#  # its hash. `may` is read or operate.
+#  #tokens: [{ name: kim, may: operate, sha256: "64 digits that it prints" }]
 
-# Clouds by the name they have here, each an entry of clouds.yaml; of several, `main` is the one that is looked after.
-# Left out: OS_* from the environment.
-clouds:
-  main:
-    cloud: prod
-    #file: /etc/nightshift/clouds.yaml
+# Entries of clouds.yaml, under names of your choice. If there are several, Nightshift manages the one named `main`.
+# Default: the OS_* variables, or the only entry of clouds.yaml.
+#clouds:
+#  main:
+#    cloud: prod
+#    #file: /etc/nightshift/clouds.yaml      # default: the places where the openstack client looks
 
-# How hypervisors are reached. Left out: they are not.
-ssh:
-  user: nightshift
-  key: file:/etc/nightshift/id_ed25519
-  passphrase: env:NIGHTSHIFT_SSH_PASSPHRASE
-  #agent: env:SSH_AUTH_SOCK                 # instead of key: the socket of an agent
-  knownHosts: /etc/nightshift/known_hosts   # left out: those of ssh; host keys are always checked
-  jump: bastion.example.org                 # user@host:port; left out: straight
-  port: 22
-  addresses:                                # only where a hypervisor's name is not where its SSH listens
-    hv01.example.org: 192.0.2.11
+# SSH access to hypervisors. Default: none.
+#ssh:
+#  user: nightshift
+#  key: file:/etc/nightshift/id_ed25519
+#  passphrase: env:NIGHTSHIFT_SSH_PASSPHRASE
+#  #agent: env:SSH_AUTH_SOCK                 # instead of key: the socket of an agent
+#  knownHosts: /etc/nightshift/known_hosts   # default: the files that ssh uses; host keys are always checked
+#  jump: bastion.example.org                 # user@host:port, or several with commas; default: none
+#  port: 22
+#  addresses:                                # for hypervisors that SSH cannot reach by their name
+#    hv01.example.org: 192.0.2.11
 
-# How mail is sent. Left out: it is kept in stateDir/mail and none is sent.
-mail:
-  smtp: smtps://relay.example.org
-  user: env:SMTP_USER
-  password: file:/run/secrets/smtp
-  from: "Cloud patching <patching@example.org>"
-  #ca: /etc/nightshift/ca.pem               # left out: the authorities that this machine trusts
-  #maxPerMinute: 60                         # by all daemons together; left out: as many as the relay takes
-  connections: 2                            # to the relay at once, by each daemon
-  # Where bounces go: the sender on the envelope, which no reader sees. With verp it names the reader,
-  # patchd+b=ann=site.example@example.org, so that each bounce tells whom it did not reach. Left out: the address of from.
-  #bounces: { address: patchd@example.org, verp: true }
-  #dkim: { domain: example.org, selector: nightshift, key: file:/etc/nightshift/dkim.pem }   # an RSA key; left out: unsigned
-  #listId: "Cloud patching <patching.example.org>"   # by which readers sort the mails; left out: none
-  #folder: var/mail                         # instead of smtp: mail is kept here and none is sent
+# Outgoing mail. Default: kept in stateDir/mail, not sent.
+#mail:
+#  smtp: smtps://relay.example.org
+#  user: env:SMTP_USER
+#  password: file:/run/secrets/smtp
+#  from: "Cloud patching <patching@example.org>"
+#  #ca: /etc/nightshift/ca.pem               # default: the system's CAs
+#  #maxPerMinute: 60                         # for all daemons together; default: no limit
+#  connections: 2                            # concurrent connections per daemon
+#  # The envelope sender, which receives bounces. With verp it encodes the recipient, as in
+#  # patchd+b=ann=site.example@example.org, so each bounce shows who was not reached. Default: the address in from.
+#  #bounces: { address: patchd@example.org, verp: true }
+#  #dkim: { domain: example.org, selector: nightshift, key: file:/etc/nightshift/dkim.pem }   # an RSA key; default: unsigned
+#  #listId: "Cloud patching <patching.example.org>"   # for the mail filters of recipients; default: none
+#  #folder: var/mail                         # instead of smtp: mail is kept here and none is sent
 
-# Mailboxes that jobs read, by names of your own; nothing in them is changed. Left out: there are none.
-mailboxes:
-  bounces:                                  # the one that read-bounces reads
-    imap: imaps://imap.example.org          # or imap://… with STARTTLS; never without TLS
-    user: patchd
-    password: file:/run/secrets/imap
-    folder: INBOX
-    #ca: /etc/nightshift/ca.pem             # left out: the authorities that this machine trusts
-  announcements:                            # subscribed to the list of releases; see `announcements`
-    imap: imaps://imap.example.org
-    user: releases
-    password: file:/run/secrets/imap-releases
+# Mailboxes that jobs read, under names of your choice. Nothing in them is changed. Default: none.
+#mailboxes:
+#  bounces:                                  # read by read-bounces
+#    imap: imaps://imap.example.org          # or imap://… with STARTTLS; never without TLS
+#    user: patchd
+#    password: file:/run/secrets/imap
+#    folder: INBOX
+#    #ca: /etc/nightshift/ca.pem             # default: the system's CAs
+#  announcements:                            # subscribed to the list of releases; see `announcements`
+#    imap: imaps://imap.example.org
+#    user: releases
+#    password: file:/run/secrets/imap-releases
 
-# The monitoring of the site, for jobs whose options ask for it. Left out: they have none.
-prometheus:
-  url: https://prometheus.example.org       # http://… where nothing secret is sent
-  token: env:PROMETHEUS_TOKEN               # left out: nobody signs in
-  #user: nightshift                         # instead of token
-  #password: file:/run/secrets/prometheus
-  #ca: /etc/nightshift/ca.pem               # left out: the authorities that this machine trusts
-alertmanager:
-  url: https://alertmanager.example.org
-  user: nightshift
-  password: file:/run/secrets/alertmanager
-  #token: env:ALERTMANAGER_TOKEN            # instead of user and password
-  #ca: /etc/nightshift/ca.pem
+# Your monitoring, for jobs whose options use it. Default: none.
+#prometheus:
+#  url: https://prometheus.example.org       # http://… only without credentials
+#  token: env:PROMETHEUS_TOKEN               # default: no authentication
+#  #user: nightshift                         # instead of token
+#  #password: file:/run/secrets/prometheus
+#  #ca: /etc/nightshift/ca.pem               # default: the system's CAs
+#alertmanager:
+#  url: https://alertmanager.example.org
+#  user: nightshift
+#  password: file:/run/secrets/alertmanager
+#  #token: env:ALERTMANAGER_TOKEN            # instead of user and password
+#  #ca: /etc/nightshift/ca.pem
 
-# The cluster in which the control plane runs, for jobs that update it (update-edpm). Left out: they cannot.
-kubernetes:
-  url: https://api.cluster.example.org:6443
-  token: file:/run/secrets/kubernetes       # of a service account that may read and patch openstackversions, read and create openstackdataplane*, and list jobs (batch)
-  namespace: openstack
-  #ca: /etc/nightshift/ca.pem               # left out: the authorities that this machine trusts
+# The cluster that runs the control plane, for update-edpm. Default: none.
+#kubernetes:
+#  url: https://api.cluster.example.org:6443
+#  token: file:/run/secrets/kubernetes       # of a service account that may read and patch openstackversions, read and create openstackdataplane*, and list jobs (batch)
+#  namespace: openstack
+#  #ca: /etc/nightshift/ca.pem               # default: the system's CAs
 
-# The manager of a cloud that OSISM runs, for the job that upgrades it (upgrade-osism). Left out: it cannot.
-osism:
-  manager: manager.example.org              # reached by ssh (above), by a user who may call osism and docker
-  #sequence: /etc/nightshift/osism.yaml     # which commands, in which order: copy config/osism/scs.yaml; left out: that one
+# The manager of an OSISM cloud, for upgrade-osism. Default: none.
+#osism:
+#  manager: manager.example.org              # reached through `ssh`, as a user who may run osism and docker
+#  #sequence: /etc/nightshift/osism.yaml     # the commands and their order; default: config/osism/scs.yaml
 
-# Who tells which machines are not patched, by names of your own, for jobs whose option `feed` names one. Left out: nobody.
-feeds:
-  pakiti:
-    pakiti:                                 # a Pakiti 3 server; machines without a tagged CVE are not in its list
-      url: https://pakiti.example.org/pakiti
-      timezone: Europe/London               # of the server's clocks; left out: the one above
-      user: nightshift                      # left out, as password: nobody signs in so
-      password: file:/run/secrets/pakiti
-      #cert: /etc/nightshift/pakiti.pem     # a client certificate, where the server wants one
-      #key: file:/etc/nightshift/pakiti-key.pem
-      #ca: /etc/nightshift/ca.pem           # left out: the authorities that this machine trusts
-      tags: [EGI-Critical, Critical, EGI-High, High, Moderate, Medium, Low]  # worst first; others come after them
-      #hostGroup: Cloud                     # only machines that report for this one (`site`); left out: all
-      #staleAfter: 2d                       # 12h, 2d, 1w: when no machine reported for so long, nothing is taken for resolved
-      packages: true                        # ask which version closes what: a call for each CVE and operating system
-  exporters:
-    prometheus:                             # apt_upgrades_pending, yum_upgrades_pending and node_reboot_required of machines that are up
-      url: https://prometheus.example.org   # http://… where nothing secret is sent
-      token: env:PROMETHEUS_TOKEN           # left out: nobody signs in
-      #user: nightshift                     # instead of token
-      #password: file:/run/secrets/prometheus
-      #ca: /etc/nightshift/ca.pem
-      targets: { job: openstack-vms }       # which targets are machines: label and regular expression; left out: all
-      labels:                               # which labels say
-        serverId: instance_id               # the server's id
-        host: instance_name                 # its name
-        address: instance                   # its address, with or without a port
-        #projectId: project_id              # its project's id (not its name); left out: that is not told
-      securityOrigins:                      # which origins of updates count; * stands for anything
-        apt: ["*-security*"]
-        yum: ["*"]                          # yum's origins do not tell security updates from others
-  scans:
-    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-compliance.md, "Feeds"
-      file: /var/lib/scans/findings.csv
-      #url: https://scans.example.org/findings.ndjson      # instead of file; or a reference, where it holds a token
-      #token: env:SCANS_TOKEN               # with url, as the next three
-      #user: nightshift                     # instead of token
-      #password: file:/run/secrets/scans
-      #ca: /etc/nightshift/ca.pem
-      #machineFiles: /var/lib/rundeck/collated/machine_files  # instead: the folder that the Rundeck jobs wrote
-      timezone: Europe/London               # of times without an offset; left out: the one above
-      tags: [Critical, High]                # worst first; left out: as for Pakiti
-      complete: true                        # false: it holds only what is new, so nothing is resolved by it
-      listsClean: false                     # true: machines that are well are in it, too, so who is not does not report
-      staleAfter: 7d                        # a file that was written longer ago is a broken feed: operators hear of it, no owner is written to
+# Sources that list unpatched machines, under names of your choice. A job selects one with its option `feed`. Default:
+# none.
+#feeds:
+#  pakiti:
+#    pakiti:                                 # a Pakiti 3 server; machines without a tagged CVE are not in its list
+#      url: https://pakiti.example.org/pakiti
+#      timezone: Europe/London               # of the server; default: the timezone above
+#      user: nightshift                      # default: no authentication
+#      password: file:/run/secrets/pakiti
+#      #cert: /etc/nightshift/pakiti.pem     # a client certificate, if the server requires one
+#      #key: file:/etc/nightshift/pakiti-key.pem
+#      #ca: /etc/nightshift/ca.pem           # default: the system's CAs
+#      tags: [EGI-Critical, Critical, EGI-High, High, Moderate, Medium, Low]  # worst first; others come after them
+#      #hostGroup: Cloud                     # only machines of this group (`site`); default: all
+#      #staleAfter: 2d                       # 12h, 2d, 1w: if no machine has reported for this long, nothing counts as resolved
+#      packages: true                        # look up fixed versions: one request per CVE and operating system
+#  exporters:
+#    prometheus:                             # apt_upgrades_pending, yum_upgrades_pending and node_reboot_required of machines that are up
+#      url: https://prometheus.example.org   # http://… only without credentials
+#      token: env:PROMETHEUS_TOKEN           # default: no authentication
+#      #user: nightshift                     # instead of token
+#      #password: file:/run/secrets/prometheus
+#      #ca: /etc/nightshift/ca.pem
+#      targets: { job: openstack-vms }       # which targets are machines: label and regular expression; default: all
+#      labels:                               # the labels that contain
+#        serverId: instance_id               # the server's id
+#        host: instance_name                 # its name
+#        address: instance                   # its address, with or without a port
+#        #projectId: project_id              # its project's id (not its name); default: none
+#      securityOrigins:                      # which origins of updates count; * stands for anything
+#        apt: ["*-security*"]
+#        yum: ["*"]                          # yum's origins do not tell security updates from others
+#  scans:
+#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-compliance.md, "Feeds"
+#      file: /var/lib/scans/findings.csv
+#      #url: https://scans.example.org/findings.ndjson      # instead of file; use env: or file: if it contains a token
+#      #token: env:SCANS_TOKEN               # this and the next three go with url
+#      #user: nightshift                     # instead of token
+#      #password: file:/run/secrets/scans
+#      #ca: /etc/nightshift/ca.pem
+#      #machineFiles: /var/lib/rundeck/collated/machine_files  # instead: the folder that the Rundeck jobs wrote
+#      timezone: Europe/London               # of times without an offset; default: the timezone above
+#      tags: [Critical, High]                # worst first; default: as for Pakiti
+#      complete: true                        # false: it lists only new findings, so it never resolves one
+#      listsClean: false                     # true: it also lists clean machines, so a missing one is not reporting
+#      staleAfter: 7d                        # an older file counts as a broken feed: operators are alerted, owners get no mail
 
-# What watch-announcements reads, and what becomes of it. Left out: no announcements are read.
-announcements:
-  # Whom the site believes about releases: lists, senders, hosts, keys. Left out: config/ai-factory/channel.yaml that comes
-  # with Nightshift, which names nobody who exists: copy it and put your own there.
-  channel: config/ai-factory/channel.yaml
-  sources:                                  # by names of your own; each of one kind
-    list: { mailbox: announcements }        # one of `mailboxes`; it is listened to, so a mail is read within seconds
-    #maildir: { maildir: /var/mail/releases/Maildir }
-    #mbox: { mbox: /var/mail/releases }     # read on where it was left; read from its beginning when it was written over
-    #drop: { folder: /var/lib/nightshift/announcements }   # files *.eml: write each beside its place and rename it
-    archive:                                # an mbox behind a URL, gzipped or not; {since}: a day, for archives that take one
-      archive: https://lists.example.org/archives/list/announce@lists.example.org/export/announce.mbox.gz?start={since}
-      token: env:ARCHIVE_TOKEN              # left out: nobody signs in
-      #user: nightshift                     # instead of token
-      #password: file:/run/secrets/archive
-      #ca: /etc/nightshift/ca.pem           # left out: the authorities that this machine trusts
-    notes: { feed: https://docs.example.org/blog/rss.xml }   # RSS or Atom of release notes: tells of what no mail told, overrides none
-  bundles:
-    dir: /var/lib/nightshift/bundles        # a folder for each version; left out: bundles in stateDir
-    keep: 5                                 # so many, the newest; never one that is installed or is being fetched
-    maxGiB: 50                              # of one bundle, unpacked
-    deliver: { host: bastion.example.org, dir: /srv/bundles }   # where a verified one is put, by ssh (above), once the job may act; left out: nowhere
-  mirrors:                                  # where hosts of the channel are inside the site; left out: they are on the Internet
-    addresses: { downloads.ai-factory.example: 192.0.2.20 }   # 192.0.2.20:8443 where it listens on another port than 443
-    ca: /etc/nightshift/ca.pem              # left out: the authorities that this machine trusts
-  matrix: config/ai-factory/downtime-matrix.yaml   # how long what is down; left out: the one that comes with Nightshift
-  inventory: /etc/nightshift/inventory.yaml # what the site has: versions, nodes, whom to tell; left out: plans say what they cannot know
-  remind: 2wd                               # while a security release is not installed: daily, weekly, 3d, 2wd, never
+# Release announcements and bundles, for watch-announcements. Default: none.
+#announcements:
+#  # Trusted lists, senders, hosts and keys. Default: config/ai-factory/channel.yaml, which contains only
+#  # placeholders: copy it and fill in your own.
+#  channel: /etc/nightshift/channel.yaml
+#  sources:                                  # under names of your choice, one type each
+#    list: { mailbox: announcements }        # one of `mailboxes`; new mail is read within seconds
+#    #maildir: { maildir: /var/mail/releases/Maildir }
+#    #mbox: { mbox: /var/mail/releases }     # read from the last position, or from the start if it was replaced
+#    #drop: { folder: /var/lib/nightshift/announcements }   # *.eml files: write each under another name, then rename it
+#    archive:                                # an mbox behind a URL, gzipped or not; {since}: a day, for archives that take one
+#      archive: https://lists.example.org/archives/list/announce@lists.example.org/export/announce.mbox.gz?start={since}
+#      token: env:ARCHIVE_TOKEN              # default: no authentication
+#      #user: nightshift                     # instead of token
+#      #password: file:/run/secrets/archive
+#      #ca: /etc/nightshift/ca.pem           # default: the system's CAs
+#    notes: { feed: https://docs.example.org/blog/rss.xml }   # RSS or Atom: adds releases that no mail announced, never overrides a mail
+#  bundles:
+#    dir: /var/lib/nightshift/bundles        # a folder for each version; default: bundles in stateDir
+#    keep: 5                                 # the newest ones; a bundle that is installed or being fetched is never deleted
+#    maxGiB: 50                              # of one bundle, unpacked
+#    deliver: { host: bastion.example.org, dir: /srv/bundles }   # verified bundles are copied here by SSH once the job may act; default: no copy
+#  mirrors:                                  # local mirrors of the channel's hosts; default: none
+#    addresses: { downloads.ai-factory.example: 192.0.2.20 }   # or 192.0.2.20:8443 for a port other than 443
+#    ca: /etc/nightshift/ca.pem              # default: the system's CAs
+#  matrix: /etc/nightshift/downtime-matrix.yaml   # downtime per component; default: config/ai-factory/downtime-matrix.yaml
+#  inventory: /etc/nightshift/inventory.yaml # your versions, nodes and contacts; without it, plans list what is unknown
+#  remind: 2wd                               # while a security release is not installed: daily, weekly, 3d, 2wd, never
 
-# A job that is left out is not armed and runs only when somebody asks for it.
+# A job that is not listed is not armed, and runs only on request.
 jobs:
   reboot-hypervisors:
     armed: false                            # true | false | { aggregates: [canary] } | { projects: [pilot] }
     schedule: "30 22 * * mon-thu"           # minute, hour, day of month, month, day of week, as in crontab(5); or @daily
-    overlap: skip                           # when the run before is not over: skip | queue (work it after that one)
-    catchUp: none                           # when no daemon lived: none | last (run the last instant late)
-    longWaitHours: 24                       # a run that waits longer, and has not said until when, is told to operators once
+    overlap: skip                           # if the previous run has not ended: skip | queue
+    catchUp: none                           # if no daemon was running: none | last (run the last missed time late)
+    longWaitHours: 24                       # operators are alerted once if a run waits longer without a known end
     window: nightly
-    options: { limit: 12 }                  # `nightshift jobs reboot-hypervisors` lists what there is
-  defragment-hypervisors:                   # moves servers together, so that the campaign finds hypervisors empty
+    options: { limit: 12 }                  # `nightshift jobs reboot-hypervisors` lists all options
+  defragment-hypervisors:                   # consolidates servers, so that the campaign finds empty hypervisors
     armed: false
     schedule: "0 22 * * mon-thu"
     window: nightly
     options: { maxMoves: 200 }              # wanted: campaign (as many as the campaign takes) | a number | max
-  update-edpm:                              # walks the minor update of a cloud that openstack-k8s-operators run
-    armed: false
-    window: nightly
-    options: { stageMinutes: 90 }
-  update-ai-factory:                        # carries out the update to a release that watch-announcements has delivered
-    armed: false
-    window: nightly                         # for components that need one
-    options:
-      envFile: /etc/ai-factory/env          # on the bastion: VAULT_PASSWORD and what else is the site's own (jobs/update-ai-factory.md)
-      #backup: [/usr/local/bin/back-up-controllers]   # run there before OpenStack is updated; left out: a person has to agree
-  upgrade-osism:                            # walks the upgrade of a cloud that OSISM manages, or replaces containers of a few services
-    armed: false
-    window: nightly
-    options: { commandMinutes: 60 }
-  upgrade-backend-ai:                       # walks a Backend.AI cluster through its releases; everything stands still meanwhile
-    armed: false
-    window: nightly                         # must be as long as a major upgrade takes
-    options:
-      components: { manager: [bai-m1], agent: [bai-a1, bai-a2], agent-watcher: [bai-a1, bai-a2], webserver: [bai-m1] }   # and on which hosts
-      user: bai                             # owns their Python environments
-      backup: [/usr/local/bin/save-database]  # on the first manager; must not write over what it saved before
-      minorMinutes: 20                      # of standing still, for each upgrade
-      majorMinutes: 180                     # with what a person does by hand
-  roll-services:                            # updates, restarts or reboots the machines of clustered services, one at a time
-    armed: false
-    window: nightly
-    options:
-      clusters:                             # kind: galera | rabbitmq | etcd; for all others `check`, a command of your own
-        database: { kind: galera, units: [mariadb], members: [ctl1, ctl2, ctl3] }
-      #before: [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]   # offers packages, one machine at a time
-      #updateProbe: site-has-its-packages   # exits 0 when nothing waits
-  patch-compliance:                         # polls a feed, judges every server, tells owners and operators
-    armed: false                            # { projects: [pilot] }: owners of these are written to, by id or name
-    schedule: "0 9 * * mon-fri"
-    catchUp: last
-    options:
-      feed: pakiti                          # one of `feeds`
-      maxOwnersPerDay: 50                   # get their first mail of a day: what is new, then reminders
-      stopAt: { days: 14, mails: 20, bouncedPercent: 10, complainedPercent: 2 }   # then no owner is written to until a person resets it
-      doubtAt: { servers: 10, vanishedPercent: 50 }   # a list that is so much shorter, or hears of so few, is doubted until a person resets it
-      keepDays: 400                         # trends, and exemptions that have ended
-      policy:                               # the patching terms; all of it may be left out
-        #timezone: Europe/London            # left out, the one above
-        workday: { from: "09:00", to: "17:00" }
-        workingDays: [mon, tue, wed, thu, fri]
-        holidays: [2026-12-24..2027-01-02]
-        clockStart: firstSeen               # or advisory: when it was published or tagged
-        rules:                              # the first that fits counts; what none fits is no breach
-          - { match: { tags: [EGI-Critical] }, grace: 7d, clockStart: advisory, remind: daily, critical: true }
-          - { match: { kev: true }, grace: 14d, remind: daily, critical: true }
-          - { match: { rebootRequired: true }, grace: 5wd, remind: 2wd }
-          - { match: { severity: [critical, high, unknown] }, grace: 14d }   # also scoreMin: 7, package: ["openssl*"]
-          - { match: { pendingSecurity: true }, grace: 30d }
-          - { match: { notReportingFor: 7d }, grace: 7d }
-        kev: []                             # CVEs that are known to be exploited
-        minServerAge: 7d
-        escalation:                         # days from the due date; operators decide on proposals, nothing is done by itself
-          - { at: first, to: [owner] }
-          - { at: -2d, to: [owner] }
-          - { at: +0d, to: [owner, projectContacts] }
-          - { at: +3d, to: [owner, projectContacts, operators], propose: [lock] }   # or shelve, networkOff, reboot
-        digest: { at: "09:00", days: [mon, tue, wed, thu, fri], criticalImmediately: true }   # not before: the job has to run later
-        #quietHours: { from: "20:00", to: "07:00", exceptCritical: true }
-        #exemptions: [{ server: 3f2a0000-0000-4000-8000-000000000001, cve: CVE-2026-1234, until: 2026-12-31, reason: "release on Friday", approvedBy: kim }]
-        resolve: { afterCompletePolls: 2 }
-        reopenKeepsClock: 14d               # what comes back so soon goes on with its date
-        hosts: {}                           # ids of servers by what the feed calls them, where names do not tell
-        services: { users: [octavia, trove, magnum, heat, sahara, manila], projects: [service, services] }   # make servers for others
-  read-bounces: { schedule: "*/15 * * * *" }   # marks addresses that mails do not reach; changes nothing else, so it need not be armed
-  watch-announcements: { schedule: "*/15 * * * *", catchUp: last }   # and when a mail comes; armed, it delivers bundles to the bastion
-  #audit-cloud: { schedule: "0 7 * * *", options: { mail: true } }   # only looks, so it need not be armed
+#  update-edpm:                              # minor update of a cloud run by openstack-k8s-operators
+#    armed: false
+#    window: nightly
+#    options: { stageMinutes: 90 }
+#  update-ai-factory:                        # installs a release that watch-announcements has delivered
+#    armed: false
+#    window: nightly                         # for components that need one
+#    options:
+#      envFile: /etc/ai-factory/env          # on the bastion: VAULT_PASSWORD and other site settings (jobs/update-ai-factory.md)
+#      #backup: [/usr/local/bin/back-up-controllers]   # run there before OpenStack is updated; default: a person has to agree
+#  upgrade-osism:                            # upgrades an OSISM cloud, or replaces the containers of some services
+#    armed: false
+#    window: nightly
+#    options: { commandMinutes: 60 }
+#  upgrade-backend-ai:                       # upgrades a Backend.AI cluster release by release; the cluster is down meanwhile
+#    armed: false
+#    window: nightly                         # must be as long as a major upgrade takes
+#    options:
+#      components: { manager: [bai-m1], agent: [bai-a1, bai-a2], agent-watcher: [bai-a1, bai-a2], webserver: [bai-m1] }   # with their hosts
+#      user: bai                             # owns their Python environments
+#      backup: [/usr/local/bin/save-database]  # runs on the first manager; must not overwrite earlier backups
+#      minorMinutes: 20                      # downtime per upgrade
+#      majorMinutes: 180                     # including manual work
+#  roll-services:                            # updates, restarts or reboots the machines of clustered services, one at a time
+#    armed: false
+#    window: nightly
+#    options:
+#      clusters:                             # kind: galera | rabbitmq | etcd; for all others `check`, a command of your own
+#        database: { kind: galera, units: [mariadb], members: [ctl1, ctl2, ctl3] }
+#      #before: [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]   # offers packages, one machine at a time
+#      #updateProbe: site-has-its-packages   # exits with 0 if no updates are pending
+#  patch-compliance:                         # polls a feed, assesses every server, notifies owners and operators
+#    armed: false                            # { projects: [pilot] }: mail only the owners in these projects (ids or names)
+#    schedule: "0 9 * * mon-fri"
+#    catchUp: last
+#    options:
+#      feed: pakiti                          # one of `feeds`
+#      maxOwnersPerDay: 50                   # owners mailed per day: new findings first, then reminders
+#      stopAt: { days: 14, mails: 20, bouncedPercent: 10, complainedPercent: 2 }   # stops mail to owners until an operator resets the breaker
+#      doubtAt: { servers: 10, vanishedPercent: 50 }   # a feed that shrinks this much is distrusted until an operator resets the breaker
+#      keepDays: 400                         # trends, and exemptions that have ended
+#      policy:                               # your patching policy; every key is optional
+#        #timezone: Europe/London            # default: the timezone above
+#        workday: { from: "09:00", to: "17:00" }
+#        workingDays: [mon, tue, wed, thu, fri]
+#        holidays: [2026-12-24..2027-01-02]
+#        clockStart: firstSeen               # or advisory: when it was published or tagged
+#        rules:                              # the first match applies; a finding that matches none is not a breach
+#          - { match: { tags: [EGI-Critical] }, grace: 7d, clockStart: advisory, remind: daily, critical: true }
+#          - { match: { kev: true }, grace: 14d, remind: daily, critical: true }
+#          - { match: { rebootRequired: true }, grace: 5wd, remind: 2wd }
+#          - { match: { severity: [critical, high, unknown] }, grace: 14d }   # also scoreMin: 7, package: ["openssl*"]
+#          - { match: { pendingSecurity: true }, grace: 30d }
+#          - { match: { notReportingFor: 7d }, grace: 7d }
+#        kev: []                             # CVEs that are known to be exploited
+#        minServerAge: 7d
+#        escalation:                         # days from the due date; proposals go to operators and are never carried out automatically
+#          - { at: first, to: [owner] }
+#          - { at: -2d, to: [owner] }
+#          - { at: +0d, to: [owner, projectContacts] }
+#          - { at: +3d, to: [owner, projectContacts, operators], propose: [lock] }   # or shelve, networkOff, reboot
+#        digest: { at: "09:00", days: [mon, tue, wed, thu, fri], criticalImmediately: true }   # earliest time: schedule the job at or after it
+#        #quietHours: { from: "20:00", to: "07:00", exceptCritical: true }
+#        #exemptions: [{ server: 3f2a0000-0000-4000-8000-000000000001, cve: CVE-2026-1234, until: 2026-12-31, reason: "release on Friday", approvedBy: kim }]
+#        resolve: { afterCompletePolls: 2 }
+#        reopenKeepsClock: 14d               # a finding that returns this soon keeps its due date
+#        hosts: {}                           # server ids by the feed's host names, if names do not match
+#        services: { users: [octavia, trove, magnum, heat, sahara, manila], projects: [service, services] }   # accounts that create servers for others
+#  read-bounces: { schedule: "*/15 * * * *" }   # only marks undeliverable addresses, so it need not be armed
+#  watch-announcements: { schedule: "*/15 * * * *", catchUp: last }   # also runs when mail arrives; if armed, delivers bundles to the bastion
+#  audit-cloud: { schedule: "0 7 * * *", options: { mail: true } }   # read-only, so it need not be armed
 
-# How many days what is over is kept. Tables of jobs keep what they are made of: see their `keepDays`, and `nightshift person`.
-keep:
-  runsDays: 90                              # runs after their end; the newest 10 of each job stay
-  logsDays: 90                              # their logs, after the last line; never longer than the run itself
-  mailsDays: 30                             # what mails said, after they were sent; that they were is kept with the run
-  ledgerDays: 400                           # what became of each instant of a schedule; 32 or more
+# Retention, in days. Jobs keep their own tables: see their option `keepDays`, and `nightshift person`.
+#keep:
+#  runsDays: 90                              # runs after their end; the newest 10 of each job stay
+#  logsDays: 90                              # their logs, after the last line; never longer than the run itself
+#  mailsDays: 30                             # contents of sent mail; the record of sending stays with the run
+#  ledgerDays: 400                           # outcomes of scheduled times; at least 32
 
-# Hardly ever needed.
-engine:
-  concurrency: 8                            # runs worked at a time by one daemon
-  leaseMs: 6000                             # a daemon that is silent for so long has lost its runs
-  renewMs: 1500
-  reconcileMs: 2000                         # how often each daemon looks for work that was left lying
-  drainMs: 60000                            # a daemon that ends waits so long for steps that cannot be interrupted
-  hideMailMs: 120000                        # a mail that is being sent is hidden from other daemons; 110000 or more
+# Rarely needed.
+#engine:
+#  concurrency: 8                            # concurrent runs per daemon
+#  leaseMs: 6000                             # a daemon that is silent for this long loses its runs
+#  renewMs: 1500
+#  reconcileMs: 2000                         # how often each daemon looks for runs without an owner
+#  drainMs: 60000                            # how long a shutdown waits for steps that cannot be interrupted
+#  hideMailMs: 120000                        # how long a mail being sent is hidden from other daemons; at least 110000

@@ -1088,9 +1088,12 @@ describe('the HTTP address', () => {
 describe('config/nightshift.example.yaml', () => {
   const example = new URL('../../config/nightshift.example.yaml', import.meta.url);
 
-  it('is valid once the files that it names exist, and changes nothing', async () => {
+  const withOptionalParts = async () => (await readFile(example, 'utf8')).replaceAll(/^#(?=\w| {2})/gm, '');
+
+  it('is valid with all optional parts once their files exist, and changes nothing', async () => {
     await writeFile(join(dir, 'secret'), 'hunter2');
-    const yaml = (await readFile(example, 'utf8'))
+    const yaml = (await withOptionalParts())
+      .replace(/^mailTemplates: .*/m, '')
       .replaceAll(/file:\S+/g, 'file:secret')
       .replaceAll(/(knownHosts|channel|matrix|inventory): \S+/g, '$1: secret');
 
@@ -1113,7 +1116,7 @@ describe('config/nightshift.example.yaml', () => {
   it('contains every key, with mutually exclusive ones commented out', async () => {
     const site = { env: {}, cwd, jobs, windows: [] };
     const schema = z.toJSONSchema(configSchema(site), { io: 'input', unrepresentable: 'any' });
-    const text = await readFile(example, 'utf8');
+    const text = await withOptionalParts();
     const shown = keysIn(parse(text.replaceAll(/^( *)#(\w+:)/gm, '$1$2')));
 
     const wanted = keysOf(schema).filter((key) => !key.startsWith('jobs.watch-announcements'));

@@ -31,6 +31,9 @@ interface RehearseOptions {
 
 const MAX_NIGHTS = 120;
 
+/** Without a terminal, a long rehearsal reports its progress on standard error this often. */
+const LOG_PROGRESS_MS = 60_000;
+
 export function registerRehearseCommand(program: Command): void {
   program
     .command('rehearse')
@@ -90,7 +93,13 @@ async function forecast(options: RehearseOptions, common: GlobalOptions): Promis
     seeds: seeds === undefined ? [seed] : Array.from({ length: seeds }, (_, i) => i + 1),
   };
   const signal = interruptSignal();
-  const progress = (state: RehearsalProgress): void => terminal.transient(formatProgress(state));
+  let loggedAt = performance.now();
+  const progress = (state: RehearsalProgress): void => {
+    terminal.transient(formatProgress(state));
+    if (terminal.interactive || performance.now() - loggedAt < LOG_PROGRESS_MS) return;
+    loggedAt = performance.now();
+    terminal.warn(formatProgress(state));
+  };
   const found = await rehearse(request, { signal, progress }).catch((error: unknown) => {
     if (signal.aborted) return undefined;
     throw error instanceof RefusedError ? new RedisAway(messageOf(error), { cause: error }) : error;

@@ -1,7 +1,7 @@
 /** Parses deadlines as people write them. */
 
 import { formatInstant } from './format.ts';
-import { DAY_MS, instantOf, MINUTE_MS } from './local-time.ts';
+import { DAY_MS, instantOf, MINUTE_MS, wallClockAt } from './local-time.ts';
 
 const UNITS: Readonly<Record<string, number>> = { m: MINUTE_MS, h: 60 * MINUTE_MS, d: DAY_MS, w: 7 * DAY_MS };
 
@@ -24,15 +24,25 @@ export function deadlineFrom(text: string, { now, zone }: Clock): Date | { reado
 
 /**
  * Accepts a day (meaning its last minute), a time of a day in `zone`, an instant in UTC (`…T17:00Z`), or a
- * duration from `now`. Undefined for anything else, including dates that do not exist.
+ * duration from `now`. The day may be `today` or `tomorrow`; a time alone is its next occurrence.
+ * Undefined for anything else, including dates that do not exist.
  */
 export function parseDeadline(text: string, zone: string, now: Date): Date | undefined {
   const [, amount, unit = ''] = /^(\d{1,4})([mhdw])$/.exec(text) ?? [];
   if (amount !== undefined) return new Date(now.getTime() + Number(amount) * UNITS[unit]!);
-  const [, day, time = '23:59', utc] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::00)?(Z)?)?$/.exec(text) ?? [];
+  const [, day, time = '23:59', utc] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::00)?(Z)?)?$/.exec(withDate(text, zone, now)) ?? [];
   if (day === undefined) return undefined;
   const wall = Date.parse(`${day}T${time}:00Z`);
   // Date.parse accepts 31 November as 1 December.
   if (Number.isNaN(wall) || !new Date(wall).toISOString().startsWith(day)) return undefined;
   return new Date(utc === undefined ? instantOf(wall, zone) : wall);
+}
+
+/** Puts the date in place of `today` or `tomorrow`, or in front of a time alone. */
+function withDate(text: string, zone: string, now: Date): string {
+  const inDays = (days: number) => new Date(wallClockAt(now.getTime(), zone) + days * DAY_MS).toISOString();
+  const [today, tomorrow] = [inDays(0).slice(0, 10), inDays(1).slice(0, 10)];
+  if (/^\d\d:\d\d$/.test(text)) return `${text > inDays(0).slice(11, 16) ? today : tomorrow} ${text}`;
+  return text.replace(/^today/, today).replace(/^tomorrow/, tomorrow);
 }

@@ -43,7 +43,8 @@ describe('nightshift rehearse', () => {
   it('shows when everything is done, what it costs, and what cannot finish and why', async () => {
     const { exit, out, err } = await site.nightshift('rehearse', '--fleet', 'fleet.json', ...WISH);
 
-    expect(err).toBe('');
+    // On a slow machine it reports its progress.
+    expect(err.replaceAll(/^.*\bnight \d+.*\n/gim, '')).toBe('');
     expect(out).toContain(
       'three: 3 hypervisors, 2 servers; from Mon 23 Nov 2026 00:00 UTC; faults: none; seed 1\n' +
         '  reboot-hypervisors  30 22 * * mon-thu (UTC)\n\n' +

@@ -42,7 +42,7 @@ describe('run', () => {
     const { out } = await site.nightshift('-c', 'dry.yaml', 'run', 'reboot-hypervisors');
 
     expect(out).toMatch(
-      /^Dry run: nothing is changed \(the configuration says dryRun: true; reboot-hypervisors is not armed; to act: --go\)\.\n/,
+      /^Dry run: nothing is changed \(the configuration says dryRun: true; reboot-hypervisors is not armed; --go was not given\)\.\n/,
     );
   });
 

@@ -17,12 +17,20 @@ it.each([
   expect(parseDeadline(text, 'Europe/Berlin', NOW)?.toISOString()).toBe(means);
 });
 
-it.each(['', 'tomorrow', '2026-11-31', '2026-13-01', '2026-11-27T25:00', '27.11.2026', '3 d', '-3d', 'd'])(
-  'takes "%s" for nothing',
-  (text) => {
-    expect(parseDeadline(text, 'UTC', NOW)).toBeUndefined();
-  },
-);
+it.each([
+  '',
+  'soon',
+  '25:00',
+  '2026-11-31',
+  '2026-13-01',
+  '2026-11-27T25:00',
+  '27.11.2026',
+  '3 d',
+  '-3d',
+  'd',
+])('takes "%s" for nothing', (text) => {
+  expect(parseDeadline(text, 'UTC', NOW)).toBeUndefined();
+});
 
 it.each([
   {
@@ -34,4 +42,13 @@ it.each([
   { text: '0h', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },
 ])('says what is wrong with "$text"', ({ text, fault }) => {
   expect(deadlineFrom(text, { now: NOW, zone: 'UTC' })).toEqual({ fault });
+});
+
+it.each([
+  ['08:00', '2026-10-24T06:00:00.000Z'],
+  ['00:15', '2026-10-24T22:15:00.000Z'],
+  ['today', '2026-10-24T21:59:00.000Z'],
+  ['tomorrow 08:00', '2026-10-25T07:00:00.000Z'],
+])('reads %s at 00:30 in Prague, the day before clocks go back', (text, means) => {
+  expect(parseDeadline(text, 'Europe/Prague', new Date('2026-10-23T22:30Z'))?.toISOString()).toBe(means);
 });

@@ -1,4 +1,4 @@
-/** Opens SSH connections, directly or through a jump host. Always verifies host keys. */
+/** Opens SSH connections, directly or through jump hosts. Always verifies host keys. */
 import { readFile } from 'node:fs/promises';
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -59,8 +59,15 @@ export interface Endpoint {
   readonly user: string;
   readonly host: string;
   readonly port: number;
-  /** It is the jump host, so its errors affect all hosts and name it. */
+  /** It is a jump host, so its errors affect all hosts and name it. */
   readonly isJump?: true;
+  /** A sentence to add if the host cannot be reached. */
+  readonly hint?: string;
+}
+
+export interface Route {
+  readonly jumps: readonly Endpoint[];
+  readonly to: Endpoint;
 }
 
 export interface Connection {
@@ -68,7 +75,7 @@ export interface Connection {
   readonly client: Client;
   /** Why the connection was lost; undefined while it is open. */
   readonly lost: Error | undefined;
-  /** Closes this connection and `via`, by force after one second. Idempotent. */
+  /** Closes this connection and those to its jump hosts, by force after one second. Idempotent. */
   end(): void;
 }
 
@@ -76,7 +83,19 @@ export interface Connection {
  * Connects and logs in. Faults that an operator has to fix (an unknown or changed host key, a refused user, a name that
  * does not resolve) are permanent SshErrors. If `signal` aborts, throws its reason.
  */
-export async function connect(
+export async function connect(login: Login, { jumps, to }: Route, signal: AbortSignal): Promise<Connection> {
+  let via: Connection | undefined;
+  try {
+    for (const jump of jumps) via = await connectHop(login, jump, signal, via);
+    return await connectHop(login, to, signal, via);
+  } catch (error) {
+    via?.end();
+    if (error instanceof SshError && to.hint) error.message = `${to.hint} ${error.message}`;
+    throw error;
+  }
+}
+
+async function connectHop(
   login: Login,
   to: Endpoint,
   signal: AbortSignal,
@@ -238,7 +257,7 @@ function explained(error: unknown, to: Endpoint, login: Login, agentError: Error
           : `the keys of the agent at ${login.agent}`),
     ];
     return failed(
-      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} (${why}). Is the public key in that user's authorized_keys on the host?`,
+      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} (${why}). Is the public key in that user's authorized_keys on the host? User certificates are not supported.`,
       false,
     );
   }
@@ -247,8 +266,9 @@ function explained(error: unknown, to: Endpoint, login: Login, agentError: Error
   }
   if (level === 'handshake') return failed(`and Nightshift have no SSH algorithm in common: ${why}`, false);
   if (isCoded(error) && error.code === 'ENOTFOUND') {
+    const remedy = to.isJump ? 'correct ssh.jump' : 'map it to an address (ssh.addresses) or correct it';
     return failed(
-      'has a name that does not resolve; map it to an address (ssh.addresses) or correct it',
+      `has a name that does not resolve; ${remedy} (aliases in ~/.ssh/config are not read)`,
       false,
     );
   }

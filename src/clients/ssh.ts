@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import ssh2, { type ClientChannel, type ParsedKey } from 'ssh2';
+import type { ClientChannel } from 'ssh2';
 import { shellQuote } from '../common/shell-quote.ts';
 import { assertMayAct } from '../common/step-guard.ts';
 import type { CommandOptions, CommandResult, Host } from '../features/fleet/cloud.ts';
@@ -12,15 +12,17 @@ import {
   connect,
   type Endpoint,
   type Login,
+  type Route,
   SshError,
   unlessAborted,
 } from './ssh-connection.ts';
+import { parsePrivateKey } from './ssh-key.ts';
 import { Output } from './ssh-output.ts';
+import { jumpsOf, type RouteSettings, routeTo } from './ssh-route.ts';
 
 export { SshError } from './ssh-connection.ts';
 
-export interface SshSettings {
-  readonly user: string;
+export interface SshSettings extends RouteSettings {
   /** Content of a private key (OpenSSH or PEM). Set this, `agent` or both; the key is tried first. */
   readonly key?: string | Buffer;
   readonly passphrase?: string;
@@ -28,13 +30,7 @@ export interface SshSettings {
   readonly agent?: string;
   /** Paths of known_hosts files, read at each connection. Messages suggest adding keys to the first. */
   readonly knownHosts: readonly [string, ...string[]];
-  /** Jump host for all hypervisors: `[user@]host[:port]`. Its host key is verified, too. */
-  readonly jump?: string;
-  /** Default 22. */
-  readonly port?: number;
-  /** Hypervisor name → `host[:port]`, for names that do not resolve. */
-  readonly addresses?: Readonly<Record<string, string>>;
-  /** Timeout for connecting to the jump host, and again to the hypervisor. Default 20 s. */
+  /** Timeout for connecting to each jump host, and again to the hypervisor. Default 20 s. */
   readonly connectTimeoutMs?: number;
   /** Interval of keepalives. After three without a reply, the connection counts as lost. Default 10 s. */
   readonly keepaliveMs?: number;
@@ -71,25 +67,12 @@ const GRACE_MS = 500;
  */
 export function sshHosts(settings: SshSettings): SshHosts {
   const login = loginOf(settings);
-  const { user, port = 22 } = settings;
-  const jump: Endpoint | undefined =
-    settings.jump === undefined
-      ? undefined
-      : { ...endpointOf(settings.jump, { user, port: 22 }), isJump: true };
+  // Reports an invalid jump host now, instead of once for each host.
+  jumpsOf(settings);
   const closing = new AbortController();
 
-  async function reach(to: Endpoint, stop: AbortSignal): Promise<Connection> {
-    if (jump === undefined) return connect(login, to, stop);
-    const via = await connect(login, jump, stop);
-    try {
-      return await connect(login, to, stop, via);
-    } catch (error) {
-      via.end();
-      throw error;
-    }
-  }
-
-  async function run(to: Endpoint, argv: readonly string[], options: CommandOptions): Promise<SshResult> {
+  async function run(route: Route, argv: readonly string[], options: CommandOptions): Promise<SshResult> {
+    const { to } = route;
     if (argv.length === 0 || argv.some((word) => word.includes('\0'))) {
       throw new SshError(`${to.name}: ${JSON.stringify(argv)} is not a valid command`, { retryable: false });
     }
@@ -99,7 +82,7 @@ export function sshHosts(settings: SshSettings): SshHosts {
     const command: Command = { argv, stop, ...(onLine && { onLine }) };
     let connection: Connection | undefined;
     try {
-      connection = await reach(to, stop);
+      connection = await connect(login, route, stop);
       return await execute(connection, command);
     } catch (error) {
       if (error instanceof SshError) throw error;
@@ -113,12 +96,8 @@ export function sshHosts(settings: SshSettings): SshHosts {
 
   return {
     host(hypervisor) {
-      const { host, port: itsPort } = endpointOf(settings.addresses?.[hypervisor] ?? hypervisor, {
-        user,
-        port,
-      });
-      const to = { name: hypervisor, user, host, port: itsPort };
-      return { run: (argv, options) => run(to, argv, options) };
+      const route = routeTo(hypervisor, settings);
+      return { run: (argv, options) => run(route, argv, options) };
     },
     close: () => closing.abort(),
   };
@@ -229,41 +208,7 @@ export function loginOf(settings: SshSettings): Login {
     knownHosts,
     connectTimeoutMs,
     keepaliveMs,
-    ...(key !== undefined && { key: parsedKey(key, passphrase) }),
+    ...(key !== undefined && { key: parsePrivateKey(key, passphrase) }),
     ...(agent !== undefined && { agent }),
   };
-}
-
-/** Called once, because decrypting a key takes a second. */
-function parsedKey(key: string | Buffer, passphrase: string | undefined): ParsedKey {
-  // Despite its types, `parseKey` returns an array for OpenSSH's format.
-  const [parsed] = [ssh2.utils.parseKey(key, passphrase)].flat();
-  if (parsed === undefined || parsed instanceof Error) {
-    throw new SshError(`ssh: cannot read the private key: ${parsed?.message ?? 'it is empty'}`, {
-      retryable: false,
-    });
-  }
-  if (!parsed.isPrivateKey()) {
-    throw new SshError('ssh: the key is a public key; the private one is needed', { retryable: false });
-  }
-  return parsed;
-}
-
-/** Parses `[user@]host[:port]`. An IPv6 address with a port must be in brackets. */
-export function endpointOf(
-  text: string,
-  otherwise: { readonly user: string; readonly port: number },
-): Endpoint {
-  const found =
-    /^(?:(?<user>[^@]+)@)?(?:\[(?<v6>[^\]]+)\]|(?<host>[^:[\]]+)|(?<bare>[^[\]]*:[^[\]]*:[^[\]]*))(?::(?<port>\d+))?$/.exec(
-      text,
-    )?.groups;
-  const host = found?.v6 ?? found?.host ?? found?.bare;
-  const port = Number(found?.port ?? otherwise.port);
-  if (host === undefined || port < 1 || port > 65_535) {
-    throw new SshError(`ssh: "${text}" is not a valid address; write host, host:port or [IPv6]:port`, {
-      retryable: false,
-    });
-  }
-  return { name: host, user: found?.user ?? otherwise.user, host, port };
 }

@@ -455,6 +455,22 @@ describe('a jump host', () => {
     });
   }
 
+  it('may be followed by another, whose key is verified as well', async ({ onTestFinished }) => {
+    // The first can reach only the second.
+    const outer = await startSshd({ config: [`PermitOpen 127.0.0.1:${bastion.port}`] });
+    onTestFinished(() => outer.stop());
+    const agent = await startAgent(sshd, bastion, outer);
+    const jump = `127.0.0.1:${outer.port},ssh://${bastion.user}@127.0.0.1:${bastion.port}`;
+    const run = (...more: string[]) =>
+      through({ agent, jump, knownHosts: [sshd.knownHosts(), outer.knownHosts(), ...more] })
+        .host('hv01')
+        .run(['true'], { timeoutMs: 60_000 });
+
+    await expect(run(bastion.knownHosts())).resolves.toMatchObject({ exit: 0 });
+    await expect(run()).rejects.toThrow(`key of 127.0.0.1:${bastion.port} is unknown`);
+    await expect.poll(() => outer.sessionCount() + bastion.sessionCount(), { timeout: 60_000 }).toBe(0);
+  });
+
   it('forwards the connection to the host that runs the command', async () => {
     const agent = await startAgent(sshd, bastion);
 

@@ -4,8 +4,9 @@ import type { SFTPWrapper } from 'ssh2';
 import { messageOf } from '../../common/errors.ts';
 import type { CommandResult } from '../../features/fleet/cloud.ts';
 import type { Progress } from '../../features/releases/bundle.ts';
-import { endpointOf, loginOf, type SshSettings, sshHosts } from '../ssh.ts';
-import { type Connection, connect, type Endpoint, unlessAborted } from '../ssh-connection.ts';
+import { loginOf, type SshSettings, sshHosts } from '../ssh.ts';
+import { type Connection, connect, unlessAborted } from '../ssh-connection.ts';
+import { routeTo } from '../ssh-route.ts';
 import type { Delivery } from './bundles.ts';
 import { BundleError } from './error.ts';
 
@@ -29,7 +30,9 @@ const MODE = 0o640;
  * without replacing another. Throws `SshError` and `BundleError`; an operator has to fix those that are not retryable.
  */
 export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
-  const { login, to, via, hosts } = connectionTo(ssh, host);
+  const login = loginOf(ssh);
+  const route = routeTo(host, ssh);
+  const hosts = sshHosts(ssh);
   const run = (argv: readonly string[], signal: AbortSignal, timeoutMs = SHORT_MS): Promise<CommandResult> =>
     hosts.host(host).run(argv, { timeoutMs, signal });
 
@@ -47,15 +50,12 @@ export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
     part: string,
     { progress, signal }: TransferOptions,
   ): Promise<void> {
-    const jump = via && (await connect(login, via, signal));
-    let connection: Connection | undefined;
+    const connection = await connect(login, route, signal);
     try {
-      connection = await connect(login, to, signal, jump);
       const sftp = await sftpOn(connection, signal);
       await put(sftp, { archive, part, connection, progress, signal });
     } finally {
-      if (connection === undefined) jump?.end();
-      connection?.end();
+      connection.end();
     }
   }
 
@@ -94,18 +94,6 @@ export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
 interface TransferOptions {
   readonly progress: Progress;
   readonly signal: AbortSignal;
-}
-
-/** Connection settings for the host. The jump host itself is reached directly. */
-function connectionTo(ssh: SshSettings, host: string) {
-  const login = loginOf(ssh);
-  const { user, port = 22, addresses, jump } = ssh;
-  const to: Endpoint = { ...endpointOf(addresses?.[host] ?? host, { user, port }), name: host };
-  const via = jump === undefined ? undefined : endpointOf(jump, { user, port: 22 });
-  const isJump = via !== undefined && via.host === to.host && via.port === to.port;
-  if (!isJump) return { login, to, via, hosts: sshHosts(ssh) };
-  const { jump: _jump, ...direct } = ssh;
-  return { login, to, via: undefined, hosts: sshHosts(direct) };
 }
 
 async function sftpOn({ client, to }: Connection, signal: AbortSignal): Promise<SFTPWrapper> {

@@ -9,21 +9,36 @@ const Endpoint = z.object({
   url: z.string(),
 });
 
-export const Catalog = z.array(z.object({ type: z.string(), endpoints: z.array(Endpoint) }));
+export const Catalog = z.array(
+  z.object({ type: z.string(), name: z.string().nullish(), endpoints: z.array(Endpoint) }),
+);
 export type Catalog = z.infer<typeof Catalog>;
+
+export const SERVICES = ['compute', 'placement', 'network', 'identity'] as const;
+export type Service = (typeof SERVICES)[number];
 
 export type Interface = 'public' | 'internal' | 'admin';
 
 export interface EndpointQuery {
   readonly type: string;
-  readonly interface: Interface;
+  /** Chooses among several services of the type. */
+  readonly name?: string;
+  /** Of several, the first that the service has. */
+  readonly interface: Interface | readonly Interface[];
   /** Default: the only region. */
   readonly region?: string;
 }
 
 /** The endpoint's URL without a trailing slash. Throws an OpenStackError that lists what the catalog does have. */
-export function findEndpoint(catalog: Catalog, { type, interface: face, region }: EndpointQuery): string {
-  const endpoints = catalog.filter((service) => service.type === type).flatMap(({ endpoints }) => endpoints);
+export function findEndpoint(
+  catalog: Catalog,
+  { type, name, interface: face, region }: EndpointQuery,
+): string {
+  const ofType = catalog.filter((service) => service.type === type);
+  const services = ofType.filter((service) => !name || !service.name || service.name === name);
+  if (services.length === 0 && ofType.length > 0)
+    throw missing(`no ${type} named ${name}`, 'names', new Set(ofType.map((service) => service.name ?? '')));
+  const endpoints = services.flatMap(({ endpoints }) => endpoints);
   if (endpoints.length === 0)
     throw missing(`no service of type ${type}`, 'types', new Set(catalog.map((service) => service.type)));
 
@@ -33,9 +48,14 @@ export function findEndpoint(catalog: Catalog, { type, interface: face, region }
   const here = endpoints.filter((endpoint) => region === undefined || regionOf(endpoint) === region);
   if (here.length === 0) throw missing(`no ${type} in region ${region}`, 'regions', regions);
 
-  const found = here.find((endpoint) => endpoint.interface === face);
+  const faces = [face].flat();
+  const [found] = faces.flatMap((one) => here.filter((endpoint) => endpoint.interface === one));
   if (found === undefined)
-    throw missing(`no ${face} endpoint of ${type}`, 'interfaces', new Set(here.map((e) => e.interface)));
+    throw missing(
+      `no ${faces.join(' or ')} endpoint of ${type}`,
+      'interfaces',
+      new Set(here.map((e) => e.interface)),
+    );
   return found.url.replace(/\/+$/, '');
 }
 
@@ -46,6 +66,11 @@ export function hasService(
 ): boolean {
   const endpoints = catalog.filter((service) => service.type === type).flatMap(({ endpoints }) => endpoints);
   return endpoints.some((endpoint) => region === undefined || regionOf(endpoint) === region);
+}
+
+/** Keystone's URL is given with or without its version. */
+export function identityV3(url: string): string {
+  return `${url.replace(/\/v(3|2\.0)$/, '')}/v3`;
 }
 
 function regionOf({ region_id, region }: z.infer<typeof Endpoint>): string {

@@ -1,8 +1,8 @@
-/** Reader for clouds.yaml and secure.yaml. */
-import { readFileSync } from 'node:fs';
+/** Reader for clouds.yaml, secure.yaml and clouds-public.yaml, which it finds and merges as openstacksdk does. */
+import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import { messageOf } from '../../common/errors.ts';
+import { codeOf, readingFault } from '../../common/errors.ts';
 import type { Faults } from './faults.ts';
 
 export interface ProcessEnvironment {
@@ -18,66 +18,106 @@ export interface CloudsFile {
   readonly clouds: ReadonlyMap<string, Entry>;
 }
 
-/**
- * The first clouds.yaml in the places where all OpenStack clients look, merged with secure.yaml. Undefined if there is
- * none. Adds errors to `faults`.
- */
+/** The variables that name a file instead of the default locations. */
+const VARIABLES = { clouds: 'OS_CLIENT_CONFIG_FILE', secure: 'OS_CLIENT_SECURE_FILE' } as const;
+
+/** The first clouds.yaml merged with the first secure.yaml; undefined if there is neither. */
 export function readClouds(environment: ProcessEnvironment, faults: Faults): CloudsFile | undefined {
-  const open = readFirst('clouds.yaml', 'OS_CLIENT_CONFIG_FILE', environment, faults);
-  if (open === undefined) return undefined;
-  const secret = readFirst('secure.yaml', 'OS_CLIENT_SECURE_FILE', environment, faults);
-  const merged = merge(open.content, secret?.content ?? {});
-  const clouds = isMap(merged['clouds']) ? merged['clouds'] : {};
+  const [open, secure] = Object.entries(VARIABLES).map(([name, variable]) => {
+    const named = environment.env[variable];
+    if (!named) return readFirst(name, environment, faults);
+    const path = resolve(environment.cwd, named);
+    try {
+      return readFile(path, faults);
+    } catch (error) {
+      // openstacksdk would go on to the default locations, where the same name may be another cloud.
+      faults.add(variable, `the file ${path} ${readingFault(error)}`);
+      return undefined;
+    }
+  });
+  const path = (open ?? secure)?.path;
+  if (path === undefined) return undefined;
+  const { clouds } = merge(asMap(open?.content), asMap(secure?.content));
   return {
-    path: open.path,
-    clouds: new Map(Object.entries(clouds).map(([name, entry]) => [name, isMap(entry) ? entry : {}])),
+    path,
+    clouds: new Map(Object.entries(asMap(clouds)).map(([name, entry]) => [name, asMap(entry)])),
   };
 }
 
-function readFirst(
-  file: string,
-  variable: string,
-  { env, cwd, home }: ProcessEnvironment,
+/** A profile of clouds-public.yaml; undefined if it has none of this name. */
+export function readProfile(
+  name: string,
+  environment: ProcessEnvironment,
   faults: Faults,
-): { path: string; content: Entry } | undefined {
-  const named = env[variable];
-  const places = [cwd, join(home, '.config/openstack'), '/etc/openstack'].map((place) => join(place, file));
-  for (const path of named ? [resolve(cwd, named)] : places) {
-    let text: string;
+): Entry | undefined {
+  const profile = asMap(readFirst('clouds-public', environment, faults)?.content['public-clouds'])[name];
+  return isMap(profile) ? profile : undefined;
+}
+
+/** The folders that are searched, in order. */
+export function searchPath({ env, cwd, home }: ProcessEnvironment): string[] {
+  const bases = [
+    env['XDG_CONFIG_HOME'],
+    join(home, '.config'),
+    ...(env['XDG_CONFIG_DIRS'] || '/etc/xdg').split(':'),
+    '/etc',
+  ];
+  return [...new Set([cwd, ...bases.flatMap((base) => (base ? [resolve(cwd, base, 'openstack')] : []))])];
+}
+
+function readFirst(name: string, environment: ProcessEnvironment, faults: Faults) {
+  const paths = searchPath(environment).flatMap((folder) =>
+    ['yaml', 'yml', 'json'].map((type) => join(folder, `${name}.${type}`)),
+  );
+  for (const path of paths.filter((path) => existsSync(path))) {
     try {
-      text = readFileSync(path, 'utf8');
+      return readFile(path, faults);
     } catch (error) {
-      const isAbsent = error instanceof Error && 'code' in error && error.code === 'ENOENT';
-      if (isAbsent && named) faults.add(variable, `the file ${path} does not exist`);
-      if (!isAbsent) faults.add(path, `cannot be read: ${messageOf(error)}`);
-      if (isAbsent) continue;
-      return undefined;
+      if (codeOf(error) === 'EACCES') faults.hints.push(`${path} was skipped: it ${readingFault(error)}`);
+      else faults.add(path, readingFault(error));
     }
-    return { path, content: parse(path, text, faults) };
   }
   return undefined;
 }
 
+function readFile(path: string, faults: Faults): { path: string; content: Entry } {
+  return { path, content: parse(path, readFileSync(path, 'utf8'), faults) };
+}
+
+/** Leaves out the parser's messages, which can quote a password. */
 function parse(path: string, text: string, faults: Faults): Entry {
-  // Read every scalar as a string: the password 0123 is not a number.
-  const document = parseDocument(text, { schema: 'failsafe', prettyErrors: false });
-  const lineOf = (offset: number) => text.slice(0, offset).split('\n').length;
-  // Leave out the parser's message: it can quote a line that holds a password.
-  for (const error of document.errors)
-    faults.add(`${path} line ${lineOf(error.pos[0])}`, `not valid YAML (${error.code})`);
+  // As in PyYAML, `<<` merges and the last of two equal keys counts. But the password 0123 is not a number.
+  const document = parseDocument(text, {
+    schema: 'failsafe',
+    customTags: ['null'],
+    merge: true,
+    uniqueKeys: false,
+    logLevel: 'error',
+  });
+  for (const { linePos, code } of document.errors)
+    faults.add(`${path} line ${linePos?.[0].line}`, `not valid YAML (${code})`);
   if (document.errors.length > 0) return {};
-  const content: unknown = document.toJS();
-  if (isMap(content)) return content;
-  faults.add(path, `must be a map with the key clouds`);
+  try {
+    const content: unknown = document.toJS({ maxAliasCount: 10_000 }) ?? {};
+    if (isMap(content)) return content;
+    faults.add(path, 'must be a map with the key clouds');
+  } catch {
+    faults.add(path, 'has an invalid alias or merge key; put values that begin with * in quotes');
+  }
   return {};
 }
 
-function merge(base: Entry, over: Entry): Entry {
+/** Merges nested maps; `over` wins. */
+export function merge(base: Entry, over: Entry): Entry {
   const both = Object.entries(over).map(([key, value]) => {
     const below = base[key];
     return [key, isMap(below) && isMap(value) ? merge(below, value) : value] as const;
   });
   return { ...base, ...Object.fromEntries(both) };
+}
+
+export function asMap(value: unknown): Entry {
+  return isMap(value) ? value : {};
 }
 
 function isMap(value: unknown): value is Entry {

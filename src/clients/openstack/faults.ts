@@ -1,6 +1,8 @@
 /** Collects all faults in settings, so that they can be fixed in one go. */
 export class Faults {
   readonly #byPlace = new Map<string, string>();
+  /** Circumstances that are no faults, but may explain one. */
+  readonly hints: string[] = [];
 
   /** Keeps only the first fault of each place (a file, line or key), as the others usually follow from it. */
   add(place: string, what: string): void {

@@ -1,7 +1,7 @@
 /** Authenticated calls to Nova, Placement, Neutron and Keystone, with endpoints from the catalog and a common microversion. */
 import type { z } from 'zod';
 import { openHttpClient, type SendHttpRequest } from '../http/client.ts';
-import { type EndpointQuery, findEndpoint, hasService } from './catalog.ts';
+import { type EndpointQuery, findEndpoint, hasService, identityV3, type Service } from './catalog.ts';
 import { OpenStackError } from './error.ts';
 import {
   chooseMicroversion,
@@ -14,8 +14,6 @@ import { openRequester, parseResponse } from './request-with-retry.ts';
 import { TIMING } from './retry.ts';
 import type { OpenStackSettings } from './settings.ts';
 import { type Login, openTokenCache } from './token-cache.ts';
-
-type Service = 'compute' | 'placement' | 'network' | 'identity';
 
 const NAMES: Record<Service, string> = {
   compute: 'Nova',
@@ -114,16 +112,17 @@ export function openSession(
     endpoints.set(login, known);
     const found = known.get(service);
     if (found !== undefined) return found;
-    // The authentication URL is already Keystone's endpoint.
-    if (service === 'identity') return Promise.resolve({ url: settings.authUrl });
     const asked = discover(login, service);
     known.set(service, asked);
     asked.catch(() => known.delete(service));
     return asked;
   }
 
-  async function discover(login: Login, service: Exclude<Service, 'identity'>): Promise<Endpoint> {
-    const listed = settings.endpoints[service] ?? findEndpoint(login.catalog, placeOf(service));
+  async function discover(login: Login, service: Service): Promise<Endpoint> {
+    // The authentication URL is known to be reachable, so the catalog is asked for Keystone only on request.
+    const usual = service === 'identity' && !settings.lookups?.identity ? settings.authUrl : undefined;
+    const listed = settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(service));
+    if (service === 'identity') return { url: identityV3(listed) };
     const url = withoutProject(listed, login.projectId);
     if (service === 'network') return { url: `${url.replace(/\/v2\.0$/, '')}/v2.0` };
     const name = `${NAMES[service]}: GET ${url}/`;
@@ -148,9 +147,9 @@ export function openSession(
     };
   }
 
-  function placeOf(type: Exclude<Service, 'identity'>): EndpointQuery {
+  function placeOf(type: Service): EndpointQuery {
     const { interface: face, region } = settings;
-    return { type, interface: face, ...(region !== undefined && { region }) };
+    return { type, interface: face, ...(region !== undefined && { region }), ...settings.lookups?.[type] };
   }
 }
 
@@ -161,5 +160,6 @@ export function nameOf({ service, method, path }: Call): string {
 
 /** Removes the project id that old catalogs append to Nova's endpoint. There is no version document below it. */
 function withoutProject(url: string, projectId: string | undefined): string {
-  return projectId !== undefined && url.endsWith(`/${projectId}`) ? url.slice(0, -projectId.length - 1) : url;
+  const suffix = [`/${projectId}`, '/%(project_id)s'].find((end) => url.endsWith(end));
+  return suffix === undefined ? url : url.slice(0, -suffix.length);
 }

@@ -1,28 +1,33 @@
 /** Reads endpoint and credentials of a cloud from clouds.yaml or the OS_* environment variables. */
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import type { Interface } from './catalog.ts';
+import type { TlsSettings } from '../tls.ts';
+import { type EndpointQuery, type Interface, identityV3, SERVICES, type Service } from './catalog.ts';
 import type { ProcessEnvironment } from './clouds-yaml.ts';
 import { OpenStackError } from './error.ts';
 import { Faults } from './faults.ts';
-import type { Credential, InDomain } from './identity.ts';
+import type { Credential } from './identity.ts';
 import type { Timing } from './retry.ts';
-import { type CloudChoice, findSource, type Key, type Source } from './settings-source.ts';
+import { readCredential } from './settings-credential.ts';
+import { isFalse, type Source } from './settings-keys.ts';
+import { type CloudChoice, findSource } from './settings-source.ts';
+import { readTls } from './settings-tls.ts';
 
 /** Contains secrets: never log it. */
-export interface OpenStackSettings {
+export interface OpenStackSettings extends TlsSettings {
   /** Name for errors: `cloud prod (/etc/openstack/clouds.yaml)`. */
   readonly name: string;
   /** Keystone v3, without a trailing slash. */
   readonly authUrl: string;
   readonly credential: Credential;
+  /** Called before each login; its result replaces `credential`. */
+  readonly currentCredential?: () => Credential;
   readonly region?: string;
-  readonly interface: Interface;
-  /** CA certificates (PEM) to trust in addition to the public ones. */
-  readonly ca?: string;
+  readonly interface: EndpointQuery['interface'];
+  /** How single services are looked up in the catalog, where that differs. */
+  readonly lookups?: { readonly [S in Service]?: Partial<EndpointQuery> };
   /** Override the endpoints in the catalog. */
-  readonly endpoints: { readonly compute?: string; readonly placement?: string; readonly network?: string };
+  readonly endpoints: { readonly [S in Service]?: string };
+  /** Keys that are set, but have no effect on Nightshift. */
+  readonly unused?: readonly string[];
   /** False: never call Neutron, even if it is in the catalog. */
   readonly hasNetwork?: boolean;
   readonly timing?: Partial<Timing>;
@@ -40,7 +45,7 @@ export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
   if (settings !== undefined && lines.length === 0) return settings;
   const where = source?.name ?? 'OpenStack';
   const count = lines.length === 1 ? '1 fault' : `${lines.length} faults`;
-  throw new OpenStackError([`${where}: ${count} in its settings`, ...lines].join('\n  '), {
+  throw new OpenStackError([`${where}: ${count} in its settings`, ...lines, ...faults.hints].join('\n  '), {
     retryable: false,
   });
 }
@@ -52,31 +57,49 @@ function build(
 ): OpenStackSettings | undefined {
   const authUrl = readAuthUrl(source, faults);
   const credential = readCredential(source, faults);
-  const face = readInterface(source, faults);
-  const ca = readCa(source, environment, faults);
+  const face = readInterface(source, 'interface', faults) ?? 'public';
+  const tls = readTls(source, environment, faults);
   const region = source.get('region_name');
-  const compute = readUrl(source, 'compute_endpoint_override', faults);
-  const placement = readUrl(source, 'placement_endpoint_override', faults);
-  const network = readUrl(source, 'network_endpoint_override', faults);
-  if (isFalse(source.get('verify')) || isTrue(source.get('insecure'))) {
-    const key = isTrue(source.get('insecure')) ? 'insecure' : 'verify';
-    faults.add(source.at(key), `certificates are always verified; set ${source.at('cacert')} to your CA`);
-  }
-  if (authUrl === undefined || credential === undefined || face === undefined) return undefined;
+  const endpoints = perService((service) => readUrl(source, `${service}_endpoint_override`, faults));
+  const lookups = perService((service) => readLookup(source, service, faults));
+  const hasNetwork = !isFalse(source.get('has_network'));
+  // Nearly every file asks for Identity v3, which is what Nightshift uses.
+  const unused = source
+    .unread()
+    .filter((key) => key !== 'identity_api_version' || !source.get(key)?.startsWith('3'));
+  if (authUrl === undefined || credential === undefined) return undefined;
   return {
     name: source.name,
     authUrl,
     credential,
     interface: face,
     ...(region !== undefined && { region }),
-    ...(ca !== undefined && { ca }),
-    endpoints: {
-      ...(compute !== undefined && { compute }),
-      ...(placement !== undefined && { placement }),
-      ...(network !== undefined && { network }),
-    },
-    ...(isFalse(source.get('has_network')) && { hasNetwork: false }),
+    ...tls,
+    endpoints,
+    ...(Object.keys(lookups).length > 0 && { lookups }),
+    ...(!hasNetwork && { hasNetwork }),
+    ...(unused.length > 0 && { unused }),
   };
+}
+
+function perService<T>(read: (service: Service) => T | undefined): { [S in Service]?: T } {
+  return Object.fromEntries(
+    SERVICES.map((service) => [service, read(service)] as const).filter(([, value]) => value !== undefined),
+  );
+}
+
+function readLookup(source: Source, service: Service, faults: Faults): Partial<EndpointQuery> | undefined {
+  const face = readInterface(source, `${service}_interface`, faults);
+  const [region, type, name] = ['region_name', 'service_type', 'service_name'].map((key) =>
+    source.get(`${service}_${key}`),
+  );
+  const lookup = {
+    ...(face && { interface: face }),
+    ...(region && { region }),
+    ...(type && { type }),
+    ...(name && { name }),
+  };
+  return Object.keys(lookup).length > 0 ? lookup : undefined;
 }
 
 function readAuthUrl(source: Source, faults: Faults): string | undefined {
@@ -93,10 +116,10 @@ function readAuthUrl(source: Source, faults: Faults): string | undefined {
     );
     return undefined;
   }
-  return url.endsWith('/v3') ? url : `${url}/v3`;
+  return identityV3(url);
 }
 
-function readUrl(source: Source, key: Key, faults: Faults): string | undefined {
+function readUrl(source: Source, key: string, faults: Faults): string | undefined {
   const value = source.get(key);
   if (value === undefined) return undefined;
   if (/^https?:$/.test(URL.parse(value)?.protocol ?? '')) return value.replace(/\/+$/, '');
@@ -104,87 +127,12 @@ function readUrl(source: Source, key: Key, faults: Faults): string | undefined {
   return undefined;
 }
 
-function readCredential(source: Source, faults: Faults): Credential | undefined {
-  const isApplication =
-    source.get('auth.application_credential_id') ?? source.get('auth.application_credential_name');
-  const kind = source.get('auth_type') ?? (isApplication ? 'v3applicationcredential' : 'password');
-  if (kind === 'v3applicationcredential') return readApplicationCredential(source, faults);
-  if (kind === 'password' || kind === 'v3password') {
-    const password = need(source, 'auth.password', faults);
-    const user = readInDomain(source, USER, faults);
-    const project = readInDomain(source, PROJECT, faults);
-    return password && user && project ? { kind: 'password', user, password, project } : undefined;
-  }
-  faults.add(source.at('auth_type'), `${kind} is not supported; use password or v3applicationcredential`);
-  return undefined;
-}
-
-function readApplicationCredential(source: Source, faults: Faults): Credential | undefined {
-  const kind = 'application credential';
-  const secret = need(source, 'auth.application_credential_secret', faults);
-  const id = source.get('auth.application_credential_id');
-  if (id !== undefined) return secret ? { kind, credential: { id }, secret } : undefined;
-  const name = need(source, 'auth.application_credential_name', faults);
-  const user = readInDomain(source, USER, faults);
-  return secret && name && user ? { kind, credential: { name, user }, secret } : undefined;
-}
-
-const USER = ['auth.user_id', 'auth.username', 'auth.user_domain_id', 'auth.user_domain_name'] as const;
-const PROJECT = [
-  'auth.project_id',
-  'auth.project_name',
-  'auth.project_domain_id',
-  'auth.project_domain_name',
-] as const;
-
-/** A user or project: by its id, or by its name and the id or name of its domain. */
-function readInDomain(
-  source: Source,
-  [idKey, nameKey, domainIdKey, domainNameKey]: typeof USER | typeof PROJECT,
-  faults: Faults,
-): InDomain | undefined {
-  const id = source.get(idKey);
-  if (id !== undefined) return { id };
-  const name = need(source, nameKey, faults);
-  const domainId = source.get(domainIdKey);
-  const domainName = domainId === undefined ? need(source, domainNameKey, faults) : undefined;
-  if (name === undefined) return undefined;
-  if (domainId !== undefined) return { name, domain: { id: domainId } };
-  return domainName === undefined ? undefined : { name, domain: { name: domainName } };
-}
-
-function need(source: Source, key: Key, faults: Faults): string | undefined {
-  const value = source.get(key);
-  if (value === undefined) faults.add(source.at(key), 'is missing');
-  return value;
-}
-
-function readInterface(source: Source, faults: Faults): Interface | undefined {
-  const key = source.get('interface') === undefined ? 'endpoint_type' : 'interface';
-  const face = (source.get(key) ?? 'public').replace(/URL$/, '');
-  if (face === 'public' || face === 'internal' || face === 'admin') return face;
-  faults.add(source.at(key), `${face} is not one of public, internal, admin`);
-  return undefined;
-}
-
-function readCa(source: Source, { cwd, home }: ProcessEnvironment, faults: Faults): string | undefined {
-  const written = source.get('cacert');
-  if (written === undefined) return undefined;
-  const path = resolve(cwd, written.replace(/^~(?=\/)/, home));
-  try {
-    const pem = readFileSync(path, 'utf8');
-    void new X509Certificate(pem);
-    return pem;
-  } catch {
-    faults.add(source.at('cacert'), `${path} cannot be read, or is not a PEM certificate`);
-    return undefined;
-  }
-}
-
-function isFalse(value: string | undefined): boolean {
-  return /^(false|no|0|off)$/i.test(value ?? '');
-}
-
-function isTrue(value: string | undefined): boolean {
-  return value !== undefined && !isFalse(value);
+function readInterface(source: Source, key: string, faults: Faults): EndpointQuery['interface'] | undefined {
+  const faces = source.list(key).flatMap((written): Interface[] => {
+    const face = written.replace(/URL$/, '');
+    if (face === 'public' || face === 'internal' || face === 'admin') return [face];
+    faults.add(source.at(key), `${face} is not one of public, internal, admin`);
+    return [];
+  });
+  return faces.length > 1 ? faces : faces[0];
 }

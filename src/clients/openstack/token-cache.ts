@@ -46,7 +46,7 @@ async function signIn(settings: OpenStackSettings, send: Send, answerMs: number)
     name,
     method: 'POST',
     url: `${settings.authUrl}/auth/tokens`,
-    body: authRequest(settings.credential),
+    body: authRequest(settings.currentCredential?.() ?? settings.credential),
     idempotent: true,
     answerMs,
   });

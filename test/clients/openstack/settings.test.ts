@@ -93,6 +93,18 @@ describe('clouds.yaml', () => {
     expect(read('prod', env).credential).toMatchObject({ user: { name: 'named' } });
   });
 
+  it('keeps to region_name, whatever `regions` and the environment say', () => {
+    file('clouds.yaml', `${prod}    regions: [south, north]\n`);
+
+    expect(read('prod', { OS_REGION_NAME: 'south' }).region).toBe('north');
+  });
+
+  it('has its keys without effect listed', () => {
+    file('clouds.yaml', `${prod}    api_timeout: 5\n    regoin: south\n    identity_api_version: 3\n`);
+
+    expect(read('prod').unused).toEqual(['api_timeout', 'regoin']);
+  });
+
   it('is merged with secrets from secure.yaml', () => {
     file('clouds.yaml', prod.replace('password: 0012', ''));
     file('secure.yaml', 'clouds: { prod: { auth: { password: from-secure } } }');
@@ -159,12 +171,10 @@ describe('the environment', () => {
       faultsOf(undefined, { OS_AUTH_URL: 'keystone:5000', OS_INSECURE: '1', OS_USERNAME: 'admin' }),
     ).toBe(
       [
-        'the cloud of OS_AUTH_URL: 6 faults in its settings',
+        'the cloud of OS_AUTH_URL: 4 faults in its settings',
         'OS_AUTH_URL: "keystone:5000" is not a valid http or https URL',
         'OS_PASSWORD: is missing',
-        'OS_USER_DOMAIN_NAME: is missing',
         'OS_PROJECT_NAME: is missing',
-        'OS_PROJECT_DOMAIN_NAME: is missing',
         'OS_INSECURE: certificates are always verified; set OS_CACERT to your CA',
       ].join('\n  '),
     );
@@ -190,13 +200,30 @@ describe('settings with faults', () => {
     const key = `${path} clouds.prod`;
     expect(message.split('\n  ')).toEqual([
       `cloud prod (${path}): 6 faults in its settings`,
-      `${key}.profile: profiles are not supported; set its keys here`,
+      `${key}.profile: is not in clouds-public.yaml, and built-in profiles are not supported; set its keys here`,
       `${key}.auth.auth_url: OpenStack has removed Identity v2.0; use the URL that ends with /v3`,
       `${key}.auth.password: must be a string`,
       `${key}.interface: secret is not one of public, internal, admin`,
       `${key}.cacert: ${join(cwd, 'nowhere.pem')} cannot be read, or is not a PEM certificate`,
       `${key}.verify: certificates are always verified; set ${key}.cacert to your CA`,
     ]);
+  });
+
+  it.each([
+    ['system_scope: all', 'system_scope: is not supported; log in to a project'],
+    ['trust_id: abc', 'trust_id: is not supported'],
+    ['regions: [south, east]', 'regions: does not list "north"'],
+    ['network_interface: private', 'network_interface: private is not one of'],
+    ['network_endpoint: https://{site}.example', 'network_endpoint: refers to {site}, which is not set'],
+    ['cert: cert.pem', 'is not a file with the unencrypted key'],
+    ['cert: cert.pem\n    key: -----BEGIN hunter2', 'key: must be the path of a file'],
+    ['password: *hunter2', 'has an invalid alias'],
+  ])('reject %j by name', (line, fault) => {
+    file('cert.pem', pem('server'));
+    file('clouds.yaml', `${prod}    ${line}\n`);
+
+    expect(faultsOf('prod')).toContain(fault);
+    expect(faultsOf('prod')).not.toContain('hunter2');
   });
 
   it('are a permanent error', () => {

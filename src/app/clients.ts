@@ -12,7 +12,7 @@ import type { Mailbox } from '../common/mailbox.ts';
 import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
-import { Secret } from '../config/secret.ts';
+import type { Secret } from '../config/secret.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, OutgoingMail, Pace } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
@@ -141,11 +141,9 @@ async function openCloud(
 ): Promise<Cloud> {
   const { openStackCloud } = await import('../clients/openstack/cloud.ts');
   const { INTERACTIVE_TIMING: IMPATIENT } = await import('../clients/openstack/retry.ts');
-  const { readOpenStackSettings } = await import('../clients/openstack/settings.ts');
+  const { cloudSettingsOf } = await import('./cloud-settings.ts');
   const chosen = clouds.main ?? Object.values(clouds)[0];
-  const settings = readOpenStackSettings(cloudChoiceOf(chosen));
-  const { credential } = settings;
-  secrets.push(new Secret('secret' in credential ? credential.secret : credential.password));
+  const settings = cloudSettingsOf(cloudChoiceOf(chosen), secrets);
   return openStackCloud(inDryRun ? { ...settings, timing: IMPATIENT } : settings);
 }
 

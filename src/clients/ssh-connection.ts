@@ -65,7 +65,7 @@ export interface Endpoint {
   readonly hint?: string;
 }
 
-export interface Route {
+export interface SshRoute {
   readonly jumps: readonly Endpoint[];
   readonly to: Endpoint;
 }
@@ -83,7 +83,11 @@ export interface Connection {
  * Connects and logs in. Faults that an operator has to fix (an unknown or changed host key, a refused user, a name that
  * does not resolve) are permanent SshErrors. If `signal` aborts, throws its reason.
  */
-export async function connect(login: Login, { jumps, to }: Route, signal: AbortSignal): Promise<Connection> {
+export async function connect(
+  login: Login,
+  { jumps, to }: SshRoute,
+  signal: AbortSignal,
+): Promise<Connection> {
   let via: Connection | undefined;
   try {
     for (const jump of jumps) via = await connectHop(login, jump, signal, via);

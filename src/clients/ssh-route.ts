@@ -1,6 +1,6 @@
 /** The address of a host and the jump hosts in front of it, in the notation of `ssh`. Pure functions. */
 import { isIPv6 } from 'node:net';
-import { type Endpoint, type Route, SshError } from './ssh-connection.ts';
+import { type Endpoint, SshError, type SshRoute } from './ssh-connection.ts';
 
 export interface RouteSettings {
   readonly user: string;
@@ -13,7 +13,7 @@ export interface RouteSettings {
 }
 
 /** A host that is itself a jump host is reached through those before it. @throws SshError for an invalid address */
-export function routeTo(name: string, settings: RouteSettings): Route {
+export function routeTo(name: string, settings: RouteSettings): SshRoute {
   const { user, port = 22, addresses = {} } = settings;
   const address = Object.hasOwn(addresses, name) ? addresses[name] : undefined;
   const similar = address === undefined && Object.keys(addresses).find((key) => isSimilar(key, name));

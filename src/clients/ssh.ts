@@ -12,8 +12,8 @@ import {
   connect,
   type Endpoint,
   type Login,
-  type Route,
   SshError,
+  type SshRoute,
   unlessAborted,
 } from './ssh-connection.ts';
 import { parsePrivateKey } from './ssh-key.ts';
@@ -71,7 +71,7 @@ export function sshHosts(settings: SshSettings): SshHosts {
   jumpsOf(settings);
   const closing = new AbortController();
 
-  async function run(route: Route, argv: readonly string[], options: CommandOptions): Promise<SshResult> {
+  async function run(route: SshRoute, argv: readonly string[], options: CommandOptions): Promise<SshResult> {
     const { to } = route;
     if (argv.length === 0 || argv.some((word) => word.includes('\0'))) {
       throw new SshError(`${to.name}: ${JSON.stringify(argv)} is not a valid command`, { retryable: false });

@@ -9,6 +9,7 @@ import { openClients } from '../../src/app/clients.ts';
 import { heartbeatTasks } from '../../src/app/heartbeat.ts';
 import { redactor } from '../../src/app/redact.ts';
 import { readConfig, secretsIn } from '../../src/config/read-config.ts';
+import { startFakeOpenStack } from '../clients/openstack/fake-openstack.ts';
 import { makeCertificate } from '../support/smtp.ts';
 import { startWebServer } from '../support/web-server.ts';
 
@@ -123,4 +124,23 @@ describe('a secret in a file', () => {
 
     expect(requests.map((request) => request.url)).toEqual(['/first', '/second']);
   });
+});
+
+it('logs in with the current password of clouds.yaml, unless it belongs to another cloud', async () => {
+  const cloud = await startFakeOpenStack();
+  onTestFinished(() => cloud.stop());
+  const writeClouds = (password: string, url = cloud.settings.authUrl) =>
+    write(
+      'clouds.yaml',
+      `clouds: { prod: { auth: { auth_url: "${url}", user_id: u, project_id: p, password: ${password} } } }`,
+    );
+  const { ctx, redact } = await open({ clouds: { main: { cloud: 'prod', file: writeClouds('expired') } } });
+  await expect(ctx.cloud.fleet()).rejects.toThrow('401');
+
+  writeClouds('secret', `${cloud.url}/other`);
+  await expect(ctx.cloud.fleet()).rejects.toThrow('401');
+
+  writeClouds('secret');
+  await expect(ctx.cloud.fleet()).resolves.toHaveProperty('hypervisors');
+  expect(redact('expired, secret')).toBe('[secret], [secret]');
 });

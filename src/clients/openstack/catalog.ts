@@ -15,7 +15,7 @@ export const Catalog = z.array(
 export type Catalog = z.infer<typeof Catalog>;
 
 export const SERVICES = ['compute', 'placement', 'network', 'identity'] as const;
-export type Service = (typeof SERVICES)[number];
+export type ServiceType = (typeof SERVICES)[number];
 
 export type Interface = 'public' | 'internal' | 'admin';
 

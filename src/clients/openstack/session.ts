@@ -1,7 +1,7 @@
 /** Authenticated calls to Nova, Placement, Neutron and Keystone, with endpoints from the catalog and a common microversion. */
 import type { z } from 'zod';
 import { openHttpClient, type SendHttpRequest } from '../http/client.ts';
-import { type EndpointQuery, findEndpoint, hasService, identityV3, type Service } from './catalog.ts';
+import { type EndpointQuery, findEndpoint, hasService, identityV3, type ServiceType } from './catalog.ts';
 import { OpenStackError } from './error.ts';
 import {
   chooseMicroversion,
@@ -15,7 +15,7 @@ import { TIMING } from './retry.ts';
 import type { OpenStackSettings } from './settings.ts';
 import { type Login, openTokenCache } from './token-cache.ts';
 
-const NAMES: Record<Service, string> = {
+const NAMES: Record<ServiceType, string> = {
   compute: 'Nova',
   placement: 'Placement',
   network: 'Neutron',
@@ -23,7 +23,7 @@ const NAMES: Record<Service, string> = {
 };
 
 export interface Call {
-  readonly service: Service;
+  readonly service: ServiceType;
   readonly method: 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
   /** Path below the service's endpoint: `/servers/detail`. */
   readonly path: string;
@@ -63,7 +63,7 @@ export function openSession(
   const send = openRequester(timing, exchange);
   const currentLogin = openTokenCache(settings, send, timing.signInMs);
   // Discovered again with every token, so that upgrades of the cloud are noticed.
-  const endpoints = new WeakMap<Login, Map<Service, Promise<Endpoint>>>();
+  const endpoints = new WeakMap<Login, Map<ServiceType, Promise<Endpoint>>>();
 
   return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork });
 
@@ -107,8 +107,8 @@ export function openSession(
     return parseResponse(name, answer, schema);
   }
 
-  function endpointOf(login: Login, service: Service): Promise<Endpoint> {
-    const known = endpoints.get(login) ?? new Map<Service, Promise<Endpoint>>();
+  function endpointOf(login: Login, service: ServiceType): Promise<Endpoint> {
+    const known = endpoints.get(login) ?? new Map<ServiceType, Promise<Endpoint>>();
     endpoints.set(login, known);
     const found = known.get(service);
     if (found !== undefined) return found;
@@ -118,7 +118,7 @@ export function openSession(
     return asked;
   }
 
-  async function discover(login: Login, service: Service): Promise<Endpoint> {
+  async function discover(login: Login, service: ServiceType): Promise<Endpoint> {
     // The authentication URL is known to be reachable, so the catalog is asked for Keystone only on request.
     const usual = service === 'identity' && !settings.lookups?.identity ? settings.authUrl : undefined;
     const listed = settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(service));
@@ -147,7 +147,7 @@ export function openSession(
     };
   }
 
-  function placeOf(type: Service): EndpointQuery {
+  function placeOf(type: ServiceType): EndpointQuery {
     const { interface: face, region } = settings;
     return { type, interface: face, ...(region !== undefined && { region }), ...settings.lookups?.[type] };
   }

@@ -1,6 +1,6 @@
 /** Reads endpoint and credentials of a cloud from clouds.yaml or the OS_* environment variables. */
 import type { TlsSettings } from '../tls.ts';
-import { type EndpointQuery, type Interface, identityV3, SERVICES, type Service } from './catalog.ts';
+import { type EndpointQuery, type Interface, identityV3, SERVICES, type ServiceType } from './catalog.ts';
 import type { ProcessEnvironment } from './clouds-yaml.ts';
 import { OpenStackError } from './error.ts';
 import { Faults } from './faults.ts';
@@ -23,9 +23,9 @@ export interface OpenStackSettings extends TlsSettings {
   readonly region?: string;
   readonly interface: EndpointQuery['interface'];
   /** How single services are looked up in the catalog, where that differs. */
-  readonly lookups?: { readonly [S in Service]?: Partial<EndpointQuery> };
+  readonly lookups?: { readonly [S in ServiceType]?: Partial<EndpointQuery> };
   /** Override the endpoints in the catalog. */
-  readonly endpoints: { readonly [S in Service]?: string };
+  readonly endpoints: { readonly [S in ServiceType]?: string };
   /** Keys that are set, but have no effect on Nightshift. */
   readonly unused?: readonly string[];
   /** False: never call Neutron, even if it is in the catalog. */
@@ -82,13 +82,17 @@ function build(
   };
 }
 
-function perService<T>(read: (service: Service) => T | undefined): { [S in Service]?: T } {
+function perService<T>(read: (service: ServiceType) => T | undefined): { [S in ServiceType]?: T } {
   return Object.fromEntries(
     SERVICES.map((service) => [service, read(service)] as const).filter(([, value]) => value !== undefined),
   );
 }
 
-function readLookup(source: Source, service: Service, faults: Faults): Partial<EndpointQuery> | undefined {
+function readLookup(
+  source: Source,
+  service: ServiceType,
+  faults: Faults,
+): Partial<EndpointQuery> | undefined {
   const face = readInterface(source, `${service}_interface`, faults);
   const [region, type, name] = ['region_name', 'service_type', 'service_name'].map((key) =>
     source.get(`${service}_${key}`),

@@ -67,8 +67,7 @@ function spellingsOf(key: string): string[] {
   if (!key.startsWith('auth.')) return [key];
   const name = key.slice('auth.'.length);
   const older = name.replace(/^project_(id|name)$/, 'tenant_$1').replace('username', 'user_name');
-  const isScope = /^((user_|project_)?domain|project)_(id|name)$/.test(name);
-  return isScope ? [name, key, older, `auth.${older}`] : [key, `auth.${older}`, name, older];
+  return [key, name, `auth.${older}`, older];
 }
 
 export function isFalse(value: string | undefined): boolean {

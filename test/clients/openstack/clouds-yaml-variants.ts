@@ -76,11 +76,6 @@ clouds: { prod: { ${NORTH}, <<: [*shared], auth: { <<: *login } } }`,
   entry('a default domain', `${NAMES}, default_domain_name: Both`, NORTH, both({ name: 'Both' })),
   entry('no domain', NAMES, `${NORTH}, identity_api_version: 3`, both({ id: 'default' })),
   entry('tenant_name', `${LOGIN}, ${DOMAINS}, tenant_name: ops`, NORTH),
-  entry(
-    'a project inside and outside auth',
-    `${LOGIN}, ${DOMAINS}, project_name: other`,
-    `${NORTH}, project_name: ops`,
-  ),
   entry('braces in the password', `${AUTH}, password: "{region_name}"`, NORTH, {
     user: user({ name: 'Staff' }, '{region_name}'),
   }),

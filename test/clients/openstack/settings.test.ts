@@ -99,6 +99,12 @@ describe('clouds.yaml', () => {
     expect(read('prod', { OS_REGION_NAME: 'south' }).region).toBe('north');
   });
 
+  it('prefers the project inside auth to one beside it', () => {
+    file('clouds.yaml', `${prod}    project_name: other\n`);
+
+    expect(read('prod').credential).toMatchObject({ project: { name: 'admin' } });
+  });
+
   it('has its keys without effect listed', () => {
     file('clouds.yaml', `${prod}    api_timeout: 5\n    regoin: south\n    identity_api_version: 3\n`);
 

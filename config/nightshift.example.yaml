@@ -209,6 +209,7 @@ announcements:
   matrix: config/ai-factory/downtime-matrix.yaml   # how long what is down; left out: the one that comes with Nightshift
   inventory: /etc/nightshift/inventory.yaml # what the site has: versions, nodes, whom to tell; left out: plans say what they cannot know
   remind: 2wd                               # while a security release is not installed: daily, weekly, 3d, 2wd, never
+  preReleases: false                        # true: release candidates are fetched and reported, too
 
 # A job that is left out is not armed and runs only when somebody asks for it.
 jobs:

@@ -50,6 +50,7 @@ export function announcementsSchema(site: AnnouncementSite) {
     /** Default: the one included with Nightshift. */
     matrix: file(site).optional(),
     inventory: file(site).optional(),
+    preReleases: z.boolean().default(false),
     remind: text(remindFault).default('2wd'),
   });
 }

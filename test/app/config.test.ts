@@ -261,6 +261,7 @@ jobs:
       sources: { drop: { folder: join(dir, 'in') } },
       bundles: { keep: 5, maxGiB: 50 },
       inventory: join(dir, 'site.yaml'),
+      preReleases: false,
       remind: '2wd',
     });
     expect(config.announcements?.channel).toBeUndefined();

@@ -1,8 +1,9 @@
 /** Installs a delivered release on a site, with real shells on its bastion. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RELEASES } from '../../src/features/releases/release-record.ts';
+import { tgz } from '../clients/bundles/tar-maker.ts';
 import { VAULT_PASSWORD } from '../support/bastion.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { type Delivered, FactorySite } from '../support/factory-site.ts';
@@ -65,6 +66,18 @@ describe('an update', () => {
       state: 'succeeded',
       report: { headline: 'AI Factory 3.0.0 is installed already: there is nothing to do.' },
     });
+  });
+
+  it('says in a dry run which files a bundle lacks, before it is unpacked', async () => {
+    const site = await siteWith('incomplete');
+    const { path } = site.machine.deliver('2.4.0').delivered;
+    writeFileSync(path, tgz({ name: 'release/SHA256SUMS', body: '' }));
+
+    const { report } = await site.foresee({ release: '2.4.0' });
+
+    expect(report?.lines?.filter((line) => line.startsWith('missing'))).toEqual([
+      `missing  scripts/platform-setup.sh in ${path}`,
+    ]);
   });
 
   it('shows all steps and the downtime of each component in a dry run', async () => {

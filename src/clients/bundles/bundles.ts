@@ -1,5 +1,5 @@
 /** Downloads, verifies, unpacks and stores release bundles. Implements the `Bundles` port. */
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Budget, USUAL_BUDGET } from '../../features/releases/archive-members.ts';
 import { ArchiveRefused } from '../../features/releases/archive-refused.ts';
@@ -167,10 +167,16 @@ async function tryOnce(request: FetchRequest): Promise<ObtainedBundle | AbsentBu
   const name = bundleName(settings.channel.bundle, wish.version);
   const path = join(await store.prepare(wish.version), name);
   mirror.assertAllowed(new URL(wish.url));
+  const unchecked = `${path}.unchecked`;
+  if ((await sizeOf(unchecked)) !== undefined) await rename(unchecked, path);
   const archive = (await kept(request, path)) ?? (await fetched(request, path));
   if (archive === undefined) return absent(wish);
   const { gather = gatherEvidence } = settings;
-  const given = await gather(smallFiles, wish, signal);
+  const given = await gather(smallFiles, wish, signal).catch(async (error: unknown) => {
+    // Kept for the next attempt, under a name that nobody takes for the bundle.
+    if (!(await store.isJudged(wish.version))) await rename(path, unchecked);
+    throw error;
+  });
   const verdict = await verifyArchive({ path, name, sha256: archive.sha256 }, given, settings.channel);
   const record: BundleRecord = {
     version: wish.version,

@@ -49,7 +49,11 @@ export function parseRangeResponse(answer: RangeAnswer, part: Part, now: Date): 
   if (status === 416) {
     const total = /^bytes \*\/(\d{1,15})$/.exec(answer.contentRange ?? '')?.[1];
     if (part.bytes > 0 && Number(total) === part.bytes) return { kind: 'complete' };
-    return { kind: 'restart', why: 'the file is now shorter than the downloaded part' };
+    const why =
+      Number(total) < part.bytes
+        ? 'the file is now shorter than the downloaded part'
+        : 'the server refused the requested range (416)';
+    return { kind: 'restart', why };
   }
   if (status === 404 || status === 410) return { kind: 'absent' };
   if (status >= 500 || PASSING.has(status)) {

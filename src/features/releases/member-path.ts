@@ -4,7 +4,8 @@ import { ArchiveRefused, type RefusalReason } from './archive-refused.ts';
 /** Limits of Linux for a name, and a safe limit for a path below our folder. */
 const LONGEST_SEGMENT = 255;
 const LONGEST_PATH = 1024;
-const DEEPEST = 40;
+/** Each level is a folder to create, even if the archive does not list it. */
+const DEEPEST = 100;
 const SHOWN = 80;
 
 /** The first match gives the reason. */
@@ -35,8 +36,13 @@ export function memberPath(name: string): string {
   if (segments.some((segment) => segment === '' || segment === '.'))
     throw new ArchiveRefused('no-name', `${quoted(name)}: a part of its name is empty`);
   const longest = Math.max(...segments.map(bytesOf));
-  if (longest > LONGEST_SEGMENT || bytesOf(path) > LONGEST_PATH || segments.length > DEEPEST)
+  if (longest > LONGEST_SEGMENT || bytesOf(path) > LONGEST_PATH)
     throw new ArchiveRefused('name-too-long', `${quoted(name)}: its name is too long`);
+  if (segments.length > DEEPEST)
+    throw new ArchiveRefused(
+      'name-too-long',
+      `${quoted(name)}: it is nested more than ${DEEPEST} levels deep`,
+    );
   return path;
 }
 

@@ -74,10 +74,12 @@ function proof({ said, sums, signatures }: Evidence): BundleVerdict | undefined 
       signedBy: listed.by,
       why: `${sums.file} contains its checksum and is signed by ${listed.by}`,
     };
+  const unlisted = sums !== undefined && sums.sha256 === undefined ? `; ${sums.file} does not list it` : '';
   const own = signatures.find(isGood);
-  if (own !== undefined) return { state: 'verified', signedBy: own.by, why: `it is signed by ${own.by}` };
+  if (own !== undefined)
+    return { state: 'verified', signedBy: own.by, why: `it is signed by ${own.by}${unlisted}` };
   if (said?.by === 'signed mail' || said?.by === 'person')
-    return { state: 'verified', why: `its checksum matches the one from ${SAYS[said.by]}` };
+    return { state: 'verified', why: `its checksum matches the one from ${SAYS[said.by]}${unlisted}` };
   return undefined;
 }
 

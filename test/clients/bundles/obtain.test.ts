@@ -566,6 +566,7 @@ describe('the mirror', () => {
   ])('has a list that %s: the bundle is judged another time, and not fetched again', async (_, odd) => {
     mirror.odd('/2.4.0/SHA256SUMS', odd);
     await expect(obtain(good(), { smallMs: 500 })).rejects.toMatchObject({ retryable: true });
+    expect(readdirSync(join(dir, '2.4.0'))).toEqual([expect.stringMatching(/\.unchecked$/)]);
 
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
     expect(archiveRequests('2.4.0')).toHaveLength(1);

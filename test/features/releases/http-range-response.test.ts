@@ -88,6 +88,16 @@ describe('a response to a range request', () => {
     expect(parseRangeResponse(page, part, now).kind).toBe('absent');
   });
 
+  it.each([
+    ['bytes */99', 'shorter'],
+    ['bytes */101', 'refused'],
+    ['', 'refused'],
+  ])('416 with %j says "%s"', (contentRange, word) => {
+    expect(parseRangeResponse({ status: 416, contentRange }, part, now)).toMatchObject({
+      why: expect.stringContaining(word),
+    });
+  });
+
   it('416 means complete only if the sizes are equal', () => {
     const answer = (contentRange: string) =>
       parseRangeResponse({ status: 416, contentRange }, part, now).kind;

@@ -42,6 +42,11 @@ function pathOf(name: string): string | undefined {
 }
 
 describe('the name of a member', () => {
+  it('may be nested 100 levels deep', () => {
+    expect(memberPath(`${'a/'.repeat(99)}b`)).toHaveLength(199);
+    expect(() => memberPath(`${'a/'.repeat(100)}b`)).toThrow('nested more than 100 levels');
+  });
+
   it('never leads out of the folder on any system if it is accepted', () => {
     fc.assert(
       fc.property(name, (name) => {

@@ -130,3 +130,10 @@ describe('a bundle', () => {
     );
   });
 });
+
+it('says so if a list of checksums lacks a bundle that its own signature verifies', () => {
+  const sums = { file: 'SHA256SUMS', sha256: undefined, signatures: [] };
+  expect(verifyBundle({ sha256, sums, signatures: [good] }).why).toBe(
+    'it is signed by PGP C43D; SHA256SUMS does not list it',
+  );
+});

@@ -203,9 +203,10 @@ const MIB = 1024 * 1024;
 function progressOf(ctx: Ctx): (doneBytes: number, totalBytes: number | undefined) => void {
   let said = '';
   return (doneBytes, totalBytes) => {
-    const [done, total] = [Math.floor(doneBytes / MIB), Math.ceil((totalBytes ?? doneBytes) / MIB)];
+    const total = Math.ceil((totalBytes ?? doneBytes) / MIB);
+    const done = doneBytes >= (totalBytes ?? 0) ? total : Math.floor(doneBytes / MIB);
     const step = Math.max(1, Math.floor(total / 100));
-    const now = `${Math.floor(done / step)} ${total}`;
+    const now = `${Math.ceil((total - done) / step)} ${total}`;
     if (now === said) return;
     said = now;
     ctx.progress(done, total, 'MiB');

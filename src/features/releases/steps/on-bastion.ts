@@ -52,12 +52,12 @@ shift 2
 PATH=$PWD/scripts:$PATH
 exec "$@"`;
 
-/** Arguments as for `RUN`. Prints a line for each missing prerequisite; does not check the contents of a missing folder. */
+/** `$1`: settings file, `$2`: folder, `$3`: archive, which is listed if it is not unpacked. Prints each missing prerequisite. */
 const MISSING = `
 [ -r "$1" ] || { echo "$1 that $(id -un) can read, with VAULT_PASSWORD and the other settings of the site"; exit 0; }
 sh -n "$1" 2>/dev/null || { echo "a $1 that a shell can read: sh -n $1 says what is wrong"; exit 0; }
 [ -z "$(find -L "$1" -perm /007)" ] || echo "a mode of $1 that keeps others from reading it: chmod 600 $1"
-set -- "$1" "$2" "$([ -d "$2" ] && echo "$2" || echo /)"
+set -- "$1" "$2" "$([ -d "$2" ] && echo "$2" || echo /)" "$3"
 set -a
 . "$1" >/dev/null 2>&1
 set +a
@@ -72,7 +72,13 @@ done
 for program in kubectl openstack; do
   command -v "$program" >/dev/null || echo "$program on the PATH (which $1 may set)"
 done
-[ "$3" = "$2" ] || exit 0
+if [ "$3" != "$2" ]; then
+  members=$(tar -tf "$4" 2>/dev/null) || { echo "a readable archive $4"; exit 0; }
+  for file in scripts/platform-setup.sh SHA256SUMS; do
+    echo "$members" | grep -Eqx "([.]/)?([^/]+/)?$file" || echo "$file in $4"
+  done
+  exit 0
+fi
 [ -x scripts/platform-setup.sh ] || echo "$2/scripts/platform-setup.sh"
 wrong=$(LC_ALL=C sha256sum --check --strict --quiet SHA256SUMS 2>&1) ||
   echo "unmodified release files in $2; remove the folder to unpack it again:" $(echo "$wrong" | head -n 3)`;
@@ -95,7 +101,7 @@ export async function missingThere(
   { bundle, envFile }: Release,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const argv = ['sh', '-c', MISSING, 'missing', envFile, folderOf(bundle)];
+  const argv = ['sh', '-c', MISSING, 'missing', envFile, folderOf(bundle), bundle.archive];
   const { exit, stdout, stderr } = await ctx.host(bundle.host).run(argv, { timeoutMs: READY_MS, signal });
   const missing = stdout.split('\n').filter((line) => line !== '');
   if (exit === 0 || missing.length > 0) return missing;

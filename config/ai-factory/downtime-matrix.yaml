@@ -8,7 +8,7 @@
 #
 # From the product's own documentation: classes, commands, gates, checks, minutes where they are given.
 # Not documented there, and inferred here: the order between components (what is cheap or fenced first, the nodes'
-# operating system last, one node at a time) and `changesWith` of OpenStack (X.Y of a version follows the OpenStack release).
+# operating system last, one node at a time). If your minor releases bring a new OpenStack, add `minor` to its `changesWith`.
 # `minutes` are left out where nobody has said how long it takes: the plan says so then.
 product: AI Factory
 source: "AI Factory documentation, service operator runbooks: SOFTWARE_UPDATES and updates/{CONFIGURATION,OPENSTACK,MANAGEMENT_CLUSTER,PAAS,NODES}, as of 21 Aug 2026"

@@ -6,6 +6,10 @@ site: example
 # Product, by the name that it has now or had before, and the version that is installed.
 installed:
   AI Factory: 2.3.9
+  # Optional: components that are also released by themselves. Without an entry there are no reminders.
+  #Node OS: 2026.11.1
+  #Management cluster: 1.31.3
+  #Guest images: 2026-12-15     # the day of the announcement, if it has no version
 
 # Nodes whose operating system comes with the product, in groups of your own.
 nodes:

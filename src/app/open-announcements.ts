@@ -188,7 +188,7 @@ async function deliveryTo(
 
 function siteOf(
   { config: { timezone } }: AnnouncementContext,
-  { matrix = SHIPPED_MATRIX, inventory, bundles, mirrors, remind }: Settings,
+  { matrix = SHIPPED_MATRIX, inventory, bundles, mirrors, remind, preReleases }: Settings,
   channel: () => Promise<Channel>,
 ): ReleaseSite {
   const every = parseRemind(remind);
@@ -209,6 +209,7 @@ function siteOf(
       return pageReader({ hosts, ...(await mirrorsOf(mirrors)) })(url, signal);
     },
     keeps: bundles.keep,
+    preReleases,
     delivers: bundles.deliver !== undefined,
     remindAt: (last) => every && endOfWork(last, every, { ...MORNING, zone: timezone }),
   };

@@ -22,13 +22,14 @@ export function renderAnnouncement(name: string, announcement: Announcement, vie
     ...(refusedLinks.length > 0 ? ['  refused'] : []),
     ...refusedLinks.slice(0, MAX_LINKS).map(({ link, why }) => `    ${clean(`${link}: ${why}`)}`),
     ...(more > 0 ? [`    and ${more} more`] : []),
+    ...(announcement.also ?? []).flatMap((each) => ['', ...renderAnnouncement('the same mail', each, view)]),
     ...(contains ?? []).flatMap((each, i) => ['', ...renderAnnouncement(`mail ${i + 1}`, each, view)]),
   ];
 }
 
 /** The whole announcement; links without their query string unless `view.query` is set. */
 export function announcementForPrograms(announcement: Announcement, view: LinkView): object {
-  const { contains, url, checksumUrl, signatureUrls, notes, upgradeGuide, ...rest } = announcement;
+  const { contains, also, url, checksumUrl, signatureUrls, notes, upgradeGuide, ...rest } = announcement;
   const links = Object.entries({ url, checksumUrl, notes, upgradeGuide }).flatMap(([key, link]) =>
     link === undefined ? [] : [[key, shown(link, view)] as const],
   );
@@ -38,6 +39,7 @@ export function announcementForPrograms(announcement: Announcement, view: LinkVi
     subject: clean(rest.subject),
     ...Object.fromEntries(links),
     signatureUrls: signatureUrls.map((link) => shown(link, view)),
+    ...(also && { also: also.map((each) => announcementForPrograms(each, view)) }),
     ...(contains && { contains: contains.map((each) => announcementForPrograms(each, view)) }),
   };
 }
@@ -74,6 +76,7 @@ function factsOf(announcement: Announcement, view: LinkView): (readonly [string,
     ['author', author.why],
     ['says', traits.length === 0 ? undefined : formatList(traits)],
     ['touches', components.length === 0 ? undefined : formatList(components)],
+    ['condition', announcement.conditions?.join('. ')],
     ['closes', cves.length === 0 ? undefined : formatList(cves, 10)],
     ['fetch', announcement.contains ? undefined : formatFetch(download, url && shown(url, view))],
     ['sha256', sha256],

@@ -23,6 +23,7 @@ import {
   releaseViews,
 } from '../features/releases/release-report.ts';
 import { RELEASE_UPDATES, type UpdateProgress } from '../features/releases/update-progress.ts';
+import { lineOf } from '../features/releases/version-lines.ts';
 import { type ActionContext, defineAction, Why } from './action.ts';
 
 /** The job that maintains the tables. */
@@ -139,7 +140,9 @@ function printReleases(releases: readonly ReleaseView[], { zone }: ActionContext
   const products = new Set(releases.map(({ product }) => product));
   const columns = ['release', 'level', 'announced', 'state', 'bundle', 'downtime', 'acted on', 'to do'];
   const rows = releases.map((release) => [
-    products.size > 1 ? `${release.product} ${release.version}` : release.version,
+    products.size > 1 || lineOf(release) !== undefined
+      ? `${release.product} ${release.version}`
+      : release.version,
     `${release.level}${release.security ? ', security' : ''}`,
     formatDay(new Date(release.announcedAt), zone),
     release.supersededBy === undefined ? release.state : `${release.state}, superseded`,

@@ -60,7 +60,7 @@ it('why release shows the history of a release with its evidence', async () => {
       'Check of Guest images: openstack image list --public --status active.',
       'Check of Guest images: the new images are in that list.',
       'Rollback of PaaS (iaas-console, observability): run the step again from the folder of the previous bundle, else helm rollback <release> <revision> -n <namespace>.',
-      '2.4 is a new series, and its announcement names components but not OpenStack, which probably stays as it is.',
+      '2.4 is a new series, but no announcement names OpenStack, which probably stays as it is.',
       'Notified operators on Tue 3 Nov 2026 09:05 UTC: verified aaaaaaaaaaaa.',
       'What to do: start the update when it suits you: nightshift run update-ai-factory --option release=2.4.0.',
       '  said by  watch-announcements, Tue 3 Nov 2026 09:05 UTC',

@@ -62,9 +62,7 @@ describe('watch-announcements', () => {
       expect.stringMatching(/^\[nightshift\] AI Factory 2\.4\.0 is available: verified, /),
     ]);
     expect(first.notes).toMatchObject([{ subject: 'release AI Factory 2.4.0', verdict: 'verified' }]);
-    expect(first.report?.headline).toBe(
-      '1 announcement read, 1 thing that was not known, 1 mail to operators.',
-    );
+    expect(first.report?.headline).toBe('1 announcement read, 1 change, 1 mail to operators.');
   });
 
   it('ignores other mails, and reports their number', async () => {
@@ -81,7 +79,7 @@ describe('watch-announcements', () => {
 
     expect(Object.keys(await cases())).toEqual(['AI Factory 2.4.0']);
     expect(run.report?.headline).toContain('4 announcements read');
-    expect(run.report?.headline).toContain('3 of them tell of no release.');
+    expect(run.report?.headline).toContain('3 ignored or rejected.');
   });
 
   it('reports why it rejects a false announcement, without a mail to operators', async () => {

@@ -115,6 +115,9 @@ export class WatchedSite {
   readonly asked: string[] = [];
   inventory: SiteInventory | undefined = INVENTORY;
   delivers = false;
+  preReleases = false;
+  /** Default: the channel that comes with Nightshift. */
+  channelFile: string | undefined;
   /** What is wrong with the machine that bundles are delivered to. */
   bastion: Error | undefined;
   /** Whatever a step waits for takes too long. */
@@ -162,7 +165,7 @@ export class WatchedSite {
   /** What its runs are handed. */
   async clients(): Promise<Clients> {
     const cloud = new FakeCloud([], []);
-    const channel = await readChannel();
+    const channel = await readChannel(this.channelFile);
     return clientsOver({
       cloud,
       host: (name) => cloud.host(name),
@@ -184,6 +187,7 @@ export class WatchedSite {
           throw page ?? Object.assign(new Error('the server returned 404'), { retryable: true });
         },
         keeps: 3,
+        preReleases: this.preReleases,
         delivers: this.delivers,
         remindAt: (last) => later(48, last),
       },

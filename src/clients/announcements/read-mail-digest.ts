@@ -1,5 +1,5 @@
 /** Extracts the mails of a mailing list digest, in MIME or plain-text form (RFC 1153). */
-import { allParts, type MimePart } from '../../common/mime.ts';
+import { allParts, type MimePart, mimeTree } from '../../common/mime.ts';
 
 /** RFC 1153, 2.3: 70 dashes end the preamble, 30 dashes end each mail. */
 const PREAMBLE_END = /^-{70}[ \t]*$/m;
@@ -26,8 +26,8 @@ export function mailsOfDigest(tree: MimePart, subject: string, text: string): Bu
 }
 
 /**
- * The digest holds decoded mails, so their encoding headers no longer apply. Multipart mails are the exception: it
- * leaves them as they are.
+ * The digest holds decoded mails, so their encoding headers no longer apply. A multipart type counts only if its
+ * boundary is in the body: Mailman 3 keeps the header but flattens the parts.
  */
 function mailOf(chunk: string): Buffer[] {
   const end = chunk.indexOf('\n\n');
@@ -35,8 +35,9 @@ function mailOf(chunk: string): Buffer[] {
   // A footer has no sender.
   if (!/^from:/im.test(head)) return [];
   const fields = head.replaceAll(/\n[ \t]+/g, ' ').split('\n');
-  const own = fields.some((line) => /^content-type: *multipart\//i.test(line))
-    ? fields
-    : [...fields.filter((line) => !/^content-/i.test(line)), ...DECODED];
+  const own =
+    mimeTree(chunk).parts.length > 0
+      ? fields
+      : [...fields.filter((line) => !/^content-/i.test(line)), ...DECODED];
   return [Buffer.from(`${own.join('\n')}\n\n${end === -1 ? '' : chunk.slice(end + 2)}`)];
 }

@@ -59,7 +59,8 @@ export function mailReader(
       text: shown.text.slice(0, MOST_CHARACTERS),
       html: shown.html.slice(0, MOST_CHARACTERS),
       attachments: shown.attachments,
-      proof,
+      // A signature inside a digest, good or bad, belongs to one of its mails.
+      proof: digest === undefined ? proof : { ...proof, pgp: { state: 'none' } },
       fingerprint: fingerprintOf([
         head.from[0]?.address,
         head.date?.toISOString(),

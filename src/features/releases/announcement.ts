@@ -12,7 +12,7 @@ export interface Announcement {
   /** Date of the mail, or when it was received; ISO 8601. */
   readonly date?: string;
   readonly subject: string;
-  /** Current name of the product. */
+  /** Current name of the product, or the name of another version line. */
   readonly product?: string;
   /** `2.4.0`, `2.5.0-rc1`. */
   readonly version?: string;
@@ -25,6 +25,8 @@ export interface Announcement {
   /** Ids from the downtime matrix that the mail names. */
   readonly components: readonly string[];
   readonly cves: readonly string[];
+  /** Sentences that make the update depend on the installed version; absent if there are none. */
+  readonly conditions?: readonly string[];
   /** URL of the bundle: `https`, on an allowed host, of the announced version. Its query may be secret. */
   readonly url?: string;
   /** Lower-case hexadecimal. */
@@ -42,6 +44,8 @@ export interface Announcement {
   readonly why: string;
   /** The first hundred rejected links, with reasons. */
   readonly refusedLinks: readonly { readonly link: string; readonly why: string }[];
+  /** Further releases that the same mail announces or withdraws. */
+  readonly also?: readonly Announcement[];
   /** For a digest: its announcements, in order. */
   readonly contains?: readonly Announcement[];
 }

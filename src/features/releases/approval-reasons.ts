@@ -3,14 +3,21 @@ import { formatList } from '../../common/format.ts';
 import type { PlanStep } from './plan-format.ts';
 import type { PlanContext } from './plan-steps.ts';
 import type { ReleaseRecord } from './release-record.ts';
-import { hasBundle } from './release-state.ts';
+import { soleComponentOf } from './release-state.ts';
 import { combineOffers } from './statements.ts';
+import { conditionsOf, meetsCondition } from './upgrade-conditions.ts';
 import { whyReadGuide } from './upgrade-guide.ts';
+import { lineOf } from './version-lines.ts';
 
 /** Empty if no approval is needed. Each reason is a clause without a full stop. */
 export function approvalReasons(way: PlanContext, steps: readonly PlanStep[]): readonly string[] {
   const { release, installed, skipped, guide, matrix } = way;
   const doubts: (string | undefined)[] = [
+    ...openConditions(way).map(({ condition, isUnmet }) =>
+      isUnmet
+        ? `${installed} is not on the announced upgrade path: "${condition}"`
+        : `an announcement sets a condition: "${condition}"`,
+    ),
     whyReadGuide(guide, { version: release.version, installed }),
     bundleDoubt(release),
     release.level === 'pre-release' ? `${release.version} is a pre-release` : undefined,
@@ -19,7 +26,8 @@ export function approvalReasons(way: PlanContext, steps: readonly PlanStep[]): r
     ...steps
       .filter(({ downtime }) => downtime === 'depends')
       .map(({ name }) => `the downtime of ${name} depends on which settings change`),
-    release.maintenanceWindow && !steps.some(({ downtime }) => downtime === 'maintenance-window')
+    [release, ...skipped].some((one) => one.maintenanceWindow) &&
+    !steps.some(({ downtime }) => downtime === 'maintenance-window')
       ? 'its announcement asks for a maintenance window, and no component that changes needs one'
       : undefined,
     ...unknownComponents(release, matrix.components),
@@ -27,10 +35,24 @@ export function approvalReasons(way: PlanContext, steps: readonly PlanStep[]): r
   return doubts.filter((doubt) => doubt !== undefined);
 }
 
+/** The conditions of the release, and of those that it skips, that the site is not known to meet. */
+export function openConditions({
+  release,
+  skipped,
+  installed,
+}: PlanContext): { readonly condition: string; readonly isUnmet: boolean }[] {
+  // For another line it is unclear whether a condition means its own version or that of the platform.
+  const version = lineOf(release) === undefined ? installed : undefined;
+  return conditionsOf([release, ...skipped]).flatMap((condition) => {
+    const isMet = version === undefined ? undefined : meetsCondition(version, condition);
+    return isMet === true ? [] : [{ condition, isUnmet: isMet === false }];
+  });
+}
+
 function bundleDoubt(release: ReleaseRecord): string | undefined {
   if (release.state === 'verified') return undefined;
   if (release.state === 'unverified') return `its bundle is not verified: ${clause(release.why)}`;
-  if (release.nodeOs && !hasBundle(release)) return undefined;
+  if (soleComponentOf(release) !== undefined) return undefined;
   return `its bundle is not available: ${clause(release.why)}`;
 }
 
@@ -41,6 +63,8 @@ function skippedDoubt(skipped: readonly ReleaseRecord[]): string | undefined {
     ({ announcements }) => combineOffers(announcements).upgradeGuide === undefined,
   );
   const missing = unlinked.map(({ version }) => version);
+  if (missing.length === versions.length)
+    return `it skips ${formatList(versions)}, for which no upgrade guide is known`;
   const gap = missing.length === 0 ? '' : `; no guide is known for ${formatList(missing)}`;
   return `it skips releases whose upgrade guides have to be read, too: ${formatList(versions)}${gap}`;
 }

@@ -2,12 +2,14 @@
 
 import { formatCount, formatDuration, formatInstant } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
+import { shellQuote } from '../../common/shell-quote.ts';
 import { parseGrace } from '../../common/working-time.ts';
 import type { DowntimeClass, Minutes } from './downtime-matrix.ts';
 import type { PlannedNotice, PlanStep, UpdatePlan } from './plan-format.ts';
 import type { ReleaseRecord, ReleaseState } from './release-record.ts';
 import { hasBundle } from './release-state.ts';
 import { announcedAt } from './statements.ts';
+import { lineOf } from './version-lines.ts';
 
 const MINUTE_MS = 60_000;
 const MIB = 1024 * 1024;
@@ -25,10 +27,16 @@ export function nameOf({ product, version }: Pick<ReleaseRecord, 'product' | 've
   return plainName(`${product} ${version}`, 120);
 }
 
+/** The release as an argument of a command: a bare version means the platform. */
+export function argumentOf(release: Pick<ReleaseRecord, 'product' | 'version'>): string {
+  return lineOf(release) === undefined ? release.version : shellQuote(nameOf(release));
+}
+
 /** `a minor release`, `a security patch` */
 export function formatLevel({ level, security, nodeOs, ...known }: ReleaseRecord): string {
   const noun = nodeOs && !hasBundle(known) ? 'node OS release' : `${level} release`;
-  const what = level === 'pre-release' ? 'pre-release' : noun;
+  const kind = lineOf(known) === undefined ? noun : 'release';
+  const what = level === 'pre-release' ? 'pre-release' : kind;
   return `${/^[aeiou]/.test(what) ? 'an' : 'a'} ${what}${security ? ' that closes security holes' : ''}`;
 }
 
@@ -79,7 +87,7 @@ export function formatWorst({
     : undefined;
   if (worst === 'full-node')
     return window === undefined ? 'nodes one at a time' : `${window}, then nodes one at a time`;
-  return window ?? CLASSES[worst];
+  return window ?? (worst === 'depends' ? 'downtime depends on the change' : CLASSES[worst]);
 }
 
 /** `tenants (cloud-users@example.org), 5 working days before: services restart` */
@@ -116,9 +124,15 @@ export function whatToDo({ state, acted, ...known }: ReleaseRecord): string {
     return 'it is installed: check why it was withdrawn, and whether there is a replacement';
   if (acted !== undefined)
     return `${acted.installed} is installed: check whether it has the problem that this one was withdrawn for`;
+  if (state === 'announced' && known.level === 'pre-release' && known.plan === undefined)
+    return 'nothing: pre-releases are ignored unless `announcements.preReleases` is true';
+  if (state === 'announced' && lineOf(known) !== undefined)
+    return `update by hand, then put "${known.product}: ${known.version}" under \`installed\` in the inventory`;
+  if (state === 'verified' && known.plan?.unmetCondition !== undefined)
+    return `update to an earlier release first: "${known.plan.unmetCondition}"`;
   if (state === 'announced' && !hasBundle(known)) return 'read the announcement; there is no bundle to fetch';
   if (state === 'verified')
-    return `${TO_DO.verified}: nightshift run update-ai-factory --option release=${known.version}`;
+    return `${known.level === 'pre-release' ? 'try it on a test site only' : TO_DO.verified}: nightshift run update-ai-factory --option release=${known.version}`;
   return TO_DO[state];
 }
 

@@ -1,9 +1,11 @@
 /** Distinguishes mails that announce, withdraw or correct a release. */
 import { plainName } from '../../common/names.ts';
 import type { MailText } from './mail-text.ts';
+import { versionsIn } from './named-version.ts';
 import { isReplySubject } from './non-announcements.ts';
 
 const MOST_WORDS = 250;
+const MOST_WITHDRAWN = 5;
 
 const TAKEN_BACK = 'withdrawn|retracted|recalled|pulled|revoked|yanked';
 /** As a tag, or at the start of a subject. */
@@ -12,7 +14,7 @@ const WITHDRAWAL = new RegExp(
   'i',
 );
 const CORRECTION =
-  /\[ ?(?:correction|corrected|corrigendum|erratum|errata) ?\]|\bcorrection\b|^corrected\b|\bcorrect(?:ed|s)\b.{0,40}\bchecksums?\b|\b(?:wrong|new|fixed) checksums?\b/i;
+  /\[ ?(?:correction|corrected|corrigendum|erratum|errata) ?\]|^correct(?:ion|ed)\b|(?:[\d:(–-]|checksum|link) ?correction\b(?! (?:of|for|to|in) (?!(?:the )?(?:announcement|(?:download )?link|url|checksum|sha)))|\bcorrect(?:ed|s)\b.{0,40}\bchecksums?\b|\b(?:wrong|new|fixed) checksums?\b/i;
 
 /**
  * Decided by the subject, unless it is that of a reply. The text only counts if it says that this version is withdrawn.
@@ -20,7 +22,7 @@ const CORRECTION =
 export function mailKindOf(words: MailText, version: string): 'release' | 'withdrawal' | 'correction' {
   const { subject, text } = words;
   if (isReplySubject(words)) return takenBack(version, '').test(text) ? 'withdrawal' : 'release';
-  const told = subject.replace(/^\[[^\]]{1,100}\] ?(?=\S)/, (tag) => (isListTag(tag) ? '' : tag));
+  const told = subject.replaceAll(/\[[^\]]{1,100}\] ?(?=\S)/gy, (tag) => (isListTag(tag) ? '' : tag));
   const isWithdrawn =
     WITHDRAWAL.test(told) || takenBack(version, '?').test(told) || takenBack(version, '').test(text);
   if (isWithdrawn) return 'withdrawal';
@@ -39,6 +41,14 @@ export function withdrawalReason({ text }: Pick<MailText, 'text'>, version: stri
   return plainName(/^[^]*[.!?](?=\s|$)/.exec(words)?.[0] ?? words, MOST_WORDS);
 }
 
+/** The versions that a text calls withdrawn in passing: `replaces the withdrawn 4.1.1`, `4.1.1, which was withdrawn`. */
+export function withdrawnIn(text: string): string[] {
+  const phrases = text.match(
+    /\bthe withdrawn v?\d\S{4,30}|(?<![\w.-])v?\d\S{4,30} (?:which )?(?:is|was|has been) withdrawn\b/gi,
+  );
+  return versionsIn(phrases?.slice(0, MOST_WITHDRAWN).join(' ') ?? '');
+}
+
 /** `[ai-factory-announce]`, but not `[WITHDRAWN]`. */
 function isListTag(tag: string): boolean {
   return !WITHDRAWAL.test(tag.trim()) && !CORRECTION.test(tag);
@@ -47,6 +57,10 @@ function isListTag(tag: string): boolean {
 /** `2.4.1 is WITHDRAWN`, `2.4.1 has been withdrawn`; for a subject also `2.4.1 withdrawn`, where `is` is `optional`. */
 function takenBack(version: string, optional: '' | '?'): RegExp {
   const name = `(?<![\\w.-])v?${version.replaceAll('.', '\\.')}(?![\\w-]|\\.\\d)`;
-  const is = `(?:\\s{1,3}(?:is|was|has been|had to be))${optional}(?:\\s{1,3}(?:now|hereby|temporarily))?`;
-  return new RegExp(`${name}[:,]?(?:\\s{1,3}(?:release|bundle))?${is}\\s{1,3}(?:${TAKEN_BACK})\\b`, 'i');
+  const is = `(?:\\s{1,3}(?:is|are|was|were|has been|have been|had to be))${optional}(?:\\s{1,3}(?:now|hereby|temporarily))?`;
+  const others = String.raw`(?:,\sv?\d[\w.-]{4,30}){0,8},?\sand\sv?\d[\w.-]{4,30}(?!\s(?:is|was|has)\b)`;
+  return new RegExp(
+    `${name}(?:${others})?[:,]?(?:\\s{1,3}(?:releases?|bundles?|which))?${is}\\s{1,3}(?:${TAKEN_BACK})\\b`,
+    'i',
+  );
 }

@@ -10,6 +10,7 @@ import type { AnnouncementFacts, Confirmation, ReleaseRecord, ReleaseSource } fr
 import { basisOf, deriveFacts } from './release-state.ts';
 import { addAnnouncement, announcementFactsOf, sumsOf } from './statements.ts';
 import { compareVersions, levelOf } from './version.ts';
+import { isDated, lineOf } from './version-lines.ts';
 
 /** An announcement about one release. */
 export type ReleaseAnnouncement = Announcement & {
@@ -31,7 +32,15 @@ export interface MergeResult {
 /** The release announcements in a mail: itself, or those in a digest. Empty if the mail is ignored or rejected. */
 export function releasesIn(announcement: Announcement): readonly ReleaseAnnouncement[] {
   if (announcement.kind === 'digest') return (announcement.contains ?? []).flatMap(releasesIn);
-  return isOfRelease(announcement) ? [announcement] : [];
+  return [announcement, ...(announcement.also ?? [])].map(withVersion).filter(isOfRelease);
+}
+
+/** A release without a number is known by the day of its announcement. */
+function withVersion(announcement: Announcement): Announcement {
+  const { version = announcement.date?.slice(0, 10) } = announcement;
+  return lineOf(announcement) === undefined || version === undefined
+    ? announcement
+    : { ...announcement, version };
 }
 
 /** `at`: when it was read. Merging it again, from any source, is reported as `same`. */
@@ -110,6 +119,7 @@ export function mergePlan(known: ReleaseRecord, plan: UpdatePlan, at: string): R
     worst: downtime.worst,
     ...(downtime.windowMinutes && { minutes: downtime.windowMinutes }),
     needsApproval: approval.length > 0,
+    ...(plan.unmetCondition !== undefined && { unmetCondition: plan.unmetCondition }),
     said: formatWorst(plan),
   };
   const { at: _, ...before } = known.plan ?? { at };
@@ -120,7 +130,9 @@ export function mergePlan(known: ReleaseRecord, plan: UpdatePlan, at: string): R
 function isOfRelease(announcement: Announcement): announcement is ReleaseAnnouncement {
   const { kind, product, version } = announcement;
   if (kind !== 'release' && kind !== 'withdrawal' && kind !== 'correction') return false;
-  return product !== undefined && version !== undefined && levelOf(version) !== undefined;
+  return (
+    product !== undefined && version !== undefined && (levelOf(version) !== undefined || isDated(version))
+  );
 }
 
 function emptyRecord({ product, version, level }: ReleaseAnnouncement, at: string): ReleaseRecord {

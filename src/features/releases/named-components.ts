@@ -1,24 +1,34 @@
 /** Extracts facts about a release from its announcement: components, maintenance window, CVEs, security, node OS. */
+import { withoutDenials } from './denials.ts';
+import { GUEST_IMAGES, MANAGEMENT_CLUSTER, NODE_OS, type VersionLine } from './version-lines.ts';
 
 /** Ids from the downtime matrix, in its order, with patterns for their names. */
 const COMPONENTS: readonly (readonly [string, RegExp])[] = [
   ['inventory-config', /\bconfiguration[- ]only\b|\binventory (?:change|setting|key|migration)/i],
-  ['openstack', /\bopenstack\b(?!\.|\/)/i],
-  ['management-cluster', /\bmanagement cluster\b|\bk3s\b/i],
+  // Not a host name, a path or the command.
+  ['openstack', /\bopenstack\b(?![./]\w| (?:\w{1,20} ){1,2}(?:list|show|set)\b)/i],
+  patternOf(MANAGEMENT_CLUSTER),
   ['paas', /\biaas-console\b|\bobservability\b|\bpaas\b/i],
-  ['guest-images', /\bguest images?\b/i],
-  ['node-os', /\bnode[ -]os\b/i],
+  patternOf(GUEST_IMAGES),
+  patternOf(NODE_OS),
 ];
 
-export function componentsIn(text: string): string[] {
-  return COMPONENTS.flatMap(([id, words]) => (words.test(text) ? [id] : []));
+function patternOf({ component, names }: VersionLine): readonly [string, RegExp] {
+  return [component, new RegExp(`\\b(?:${names})\\b`, 'i')];
 }
+
+/** The components that a text names, unless it says that they do not change. */
+export function componentsIn(text: string): string[] {
+  const affirmed = withoutDenials(text);
+  return COMPONENTS.flatMap(([id, words]) => (words.test(affirmed) ? [id] : []));
+}
+
+const WINDOW =
+  /\bmaintenance(?<!(?:\bno|\bwithout|\bno\sneed\sfor|(?:\bnot|n['’]t)\s(?:need|require)|\bno\sdowntime\sn?or)\s(?:an?y?\s)?maintenance)\swindow\b(?!\s(?:(?:is|will)\s)?(?:not|unnecessary|isn['’]t)|(?:\srequired)?:\s{1,30}(?:no|none|not\s\w+)[.\t ]*$)/im;
 
 /** True for `maintenance window required`, false for `no maintenance window`. */
 export function asksForWindow(text: string): boolean {
-  return /(?<!\bno )(?<!\bwithout a )(?<!\bnot need a )\bmaintenance window\b(?! (?:is )?(?:not|unnecessary))/i.test(
-    text,
-  );
+  return WINDOW.test(text);
 }
 
 /** A new kernel fixes some hundred. The number is limited because all are stored with the release. */
@@ -39,11 +49,10 @@ export function isSecurity(subject: string, text: string): boolean {
   );
 }
 
-const NODE_OS = /\bnodes?[ -]?(?:os|operating systems?)\b/i;
 const NEW_NODE_OS =
   /\bnodes?[ -]?(?:os|operating systems?)\b[^.\n]{0,40}\b(?:release|update|upgrade|image)\b|\b(?:point release|update|new image|new kernel)\b[^.\n]{0,40}\bnodes?[ -]?(?:os|operating systems?)\b/i;
 
 /** Whether it announces a new operating system for nodes, and does not just mention it. */
 export function isNodeOs(subject: string, text: string): boolean {
-  return NODE_OS.test(subject) || NEW_NODE_OS.test(text);
+  return componentsIn(subject).includes(NODE_OS.component) || NEW_NODE_OS.test(withoutDenials(text));
 }

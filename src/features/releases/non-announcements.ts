@@ -7,10 +7,15 @@ import type { MailSource } from './mail-source.ts';
 import type { MailText } from './mail-text.ts';
 
 /** Reply and forward prefixes after the name of the list, in several languages: `Re:`, `AW:`, `Fwd:`. */
-const ANSWER = /^(?:\[[^\]]{1,100}\] ?)?(?:re|aw|antw|sv|vs|odp|fwd?|wg|tr|rv|ref)(?:\[\d{1,3}\])? ?:/i;
+const ANSWER = /^(?:\[[^\]]{1,100}\] ?){0,3}(?:re|aw|antw|sv|vs|odp|fwd?|wg|tr|rv|ref)(?:\[\d{1,3}\])? ?:/i;
 const AWAY =
-  /^(?:\[[^\]]{1,100}\] ?)?(?:automatic reply|auto(?:matische antwort|reply|-reply|mated reply)|out of (?:the )?office|abwesend|abwesenheit|réponse automatique|vacation)\b/i;
-const REMINDER = /\breminder\b/i;
+  /^(?:\[[^\]]{1,100}\] ?){0,3}(?:automatic reply|auto(?:matische antwort|reply|-reply|mated reply)|out of (?:the )?office|abwesend|abwesenheit|réponse automatique|vacation)\b/i;
+/** As a label of the mail, not as a word in what a release changes. */
+const REMINDER =
+  /^(?:\[[^\]]{1,100}\] ?){0,3}(?:\w{1,12} )?reminder\b|[[(]reminder[\])]|(?:memberships|[\d:–-]) reminder(?::|$)/i;
+const ABOUT_A_RELEASE =
+  /\b(?:change ?log|end[ -]of[ -](?:life|support)|upcoming|postponed|delayed|will be released|roadmap|survey|webinar)\b/i;
+const RELEASED = /(?<!\bbe )\b(?:released|available|published)\b/i;
 
 /** Why a mail announces nothing; undefined if it may. Replies are not excluded here, because a withdrawal or correction by an announcer may be one. */
 export function whyNoAnnouncement(
@@ -23,6 +28,12 @@ export function whyNoAnnouncement(
     return 'a reminder, no announcement';
   if (source.role === 'robot') return 'written by the list itself';
   return undefined;
+}
+
+/** Why a mail without a bundle only talks about a release; undefined if it may announce one. */
+export function whyOnlyAbout({ subject }: MailText): string | undefined {
+  const topic = RELEASED.test(subject) ? undefined : ABOUT_A_RELEASE.exec(subject)?.[0];
+  return topic && `its subject says "${topic}", and it links no bundle`;
 }
 
 /** Whether the subject is that of a reply or a forwarded mail. */

@@ -59,6 +59,10 @@ export const UpdatePlanSchema = z
     verdict: z.enum(['update', 'nothing']),
     why: z.string(),
     approval: Strings.describe('Reasons why the update needs approval; empty: none needed'),
+    unmetCondition: z
+      .string()
+      .optional()
+      .describe('An announced upgrade path that excludes the installed version'),
     steps: z.array(StepSchema),
     /** `windowMinutes`: all windows together, if the length of each is known. `unknown`: steps of unknown length. */
     downtime: z.object({

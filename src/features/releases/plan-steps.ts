@@ -3,17 +3,17 @@ import type { Component } from './downtime-matrix.ts';
 import type { ChangeKind, PlanRequest, PlanStep } from './plan-format.ts';
 import { seriesOf } from './release-order.ts';
 import type { ReleaseRecord } from './release-record.ts';
-import { hasBundle } from './release-state.ts';
+import { soleComponentOf } from './release-state.ts';
 import { nodesOf } from './site-inventory.ts';
+import { counting } from './statements.ts';
 import { parseVersion } from './version.ts';
+import { NODE_OS } from './version-lines.ts';
 
 /** A plan request with the installed version and the skipped releases. */
 export interface PlanContext extends PlanRequest {
   readonly installed: string | undefined;
   readonly skipped: readonly ReleaseRecord[];
 }
-
-const NODE_OS = 'node-os';
 
 /** The highest part of the version number that changes; if the installed version is unknown, the level of the release. */
 export function changeOf({ version, level }: ReleaseRecord, installed: string | undefined): ChangeKind {
@@ -35,7 +35,7 @@ export function planSteps(way: PlanContext): {
   const steps = chosen
     .toSorted((a, b) => a.component.order - b.component.order)
     .map(({ component, why }) => stepOf(component, why, way));
-  return { steps, assumes: seriesAssumption(way) };
+  return { steps, assumes: seriesAssumption(way, steps) };
 }
 
 /** What the plan cannot know because the inventory lacks it. */
@@ -68,41 +68,32 @@ export function unknownsOf(
 /** Why a component changes; undefined if it does not. */
 function whyChanges({ id, changesWith }: Component, way: PlanContext): string | undefined {
   const { release, skipped } = way;
-  const namers = [release, ...skipped.filter(({ state }) => state !== 'withdrawn')].filter(
-    (one) => one.components.includes(id) || (id === NODE_OS && one.nodeOs),
-  );
+  const sole = soleComponentOf(release);
+  if (sole !== undefined) return id === sole ? `${release.version} names it` : undefined;
+  const namers = [release, ...skipped].filter((one) => namesComponent(one, id));
   if (namers.length > 0)
     return `${namers.map(({ version }) => version).join(' and ')} ${namers.length === 1 ? 'names' : 'name'} it`;
-  if (!bringsBundle(way)) return undefined;
   const change = changeOf(release, way.installed);
-  if (changesWith.includes(change)) return `it changes with each ${change} release`;
-  if (isNewSeriesUntold(way) && changesWith.includes('major'))
-    return 'a new series may contain a new version, and nothing says that this one does not';
+  return changesWith.includes(change) ? `it changes with each ${change} release` : undefined;
 }
 
-/** A release of only the node operating system has no bundle, and changes nothing else. */
-function bringsBundle({ release, skipped }: PlanContext): boolean {
-  return [release, ...skipped].some((one) => hasBundle(one) || !one.nodeOs);
+/** What a withdrawn release changed is still in its successors; what its withdrawal mentions is not a change. */
+function namesComponent({ announcements }: ReleaseRecord, id: string): boolean {
+  return counting(announcements).some(
+    ({ kind, components, nodeOs }) =>
+      kind !== 'withdrawal' && (components.includes(id) || (id === NODE_OS.component && nodeOs)),
+  );
 }
 
-/** X.Y follows the OpenStack release: if Y changes and no mail names components, all are assumed to change. */
-function isNewSeriesUntold({ release, installed }: PlanContext): boolean {
-  return changeOf(release, installed) === 'minor' && release.components.length === 0;
-}
-
-function seriesAssumption(way: PlanContext): readonly string[] {
-  const { release, installed } = way;
-  if (changeOf(release, installed) !== 'minor' || !bringsBundle(way)) return [];
-  const series = seriesOf(release);
-  if (isNewSeriesUntold(way))
-    return [
-      `${series} is a new series and its announcement names no components: it probably contains a new OpenStack.`,
-    ];
-  return release.components.includes('openstack')
-    ? []
-    : [
-        `${series} is a new series, and its announcement names components but not OpenStack, which probably stays as it is.`,
-      ];
+function seriesAssumption(
+  { release, installed }: PlanContext,
+  steps: readonly PlanStep[],
+): readonly string[] {
+  if (changeOf(release, installed) !== 'minor' || soleComponentOf(release) !== undefined) return [];
+  if (steps.some(({ component }) => component === 'openstack')) return [];
+  return [
+    `${seriesOf(release)} is a new series, but no announcement names OpenStack, which probably stays as it is.`,
+  ];
 }
 
 function stepOf(component: Component, why: string, { inventory }: PlanContext): PlanStep {

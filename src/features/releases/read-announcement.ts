@@ -4,14 +4,17 @@ import type { AnnouncementMail } from './announcement-mail.ts';
 import { attachedBundles } from './attached.ts';
 import { bundleLinkOf, correctedBundleLink } from './bundle-link.ts';
 import type { Channel } from './channel.ts';
-import { mailKindOf, withdrawalReason } from './mail-kind.ts';
+import { mailKindOf, withdrawalReason, withdrawnIn } from './mail-kind.ts';
 import { type MailSource, sourceOf } from './mail-source.ts';
 import { type MailText, textOfMail } from './mail-text.ts';
 import { asksForWindow, componentsIn, cvesIn, isNodeOs, isSecurity } from './named-components.ts';
-import { namesProduct, versionOf, versionsIn } from './named-version.ts';
-import { formatReply, isReply, whyNoAnnouncement } from './non-announcements.ts';
+import { linkedVersions, type NamedRelease, namedReleases, partAbout } from './named-releases.ts';
+import { namesProduct, versionsIn, withoutForeignVersions } from './named-version.ts';
+import { formatReply, isReply, whyNoAnnouncement, whyOnlyAbout } from './non-announcements.ts';
 import { releaseLinks } from './release-links.ts';
+import { conditionsIn } from './upgrade-conditions.ts';
 import { levelOf } from './version.ts';
+import { NODE_OS, type VersionLine } from './version-lines.ts';
 
 const MOST_REFUSED = 100;
 const MOST_REASONS = 6;
@@ -46,21 +49,43 @@ function readDigest(
 
 function readOne(mail: AnnouncementMail, channel: Channel, within: 'list' | 'digest'): Announcement {
   const [words, source] = [textOfMail(mail), sourceOf(mail, channel, within)];
-  const version = namedVersion(words, channel);
-  const reading: Reading = {
-    mail,
-    words,
-    source,
-    version,
-    kind: version === undefined ? 'release' : mailKindOf(words, version),
-    isAbout: namesProduct(words.subject, channel) || namesProduct(words.text, channel),
-    nodeOs: isNodeOs(words.subject, words.text),
-    channel,
+  const named = namedReleases(words, channel);
+  const isAbout = namesProduct(words.subject, channel) || namesProduct(words.text, channel);
+  const read = ({ line, version }: NamedRelease): Announcement => {
+    const kind = mailKindOf(words, version ?? 'none');
+    const reading = {
+      mail,
+      words: partAbout(words, version, named),
+      source,
+      line,
+      version,
+      kind,
+      isAbout,
+      channel,
+    };
+    const why = whyIgnored(reading);
+    return why === undefined ? evaluateClaim(reading) : { ...bare(mail, source), kind: 'ignore', why };
   };
-  const silent = whyIgnored(reading);
-  return silent === undefined
-    ? evaluateClaim(reading)
-    : { ...bare(mail, source), kind: 'ignore', why: silent };
+  const [first = read({ version: undefined }), ...others] = named.map(read);
+  const isOfPlatform = first.kind === 'release' && named[0]?.line === undefined;
+  const replaced = (isOfPlatform ? replacedVersions(words, channel) : [])
+    .filter((version) => !named.some((one) => one.version === version))
+    .map(
+      (version): Announcement => ({
+        ...bare(mail, source),
+        kind: 'withdrawal',
+        product: channel.products[0]!,
+        version,
+        why: `the announcement of ${first.version} says that ${version} is withdrawn`,
+      }),
+    );
+  const also = [...others, ...replaced];
+  return also.length === 0 ? first : { ...first, also };
+}
+
+function replacedVersions({ subject, text, isSigned }: MailText, channel: Channel): string[] {
+  const said = isSigned ? text : `${subject}\n${text}`;
+  return /withdrawn/i.test(said) ? withdrawnIn(withoutForeignVersions(said, channel)) : [];
 }
 
 /** A mail and the facts found in it. */
@@ -72,7 +97,8 @@ interface Reading {
   readonly kind: 'release' | 'withdrawal' | 'correction';
   /** It names the product. */
   readonly isAbout: boolean;
-  readonly nodeOs: boolean;
+  /** Undefined for the platform. */
+  readonly line: VersionLine | undefined;
   readonly channel: Channel;
 }
 
@@ -84,7 +110,7 @@ function whyIgnored({
   version,
   kind,
   isAbout,
-  nodeOs,
+  line,
   channel,
 }: Reading): string | undefined {
   const noise = whyNoAnnouncement(mail, words, source);
@@ -96,13 +122,14 @@ function whyIgnored({
       ? undefined
       : 'not written by an announcer';
   if (source.faults.length > 0) return undefined;
-  if (!isAbout && !nodeOs) return `does not speak of ${channel.products[0]}`;
-  return version === undefined && !nodeOs ? 'names no release' : undefined;
+  if (!isAbout && line === undefined) return `does not speak of ${channel.products[0]}`;
+  if (version === undefined && (line === undefined || kind !== 'release')) return 'names no release';
+  return kind === 'release' && linkedVersions(words, channel).length === 0 ? whyOnlyAbout(words) : undefined;
 }
 
 /** Evaluates a mail that claims to be an announcement. */
 function evaluateClaim(reading: Reading): Announcement {
-  const { mail, words, source, version, kind, nodeOs, channel } = reading;
+  const { mail, words, source, version, kind, line, channel } = reading;
   const links = releaseLinks(words.links, version ?? 'none', channel);
   const attached = attachedBundles(mail);
   const offers = [...new Set([...links.refusedOffers, ...attached.map(({ why }) => why)])];
@@ -112,32 +139,47 @@ function evaluateClaim(reading: Reading): Announcement {
   };
 
   const faults = faultsOf(reading);
-  const isUnusable = kind === 'release' && links.url === undefined && offers.length > 0;
+  const isUnusable = kind === 'release' && line === undefined && links.url === undefined && offers.length > 0;
   if (faults.length > 0 || isUnusable)
     return { ...plain, kind: 'reject', why: [...faults, ...offers].slice(0, MOST_REASONS).join(', ') };
 
-  const told = { ...plain, ...factsOf(words, version, channel), nodeOs, kind, author: authorOf(reading) };
+  const told = { ...plain, ...factsOf(reading), kind, author: authorOf(reading) };
   if (kind === 'withdrawal') {
     const said = withdrawalReason(words, version ?? '');
     return { ...told, why: `${version} is withdrawn${said === '' ? '' : `: "${said}"`}` };
   }
-  const offering = { text: words.text, links, version, nodeOs, isCut: mail.isCut };
+  if (line !== undefined) {
+    const { notes, upgradeGuide } = links;
+    const why = `${version ?? 'a release without a number'} is ${kind === 'release' ? 'announced' : 'corrected'}; it needs no bundle`;
+    return { ...told, ...(notes && { notes }), ...(upgradeGuide && { upgradeGuide }), why };
+  }
+  const offering = {
+    text: words.text,
+    links,
+    version,
+    nodeOs: isNodeOs(words.subject, ''),
+    isCut: mail.isCut,
+  };
   return {
     ...told,
     ...(kind === 'correction' ? correctedBundleLink(offering, channel) : bundleLinkOf(offering, channel)),
   };
 }
 
-/** Somebody who forwards a signed mail may add `[WITHDRAWN]` to its subject: that does not come from the signer. */
-function authorOf({ source, words, version = '', kind }: Reading): Announcement['author'] {
-  return words.isSigned && kind === 'withdrawal' && withdrawalReason(words, version) === ''
+/** Somebody who forwards a signed mail may add `[WITHDRAWN]` or a version to its subject, which is not signed. */
+function authorOf({ source, words, line, version = '', kind }: Reading): Announcement['author'] {
+  const isOnlyInSubject =
+    kind === 'withdrawal'
+      ? withdrawalReason(words, version) === ''
+      : line !== undefined && !words.text.includes(version);
+  return words.isSigned && isOnlyInSubject
     ? { state: 'claimed', why: 'only its subject says so, which is not signed' }
     : source.author;
 }
 
-function faultsOf({ source, words, version }: Reading): readonly string[] {
+function faultsOf({ source, words, line, version }: Reading): readonly string[] {
   if (source.role === 'stranger') return ['its sender is not on the allow list', ...source.faults];
-  const isOther = source.faults.length === 0 && isOtherThanSigned(words, version);
+  const isOther = source.faults.length === 0 && line === undefined && isOtherThanSigned(words, version);
   return isOther ? ['its subject and its signed text name different releases'] : source.faults;
 }
 
@@ -160,29 +202,24 @@ function receivedAt({ fields }: AnnouncementMail): Date | undefined {
   return Number.isNaN(at.getTime()) ? undefined : at;
 }
 
-/** For a signed mail, the signed text decides, because the subject is not signed. */
-function namedVersion({ subject, text, isSigned }: MailText, channel: Channel): string | undefined {
-  const [bySubject, byText] = [versionOf(subject, channel), versionOf(text, channel)];
-  return isSigned
-    ? (versionsIn(text).find((version) => version === bySubject) ?? byText)
-    : (bySubject ?? byText);
-}
-
 function isOtherThanSigned({ subject, isSigned }: MailText, version: string | undefined): boolean {
   const named = versionsIn(subject);
   return isSigned && version !== undefined && named.length > 0 && !named.includes(version);
 }
 
-function factsOf(words: MailText, version: string | undefined, channel: Channel): Partial<Announcement> {
-  const { subject, text } = words;
+function factsOf({ words: { subject, text }, line, version, channel }: Reading): Partial<Announcement> {
   const level = version === undefined ? undefined : levelOf(version);
+  const whole = `${subject}\n\n${text}`;
+  const conditions = conditionsIn(whole, channel);
   return {
-    product: channel.products[0]!,
+    product: line?.product ?? channel.products[0]!,
     ...(version !== undefined && { version }),
     ...(level !== undefined && { level }),
     security: isSecurity(subject, text),
-    maintenanceWindow: asksForWindow(subject) || asksForWindow(text),
-    components: componentsIn(`${subject}\n${text}`),
-    cves: cvesIn(`${subject}\n${text}`),
+    nodeOs: line === undefined ? isNodeOs(subject, text) : line === NODE_OS,
+    maintenanceWindow: asksForWindow(whole),
+    components: line === undefined ? componentsIn(whole) : [line.component],
+    cves: cvesIn(whole),
+    ...(conditions.length > 0 && { conditions }),
   };
 }

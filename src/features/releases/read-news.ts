@@ -6,8 +6,10 @@ import type { Channel } from './channel.ts';
 import { readHtml } from './html-to-text.ts';
 import { checkLink, redactLink } from './links.ts';
 import { asksForWindow, componentsIn, cvesIn, isNodeOs, isSecurity } from './named-components.ts';
-import { namesProduct, versionsIn } from './named-version.ts';
+import { namedLines } from './named-releases.ts';
+import { namesProduct, versionsIn, withoutForeignVersions } from './named-version.ts';
 import { levelOf } from './version.ts';
+import { NODE_OS } from './version-lines.ts';
 
 const MOST_TITLE = 300;
 
@@ -21,8 +23,10 @@ export function readNews({ id, title, link, date, text }: NewsEntry, channel: Ch
     ...NOTHING_SAID,
     author: { state: 'claimed', why: 'a feed of release notes says so, which is a hint' },
   };
-  const [version, ...others] = versionsIn(subject);
-  if (!namesProduct(subject, channel))
+  const [named] = namedLines({ subject, text: '', isSigned: false }, channel);
+  const line = named?.line;
+  const [version, ...others] = named ? [named.version] : versionsIn(withoutForeignVersions(subject, channel));
+  if (line === undefined && !namesProduct(subject, channel))
     return { ...plain, kind: 'ignore', why: `its title does not mention ${channel.products[0]}` };
   if (version === undefined || others.length > 0)
     return { ...plain, kind: 'ignore', why: 'its title does not name one version' };
@@ -33,13 +37,13 @@ export function readNews({ id, title, link, date, text }: NewsEntry, channel: Ch
   return {
     ...plain,
     kind: 'release',
-    product: channel.products[0]!,
+    product: line?.product ?? channel.products[0]!,
     version,
     ...(level !== undefined && { level }),
     security: isSecurity(subject, words),
-    nodeOs: isNodeOs(subject, words),
+    nodeOs: line === undefined ? isNodeOs(subject, words) : line === NODE_OS,
     maintenanceWindow: asksForWindow(words),
-    components: componentsIn(`${subject}\n${words}`),
+    components: line ? [line.component] : componentsIn(`${subject}\n${words}`),
     cves: cvesIn(`${subject}\n${words}`),
     ...(page !== undefined && !('refused' in page) && { notes: page.url.href }),
     refusedLinks:

@@ -6,6 +6,7 @@ import { readHtml } from './html-to-text.ts';
 import { linksIn } from './links.ts';
 import { componentsIn, cvesIn } from './named-components.ts';
 import { bundleName, releaseLinks } from './release-links.ts';
+import { conditionsIn } from './upgrade-conditions.ts';
 
 const MOST_REFUSED = 100;
 
@@ -22,8 +23,10 @@ export function readNotes(announcement: Announcement, page: string, channel: Cha
   const checksum = checksumIn(text, bundleName(channel, version));
   const { url = found.url, checksumUrl = found.checksumUrl } = announcement;
   const { sha256 = checksum.state === 'given' ? checksum.sha256 : undefined } = announcement;
+  const { conditions = conditionsIn(text, channel) } = announcement;
   return {
     ...announcement,
+    ...(conditions.length > 0 && { conditions }),
     ...(url !== undefined && { url }),
     ...(sha256 !== undefined && { sha256 }),
     ...(checksumUrl !== undefined && { checksumUrl }),

@@ -3,6 +3,7 @@
 import { formatDuration, formatInstant } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
 import {
+  argumentOf,
   formatAnnounced,
   formatBytes,
   formatDowntime,
@@ -16,6 +17,9 @@ import type { UpdatePlan } from './plan-format.ts';
 import { type AnnouncementFacts, type ReleaseRecord, redactUrl } from './release-record.ts';
 import { disputedSums } from './release-state.ts';
 import { announcedAt } from './statements.ts';
+import { formatByHand } from './update-report.ts';
+import { conditionsOf } from './upgrade-conditions.ts';
+import { lineOf } from './version-lines.ts';
 
 /** Reason for a mail. */
 export type Occasion = 'here' | 'corrected' | 'withdrawn' | 'disputed' | 'waiting' | 'reminder';
@@ -44,7 +48,7 @@ const SHOWN_DOUBTS = 12;
 export function releaseMailText(occasion: Occasion, facts: ReleaseMailData): ReleaseMailText {
   return {
     subject: `[nightshift] ${subjectOf(occasion, facts)}`,
-    text: `${[...BODIES[occasion](facts), '', `All of it: nightshift why release ${facts.release.version}`].join('\n')}\n`,
+    text: `${[...BODIES[occasion](facts), '', `All of it: nightshift why release ${argumentOf(facts.release)}`].join('\n')}\n`,
   };
 }
 
@@ -64,7 +68,7 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
       : `${nameOf(release)}, ${formatAnnounced(release, zone)}, is withdrawn:`,
     ...release.announcements
       .filter(({ kind }) => kind === 'withdrawal')
-      .flatMap((one) => [`  ${plainName(one.why, 300)}`, `    ${tellerOf(one, zone)}`]),
+      .flatMap((one) => [`  ${plainName(one.why, 300)}`, `    ${sourceOf(one, zone)}`]),
     '',
     installed === release.version
       ? 'It is installed here. Check why it was withdrawn, and whether there is a replacement.'
@@ -79,7 +83,7 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
     '',
     ...disputedSums(release).flatMap((sum) => [
       `  ${sum}`,
-      ...tellersOf(release, sum, zone).map((teller) => `    ${teller}`),
+      ...sourcesOf(release, sum, zone).map((source) => `    ${source}`),
     ]),
     '',
     `What to do: ${whatToDo(release)}. Then:`,
@@ -106,13 +110,15 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
 
 function subjectOf(occasion: Occasion, { release, plan, installed, now }: ReleaseMailData): string {
   const name = nameOf(release);
-  const downtime = plan === undefined ? 'no plan yet' : formatWorst(plan);
+  const path = plan?.unmetCondition === undefined ? '' : `, not directly from ${installed}`;
+  const downtime = plan === undefined ? 'no plan yet' : `${formatWorst(plan)}${path}`;
+  const security = release.security ? 'Security: ' : '';
   switch (occasion) {
     case 'here':
       if (release.state === 'refused') return `${name}: its bundle was refused`;
       if (release.state === 'announced')
-        return `${name} is announced${plan === undefined ? '' : `: ${downtime}`}, no bundle to fetch`;
-      return `${release.security ? 'Security: ' : ''}${name} is available: ${stateWord(release)}, ${downtime}`;
+        return `${security}${name} is announced${plan === undefined ? '' : `: ${downtime}`}, no bundle to fetch`;
+      return `${security}${name} is available: ${stateWord(release)}, ${downtime}`;
     case 'corrected':
       return `${name} was corrected: ${stateWord(release)}, ${downtime}`;
     case 'withdrawn':
@@ -147,7 +153,7 @@ function opening({ release, installed, zone }: ReleaseMailData): string {
 /** Whether the bundle is verified, and why. */
 function provenance({ release }: ReleaseMailData): readonly string[] {
   const { bundle, state } = release;
-  if (bundle === undefined) return [`No bundle: ${plainName(release.why, 300)}.`, ''];
+  if (bundle === undefined) return ['It comes without a bundle.', ''];
   const lead = state === 'refused' ? 'Refused' : state === 'verified' ? 'Verified' : 'Not verified';
   const size = `${bundle.files} files, ${formatBytes(bundle.bytes)}`;
   return [
@@ -195,10 +201,15 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
       ),
       ...plan.assumes.map((one): Row => ['assumed', plainName(one, 300)]),
     ]),
-
-    ...approvalOf(plan),
-    ...startOf(plan, release),
+    ...(lineOf(release) === undefined
+      ? [...approvalOf(plan), ...startOf(plan, release)]
+      : manualStepsOf(plan, release)),
   ];
+}
+
+function manualStepsOf({ steps }: UpdatePlan, release: ReleaseRecord): readonly string[] {
+  const conditions = conditionsOf([release]).map((one) => `Its announcement sets a condition: "${one}".`);
+  return ['', ...conditions, ...steps.flatMap(formatByHand), '', `What to do: ${whatToDo(release)}.`];
 }
 
 function approvalOf({ approval }: UpdatePlan): readonly string[] {
@@ -225,13 +236,13 @@ function startOf({ steps }: UpdatePlan, { version, state, bundle }: ReleaseRecor
   ];
 }
 
-function tellersOf({ announcements, bundle }: ReleaseRecord, sum: string, zone: string): readonly string[] {
-  const mails = announcements.filter(({ sha256 }) => sha256 === sum).map((one) => tellerOf(one, zone));
+function sourcesOf({ announcements, bundle }: ReleaseRecord, sum: string, zone: string): readonly string[] {
+  const mails = announcements.filter(({ sha256 }) => sha256 === sum).map((one) => sourceOf(one, zone));
   return bundle?.state === 'verified' && bundle.sha256 === sum ? [...mails, 'the verified bundle'] : mails;
 }
 
 /** The mail that said so, and whether its author is proven. */
-function tellerOf({ messageId, date, author }: AnnouncementFacts, zone: string): string {
+function sourceOf({ messageId, date, author }: AnnouncementFacts, zone: string): string {
   const when = date === undefined ? '' : `, ${formatInstant(new Date(date), zone)}`;
   return `${plainName(messageId, 120)}${when}: ${plainName(author.why, 200)}`;
 }

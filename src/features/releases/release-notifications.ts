@@ -3,9 +3,10 @@ import type { UpdatePlan } from './plan-format.ts';
 import { type Occasion, type ReleaseMailText, releaseMailText } from './release-mail-text.ts';
 import { closesHoles, isWorthFetching, supersededBy } from './release-order.ts';
 import type { ReleaseRecord } from './release-record.ts';
-import { basisOf, disputedSums, hasBundle } from './release-state.ts';
+import { basisOf, disputedSums, hasBundle, soleComponentOf } from './release-state.ts';
 import { authorOf, counting } from './statements.ts';
-import { compareVersions } from './version.ts';
+import { compareVersions, parseVersion } from './version.ts';
+import { lineOf } from './version-lines.ts';
 
 export interface NotificationRequest {
   readonly release: ReleaseRecord;
@@ -84,7 +85,9 @@ function newsOf({ release, now }: NotificationRequest): DueNotification | undefi
       return isPatient(waiting?.since ?? since) ? undefined : { what: 'waiting', occasion: 'waiting' };
     case 'announced': {
       if (hasBundle(release)) return undefined;
-      const isWhole = release.nodeOs && counting(announcements).some((one) => authorOf(one) !== 'hint');
+      const isWhole =
+        soleComponentOf(release) !== undefined &&
+        counting(announcements).some((one) => authorOf(one) !== 'hint');
       return !isWhole && isPatient(since) ? undefined : { what: 'announced', occasion: 'here' };
     }
   }
@@ -114,7 +117,7 @@ function reminder({
   const isOpen =
     release.state === 'verified' || release.state === 'unverified' || release.state === 'announced';
   if (!isOpen || release.level === 'pre-release' || !closesHoles(release, installed, cases)) return undefined;
-  if (supersededBy(release, cases) !== undefined) return undefined;
+  if (isMisfiled(release, installed) || supersededBy(release, cases) !== undefined) return undefined;
   const last = release.told
     .map(({ at }) => at)
     .toSorted()
@@ -124,4 +127,10 @@ function reminder({
   if (due === undefined || due.getTime() > now.getTime()) return undefined;
   const count = release.told.filter(({ what }) => what.startsWith('reminder ')).length;
   return { what: `reminder ${count + 1}`, occasion: 'reminder' };
+}
+
+/** A stored node OS release whose number is not one of the platform: no update of the platform would end its reminders. */
+function isMisfiled(release: ReleaseRecord, installed: string): boolean {
+  if (lineOf(release) !== undefined || soleComponentOf(release) === undefined) return false;
+  return parseVersion(release.version)?.major !== parseVersion(installed)?.major;
 }

@@ -1,7 +1,10 @@
 /** Order of releases: which are skipped between two others, and which are superseded. */
 import type { Author, ReleaseRecord } from './release-record.ts';
+import { soleComponentOf } from './release-state.ts';
 import { announcedAt, authorOf } from './statements.ts';
+import { conditionsOf, meetsCondition } from './upgrade-conditions.ts';
 import { compareVersions } from './version.ts';
+import { isDated } from './version-lines.ts';
 
 /** Whether a release may be used: not withdrawn, disputed or refused, and not a pre-release. */
 function isUsable({ state, level }: Pick<ReleaseRecord, 'state' | 'level'>): boolean {
@@ -30,15 +33,37 @@ export function supersededBy(
   release: ReleaseRecord,
   cases: readonly ReleaseRecord[],
 ): ReleaseRecord | undefined {
-  const announced = announcedAt(release.announcements) ?? '';
-  const newer = cases.filter(
-    (one) =>
-      one.product === release.product &&
-      takesPlaces(one) &&
-      compareVersions(one.version, release.version) > 0 &&
-      (seriesOf(one) === seriesOf(release) || (announcedAt(one.announcements) ?? '') >= announced),
+  const newer = cases
+    .filter((one) => isSameLine(one, release) && compareVersions(one.version, release.version) > 0)
+    .toSorted(byVersion);
+  // A site may have to pass through this release to reach those from here on.
+  const barrier = newer.findIndex((one) =>
+    conditionsOf([one]).some((condition) => meetsCondition(release.version, condition)),
   );
-  return newer.toSorted(byVersion).at(-1);
+  return (barrier === -1 ? newer : newer.slice(0, barrier)).findLast(
+    (one) => takesPlaces(one) && (seriesOf(one) === seriesOf(release) || follows(one, release)),
+  );
+}
+
+/** A release of one component replaces nothing else, even if it is recorded under the name of the platform. */
+export function isSameLine(newer: ReleaseRecord, older: ReleaseRecord): boolean {
+  if (newer.product !== older.product || isDated(newer.version) !== isDated(older.version)) return false;
+  const component = soleComponentOf(newer);
+  return component === undefined || component === soleComponentOf(older);
+}
+
+/** Releases of several series in one mail are alternatives: none follows another. */
+function follows(
+  { announcements: later }: ReleaseRecord,
+  { announcements: earlier }: ReleaseRecord,
+): boolean {
+  if (
+    later.some((one) =>
+      earlier.some(({ messageId, kind }) => kind === 'release' && messageId === one.messageId),
+    )
+  )
+    return false;
+  return (announcedAt(later) ?? '') >= (announcedAt(earlier) ?? '');
 }
 
 /** `2.4` of 2.4.1. */

@@ -38,6 +38,7 @@ const AnnouncementSchema = z
     maintenanceWindow: z.boolean(),
     components: Strings,
     cves: Strings,
+    conditions: Strings.optional().describe('Sentences that make the update depend on the installed version'),
     author: z.object({ state: z.enum(['signed', 'list', 'claimed']), why: z.string() }),
     why: z.string(),
     /** Where it was read. A feed is only a hint: it never overrides a mail. */
@@ -76,6 +77,7 @@ const PlanFactsSchema = z.object({
   worst: z.enum(DOWNTIME_CLASSES),
   minutes: MinuteRange.optional(),
   needsApproval: z.boolean(),
+  unmetCondition: z.string().optional(),
   said: z.string().describe('The downtime in words'),
   at: Timestamp,
 });

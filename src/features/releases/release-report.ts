@@ -19,6 +19,7 @@ import { disputedSums } from './release-state.ts';
 import { announcedAt, authorOf, combineOffers } from './statements.ts';
 import type { UpdateProgress } from './update-progress.ts';
 import { compareVersions } from './version.ts';
+import { lineOf } from './version-lines.ts';
 
 /** A release as shown by the CLI and the API, without secrets in its links. */
 export const ReleaseViewSchema = ReleaseRecordSchema.extend({
@@ -51,14 +52,14 @@ export function releaseViews(cases: readonly ReleaseRecord[]): readonly ReleaseV
     .toSorted((a, b) => a.product.localeCompare(b.product, 'en') || compareVersions(b.version, a.version));
 }
 
-/** Finds a release by `2.4.0`, `v2.4.0` or `AI Factory 2.4.0`; the first one if several products have this version. */
+/** Finds a release by `2.4.0`, `v2.4.0` or `AI Factory 2.4.0`; that of the platform if several lines have this version. */
 export function findRelease(name: string, cases: readonly ReleaseRecord[]): ReleaseRecord | undefined {
   const wanted = name
     .trim()
     .toLowerCase()
     .replace(/(?<=^|\s)v(?=\d)/, '');
   return cases
-    .toSorted((a, b) => a.product.localeCompare(b.product, 'en'))
+    .toSorted((a, b) => (lineOf(a)?.product ?? '').localeCompare(lineOf(b)?.product ?? '', 'en'))
     .find((one) => one.version.toLowerCase() === wanted || releaseKey(one).toLowerCase() === wanted);
 }
 

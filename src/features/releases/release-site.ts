@@ -16,6 +16,8 @@ export interface ReleaseSite {
   page(url: string, signal: AbortSignal): Promise<string>;
   /** Maximum number of stored bundles; only the newest releases are fetched. */
   readonly keeps: number;
+  /** Whether release candidates are fetched and reported. Default: false. */
+  readonly preReleases?: boolean;
   /** Whether verified bundles are copied to another machine. */
   readonly delivers: boolean;
   /** When to remind operators of a security release after the last mail; undefined: never. */

@@ -2,8 +2,12 @@
 import type { BundleRequest } from './bundle.ts';
 import type { AnnouncementFacts, BundleBasis, ReleaseRecord } from './release-record.ts';
 import { type CombinedOffer, combineOffers, counting, sumsOf } from './statements.ts';
+import { lineOf, NODE_OS } from './version-lines.ts';
 
-type StateInputs = Pick<ReleaseRecord, 'version' | 'announcements' | 'waiting' | 'bundle' | 'confirmed'>;
+type StateInputs = Pick<
+  ReleaseRecord,
+  'product' | 'version' | 'announcements' | 'waiting' | 'bundle' | 'confirmed'
+>;
 type OfferInputs = Pick<ReleaseRecord, 'announcements' | 'confirmed'>;
 type DerivedFields = Pick<
   ReleaseRecord,
@@ -76,6 +80,13 @@ export function hasBundle({ announcements }: Pick<ReleaseRecord, 'announcements'
   return combineOffers(announcements).url !== undefined;
 }
 
+/** The only component that a release without a bundle changes; undefined for a release of the whole platform. */
+export function soleComponentOf(
+  release: Pick<ReleaseRecord, 'product' | 'nodeOs' | 'announcements'>,
+): string | undefined {
+  return (lineOf(release) ?? (release.nodeOs && !hasBundle(release) ? NODE_OS : undefined))?.component;
+}
+
 /** All announced checksums, and that of a verified bundle. More than one is a dispute. */
 export function disputedSums({
   announcements,
@@ -113,9 +124,10 @@ function formatAnnounced(known: StateInputs): string {
   if (known.bundle !== undefined)
     return 'new information has arrived since its bundle was fetched; it will be verified again';
   if (hasBundle(known)) return 'its bundle was not fetched yet';
+  if (lineOf(known) !== undefined) return 'it needs no bundle';
   const [first] =
     combineOffers(known.announcements).notes === undefined ? [] : ['; the release notes may say more'];
-  return `no bundle is linked that may be fetched${first ?? ''}`;
+  return `it comes without a bundle${first ?? ''}`;
 }
 
 function formatDispute(sums: readonly string[], bundle: ReleaseRecord['bundle']): string {

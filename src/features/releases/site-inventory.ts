@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { graceFault } from '../../common/working-time.ts';
 import { levelOf } from './version.ts';
+import { isDated, lineOf } from './version-lines.ts';
 
 const Words = z.string().min(1).max(500);
 const NodeName = z.string().regex(/^[A-Za-z0-9][\w.-]{0,252}$/);
@@ -12,14 +13,17 @@ const Notice = z.string().superRefine((given, ctx) => {
 
 export const SiteInventorySchema = z.strictObject({
   site: Words.optional(),
-  /** Product → installed version, such as `2.3.9`. */
-  installed: z.record(
-    Words,
-    z.string().superRefine((given, ctx) => {
-      if (levelOf(given) !== undefined) return;
-      ctx.addIssue({ code: 'custom', message: `${JSON.stringify(given)} is not a valid version (2.4.0)` });
-    }),
-  ),
+  /** Product or version line → installed version, such as `2.3.9`; for a line without numbers, a day. */
+  installed: z.record(Words, z.string()).superRefine((installed, ctx) => {
+    for (const [product, given] of Object.entries(installed)) {
+      if (levelOf(given) !== undefined || (lineOf({ product }) !== undefined && isDated(given))) continue;
+      ctx.addIssue({
+        code: 'custom',
+        path: [product],
+        message: `${JSON.stringify(given)} is not a valid version (2.4.0)`,
+      });
+    }
+  }),
   /** Group → names of its nodes, if their operating system is provisioned. */
   nodes: z.record(Words, z.array(NodeName).max(10_000)).default({}),
   /** Time to provision one node, in minutes, including moving its servers away. */

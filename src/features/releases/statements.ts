@@ -34,6 +34,7 @@ export function announcementFactsOf(
     maintenanceWindow,
     components: [...components].toSorted(),
     cves: [...cves].toSorted(),
+    ...(announcement.conditions && { conditions: announcement.conditions }),
     author,
     why,
     source,
@@ -86,7 +87,7 @@ export function combineOffers(statements: readonly AnnouncementFacts[]): Combine
     )?.[key];
     return (value === undefined ? {} : { [key]: value }) as { readonly [K in Key]?: string };
   };
-  const teller = speaking.find(({ sha256 }) => sha256 !== undefined) ?? speaking[0];
+  const decisive = speaking.find(({ sha256 }) => sha256 !== undefined) ?? speaking[0];
   return {
     ...first('url'),
     ...first('sha256'),
@@ -94,8 +95,8 @@ export function combineOffers(statements: readonly AnnouncementFacts[]): Combine
     ...first('notes'),
     ...first('upgradeGuide'),
     signatureUrls: [...new Set(speaking.flatMap(({ signatureUrls }) => signatureUrls))].slice(0, MOST_LINKS),
-    author: teller === undefined ? 'hint' : authorOf(teller),
-    isOfNotes: typeof teller?.download === 'string' && teller.download.includes('notes'),
+    author: decisive === undefined ? 'hint' : authorOf(decisive),
+    isOfNotes: typeof decisive?.download === 'string' && decisive.download.includes('notes'),
   };
 }
 

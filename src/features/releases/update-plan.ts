@@ -1,12 +1,12 @@
 /** Plans the update of a site to a release: components in order, downtime, notices and approvals. */
 
-import { approvalReasons } from './approval-reasons.ts';
+import { approvalReasons, openConditions } from './approval-reasons.ts';
 import { DOWNTIME_CLASSES } from './downtime-matrix.ts';
+import { installedFor } from './needed-releases.ts';
 import type { PlannedNotice, PlanRequest, SkippedRelease, UpdatePlan } from './plan-format.ts';
 import { changeOf, planSteps, unknownsOf } from './plan-steps.ts';
-import { skippedBetween } from './release-order.ts';
+import { isSameLine, skippedBetween } from './release-order.ts';
 import type { ReleaseRecord } from './release-record.ts';
-import { installedOf } from './site-inventory.ts';
 import { combineOffers } from './statements.ts';
 import { compareVersions } from './version.ts';
 
@@ -15,8 +15,8 @@ import { compareVersions } from './version.ts';
  * reason.
  */
 export function planUpdate(request: PlanRequest): UpdatePlan {
-  const { release, inventory } = request;
-  const installed = installedOf(inventory, [release.product, ...request.names]);
+  const { release } = request;
+  const installed = installedFor(release, request);
   const head = {
     format: 'update-plan/1',
     product: release.product,
@@ -27,17 +27,23 @@ export function planUpdate(request: PlanRequest): UpdatePlan {
   const nothing = whyNothing(release, installed);
   if (nothing !== undefined) return { ...head, verdict: 'nothing', why: nothing, ...NOTHING };
 
-  const skipped = skippedBetween(installed, release, request.cases);
+  const skipped = skippedBetween(
+    installed,
+    release,
+    request.cases.filter((one) => isSameLine(release, one)),
+  );
   const way = { ...request, installed, skipped };
   const { steps, assumes } = planSteps(way);
   const { bundle } = release;
+  const unmetCondition = openConditions(way).find(({ isUnmet }) => isUnmet)?.condition;
   return {
     ...head,
     verdict: 'update',
     why: installed === undefined ? 'the installed version is unknown' : `${installed} is installed`,
     approval: approvalReasons(way, steps),
+    ...(unmetCondition !== undefined && { unmetCondition }),
     steps,
-    downtime: downtimeOf(steps, release),
+    downtime: downtimeOf(steps, [release, ...skipped]),
     tell: tellingOf(steps, request),
     read: readingOf(release, skipped),
     skipped: skipped.map(formatOfSkipped),
@@ -80,12 +86,9 @@ export function whyNothing(
 }
 
 /** The worst downtime class, and the total length of the windows. */
-function downtimeOf(
-  steps: UpdatePlan['steps'],
-  { maintenanceWindow }: ReleaseRecord,
-): UpdatePlan['downtime'] {
+function downtimeOf(steps: UpdatePlan['steps'], releases: readonly ReleaseRecord[]): UpdatePlan['downtime'] {
   const windows = steps.filter(({ downtime }) => downtime === 'maintenance-window');
-  const asked = maintenanceWindow && windows.length === 0;
+  const asked = releases.some((one) => one.maintenanceWindow) && windows.length === 0;
   const classes = [
     ...steps.map(({ downtime }) => downtime),
     ...(asked ? (['maintenance-window'] as const) : []),

@@ -89,9 +89,10 @@ export function reportUpdate(
   });
   const left = rows.filter(([, , state]) => state !== 'done').map(([name]) => name);
   const toLook = parts.flatMap((part) =>
-    [...checksOf(part).flatMap((check) => (check.by === 'person' ? [check.words] : [])), ...part.after].map(
-      (words) => `by hand  ${part.name}: ${words}`,
-    ),
+    [
+      ...checksOf(part).flatMap((check) => (check.by === 'person' ? [`check that ${check.words}`] : [])),
+      ...part.after,
+    ].map((words) => `by hand  ${part.name}: ${words}`),
   );
   const sheet = { columns: ['component', 'version', 'state', 'since'], rows };
   if (stopped !== undefined) {
@@ -116,11 +117,21 @@ export function reportUpdate(
   };
 }
 
-/** Manual steps for a component that is updated node by node. */
-function formatByHand({ name, before, gates, commands, verify, nodes, after }: PlanStep): readonly string[] {
+/** Manual steps for a component that people update. */
+export function formatByHand({
+  name,
+  before,
+  gates,
+  commands,
+  verify,
+  nodes,
+  after,
+}: PlanStep): readonly string[] {
   const which = nodes === undefined || nodes.names.length === 0 ? 'each node' : formatList(nodes.names, 12);
   return [
-    `by hand  ${name}, ${nodes?.atOnce ?? 1} at a time, on ${which}:`,
+    nodes === undefined
+      ? `by hand  ${name}, in the folder of the installed bundle:`
+      : `by hand  ${name}, ${nodes.atOnce} at a time, on ${which}:`,
     ...[
       ...before,
       ...gates.map((gate) => `continue only if ${gate}`),

@@ -5,11 +5,12 @@ import { nameOf } from './format-release.ts';
 import type { PlanStep, UpdatePlan } from './plan-format.ts';
 import type { ReleaseRecord } from './release-record.ts';
 import { whyNothing } from './update-plan.ts';
+import { lineOf } from './version-lines.ts';
 
 export type UpdateSteps = {
   /** Automatic parts, in order; each starts when the one before is verified. */
   readonly parts: readonly PlanStep[];
-  /** Manual parts: components that are updated node by node, after each node is emptied. */
+  /** Manual parts: components that are updated node by node, and releases that have no bundle to run. */
   readonly byHand: readonly PlanStep[];
   /** Reasons why a person has to agree; empty if no approval is needed. */
   readonly agree: readonly string[];
@@ -34,8 +35,8 @@ interface Site {
 }
 
 export function updateStepsOf(plan: UpdatePlan, site: Site): UpdateSteps {
-  const byHand = plan.steps.filter(({ nodes }) => nodes !== undefined);
-  const parts = plan.steps.filter(({ nodes, commands }) => nodes === undefined && commands.length > 0);
+  const byHand = plan.steps.filter(({ nodes }) => nodes !== undefined || lineOf(plan) !== undefined);
+  const parts = plan.steps.filter((step) => !byHand.includes(step) && step.commands.length > 0);
   const settings = plan.steps.filter((step) => !byHand.includes(step) && !parts.includes(step));
   const notices = noticesOf(plan, parts, site);
   const agree = [
@@ -75,6 +76,8 @@ export function whyNotUpdate(
     return no(
       `its bundle is not verified: ${why}. Once you know its checksum from another source: nightshift release confirm ${version} --sha256 SUM --reason '…'`,
     );
+  if (state === 'announced' && release.level === 'pre-release')
+    return no('its bundle was not fetched; for a pre-release, that needs `announcements.preReleases: true`');
   if (state !== 'verified') return no(`its bundle is not available: ${why}`);
   if (bundle?.delivered === undefined)
     return no(

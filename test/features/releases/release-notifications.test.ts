@@ -94,7 +94,7 @@ describe('the mail about a release', () => {
         '  tell      nobody',
         '  read      release notes: https://downloads.ai-factory.example/docs/release-notes-2.4.0.html',
         '  read      upgrade guide: https://downloads.ai-factory.example/upgrade-guide/2.4.0',
-        '  assumed   2.4 is a new series, and its announcement names components but not OpenStack, which probably stays as it is.',
+        '  assumed   2.4 is a new series, but no announcement names OpenStack, which probably stays as it is.',
         '',
         'Its upgrade guide says that no manual steps are required.',
         '',

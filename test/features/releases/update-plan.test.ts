@@ -54,7 +54,7 @@ describe('components', () => {
       from: '25.1.5',
       to: '25.2.0',
       names: [],
-      change: ['openstack', 'paas', 'guest-images'],
+      change: ['paas', 'guest-images'],
     },
     { what: 'a major', from: '2.4.0', to: '3.0.0', names: [], change: ['openstack', 'paas', 'guest-images'] },
     {
@@ -76,12 +76,18 @@ describe('components', () => {
     expect(componentsOf(release, { inventory: installed(from) })).toEqual(change);
   });
 
+  it('a maintenance window that a skipped release asks for is still needed', () => {
+    const release = verified({ version: '2.4.1' });
+    const cases = [release, verified({ version: '2.4.0', maintenanceWindow: true })];
+    expect(plan(release, { cases }).downtime.worst).toBe('maintenance-window');
+  });
+
   it('a node OS release without a bundle only changes the nodes', () => {
     const release = caseOf(unlinked({ version: '2.4.1', nodeOs: true, components: [] }));
     expect(componentsOf(release, { inventory: installed('2.4.0') })).toEqual(['node-os']);
   });
 
-  it('components of a skipped release change, too, but not those of a withdrawn one', () => {
+  it('components of a skipped release change, too, even if it was withdrawn', () => {
     const skipped = caseOf(announced({ version: '2.4.1', components: ['node-os'] }));
     const withdrawn = caseOf(
       announced({ version: '2.4.2', components: ['management-cluster'] }),
@@ -89,7 +95,7 @@ describe('components', () => {
     );
     const release = verified({ version: '2.4.3', components: [] });
     const request = { cases: [release, skipped, withdrawn], inventory: installed('2.4.0') };
-    expect(componentsOf(release, request)).toEqual(['paas', 'guest-images', 'node-os']);
+    expect(componentsOf(release, request)).toEqual(['management-cluster', 'paas', 'guest-images', 'node-os']);
     expect(plan(release, request).skipped.map(({ version, state }) => [version, state])).toEqual([
       ['2.4.1', 'announced'],
       ['2.4.2', 'withdrawn'],
@@ -241,7 +247,7 @@ describe('approval is needed', () => {
       'it skips releases',
       verified(),
       { cases: [caseOf(announced({ version: '2.3.10' }))] },
-      /guides have to be read, too: 2\.3\.10; no guide is known for 2\.3\.10$/,
+      /^it skips 2\.3\.10, for which no upgrade guide is known$/,
     ],
   ])('when %s', (_when, release, over, why) => {
     expect(plan(release, over).approval).toEqual([expect.stringMatching(why)]);

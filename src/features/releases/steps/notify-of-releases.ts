@@ -1,7 +1,7 @@
 /** Plans each release and mails operators about it: one mail for each event, across all runs. */
 import type { Context, StepScope } from '../../../context.ts';
 import { mergeNotification } from '../merge-announcements.ts';
-import { installedFor } from '../needed-releases.ts';
+import { installedFor, isUnwantedPreRelease } from '../needed-releases.ts';
 import { notificationDue } from '../release-notifications.ts';
 import { RELEASES, type ReleaseRecord, releaseKey } from '../release-record.ts';
 import type { ReleaseSite } from '../release-site.ts';
@@ -40,6 +40,7 @@ async function tellOf(
   }: { readonly known: ReleaseRecord; readonly facts: PlanFacts; readonly site: ReleaseSite },
 ): Promise<{ readonly release: ReleaseRecord; readonly mail?: SentNotification }> {
   const { release, plan } = await planRelease(scope, known, facts);
+  if (isUnwantedPreRelease(release, facts)) return { release };
   const installed = installedFor(release, facts);
   const { zone = 'UTC', operators } = ctx;
   const now = scope.now();

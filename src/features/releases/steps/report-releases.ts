@@ -78,8 +78,8 @@ function headlineOf({ mails, kinds, news }: Reading, told: readonly SentNotifica
   const passed = (kinds.ignore ?? 0) + (kinds.reject ?? 0);
   const parts = [
     `${formatCount(mails, 'announcement')} read`,
-    `${formatCount(news.length, 'thing')} that ${news.length === 1 ? 'was' : 'were'} not known`,
+    news.length === 0 ? 'nothing new' : formatCount(news.length, 'change'),
     `${formatCount(told.length, 'mail')} to operators`,
   ];
-  return `${parts.join(', ')}.${passed > 0 ? ` ${passed} of them ${passed === 1 ? 'tells' : 'tell'} of no release.` : ''}`;
+  return `${parts.join(', ')}.${passed > 0 ? ` ${passed} ignored or rejected.` : ''}`;
 }

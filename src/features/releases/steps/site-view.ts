@@ -23,5 +23,10 @@ export async function siteViewOf({ table }: Pick<StepScope, 'table'>, site: Rele
   const cases = [...(await table(RELEASES).all<ReleaseRecord>()).values()];
   const updates = [...(await table(RELEASE_UPDATES).all<UpdateProgress>()).values()];
   const names = await site.names();
-  return { cases, inventory: withUpdates(await site.inventory(), updates, names), names };
+  return {
+    cases,
+    inventory: withUpdates(await site.inventory(), updates, names),
+    names,
+    preReleases: site.preReleases,
+  };
 }

@@ -8,7 +8,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -34,6 +34,9 @@ const LOCKED = 75;
 /** Connection name of processes that are leaving, so that two of them do not wait for each other. */
 const LEAVING = 'nightshift-leaving';
 
+/** Redis has no setting for the permissions of its files. */
+const WITH_PRIVATE_FILES = ['/bin/sh', '-c', 'umask 077 && exec "$@"', 'sh'];
+
 const FOLDERS = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin', '/usr/sbin', '/usr/local/bin'];
 
 const starting = new Map<string, Promise<string>>();
@@ -56,18 +59,18 @@ export function ensurePrivateRedis(place: PrivateRedisOptions): Promise<string> 
 async function findOrStart(place: PrivateRedisOptions, socket: string): Promise<string> {
   if (await isReady(socket)) return socket;
   const dir = join(resolve(place.stateDir), 'redis');
-  mkdirSync(dir, { recursive: true });
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
   const deadline = performance.now() + READY_WITHIN_MS;
   let server: ChildProcess | undefined;
   let startAt = 0;
   while (!(await isReady(socket))) {
     const locked = server?.exitCode === LOCKED;
     if (server !== undefined && !locked && hasEnded(server)) {
-      throw new RefusedError(`the private Redis does not start; see ${join(dir, 'redis.log')}`);
+      throw new RefusedError(`the private Redis does not start; ${whereToLook(dir)}`);
     }
     if (performance.now() > deadline) {
       throw new RefusedError(
-        `the private Redis has not responded for ${READY_WITHIN_MS / 1000} s${locked ? ', although one is running' : ''}; see ${join(dir, 'redis.log')}`,
+        `the private Redis has not responded for ${READY_WITHIN_MS / 1000} s${locked ? ', although one is running' : ''}; ${whereToLook(dir)}`,
       );
     }
     if (server === undefined || (locked && performance.now() > startAt)) {
@@ -79,8 +82,13 @@ async function findOrStart(place: PrivateRedisOptions, socket: string): Promise<
   return socket;
 }
 
+/** On a full disk, the server cannot log why it ended. */
+function whereToLook(dir: string): string {
+  return statfsSync(dir).bavail === 0 ? `the disk of ${dir} is full` : `see ${join(dir, 'redis.log')}`;
+}
+
 async function start(place: PrivateRedisOptions, dir: string): Promise<ChildProcess> {
-  const log = openSync(join(dir, 'redis.log'), 'a');
+  const log = openSync(join(dir, 'redis.log'), 'a', 0o600);
   const durable = place.volatile
     ? ['--appendonly', 'no']
     : ['--appendonly', 'yes', '--appendfsync', 'always'];
@@ -93,6 +101,7 @@ async function start(place: PrivateRedisOptions, dir: string): Promise<ChildProc
       `${LOCKED}`,
       join(dir, 'lock'),
       ...(place.volatile ? ['setpriv', '--pdeathsig', 'KILL', '--'] : []),
+      ...WITH_PRIVATE_FILES,
       await findServer(),
     ].concat(
       ['--port', '0', '--unixsocket', socketOf(place), '--unixsocketperm', '700', '--dir', dir, '--save', ''],

@@ -1,12 +1,16 @@
-/** Connections to Redis: the server in `REDIS_URL`, or a private one. Its configuration is checked before use. */
+/** Connections to Redis: the server or Sentinels in `redis.url`, or a private server. It is checked before use. */
 import { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
 import { RefusedError } from './errors.ts';
 import { ensurePrivateRedis, leavePrivateRedis } from './private-redis.ts';
+import { addressOptions, formatAddress } from './redis-address.ts';
+import { parseInfo, type RedisInfo, storageProblems, unmetRequirements } from './redis-requirements.ts';
 
 export interface RedisPlace {
   /** `redis://…`, `rediss://…` or a socket path. Default: a private server in `stateDir`. */
   readonly url?: string | undefined;
+  /** The certificate authorities for `rediss://…`, as PEM. Default: those of Node. */
+  readonly ca?: readonly string[] | undefined;
   readonly stateDir: string;
   /** Accept a Redis without persistence: for rehearsals and tests only. */
   readonly volatile?: true;
@@ -16,6 +20,12 @@ export interface RedisPlace {
 export interface RedisAccess {
   /** Which Redis this is, for people, without its password. */
   readonly name: string;
+  /** Whether only this machine can reach it. */
+  readonly isPrivate: boolean;
+  /** A risk in its settings that is no reason to refuse it. */
+  readonly warning: string | undefined;
+  /** Why the server behind one of its connections does not store runs reliably now; undefined if it does. */
+  problemOf(connection: Redis): Promise<string | undefined>;
   /** Opens a connection, which waits while Redis is down. The caller closes it. */
   connect(): Redis;
   /** Stops reconnecting, and stops the private server if no other process uses it. */
@@ -29,10 +39,15 @@ const FIRST_REPLY_MS = 10_000;
 export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
   const socket = place.url === undefined ? await ensurePrivateRedis(place) : undefined;
   const address = socket ?? place.url ?? '';
+  const name = socket === undefined ? formatAddress(address) : `private, on ${socket}`;
+  const options = addressOptions(address, place.ca);
   let closed = false;
   const connect = (): Redis => {
     const redis = new Redis(address, {
+      ...options,
       maxRetriesPerRequest: null,
+      // After a failover behind a proxy, open connections still lead to the former primary.
+      reconnectOnError: ({ message }) => /(^| -)READONLY /.test(message),
       // Whichever process notices first restarts a private server that died. BullMQ duplicates connections
       // with this option, so reconnecting must stop when the access is closed.
       retryStrategy: (tries: number) => {
@@ -45,13 +60,25 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
     return redis;
   };
   const first = connect();
+  let warning: string | undefined;
   try {
-    await assertReliable(first, place);
+    const unmet = unmetRequirements(await readInfo(first, name), place);
+    if (unmet.length > 0) throw new RefusedError(`Redis ${name} cannot be used: ${unmet.join('; ')}`);
+    if (socket === undefined) warning = await fsyncWarning(first, name);
   } finally {
     first.disconnect();
   }
   return {
-    name: socket === undefined ? withoutPassword(place.url ?? '') : `private, on ${socket}`,
+    name,
+    isPrivate: socket !== undefined,
+    warning,
+    async problemOf(connection) {
+      const info = parseInfo(await connection.info());
+      const problems = [...unmetRequirements(info, place), ...storageProblems(info)];
+      return problems.length === 0
+        ? undefined
+        : `Redis ${name} does not store runs reliably: ${problems.join('; ')}`;
+    },
     connect,
     close: async () => {
       closed = true;
@@ -60,51 +87,41 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
   };
 }
 
-/** Checks version, role, eviction policy and append-only file, and reports all problems at once. */
-async function assertReliable(redis: Redis, place: RedisPlace): Promise<void> {
-  const info = await readInfo(redis, place);
-  const version = info.redis_version ?? '0';
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const problems = [
-    major > 6 || (major === 6 && minor >= 2) ? '' : `it is version ${version}; 6.2 or newer is needed`,
-    info.role === 'master' ? '' : 'it is a replica; a primary is needed',
-    info.maxmemory_policy === 'noeviction'
-      ? ''
-      : `maxmemory-policy is ${info.maxmemory_policy}, so it may drop data; set it to noeviction`,
-    info.aof_enabled === '1' || place.volatile
-      ? ''
-      : 'appendonly is off, so a crash loses runs; set appendonly yes',
-  ].filter((problem) => problem !== '');
-  if (problems.length > 0) {
-    throw new RefusedError(
-      `Redis ${withoutPassword(place.url ?? '(private)')} cannot be used: ${problems.join('; ')}`,
-    );
-  }
+/** Undefined if every write reaches the disk at once, or if CONFIG is forbidden, as in many managed services. */
+async function fsyncWarning(redis: Redis, name: string): Promise<string | undefined> {
+  const [, policy = 'always'] = (await redis.config('GET', 'appendfsync').catch(() => [])) as string[];
+  if (policy === 'always') return undefined;
+  return `Redis ${name} has appendfsync ${policy}, so a power cut loses its last writes and stops all runs until an operator decides; set appendfsync always`;
 }
 
 /** The output of INFO. Throws `RefusedError` if there is none. */
-async function readInfo(redis: Redis, place: RedisPlace): Promise<Record<string, string | undefined>> {
-  const name = withoutPassword(place.url ?? '(private)');
+async function readInfo(redis: Redis, name: string): Promise<RedisInfo> {
   let why = 'no reply';
+  // More precise than the error that follows it, which calls all Sentinels unreachable.
+  let sentinelProblem: string | undefined;
+  redis.on('sentinelError', (error: unknown) => {
+    sentinelProblem = messageOf(error).replace(
+      'got an invalid reply: null',
+      'it knows no primary of this name',
+    );
+  });
   redis.on('error', (error) => {
-    why = messageOf(error);
+    why = sentinelProblem ?? messageOf(error);
   });
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
-    late.reject(new RefusedError(`Redis ${name} cannot be reached: ${why}`));
+    const next = /self.signed|unable to (verify|get)/.test(why)
+      ? '; name its certificate authority in redis.ca'
+      : '';
+    late.reject(new RefusedError(`Redis ${name} cannot be reached: ${why}${next}`));
   }, FIRST_REPLY_MS);
   const refused = (error: unknown): never => {
     const next = 'check the user and password in redis.url, and the permissions of that user';
     throw new RefusedError(`Redis ${name} denies access (${messageOf(error)}): ${next}`);
   };
   try {
-    const info = await Promise.race([redis.info().catch(refused), late.promise]);
-    return Object.fromEntries(info.split('\r\n').map((line) => line.split(':', 2)));
+    return parseInfo(await Promise.race([redis.info().catch(refused), late.promise]));
   } finally {
     clearTimeout(timer);
   }
-}
-
-function withoutPassword(url: string): string {
-  return url.replace(/\/\/.*@/, '//').replace(/\?.*/, '');
 }

@@ -1,0 +1,59 @@
+/** The requirements for a Redis server, checked against its answer to INFO. Pure. */
+
+export type RedisInfo = Readonly<Record<string, string | undefined>>;
+
+const SUPPORTED = 'use Redis 6.2 to 8 or Valkey';
+
+/** Other products that report a version of Redis, by a field of INFO that only they have. */
+const OTHER_PRODUCTS = {
+  dragonfly_version: 'Dragonfly',
+  garnet_version: 'Garnet',
+  kvrocks_version: 'Kvrocks',
+  mvcc_depth: 'KeyDB',
+};
+
+export function parseInfo(text: string): RedisInfo {
+  return Object.fromEntries(text.split('\r\n').map((line) => line.split(':', 2)));
+}
+
+/** Why runs must not be stored on this server. `volatile`: it need not keep them across a restart. */
+export function unmetRequirements(info: RedisInfo, { volatile }: { readonly volatile?: true }): string[] {
+  const unsupported = unsupportedProduct(info) ?? unsupportedMode(info);
+  if (unsupported !== undefined) return [unsupported];
+  return [
+    info.role !== 'master' && 'it is a replica; a primary is needed',
+    info.maxmemory_policy !== 'noeviction' &&
+      `maxmemory-policy is ${info.maxmemory_policy}, so it may drop data; set it to noeviction`,
+    info.aof_enabled !== '1' && !volatile && 'appendonly is off, so a crash loses runs; set appendonly yes',
+  ].filter((problem) => problem !== false);
+}
+
+/** Why the server refuses writes at the moment. It can still be read. */
+export function storageProblems(info: RedisInfo): string[] {
+  const limit = Number(info.maxmemory ?? 0);
+  const used = Number(info.used_memory) - Number(info.mem_not_counted_for_evict ?? 0);
+  return [
+    limit > 0 && used > limit && `it is out of memory; raise maxmemory, which is ${info.maxmemory_human}`,
+    info.aof_last_write_status === 'err' &&
+      'it cannot write its append-only file; check whether its disk is full',
+  ].filter((problem) => problem !== false);
+}
+
+function unsupportedProduct(info: RedisInfo): string | undefined {
+  const product =
+    Object.entries(OTHER_PRODUCTS).find(([field]) => field in info)?.[1] ?? info.server_name ?? 'redis';
+  if (product === 'valkey') return undefined;
+  if (product !== 'redis') return `it is ${product}, which is not supported; ${SUPPORTED}`;
+  if (info.redis_version === undefined) return `it does not report a version of Redis; ${SUPPORTED}`;
+  const [major = 0, minor = 0] = info.redis_version.split('.').map(Number);
+  const isSupported = major === 6 ? minor >= 2 : major === 7 || major === 8;
+  return isSupported ? undefined : `it is Redis ${info.redis_version}, which is not supported; ${SUPPORTED}`;
+}
+
+function unsupportedMode(info: RedisInfo): string | undefined {
+  if (info.cluster_enabled === '1')
+    return 'it is a node of a Redis Cluster, which is not supported; use a single primary, with Sentinel for failover';
+  if (info.sentinel_masters === undefined) return undefined;
+  const only = info.sentinel_masters === '1' ? /^name=([^,]+)/.exec(info.master0 ?? '')?.[1] : undefined;
+  return `it is a Sentinel; add the name of the primary to redis.url: ?sentinel=${only ?? 'NAME'}`;
+}

@@ -55,7 +55,7 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
   const log = createLog({ secrets, ...(logTo && { destination: logTo }) });
   const idle = () => Promise.reject(new Error('this command cannot execute runs'));
   const engine = await Engine.open<Clients>({
-    redis: await reachRedis({ url: redisUrl, stateDir }, log),
+    redis: await reachRedis({ url: redisUrl, ca: settings.redisCa, stateDir }, log),
     stateDir,
     jobs: new Map(),
     clientsFor: idle,

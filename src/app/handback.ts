@@ -8,10 +8,10 @@ export function handbackIn(dir: string): Handback {
   const fileOf = (subject: string): string => join(dir, `${subject.replaceAll(/[^\w.-]+/g, '-')}.txt`);
   return {
     async write(subject, lines) {
-      await mkdir(dir, { recursive: true });
+      await mkdir(dir, { recursive: true, mode: 0o700 });
       const file = fileOf(subject);
       const temporary = `${file}.${process.pid}`;
-      const handle = await open(temporary, 'w', 0o640);
+      const handle = await open(temporary, 'w', 0o600);
       try {
         await handle.writeFile(`${lines.join('\n')}\n`);
         await handle.sync();

@@ -28,6 +28,8 @@ import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
 import { redactor } from './redact.ts';
+import { connectionErrorLogger, redisAuthorities, redisCheckTask } from './redis-connection.ts';
+import { prepareStateDirectory } from './state-directory.ts';
 
 export interface Installation {
   readonly config: Config;
@@ -65,13 +67,14 @@ export async function openInstallation({
   isDaemon = false,
 }: OpenOptions = {}): Promise<Installation> {
   const config = await checkConfig(path, { forDaemon: isDaemon });
+  prepareStateDirectory(config);
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : await siteJobs(config.jobsDir);
   const jobs = new Map([...(await ownJobs()), ...siteRegistry]);
   const clients = openClients(config, secrets, clock && (() => clock.now()));
   const { stateDir } = config;
-  const redis = await reachRedis({ url: config.redis.url?.reveal(), stateDir }, log);
+  const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
   const operators = operatorsOf(config);
   const redact = redactor(secrets);
@@ -110,7 +113,11 @@ export async function openInstallation({
     concurrency: config.engine.concurrency,
     timings: config.engine,
     keep: config.keep,
-    periodicTasks: [...heartbeatTasks(config, daemon, log), ...announcementTrigger.periodicTasks],
+    periodicTasks: [
+      redisCheckTask(redis, () => engine.redisProblem(), log),
+      ...heartbeatTasks(config, daemon, log),
+      ...announcementTrigger.periodicTasks,
+    ],
     ...(clock === undefined ? {} : { clock }),
   });
   return {
@@ -181,10 +188,13 @@ function longWaitsOf({ jobs }: Config): Record<string, number> {
 }
 
 /** Throws `RedisAway`. */
-export async function reachRedis(place: Omit<RedisPlace, 'onError'>, log: DaemonLog): Promise<RedisAccess> {
-  const onError = (error: Error): void => log.debug('Redis is away', { why: error.message });
+export async function reachRedis(
+  place: Pick<RedisPlace, 'url' | 'stateDir'> & { readonly ca: string | undefined },
+  log: DaemonLog,
+): Promise<RedisAccess> {
+  const onError = connectionErrorLogger(log);
   try {
-    return await openRedis({ ...place, onError });
+    return await openRedis({ ...place, ca: redisAuthorities(place.url, place.ca), onError });
   } catch (error) {
     throw new RedisAway(messageOf(error), { cause: error });
   }

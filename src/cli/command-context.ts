@@ -1,5 +1,5 @@
 /** Context of a command: the opened installation or Redis, the terminal, and the user. Always closed again. */
-import { userInfo } from 'node:os';
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { checkConfig } from '../app/check-config.ts';
@@ -8,6 +8,7 @@ import { type Installation, openInstallation } from '../app/installation.ts';
 import { messageOf } from '../common/errors.ts';
 import { formatCount } from '../common/format.ts';
 import { ConfigError } from '../config/read-config.ts';
+import { userName } from '../config/state.ts';
 import type { Access as EngineAccess } from '../engine/redis-trust.ts';
 import { renderLogLine } from '../operator-actions/format-log.ts';
 import { EXIT } from './exit-codes.ts';
@@ -170,5 +171,5 @@ let rememberedUser: string | undefined;
 
 /** The person at the command line, for the audit log. */
 export function currentUser(): string {
-  return rememberedUser ?? process.env.SUDO_USER ?? userInfo().username;
+  return rememberedUser ?? process.env.SUDO_USER ?? userName(process.getuid?.() ?? 0);
 }

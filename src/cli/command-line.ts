@@ -16,6 +16,7 @@ import { registerExemptionCommands } from './exemption-commands.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
+import { registerHealthCommand } from './health-command.ts';
 import { registerMailCommands } from './mail-commands.ts';
 import { registerPersonCommands } from './person-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
@@ -59,6 +60,7 @@ function commandLine(): Command {
     ['Holds and exceptions:', registerExemptionCommands],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
+    ['Installation:', registerHealthCommand],
     ['Installation:', registerPersonCommands],
   ] as const) {
     program.commandsGroup(group);

@@ -41,7 +41,7 @@ export async function followRun(
     const run = await engine.runs.get(id);
     if (run === undefined) throw new Error(`run ${id} no longer exists`);
     for (;;) {
-      const chunk = engine.logs.read(id, next, CHUNK_BYTES);
+      const chunk = await engine.logs.readMerged(id, next, CHUNK_BYTES);
       if (chunk.text.length === 0) break;
       next = chunk.next;
       const lines = (rest + decoder.decode(chunk.text, { stream: true })).split('\n');

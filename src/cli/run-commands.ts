@@ -87,7 +87,7 @@ async function resume(
     terminal.print(...formatReception(daemons, engine));
     return leaveToDaemon(context, id, { daemons });
   }
-  const from = engine.logs.read(id, 0, 0).size;
+  const { size: from } = await engine.logs.readMerged(id, 0, 0);
   let installation: Installation;
   try {
     installation = await openInstallationForCommand(common, terminal);

@@ -18,7 +18,7 @@ export function mailFolder(
       const file = join(dir, `${id.toWellFormed().replaceAll(/[^\w.@~+=-]/gu, encodeURIComponent)}.eml`);
       const unfinished = join(dir, `.${randomUUID()}.unfinished`);
       try {
-        await mkdir(dir, { recursive: true });
+        await mkdir(dir, { recursive: true, mode: 0o700 });
         await writeFile(unfinished, bytes, { flush: true });
         await rename(unfinished, file);
       } catch (cause) {

@@ -19,6 +19,8 @@ export interface ControlSettings {
   readonly stateDir: string;
   /** Default: the private Redis in the state directory. */
   readonly redisUrl: string | undefined;
+  /** The file with the certificate authority of that Redis. */
+  readonly redisCa: string | undefined;
   readonly timezone: string;
   readonly jobsDir: string | undefined;
   /** The raw configuration, as far as it can be read. */
@@ -60,12 +62,14 @@ export async function readControlSettings(options: {
   const isRecorded = connection !== undefined && faults.every(({ path }) => path[0] === 'redis');
   if (faults.length > 0 && !isRecorded) throw unclear(faults);
 
+  const redisCa = valueIn(valueIn(data, 'redis'), 'ca');
   const jobsDir = valueIn(data, 'jobsDir');
   return {
     file,
     data,
     stateDir: state.path,
     redisUrl: read.value === undefined ? (connection?.redis ?? undefined) : read.value.redis.url?.reveal(),
+    redisCa: typeof redisCa === 'string' ? locate(redisCa, site) : undefined,
     timezone: (await parse(timezoneSchema(site), data)).value?.timezone ?? 'UTC',
     jobsDir: typeof jobsDir === 'string' ? locate(jobsDir, site) : undefined,
     notes: [...formatState(state, bases), ...formatIgnoredVariables(options.env, env, state)],

@@ -113,7 +113,8 @@ function urlFault(given: string, protocols: readonly string[]): string | undefin
   const forms = protocols.map((protocol) => `${protocol}//…`).join(' or ');
   if (!url || !protocols.includes(url.protocol))
     return `${quoteValue(given)} is not a valid URL of the form ${forms}`;
-  return url.password === '' ? undefined : 'contains a password, which does not belong in this file';
+  const hasPassword = url.password !== '' || url.searchParams.has('sentinel_password');
+  return hasPassword ? 'contains a password, which does not belong in this file' : undefined;
 }
 
 function isAddress(text: string): boolean {

@@ -49,7 +49,7 @@ export function configSchema(site: Site) {
     windows: z.record(z.string(), WindowSchema).default({}),
     operators: operatorsSchema(site).prefault({}),
     heartbeat: heartbeatSchema(site).optional(),
-    redis: z.strictObject({ url: redisUrl(site) }).prefault({}),
+    redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
     jobsDir: path(site).optional(),
     mailTemplates: path(site).optional(),
@@ -168,9 +168,11 @@ function heartbeatSchema(site: Site) {
   });
 }
 
+export const Listen = text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460');
+
 function httpSchema(site: Site) {
   const keys = z.strictObject({
-    listen: text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460'),
+    listen: Listen,
     tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
     insecure: z.boolean().default(false),
     tokens: z
@@ -236,6 +238,15 @@ function kubernetesSchema(site: Site) {
 }
 
 /** Default: the environment variable `REDIS_URL`, as in other programs. */
+function redisSchema(site: Site) {
+  return z
+    .strictObject({ url: redisUrl(site), ca: file(site).optional() })
+    .superRefine(({ url, ca }, ctx) => {
+      if (ca === undefined || url?.reveal().startsWith('rediss:')) return;
+      ctx.addIssue({ code: 'custom', path: ['ca'], message: 'requires an encrypted url: rediss://…' });
+    });
+}
+
 function redisUrl(site: Site) {
   const url = secret(site, form.redisFault).refine((given) => form.isRedis(given.reveal()), {
     error: 'does not refer to a valid redis://… URL',

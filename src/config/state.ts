@@ -154,7 +154,8 @@ export function ownerOf(stateDir: string): { readonly uid: number; readonly gid:
   return undefined;
 }
 
-function userName(uid: number): string {
+/** The name of a user, or `#UID` for one without a name, as in many containers. */
+export function userName(uid: number): string {
   try {
     return uid === process.getuid?.()
       ? userInfo().username

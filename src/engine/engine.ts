@@ -28,6 +28,7 @@ import { RunLogs } from './run-log.ts';
 import { RunQueue } from './run-queue.ts';
 import { isOver, Runs } from './runs.ts';
 import { type CallScript, scriptsOn } from './scripts.ts';
+import { SharedLogs } from './shared-log.ts';
 import { collectStats, type Stats } from './stats.ts';
 import { Worker } from './worker.ts';
 
@@ -152,7 +153,8 @@ export class Engine<Clients extends object = object> {
     this.#call = options.around?.(call) ?? call;
     this.runs = new Runs(this.#redis, this.#prefix);
     const { redact = (text) => text } = options;
-    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact);
+    const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
+    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact, { shared, log: options.log });
     this.#worker = new Worker({
       node: this.#node,
       call: this.#call,
@@ -297,6 +299,11 @@ export class Engine<Clients extends object = object> {
     return this.#housekeeping.unhealthyReason;
   }
 
+  /** Why Redis does not store runs reliably at the moment; undefined if it does. */
+  redisProblem(): Promise<string | undefined> {
+    return this.#options.redis.problemOf(this.#redis);
+  }
+
   /** Unique id of this process. */
   get node(): string {
     return this.#node;
@@ -359,6 +366,7 @@ export class Engine<Clients extends object = object> {
 
   /** Starts executing runs, until `close`. */
   async start(): Promise<void> {
+    void this.logs.shareBacklog();
     await this.#housekeeping.start(() => this.#runQueue.listen());
   }
 

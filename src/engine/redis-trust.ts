@@ -118,7 +118,9 @@ export class RedisTrust {
       const saved = this.#saved();
       if (saved?.epoch === this.#epoch && saved.seq >= this.#seq) return;
       const next = `${this.#file}.${process.pid}`;
-      writeFileSync(next, JSON.stringify({ epoch: this.#epoch, seq: this.#seq } satisfies Mark));
+      writeFileSync(next, JSON.stringify({ epoch: this.#epoch, seq: this.#seq } satisfies Mark), {
+        mode: 0o600,
+      });
       renameSync(next, this.#file);
     });
   }

@@ -14,6 +14,7 @@ export type ScriptName =
   | 'accept-redis'
   | 'amend-journal'
   | 'answer-question'
+  | 'append-log'
   | 'begin-step'
   | 'cancel'
   | 'acquire-run'
@@ -21,6 +22,7 @@ export type ScriptName =
   | 'end-run'
   | 'finish-step'
   | 'forget-instants'
+  | 'forget-log'
   | 'forget-mails'
   | 'forget-runs'
   | 'give-back-mails'
@@ -52,8 +54,9 @@ export type CallScript = (name: ScriptName, args: object, blob?: Buffer) => Prom
 
 type Script = (prefix: string, args: string, blob?: Buffer) => Promise<unknown[]>;
 
-/** Errors of a Redis that is temporarily unavailable; it has written nothing. */
-const TEMPORARY_ERROR = /^(READONLY|OOM|MISCONF|LOADING|BUSY|NOREPLICAS|MASTERDOWN|CLUSTERDOWN|TRYAGAIN)\b/;
+/** Errors of a Redis that is temporarily unavailable; it has written nothing. Redis 6.2 wraps them. */
+const TEMPORARY_ERROR =
+  /^(ERR Error running script .* -)?(READONLY|OOM|MISCONF|LOADING|BUSY|NOREPLICAS|MASTERDOWN|CLUSTERDOWN|TRYAGAIN)\b/;
 const RETRY_MS = 250;
 /** How JSON escapes an unpaired surrogate; complete pairs are not escaped. */
 const UNPAIRED_SURROGATE = '\\ud';

@@ -159,7 +159,11 @@ export class Worker<Clients extends object> {
     const lease = this.#leaseOf(run, acquiredAt, () => execution);
     const execution: Execution = new Execution(run, {
       lease,
-      call: (name, args, blob) => call(name, { run: run.id, fence: run.fence, ...args }, blob),
+      call: async (name, args, blob) => {
+        // Whoever sees the new state, on any machine, also sees the lines that led to it.
+        if (name === 'end-run' || name === 'park-run') await logs.share(run.id);
+        return call(name, { run: run.id, fence: run.fence, ...args }, blob);
+      },
       redis,
       prefix,
       mailHost,

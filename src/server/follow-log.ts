@@ -3,9 +3,9 @@
  * a client that reconnects with `Last-Event-ID` misses no line and gets none twice.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isOver, type RunState } from '../engine/runs.ts';
+import { isOver } from '../engine/runs.ts';
 import type { ServerContext } from './context.ts';
-import { RedisAway } from './redis-timeout.ts';
+import { resultIfAvailable } from './redis-timeout.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const RECONNECT_MS = 1000;
@@ -21,22 +21,24 @@ export interface FollowLogOptions {
 
 /** Ends with an event `end` when the run is over; without one when the server closes or the client disconnects. */
 export async function* followLog(
-  context: ServerContext,
+  { engine, ask, limits }: ServerContext,
   { run, from, signal }: FollowLogOptions,
 ): AsyncGenerator<string> {
-  const { heartbeatMs, pollMs } = context.limits;
+  const { heartbeatMs, pollMs } = limits;
   yield `retry: ${RECONNECT_MS}\n\n`;
   let sentAt = performance.now();
   let at = from;
   let pending = Buffer.alloc(0);
   while (!signal.aborted) {
     // Reads the state before the log, so that every line is sent before the event `end`.
-    const state = await stateOf(context, run);
-    const over = state !== undefined && isOver(state);
+    const state = await resultIfAvailable(ask(() => engine.runs.state(run)));
+    let over = state !== undefined && isOver(state);
     for (;;) {
-      const { text } = context.engine.logs.read(run, at + pending.length, CHUNK_BYTES);
-      if (text.length === 0 || signal.aborted) break;
-      pending = Buffer.concat([pending, text]);
+      const start = at + pending.length;
+      const chunk = await resultIfAvailable(ask(() => engine.logs.readMerged(run, start, CHUNK_BYTES)));
+      over &&= chunk !== undefined;
+      if (chunk === undefined || chunk.text.length === 0 || signal.aborted) break;
+      pending = Buffer.concat([pending, chunk.text]);
       const complete = pending.lastIndexOf(NEWLINE) + 1;
       if (complete === 0) continue;
       yield eventsOf(pending.subarray(0, complete), at);
@@ -53,16 +55,6 @@ export async function* followLog(
       sentAt = performance.now();
     }
     await sleep(pollMs, undefined, { signal }).catch(() => {});
-  }
-}
-
-/** Undefined while Redis is unavailable: the log may still grow. */
-async function stateOf({ engine, ask }: ServerContext, run: string): Promise<RunState | undefined> {
-  try {
-    return await ask(() => engine.runs.state(run));
-  } catch (error) {
-    if (error instanceof RedisAway) return undefined;
-    throw error;
   }
 }
 

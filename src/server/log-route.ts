@@ -73,8 +73,7 @@ export function addLogRoute(app: App, context: ServerContext): void {
     url: '/api/v1/runs/:id/log',
     schema: {
       operationId: 'getRunLog',
-      summary:
-        'Read the log of a run as far as it ran on this machine, or follow it (Accept: text/event-stream)',
+      summary: 'Read the log of a run, or follow it (Accept: text/event-stream)',
       params: RunParams,
       headers: LogHeaders,
       response: {
@@ -88,7 +87,7 @@ export function addLogRoute(app: App, context: ServerContext): void {
       const { id } = request.params;
       const state = isValidRunId(id) ? await ask(() => engine.runs.state(id)) : undefined;
       if (state === undefined) throw runNotFound(engine, id);
-      const { size } = engine.logs.read(id, 0, 0);
+      const { size } = await ask(() => engine.logs.readMerged(id, 0, 0));
       reply.header('vary', 'accept');
 
       if (request.headers.accept?.includes(EVENTS)) {
@@ -118,7 +117,7 @@ async function* bytesOf(
   { start, end }: ByteRange,
 ): AsyncGenerator<Buffer> {
   for (let at = start; at < end; ) {
-    const { text, next } = engine.logs.read(run, at, Math.min(CHUNK_BYTES, end - at));
+    const { text, next } = await engine.logs.readMerged(run, at, Math.min(CHUNK_BYTES, end - at));
     if (text.length === 0) return;
     yield text;
     at = next;

@@ -60,7 +60,8 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
       response: { 200: READY, ...ERROR_RESPONSES },
     },
     handler: async () => {
-      await ask(() => engine.control.mode());
+      const problem = await ask(() => engine.redisProblem());
+      if (problem !== undefined) throw new Problem('unavailable', problem);
       if (engine.doubt !== undefined) throw new Problem('unavailable', engine.doubt);
       if (engine.leaving) throw new Problem('unavailable', 'This daemon is shutting down');
       const { schedulesHeld } = engine;

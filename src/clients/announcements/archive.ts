@@ -105,7 +105,7 @@ function withLaterStart(place: ReadPosition): ReadPosition {
 
 /** Writes the unpacked archive to the file atomically. Returns its digest. */
 async function keep({ body }: StreamedResponse, file: string): Promise<string> {
-  await mkdir(dirname(file), { recursive: true });
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const temporary = `${file}.${randomUUID()}.part`;
   const hash = createHash('sha256');
   const handle = await open(temporary, 'wx', 0o600);

@@ -38,6 +38,6 @@ export function addPages(app: App, context: ServerContext): void {
     ...page,
     url: '/runs/:id',
     handler: async ({ params }, reply) =>
-      send(reply, 'run', runPage(await findRun(context, params.id), context, new Date())),
+      send(reply, 'run', await runPage(await findRun(context, params.id), context, new Date())),
   });
 }

@@ -16,7 +16,7 @@ const LOG_LINES = 50;
 /** How much of the end of the log is read for them. */
 const LOG_BYTES = 64 * 1024;
 
-export function runPage(run: RunRecord, { engine, config }: ServerContext, now: Date) {
+export async function runPage(run: RunRecord, { engine, config, ask }: ServerContext, now: Date) {
   const zone = config.timezone;
   const clock = new Intl.DateTimeFormat('en-GB', { timeZone: zone, timeStyle: 'medium' });
   const { report } = run;
@@ -32,15 +32,15 @@ export function runPage(run: RunRecord, { engine, config }: ServerContext, now: 
       began: clock.format(new Date(step.startedAt)),
       took: formatRuntime(step, now),
     })),
-    log: lastLines(engine, run.id).flatMap(logRenderer(zone)),
+    log: (await ask(() => lastLines(engine, run.id))).flatMap(logRenderer(zone)),
   };
 }
 
-/** The end of the log, as far as the run was executed on this machine. */
-function lastLines({ logs }: ServerContext['engine'], run: string): string[] {
-  const { size } = logs.read(run, 0, 0);
+/** The end of the log. */
+async function lastLines({ logs }: ServerContext['engine'], run: string): Promise<string[]> {
+  const { size } = await logs.readMerged(run, 0, 0);
   const from = Math.max(0, size - LOG_BYTES);
-  const lines = logs.read(run, from, LOG_BYTES).text.toString().trimEnd().split('\n');
+  const lines = (await logs.readMerged(run, from, LOG_BYTES)).text.toString().trimEnd().split('\n');
   // The first line is incomplete unless the whole log was read.
   return lines
     .slice(from === 0 ? 0 : 1)

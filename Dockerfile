@@ -1,17 +1,27 @@
-# Not built or started yet.
-FROM node:24-slim
+# The container image of Nightshift. config/deploy/README.md says how to run it.
+FROM docker.io/library/node:24-slim AS packages
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --omit=dev --omit=optional
-COPY src src
-COPY jobs jobs
+
+FROM docker.io/library/node:24-slim
+LABEL org.opencontainers.image.title=Nightshift \
+      org.opencontainers.image.description="Maintenance jobs for OpenStack clouds" \
+      org.opencontainers.image.licenses=Apache-2.0
+ENV NODE_ENV=production
+WORKDIR /app
+COPY --from=packages /app/node_modules node_modules
+COPY package.json LICENSE ./
 COPY config config
-# Redis is another container's: set REDIS_URL. State holds logs, the way back by hand and what was seen of Redis.
-RUN mkdir /state && chown node:node /state
-VOLUME /state
-USER node
-ENV NIGHTSHIFT_CONFIG=/app/config/nightshift.yaml
+COPY jobs jobs
+COPY src src
+# Group 0 is for platforms that choose the user ID. /state is the stateDir of earlier images.
+RUN ln -s /app/src/nightshift.js /usr/local/bin/nightshift \
+    && install -d -o node -g 0 -m 770 /var/lib/nightshift /state
+# The user `node`, by number so that Kubernetes can verify that it is not root.
+USER 1000
+VOLUME /var/lib/nightshift /state
 EXPOSE 7460
-HEALTHCHECK --interval=10s --timeout=3s CMD ["node", "-e", "fetch('http://127.0.0.1:7460/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-ENTRYPOINT ["node", "src/nightshift.js"]
+HEALTHCHECK --interval=30s --timeout=20s --start-period=30s CMD ["nightshift", "health"]
+ENTRYPOINT ["nightshift"]
 CMD ["daemon"]

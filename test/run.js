@@ -3,7 +3,8 @@
  * runs the command, and leaves no process behind.
  *
  *   node test/run.js check | test [vitest's arguments] | crash [vitest's arguments] | search [--seed N] [vitest's arguments]
- *                          | platforms [vitest's arguments] | lab [vitest's arguments] | bench NAME [its arguments] | ci
+ *                          | platforms [vitest's arguments] | containers [vitest's arguments]
+ *                          | lab [vitest's arguments] | bench NAME [its arguments] | ci
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -27,7 +28,6 @@ import {
   MONITORING_PROGRAMS,
   TEST_PROGRAMS,
   TEST_RUN,
-  untried,
   whyNoLab,
 } from './support/machine.js';
 import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from './support/processes.js';
@@ -89,6 +89,16 @@ async function platforms(args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
   return await vitest('platforms', ['--project=platforms', '--maxWorkers=1', ...args], environment());
+}
+
+/**
+ * Runs the tests of the image and of each supported Redis. Without a container engine, they are skipped by name.
+ *
+ * @param {readonly string[]} args
+ */
+async function containers(args) {
+  await installPackages(TEST_RUN);
+  return await vitest('containers', ['--project=containers', '--maxWorkers=1', ...args], environment());
 }
 
 async function installTestPrerequisites() {
@@ -203,7 +213,7 @@ function keepLogs(dirs, result) {
 }
 
 /**
- * @param {'test' | 'crash' | 'platforms' | 'lab'} name
+ * @param {'test' | 'crash' | 'platforms' | 'containers' | 'lab'} name
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
  */
@@ -228,10 +238,10 @@ function readReport(path) {
   }
 }
 
-/** Runs check, tests, crash tests and lab in this order, even if one fails. */
+/** Runs check, tests, crash tests, container tests and lab in this order, even if one fails. */
 async function ci() {
   const results = [];
-  for (const part of [check, () => test([]), () => crash([]), () => lab([])]) {
+  for (const part of [check, () => test([]), () => crash([]), () => containers([]), () => lab([])]) {
     if (interruption()) break;
     results.push(await orMissing(part));
   }
@@ -265,6 +275,7 @@ async function main() {
     crash: () => crash(args),
     search: () => search(args),
     platforms: () => platforms(args),
+    containers: () => containers(args),
     lab: () => lab(args),
     bench: () => bench(args),
     ci,
@@ -277,7 +288,6 @@ async function main() {
   endChildrenOnSignals();
 
   const result = await orStrays(commands[/** @type {keyof typeof commands} */ (command)]);
-  if (command !== 'check' && command !== 'bench') for (const each of untried()) console.log(each);
   if (command === 'ci') console.log(sentence(result));
   return result.failed > 0 || (command !== 'check' && result.passed === 0) ? 1 : 0;
 }

@@ -36,6 +36,7 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'crash', include: CRASH } },
+      { extends: true, test: { name: 'containers', include: ['test/containers/*.containers.ts'] } },
       { extends: true, test: { name: 'platforms', include: ['test/platforms/*.platform.ts'] } },
     ],
   },

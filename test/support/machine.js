@@ -1,8 +1,5 @@
 /** Programs that the tests need on this machine, and the tests that are skipped without them. */
-import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { isDebian, REDIS, ROOT, release } from '../../src/setup/install-prerequisites.js';
+import { isDebian, REDIS, release } from '../../src/setup/install-prerequisites.js';
 import { run } from './processes.js';
 
 /** @typedef {import('../../src/setup/install-prerequisites.js').Program} Program */
@@ -60,13 +57,4 @@ export function whyNoLab() {
   if (process.getuid?.() !== 0)
     return 'The lab needs root: its hypervisors are namespaces with an sshd each.';
   return undefined;
-}
-
-/** What the tests leave untried on this machine, a sentence each. */
-export function untried() {
-  if (!existsSync(join(ROOT, 'Dockerfile'))) return [];
-  const { status, stderr, error } = spawnSync('docker', ['version'], { encoding: 'utf8', timeout: 10_000 });
-  if (status === 0) return [];
-  const reason = error?.message.includes('ENOENT') ? 'there is no docker' : (stderr || String(error)).trim();
-  return [`The container image is neither built nor started: ${reason}`];
 }

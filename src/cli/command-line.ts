@@ -4,6 +4,8 @@ import { Command, CommanderError } from 'commander';
 import { DataFileError } from '../common/data-file.ts';
 import { messageOf } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
+import { findConfigFile } from '../config/config-file.ts';
+import { readEnvironmentFile } from '../config/environment-file.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
@@ -15,13 +17,16 @@ import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
+import { registerCheckConfigCommand } from './check-config-command.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
 import { registerCompletionCommands } from './completion-commands.ts';
+import { registerDaemonCommands } from './daemon-commands.ts';
 import { registerDemoCommand } from './demo-command.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
+import { registerInitCommand } from './init-command.ts';
 import { registerMailCommands } from './mail-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
 import { registerQueryCommands } from './query-commands.ts';
@@ -44,9 +49,12 @@ export function commandLine(): Command {
     .configureHelp({ showGlobalOptions: true })
     .showHelpAfterError('(for usage, add --help)')
     .addHelpText('after', `\n${EXIT_CODES}`)
+    .hook('preAction', (self) => loadEnvironment(self.opts()))
     .exitOverride();
   for (const [group, register] of [
     ['Get started:', registerDemoCommand],
+    ['Get started:', registerInitCommand],
+    ['Get started:', registerCheckConfigCommand],
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', registerRunControlCommands],
@@ -63,6 +71,7 @@ export function commandLine(): Command {
     ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
+    ['Installation:', registerDaemonCommands],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
     ['Installation:', registerHealthCommand],
@@ -74,13 +83,23 @@ export function commandLine(): Command {
   return program.helpCommand('help [command]');
 }
 
+/** Adds the variables of the service that this shell lacks. */
+function loadEnvironment({ config }: GlobalOptions): void {
+  const file = findConfigFile(config, { env: process.env, cwd: process.cwd() });
+  if (file === undefined) return;
+  for (const [name, value] of Object.entries(readEnvironmentFile(file))) process.env[name] ??= value;
+}
+
 /** Runs the command that the arguments name. Resolves once `process.exitCode` is set; never rejects. */
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   const program = commandLine();
   try {
     await program.parseAsync(args, { from: 'user' });
   } catch (error) {
-    const common: GlobalOptions = args.includes('--json') ? { json: true } : {};
+    const common: GlobalOptions = {
+      ...program.opts<GlobalOptions>(),
+      ...(args.includes('--json') && { json: true }),
+    };
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.badInput;
       // commander has already printed the message for people.

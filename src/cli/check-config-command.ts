@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import { checkConfig } from '../app/check-config.ts';
 import type { Connection } from '../app/connections/check.ts';
 import { formatOutdated, outdatedDaemons } from '../app/daemon-status.ts';
+import { stateDirectoryFault } from '../app/state-directory.ts';
 import { formatArmed } from '../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../common/format.ts';
 import { stripControlChars } from '../common/strip-control-chars.ts';
@@ -48,6 +49,9 @@ async function check(options: CheckOptions): Promise<number> {
   const { file = null, notes = [] } = config;
   const outdated = await outdatedDaemons(config.stateDir);
   terminal.warn(...notes, ...outdated.map(formatOutdated));
+  // Only a warning: the file may be meant for another user or machine.
+  const unwritable = stateDirectoryFault(config.stateDir);
+  if (unwritable !== undefined) terminal.warn(`A daemon would not start here: ${unwritable}.`);
   if (file === null)
     terminal.print(
       'No configuration file found: using defaults (dry run only).',

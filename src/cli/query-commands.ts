@@ -148,7 +148,7 @@ async function log(
     until: follow === true ? isSettled : () => true,
     ...(follow === true ? { signal: interruptSignal() } : {}),
   });
-  if (lines === 0) terminal.warn(`No log of ${id} on this machine (in ${settings.stateDir}/logs).`);
+  if (lines === 0) terminal.warn(`No log of ${id} in ${settings.stateDir}/logs or in Redis.`);
   return follow === true ? codeOfState(run.state) : EXIT.done;
 }
 

@@ -33,6 +33,8 @@ http: { listen: '${listen}', tls: { cert: cert, key: 'file:key' } }
   };
   await expectHealth(1, 'is not ready: connect ECONNREFUSED');
 
+  expect((await site.nightshift('check-config', '--connect')).out).toContain('connected to rediss:');
+
   const daemon = site.start('daemon');
   await daemon.says('has appendfsync everysec');
   site.write('nightshift.yaml', `${config}jobs: { typo: 1 }\n`);

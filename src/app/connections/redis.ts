@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import type { Config } from '../../config/read-config.ts';
 import { openRedis } from '../../engine/redis.ts';
+import { redisAuthorities } from '../redis-connection.ts';
 import { type Connection, runCheck } from './check.ts';
 
 export function checkRedis({ redis, stateDir }: Config): Promise<Connection> {
@@ -19,8 +20,8 @@ export function checkRedis({ redis, stateDir }: Config): Promise<Connection> {
       },
     );
   return runCheck({ ...check, fix: 'Correct the settings of that Redis, or `redis.url`.' }, async () => {
-    const access = await openRedis({ ...redis, url, stateDir, onError: () => {} });
+    const access = await openRedis({ url, ca: redisAuthorities(url, redis.ca), stateDir, onError: () => {} });
     await access.close();
-    return `connected to ${access.name}`;
+    return `connected to ${access.name}\n${access.warning ?? ''}`.trimEnd();
   });
 }

@@ -5,28 +5,28 @@
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { defineJob } from '../src/context.ts';
-import {
-  COMPONENTS,
-  type Component,
-  environmentsOf,
-  releaseOf,
-  type Session,
-} from '../src/features/updates/backend-ai.ts';
+import { COMPONENTS, type Component, releaseOf, type Session } from '../src/features/updates/backend-ai.ts';
 import type { MigrationPlan } from '../src/features/updates/backend-ai-entries.ts';
+import type { PathForecast } from '../src/features/updates/backend-ai-forecast.ts';
 import { describeUpgrades } from '../src/features/updates/backend-ai-words.ts';
 import { isFrozen, listSessions } from '../src/features/updates/steps/await-sessions.ts';
+import { forecastUpgrades } from '../src/features/updates/steps/forecast-backend-ai.ts';
 import {
   assertBackupCommand,
   findRequiredPython,
-  inspectParts,
+  inspectInstallation,
   LONG_READ,
   readPublishedReleases,
 } from '../src/features/updates/steps/inspect-backend-ai.ts';
-import { previewMigrations } from '../src/features/updates/steps/preview-migration.ts';
 import { upgradeThroughReleases } from '../src/features/updates/steps/upgrade-through-releases.ts';
 import { type Hop, planUpgradePath } from '../src/features/updates/upgrade-path.ts';
 
 const NonEmptyList = z.array(z.string().min(1)).min(1);
+const ComponentName = z.enum(Object.keys(COMPONENTS) as Component[]);
+/** It appears in reports and in the host's process list. */
+const HealthUrl = z
+  .string()
+  .regex(/^https?:\/\/[^@?]+$/, { error: 'must be an http or https URL without a password or query' });
 
 const Options = z.strictObject({
   release: z
@@ -39,7 +39,7 @@ const Options = z.strictObject({
     .default(false)
     .describe('Enter each intermediate line at its last release, instead of installing all its releases'),
   components: z
-    .partialRecord(z.enum(Object.keys(COMPONENTS) as Component[]), NonEmptyList)
+    .partialRecord(ComponentName, NonEmptyList)
     .refine(({ manager, agent }) => manager !== undefined && agent !== undefined, {
       error: 'must name the hosts of manager and agent',
     })
@@ -50,6 +50,11 @@ const Options = z.strictObject({
     .default('/home/bai/{{ package }}/.venv')
     .describe('Python environment of the components; {{ package }} stands for manager, agent, webserver …'),
   folder: z.string().min(1).default('/home/bai/manager').describe('Folder of the manager, with alembic.ini'),
+  appProxyAlembic: z
+    .string()
+    .startsWith('/')
+    .default('/home/bai/appproxy-coordinator/alembic-appproxy.ini')
+    .describe('Alembic configuration of the app-proxy database, on the first host of the coordinator'),
   user: z
     .string()
     .min(1)
@@ -58,7 +63,7 @@ const Options = z.strictObject({
       'Owner of the environments and the folder; commands there run as this user by sudo. Default: the user of ssh',
     ),
   backup: NonEmptyList.describe(
-    'Command that backs up the database, as [/usr/local/bin/save-database]. It runs on the first host of the manager and must not overwrite earlier backups',
+    'Command that backs up the databases, as [/usr/local/bin/save-database]. It runs on the first host of the manager and must not overwrite earlier backups',
   ),
   minorMinutes: z
     .number()
@@ -74,11 +79,29 @@ const Options = z.strictObject({
     .describe(
       'Expected downtime of a major upgrade, including manual steps; if these are not done in this time, the old release is started again',
     ),
+  notify: z
+    .array(z.email())
+    .default([])
+    .describe(
+      'Mail addresses that reach the users; they are told when an upgrade is approved, and when it is done',
+    ),
+  health: z
+    .partialRecord(ComponentName, HealthUrl)
+    .default({})
+    .describe(
+      'URLs of components that do not listen at their default address, as { webserver: "https://{{ host }}:8443/readyz" }; requested on their own hosts',
+    ),
+  answerWithinSeconds: z
+    .number()
+    .nonnegative()
+    .max(1200)
+    .default(120)
+    .describe('How long a component may take to answer, after settleSeconds'),
   settleSeconds: z
     .number()
     .nonnegative()
     .default(20)
-    .describe('A component counts as healthy after it has run for this long'),
+    .describe('How long a component has to run before its health is checked'),
   pollSeconds: z.number().positive().default(5).describe('Polling interval for commands'),
   outsideWindow: z
     .boolean()
@@ -89,8 +112,9 @@ const Options = z.strictObject({
 type Inspection = {
   readonly sessions: readonly Session[];
   readonly wasFrozen: boolean;
-  /** Absent in the journals of older releases of Nightshift. */
+  /** These two are absent in the journals of older releases of Nightshift. */
   readonly entries?: MigrationPlan;
+  readonly forecast?: PathForecast;
 };
 
 /** For runs whose journal has no `entries`: they keep their path and their questions. Only the question for 24.12 named a downgrade. */
@@ -106,7 +130,7 @@ export default defineJob({
   async run(ctx) {
     if (ctx.acting) await ctx.lease('Backend.AI', 'one upgrade at a time');
     const { parts, published } = await ctx.step('look', LONG_READ, async (scope) => ({
-      parts: await inspectParts(ctx, scope),
+      parts: await inspectInstallation(ctx, scope),
       published: await readPublishedReleases(ctx, scope),
     }));
     const now = releaseOf(parts);
@@ -124,16 +148,15 @@ export default defineJob({
       return {
         sessions: await listSessions(ctx, scope),
         wasFrozen: await isFrozen(ctx, scope),
-        entries: await previewMigrations(ctx, scope, { hops: path.hops, published }),
+        ...(await forecastUpgrades(ctx, scope, { hops: path.hops, published, parts })),
       };
     });
-    const { sessions, wasFrozen, entries } = seen;
+    const { sessions, wasFrozen, entries, forecast } = seen;
     const { hops, takesBack } = entries ?? entriesAsPlanned(path.hops);
-    const places = environmentsOf(parts);
-    const python = await findRequiredPython(ctx, hops[0]!.to, places);
-    ctx.report(describeUpgrades(hops, { minutes: ctx.options, sessions, python, takesBack }));
+    const python = await findRequiredPython(ctx, hops[0]!, parts);
+    ctx.report(describeUpgrades(hops, { minutes: ctx.options, sessions, python, takesBack, forecast }));
     if (!ctx.acting) return;
-    const found = { published, places, wasFrozen, python, takesBack };
+    const found = { published, parts, forecast, wasFrozen, python, takesBack };
     ctx.report({ headline: await upgradeThroughReleases(ctx, hops, found) });
   },
 });

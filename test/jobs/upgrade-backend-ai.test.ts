@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sshHosts } from '../../src/clients/ssh.ts';
 import type { SiteWindow } from '../../src/common/window.ts';
 import { BackendAiCluster, MAJOR, MINORS, NEW, OLD, type Release } from '../support/backend-ai-cluster.ts';
-import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
+import { type DeathPoint, eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { openAround } from '../support/open-window.ts';
 import { playUpgrade } from '../support/play-upgrade.ts';
 import { startSshd } from '../support/sshd.ts';
@@ -47,7 +47,7 @@ describe('an upgrade', () => {
     const { error, report } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toBeUndefined();
-    expect(report?.headline).toBe('Backend.AI is upgraded to 24.03.11, and every component runs.');
+    expect(report?.headline).toBe('Backend.AI is upgraded to 24.03.11, and every component answers.');
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
     const first = [...STOPPED, 'save the database', ...STARTED];
     const second = [...STOPPED, 'save the database', 'migrate r4', ...STARTED];
@@ -119,6 +119,60 @@ describe('an upgrade', () => {
       /^nothing was started, because the database could not be backed up: m1 has no command \/usr\/local\/bin\/save-database/,
     );
     expect(cluster.read('acts')).toEqual([]);
+  });
+});
+
+describe('the plan', () => {
+  const plan = async (cluster: BackendAiCluster, options: object = {}) =>
+    (await playUpgrade(testBed, cluster, { acting: false, options })).end();
+
+  it('says for every upgrade what it migrates and whether it needs an operator', async () => {
+    const { report } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, python: OTHER_PYTHON }));
+
+    expect(report?.sheet?.rows.map((row) => row.slice(-2))).toEqual([
+      ['unchanged', 'no'],
+      ['1 revision', '1 step'],
+    ]);
+    expect(report?.lines?.[0]).toMatch(/^manual step for 24\.03\.11: .* with Python ==3\.13\.\*/);
+  });
+
+  it('is refused if a later release lacks a plugin', async () => {
+    const cluster = clusterOf(...MINORS);
+    cluster.write('published.backend.ai-accelerator-cuda-open', '24.3.10, 24.3.9');
+
+    expect((await plan(cluster)).error).toMatch(
+      /index of a1 has no backend\.ai-accelerator-cuda-open 24\.03\.11\. .*release=24\.03\.10 /,
+    );
+  });
+
+  it('is refused if a later minor release cannot migrate the database', async () => {
+    const { error } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, revisions: ['r1'] }));
+
+    expect(error).toMatch(
+      /^nothing was started: the database of 24\.03\.10 has 1 revision that 24\.03\.11 does not know/,
+    );
+  });
+
+  it("asks for the watcher's token before a patch release, unless it is set", async () => {
+    const cluster = clusterOf({ ...LAST, version: '26.4.10' }, { ...LAST, version: '26.4.11' });
+    cluster.write('a1/runs.backendai-watcher', '');
+    const options = { components: { ...cluster.components, 'agent-watcher': ['a1'] } };
+
+    expect((await plan(cluster, options)).report?.lines?.[0]).toMatch(
+      /^manual step for 26\.4\.11: set a token/,
+    );
+    cluster.write('token', 'secret');
+    expect((await plan(cluster, options)).report?.lines?.[0]).toBe('no compute session runs now');
+  });
+
+  it('names a component that is not at its default address, and is refused if it is not at the configured one', async () => {
+    const cluster = clusterOf(MINORS[1], LAST);
+    cluster.write('a1/http.6003', 'closed');
+
+    expect((await plan(cluster)).report?.lines?.[0]).toMatch(/^only systemd is asked about agent on a1 /);
+    expect((await plan(cluster, { health: { agent: 'http://{{ host }}:6003/' } })).error).toMatch(
+      /^nothing was stopped, .*: agent on a1 \(http:\/\/a1:6003\/: curl: \(7\)/,
+    );
   });
 });
 
@@ -228,6 +282,20 @@ describe('after the installation has started, a failure leaves everything stoppe
     );
     cluster.remove('a1/crashes.backendai-agent');
     expect((await run.resume()).error).toBeUndefined();
+  });
+
+  it('except for the other components, if one is active but does not answer', async () => {
+    const cluster = clusterOf(MINORS[1], LAST);
+    cluster.write('a1/http.6003', 'closed');
+    const options = { backup: ['sh', '-c', 'echo 503 >"$HOME/http.8081"'], answerWithinSeconds: 0 };
+
+    const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' }, options });
+
+    expect((await run.end()).error).toMatch(
+      /not healthy in 24\.03\.11: manager on m1 \(\S+ HTTP 503\); see /,
+    );
+    cluster.remove('m1/http.8081');
+    expect((await run.resume()).report?.headline).toMatch(/Only systemd was asked about agent on a1\.$/);
   });
 
   it('if the database was changed in between, with a warning about the command that destroys data', async () => {
@@ -437,6 +505,21 @@ describe('compute sessions', () => {
     );
     expect(cluster.read('acts').filter((act) => act.startsWith('stop '))).toEqual([]);
     expect(cluster.read('status')).toEqual(['running']);
+  });
+
+  it('that start just before the stop are waited for, too', async () => {
+    const cluster = clusterOf(MINORS[1], LAST);
+    const deathAt = ({ key }: DeathPoint) => {
+      if (key === '24.03.11: look again') cluster.compute('c1 s1');
+      return false;
+    };
+
+    const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' }, deathAt });
+    await run.waits('compute sessions');
+
+    expect(cluster.read('acts')).toEqual(['sessions frozen']);
+    cluster.compute();
+    expect((await run.end()).error).toBeUndefined();
   });
 
   it('stay refused if they were refused before the upgrade', async () => {

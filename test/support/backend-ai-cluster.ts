@@ -1,5 +1,5 @@
 /**
- * A Backend.AI cluster for upgrade tests: pip, systemctl, docker, alembic and backend.ai are programs that
+ * A Backend.AI cluster for upgrade tests: pip, systemctl, docker, curl, alembic and backend.ai are programs that
  * keep their state in files, and each host is a folder. They refuse what the real ones refuse, with the same
  * messages. Packages are real wheels, with migrations and histories like the real ones.
  */
@@ -27,7 +27,7 @@ esac`;
 const PIP = `
 env=\${0%/bin/pip}
 case $1 in
-index) read -r all <"$CLUSTER/published"; echo "Available versions: $all"; exit ;;
+index) echo "Available versions: $(cat "$CLUSTER/published.$4" 2>/dev/null || cat "$CLUSTER/published")"; exit ;;
 show) [ -e "$env/$2" ] || exit 1; read -r version <"$env/$2"; echo "Version: $version"; exit ;;
 download)
   [ ! -e "$CLUSTER/offline" ] || { echo "ERROR: Could not connect" >&2; exit 1; }
@@ -38,7 +38,7 @@ download)
   version=\${word##*==}
   rest=\${version#*.} version=\${version%%.*}.\${rest#0}
   [ -e "$CLUSTER/wheel.$version" ] || { echo "ERROR: No matching distribution found for $word" >&2; exit 1; }
-  cd "$CLUSTER/wheel.$version" && exec python3 -m zipfile -c "$folder/backend_ai_manager-$version-py3-none-any.whl" ai ;;
+  cd "$CLUSTER/wheel.$version" && exec python3 -m zipfile -c "$folder/backend_ai_manager-$version-py3-none-any.whl" * ;;
 list) cd "$env"; for name in backend.ai-*; do read -r version <"$name"; echo "$name==$version"; done; exit ;;
 esac
 read -r python <"$env/python"
@@ -68,12 +68,12 @@ read -r version <"\${0%/bin/alembic}/backend.ai-manager"
 read -r heads <heads
 history=history.$version
 list() { awk '{ print (before ? before : "<base>") " -> " $1 ", what it does"; before = $1 }' | sed -n '1!G;h;$p'; }
-known() { grep -qx "$heads" $history || { echo "FAILED: Can't locate revision identified by '$heads'" >&2; exit 255; }; }
+known() { grep -qx "$heads" $history || { echo "FAILED: Can't locate revision identified by '$heads'"; exit 255; }; }
 case "$*" in
 history) list <$history ;;
 'history --rev-range :current') known; sed "/^$heads\\$/q" $history | list ;;
 upgrade*)
-  case $heads in *' '*) echo "FAILED: Requested revision overlaps with other requested revisions" >&2; exit 255 ;; esac
+  case $heads in *' '*) echo "FAILED: Requested revision overlaps with other requested revisions"; exit 255 ;; esac
   known
   for revision in $(sed "1,/^$heads\\$/d" $history | sed "/^$2\\$/q"); do
     grep -qx $revision db && { echo "DuplicateColumn: $revision" >&2; exit 1; }
@@ -93,8 +93,18 @@ const DOCKER = `
 [ "$1 $2" = 'ps --filter=label=ai.backend.kernel-id' ] || exit 125
 cat "$HOME/sessions"`;
 
+/** `http.PORT` has the status of a component that does not answer 200, or `closed`. Opens no connection. */
+const CURL = `
+for url; do :; done
+port=\${url##*:} status=200
+port=\${port%%/*}
+[ ! -e "$HOME/http.$port" ] || read -r status <"$HOME/http.$port"
+[ "$status" != closed ] || { printf 000; echo "curl: (7) Failed to connect to 127.0.0.1 port $port" >&2; exit 7; }
+printf "$status"`;
+
 const BACKEND_AI = `
 cd "$CLUSTER"
+[ "$4" != config/watcher/token ] || exec cat token 2>/dev/null
 case "$2 $3" in
 'etcd get') cat status; exit ;;
 'etcd put') echo "$5" >status; echo "sessions $5" >>acts; exit ;;
@@ -162,7 +172,8 @@ export class BackendAiCluster {
   }
 
   /** What the wheel of the manager has inside, as far as the database goes. */
-  #pack({ version, revisions, dumps = {} }: Release): void {
+  #pack({ version, revisions, dumps = {}, python = PYTHON }: Release): void {
+    this.write(`wheel.${version}/backend_ai_manager.dist-info/METADATA`, `Requires-Python: ${python}`);
     const folder = `wheel.${version}/ai/backend/manager/models/alembic`;
     for (const [i, revision] of revisions.entries()) {
       const follows = i === 0 ? 'None' : `"${revisions[i - 1]}"`;
@@ -185,6 +196,7 @@ export class BackendAiCluster {
     const programs = {
       [`${host}/bin/systemctl`]: SYSTEMCTL,
       [`${host}/bin/sudo`]: SUDO,
+      [`${host}/bin/curl`]: CURL,
       [`${host}/bin/docker`]: DOCKER,
       [`${env}/bin/pip`]: PIP,
       [`${env}/bin/python`]: PYTHON_PROGRAM,

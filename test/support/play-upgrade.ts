@@ -16,6 +16,7 @@ const KIM = { by: 'kim', why: 'read it all' };
 
 export interface Wish {
   readonly release?: string;
+  readonly options?: object;
   readonly acting?: boolean;
   readonly backup?: readonly string[];
   /** Given before they are asked for. */
@@ -31,20 +32,20 @@ const YES = { 'upgrade to 24.03.10': 'yes', 'upgrade to 24.09.0': 'yes', '24.09.
 export async function playUpgrade(
   testBed: TestBed,
   cluster: BackendAiCluster,
-  { release, acting = true, backup = SAVE, answers = YES, window, host, deathAt }: Wish = {},
+  { release, options: more, acting = true, backup = SAVE, answers = YES, window, host, deathAt }: Wish = {},
 ) {
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
     host: host ?? ((name) => cluster.host(name)),
     ...(window && { window }),
   });
-  const own = { clients, timings: TIMINGS, clock: CLOCK };
+  const own = { clients, timings: deathAt ? TIMINGS : { ...TIMINGS, leaseMs: 60_000 }, clock: CLOCK };
   const first = await testBed.engine<Clients>(JOBS, { ...own, ...(deathAt && { deathAt }) });
   const { engine } = deathAt ? await testBed.engine<Clients>(JOBS, own) : first;
   const options = { components: cluster.components, backup, settleSeconds: 0, pollSeconds: 0.1 };
   const id = await first.engine.create({
     job: 'upgrade-backend-ai',
-    options: { ...options, ...(release !== undefined && { release }) },
+    options: { ...options, ...more, ...(release !== undefined && { release }) },
     trigger: { kind: 'cli', by: 'kim' },
     acting,
   });
@@ -64,7 +65,10 @@ export async function playUpgrade(
     end,
     /** Until it waits for something of which `words` are a part. */
     waits: (words: string) =>
-      until(`it to wait for ${words}`, ({ waiting }) => waiting?.for.includes(words) === true),
+      until(`it to wait for ${words}`, ({ waiting, state, error }) => {
+        if (isOver(state)) throw new Error(`it did not wait for ${words}, but ${state}: ${error}`);
+        return waiting?.for.includes(words) === true;
+      }),
     /** `freeze`, and '' for the thaw. */
     setMode: (mode: 'freeze' | '') => engine.control.setMode(mode, KIM),
     resume: async () => {

@@ -45,7 +45,7 @@ interface DatabaseFacts {
   readonly shippedBy: (release: string) => Promise<ShippedMigrations>;
 }
 
-/** Checks the first upgrade and each one to another line. */
+/** Checks every upgrade: minor releases have migrations, too. */
 export async function planMigrations(
   hops: readonly Hop[],
   known: DatabaseFacts,
@@ -55,7 +55,6 @@ export async function planMigrations(
   let way = hops;
   for (let i = 0; i < way.length; i += 1) {
     const hop = way[i]!;
-    if (i > 0 && !hop.major) continue;
     const had = i === 0 ? known.had : wholeHistory((await shippedBy(hop.from)).revisions);
     const wayTo = async (release: string, from = had) =>
       migrationMethodFor(await shippedBy(release), from, likelyDumps(hop.from, published));

@@ -1,4 +1,5 @@
 /** Parsers for what pip prints about Backend.AI releases. pip writes 24.3.5 for 24.03.5. */
+import { byName } from '../../common/names.ts';
 
 /** The name of a release as in its Git tag, which has a leading zero in the month up to 24.12. */
 export function releaseName(text: string): string {
@@ -30,6 +31,10 @@ export function otherPythonFor(release: string, said: string): string | undefine
   const needed = passedOver.find(([, version]) => releaseName(version!) === release)?.[2];
   // If the index does not say it, pip reads it from the package.
   return needed ?? /requires a different Python: \S+ not in '(.+?)'/.exec(said)?.[1];
+}
+
+export function isAtLeast(release: string, other: string): boolean {
+  return byName(release, other) >= 0;
 }
 
 /** `24.03` of 24.03.5. */

@@ -1,8 +1,10 @@
-/** Texts of a Backend.AI upgrade for people: the plan, the questions, and the manual steps. */
+/** Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. */
 import { formatCount, formatEstimate, formatList } from '../../common/format.ts';
 import { formatSessions, type Session } from './backend-ai.ts';
 import { TAKE_BACK } from './backend-ai-entries.ts';
-import { lineOf } from './backend-ai-releases.ts';
+import { formatRevisions, type PathForecast } from './backend-ai-forecast.ts';
+import { formatHealthFault } from './backend-ai-health.ts';
+import { isAtLeast, lineOf } from './backend-ai-releases.ts';
 import type { Hop } from './upgrade-path.ts';
 
 /** Expected downtime by kind of upgrade, manual steps included. */
@@ -11,7 +13,10 @@ export interface Minutes {
   readonly majorMinutes: number;
 }
 
-const CHANGELOG = 'https://github.com/lablup/backend.ai/blob/main/CHANGELOG.md';
+const SOURCES = 'https://github.com/lablup/backend.ai/blob/main';
+
+export const SET_WATCHER_TOKEN =
+  'set a token for the agent watchers, unless it is set: backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"';
 
 /**
  * Manual steps by the line that is entered. They are done in this order while everything is stopped and the old release
@@ -32,7 +37,7 @@ const BY_HAND: Readonly<Record<string, readonly string[]>> = {
     'adapt everything that reads the database column endpoints.desired_session_count: its new name is replicas',
   ],
   '26.10': [
-    'set a token for the agent watchers, unless it is set: backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"',
+    SET_WATCHER_TOKEN,
     'copy the etcd keys under config/redis to the table [redis] of manager.toml, agent.toml and storage-proxy.toml, then delete them',
   ],
 };
@@ -45,12 +50,14 @@ export function byHandFor(
   { from, to, major }: Hop,
   python: string | null,
   takesBack: readonly string[] = [],
+  forecast?: PathForecast,
 ): readonly string[] {
   const back = takesBack.includes(to) ? TAKE_BACK[lineOf(to)] : undefined;
   const taking =
     back &&
     `downgrade the database, with ${from} still installed and in the manager's folder: alembic downgrade ${back.to}. ${back.harm}. First make sure that the backup can be restored`;
-  const known = major ? [...(taking === undefined ? [] : [taking]), ...(BY_HAND[lineOf(to)] ?? [])] : [];
+  const ofLine = major ? [...(taking === undefined ? [] : [taking]), ...(BY_HAND[lineOf(to)] ?? [])] : [];
+  const known = [...new Set([...ofLine, ...(forecast?.hops[to]?.byHand ?? [])])];
   if (python === null) return known;
   return [
     ...known,
@@ -66,7 +73,21 @@ function allDownMs(hops: readonly Hop[], minutes: Minutes): number {
   return hops.reduce((sum, hop) => sum + downMs(hop, minutes), 0);
 }
 
-/** `python`: the version that the first upgrade needs, if it is not the installed one. Later upgrades are checked in their turn. */
+/** Since 26.4, each line has a changelog of its own. */
+function changelogsOf(hops: readonly Hop[]): string {
+  const files = hops.map(({ to }) =>
+    isAtLeast(to, '26.4.0') ? `CHANGELOG/${lineOf(to)}.md` : 'CHANGELOG.md',
+  );
+  return [...new Set(files)].map((file) => `${SOURCES}/${file}`).join(' ');
+}
+
+/** The first upgrade, and the minor ones that follow it without another question. */
+function approvedTogether(hops: readonly Hop[]): readonly Hop[] {
+  const next = hops.findIndex(({ major }, i) => i > 0 && major);
+  return next < 0 ? hops : hops.slice(0, next);
+}
+
+/** `python`: the version that the first upgrade needs, if it is not the installed one. */
 export function describeUpgrades(
   hops: readonly Hop[],
   {
@@ -74,61 +95,106 @@ export function describeUpgrades(
     sessions,
     python,
     takesBack,
+    forecast,
   }: {
     readonly minutes: Minutes;
     readonly sessions: readonly Session[];
     readonly python: string | null;
     readonly takesBack?: readonly string[];
+    readonly forecast?: PathForecast | undefined;
   },
 ) {
   const [first, last] = [hops[0]!, hops.at(-1)!];
   const majors = hops.filter(({ major }) => major).length;
-  const byHand = hops.flatMap((hop) =>
-    byHandFor(hop, hop === first ? python : null, takesBack).map(
-      (what) => `manual step for ${hop.to}: ${what}`,
-    ),
+  const expected = hops.map(({ to }) => forecast?.hops[to]);
+  const byHand = hops.map((hop, i) =>
+    byHandFor(hop, i === 0 ? python : (expected[i]?.python ?? null), takesBack, forecast),
   );
+  const unreachable = Map.groupBy(forecast?.unreachable ?? [], ({ part }) => part.component);
   return {
     headline: `Backend.AI ${first.from} to ${last.to}: ${formatCount(hops.length, 'upgrade')}, ${majors === 0 ? 'none' : majors} of them major. Total downtime: ${formatEstimate(allDownMs(hops, minutes))}.`,
     sheet: {
-      columns: ['#', 'from', 'to', 'kind', 'stands still'],
+      columns: ['#', 'from', 'to', 'kind', 'stands still', 'database', 'needs you'],
       rows: hops.map((hop, i) => [
         i + 1,
         hop.from,
         hop.to,
         hop.major ? 'major' : 'minor',
         formatEstimate(downMs(hop, minutes)),
+        expected[i] === undefined ? 'unknown' : formatRevisions(expected[i].revisions),
+        byHand[i]!.length === 0 ? 'no' : formatCount(byHand[i]!.length, 'step'),
       ]),
     },
     lines: [
-      ...byHand,
+      ...hops.flatMap(({ to }, i) => byHand[i]!.map((what) => `manual step for ${to}: ${what}`)),
+      ...[...unreachable.values()].map(
+        (faults) =>
+          `only systemd is asked about ${formatList(faults.map(formatHealthFault), 2)}: the option health names another address`,
+      ),
+      ...(expected.some((one) => one?.revisions.appProxy)
+        ? ['the app-proxy database is migrated: the backup has to include it']
+        : []),
       sessions.length === 0
         ? 'no compute session runs now'
         : `it waits for ${formatSessions(sessions)} to end: tell their users`,
-      `read the changes of each release first: ${CHANGELOG}`,
+      `read the changes of each release first: ${changelogsOf(hops)}`,
     ],
   };
 }
 
-/** Covers the first upgrade, and the minor ones that follow it without another question. */
+/** Covers the upgrades that are approved together. `byHand`: the manual steps of the first. */
 export function askToBegin(
   hops: readonly Hop[],
-  { byHand, minutes }: { readonly byHand: readonly string[]; readonly minutes: Minutes },
+  {
+    byHand,
+    minutes,
+    forecast,
+  }: {
+    readonly byHand: readonly string[];
+    readonly minutes: Minutes;
+    readonly forecast?: PathForecast | undefined;
+  },
 ): string {
-  const [{ from, to, major }, ...others] = hops as readonly [Hop, ...Hop[]];
-  const next = others.findIndex((hop) => hop.major);
-  const asked = next < 0 ? hops : hops.slice(0, next + 1);
+  const { from, to, major } = hops[0]!;
+  const asked = approvedTogether(hops);
+  const next = hops[asked.length];
+  const later = asked.slice(1).flatMap((hop) => {
+    const steps = byHandFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast);
+    return steps.length === 0 ? [] : `${hop.to} needs you to ${steps.join('; to ')}.`;
+  });
   const through = asked.slice(1).map((hop) => hop.to);
   return [
     `May Backend.AI be upgraded from ${from} to ${to}${through.length === 0 ? '' : `, and on to ${formatList(through, 3)}`}?`,
     `${major ? 'This is a major upgrade. ' : ''}Everything is down for ${formatEstimate(allDownMs(asked, minutes))} in total.`,
-    'Before that, the manager accepts no new compute sessions, and the upgrade waits for running ones: tell their users.',
+    isAtLeast(from, '26.4.0')
+      ? 'Before that, the upgrade waits until no compute session runs. The manager is frozen, but its v2 API still accepts new ones: tell the users.'
+      : 'Before that, the manager accepts no new compute sessions, and the upgrade waits for running ones: tell their users.',
     byHand.length > 0 && `You are needed again while everything is down, to ${byHand.join('; to ')}.`,
-    next >= 0 && `You will be asked again before ${others[next]!.to}.`,
-    `Read what changes: ${CHANGELOG}`,
+    ...later,
+    next !== undefined && `You will be asked again before ${next.to}.`,
+    `Read what changes: ${changelogsOf(asked)}`,
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Sent once the first of these upgrades is approved. */
+export function downtimeMail(hops: readonly Hop[], minutes: Minutes) {
+  const approved = approvedTogether(hops);
+  return {
+    subject: 'Backend.AI will be down for an upgrade',
+    text: `Backend.AI will be upgraded to ${approved.at(-1)!.to}. Expected downtime: ${formatEstimate(allDownMs(approved, minutes))} in total.
+
+The upgrade waits for compute sessions to end. Please save your work, end your sessions, and start no new ones.
+`,
+  };
+}
+
+export function backMail(release: string) {
+  return {
+    subject: 'Backend.AI is available again',
+    text: `Backend.AI has been upgraded to ${release}. You can start compute sessions again.\n`,
+  };
 }
 
 /** Asked once everything is stopped. */

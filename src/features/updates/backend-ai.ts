@@ -15,6 +15,8 @@ export const COMPONENTS = {
 
 export type Component = keyof typeof COMPONENTS;
 
+export type ComponentHosts = Readonly<Partial<Record<Component, readonly string[]>>>;
+
 /** One component on one host. */
 export type Part = {
   readonly component: Component;
@@ -39,10 +41,7 @@ export type PythonEnvironment = {
 };
 
 /** In the order of `COMPONENTS`. `{{ package }}` in `environment` stands for the package name, which is `agent` for the watcher, too. */
-export function partsOf(
-  hosts: Readonly<Partial<Record<Component, readonly string[]>>>,
-  environment: string,
-): readonly Part[] {
+export function partsOf(hosts: ComponentHosts, environment: string): readonly Part[] {
   return (Object.keys(COMPONENTS) as Component[]).flatMap((component) =>
     (hosts[component] ?? []).map((host) => ({
       component,
@@ -50,6 +49,14 @@ export function partsOf(
       environment: environment.replaceAll(/\{\{\s*package\s*\}\}/g, COMPONENTS[component].package),
     })),
   );
+}
+
+export function isSamePart(a: Part, b: Part): boolean {
+  return a.component === b.component && a.host === b.host;
+}
+
+export function packageOf(component: Component): string {
+  return `backend.ai-${COMPONENTS[component].package}`;
 }
 
 /** The release that all parts have. Refused if they differ or one is not running: a person has to repair that first. */
@@ -67,7 +74,7 @@ export function releaseOf(
 }
 
 /** Each environment once: parts may share one, and two pip processes must not change it at the same time. */
-export function environmentsOf(parts: readonly InstalledPart[]): readonly PythonEnvironment[] {
+export function environmentsOf(parts: readonly PythonEnvironment[]): readonly PythonEnvironment[] {
   const shared = Map.groupBy(parts, ({ host, environment }) => `${host}:${environment}`);
   return [...shared.values()].map((those) => ({
     host: those[0]!.host,

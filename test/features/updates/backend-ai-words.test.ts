@@ -30,9 +30,9 @@ it('describes all upgrades and the total downtime', () => {
     'Backend.AI 24.03.9 to 24.09.0: 3 upgrades, 1 of them major. Total downtime: ~2 h 10 min.',
   );
   expect(sheet.rows.map((row) => row.join(' '))).toEqual([
-    '1 24.03.9 24.03.10 minor ~20 min',
-    '2 24.03.10 24.03.11 minor ~20 min',
-    '3 24.03.11 24.09.0 major ~1 h 30 min',
+    '1 24.03.9 24.03.10 minor ~20 min unknown 1 step',
+    '2 24.03.10 24.03.11 minor ~20 min unknown no',
+    '3 24.03.11 24.09.0 major ~1 h 30 min unknown 1 step',
   ]);
   expect(lines).toEqual([
     expect.stringMatching(/^manual step for 24\.03\.10: recreate each Python environment/),
@@ -49,6 +49,12 @@ it('asks once for all minor upgrades, and again before a major one', () => {
   expect(askToBegin([MAJOR], { byHand: ['do this', 'do that'], minutes: MINUTES })).toMatch(
     /^May Backend\.AI be upgraded from 24\.03\.11 to 24\.09\.0\? This is a major upgrade\. Everything is down for ~1 h 30 min in total\. .* to do this; to do that\. Read what changes: https:\S+$/,
   );
+});
+
+it('links to the changelog of the line, and warns that sessions may still start, since 26.4', () => {
+  expect(
+    askToBegin([{ from: '26.4.9', to: '26.4.10', major: false }], { byHand: [], minutes: MINUTES }),
+  ).toMatch(/v2 API still accepts new ones.*\/CHANGELOG\/26\.4\.md$/);
 });
 
 it('lists the manual steps in order, and says what each answer does', () => {

@@ -7,20 +7,28 @@ import { runRemotely } from '../../../common/steps/remote-command.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { CommandResult } from '../../fleet/cloud.ts';
 import { lastWords } from '../../reboot/health-gate.ts';
-import { COMPONENTS, type Component, type Part, partsOf } from '../backend-ai.ts';
+import { COMPONENTS, type ComponentHosts, type Part, partsOf } from '../backend-ai.ts';
+import type { HealthUrls } from '../backend-ai-health.ts';
+import { componentsAt } from '../backend-ai-replacements.ts';
 import type { Minutes } from '../backend-ai-words.ts';
 
 interface BackendAiSettings extends WindowSettings, Minutes {
-  readonly components: Readonly<Partial<Record<Component, readonly string[]>>>;
+  readonly components: ComponentHosts;
   /** Folder of the Python environments; `{{ package }}` in it stands for the package name. */
   readonly environment: string;
   /** Folder of the manager, with alembic.ini. */
   readonly folder: string;
+  /** Alembic configuration of the app-proxy coordinator. */
+  readonly appProxyAlembic: string;
   /** Owner of these folders; by default the user of `ssh`. */
   readonly user?: string | undefined;
   /** Command that backs up the database, on the host of the first manager. */
   readonly backup: readonly string[];
-  /** A component counts as healthy after it has run for this long. */
+  /** Mail addresses that reach the users. */
+  readonly notify: readonly string[];
+  readonly health: HealthUrls;
+  readonly answerWithinSeconds: number;
+  /** How long a component has to run before its health is checked. */
   readonly settleSeconds: number;
   readonly pollSeconds: number;
 }
@@ -43,8 +51,12 @@ const WORK_MINUTES = 120;
 const AT_ONCE = 8;
 
 /** Runs a short command. */
-export function runShort(ctx: Ctx, { host, argv, scope }: HostCommand): Promise<CommandResult> {
-  return ctx.host(host).run(argv, { timeoutMs: ASK_MS, signal: scope.signal });
+export function runShort(
+  ctx: Ctx,
+  { host, argv, scope }: HostCommand,
+  timeoutMs = ASK_MS,
+): Promise<CommandResult> {
+  return ctx.host(host).run(argv, { timeoutMs, signal: scope.signal });
 }
 
 /** Runs a short command and returns its output, without the trailing newline. Permanent error if it fails. */
@@ -54,9 +66,13 @@ export async function outputOf(ctx: Ctx, asked: HostCommand): Promise<string> {
   throw new PermanentError(`${asked.host}: ${formatFailure(answer)}`);
 }
 
-/** The last error line of a command. */
+/** The last error line of a command. Alembic prints its error to standard output. */
 export function formatFailure(answer: CommandResult): string {
-  return lastWords({ ...answer, stdout: '' }) ?? `exit ${answer.exit}`;
+  return (
+    /^\s*(FAILED: .*)/m.exec(answer.stdout)?.[1] ??
+    lastWords({ ...answer, stdout: '' }) ??
+    `exit ${answer.exit}`
+  );
 }
 
 /**
@@ -84,6 +100,15 @@ export function asOwner({ options }: Ctx, argv: readonly string[]): readonly str
 export function asManager(ctx: Ctx, program: string, args: readonly string[]): readonly string[] {
   const path = `${managerOf(ctx).environment}/bin/${program}`;
   return asOwner(ctx, ['env', `--chdir=${ctx.options.folder}`, path, ...args]);
+}
+
+/** The same context, with only the components that this release has. */
+export function atRelease(ctx: Ctx, release: string): Ctx {
+  return withComponents(ctx, componentsAt(ctx.options.components, release));
+}
+
+export function withComponents(ctx: Ctx, components: ComponentHosts): Ctx {
+  return { ...ctx, options: { ...ctx.options, components } };
 }
 
 export function partsIn({ options }: Ctx): readonly Part[] {

@@ -18,19 +18,20 @@ export interface SessionDrain {
 }
 
 const HANDBACK = 'sessions of Backend.AI';
-/** etcd key: if its value is `frozen`, the manager refuses new sessions, and running ones continue. */
+/** etcd key: if its value is `frozen`, the manager refuses new sessions (since 26.4 only in its old API). */
 const STATUS = 'manager/status';
 const LOOK_EVERY_MS = 60_000;
 const WITHIN_MS = 60 * 86_400_000;
 
 /**
  * Parks the run until the window is open and no session is running. Once the window opens, the manager refuses new
- * sessions; if the running ones take too long for the window, it accepts new ones again until the next window.
+ * sessions; if the running ones take too long for the window, it accepts new ones again until the next window. `prefix`
+ * begins the keys of its steps.
  */
-export async function awaitSessions(ctx: Ctx, quiet: SessionDrain): Promise<void> {
+export async function awaitSessions(ctx: Ctx, prefix: string, quiet: SessionDrain): Promise<void> {
   const needMs = downMs(quiet.hop, ctx.options);
   for (let window = 1; ; window += 1) {
-    const key = `${quiet.hop.to}${window === 1 ? '' : `, window ${window}`}`;
+    const key = `${prefix}${window === 1 ? '' : `, window ${window}`}`;
     if ((await whyOutside(ctx, `${key}: see whether it is time`, needMs)) !== null) {
       await acceptSessions(ctx, `${key}: take new sessions until then`, quiet);
       await waitForWindow(ctx, `${key}: window`, needMs);
@@ -62,17 +63,19 @@ function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promi
 
 /**
  * Last check in the step that stops everything, which may run hours after the wait if Nightshift was frozen. Permanent
- * error if the rest of the window has become too short, or a session has started.
+ * error if the rest of the window has become too short, or a session has started and an earlier attempt may have stopped
+ * something.
  */
-export async function assertNoSessions(
+export async function hasNewSessions(
   ctx: Ctx,
   scope: StepScope,
   { hop, consent }: SessionDrain,
-): Promise<void> {
+): Promise<boolean> {
   const late = whyTooLate(ctx, scope.now(), downMs(hop, ctx.options));
   if (late !== undefined) throw new PermanentError(`it is too late to stop Backend.AI: ${late}`);
   const sessions = await seeHindering(ctx, scope, consent);
-  if (sessions.length === 0) return;
+  if (sessions.length === 0) return false;
+  if (scope.attempt === 1) return true;
   throw new PermanentError(
     `Backend.AI was not stopped, because new sessions have started: ${formatSessions(sessions)}`,
   );

@@ -2,10 +2,19 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { StepScope } from '../../../context.ts';
-import { COMPONENTS, type InstalledPart, type Part, type PythonEnvironment } from '../backend-ai.ts';
+import {
+  type InstalledPart,
+  isSamePart,
+  type Part,
+  type PythonEnvironment,
+  packageOf,
+} from '../backend-ai.ts';
 import { otherPythonFor, readInstalled, readPublished } from '../backend-ai-releases.ts';
+import { environmentsAt } from '../backend-ai-replacements.ts';
+import type { Hop } from '../upgrade-path.ts';
 import {
   asOwner,
+  atRelease,
   type Ctx,
   formatFailure,
   managerOf,
@@ -14,9 +23,11 @@ import {
   partsIn,
   runShort,
   unitOf,
+  withComponents,
 } from './ask-backend-ai.ts';
 
 export const LONG_READ = { effect: 'read', timeoutMs: 30 * 60_000 } as const;
+const RESOLVE_MS = 20 * 60_000;
 
 /** Arguments: unit, environment and package of each part. */
 const LOOK = `
@@ -34,10 +45,16 @@ type InspectedPart = InstalledPart & {
   readonly isSteady: boolean;
 };
 
+/** The parts that the installed release has, according to the first manager. */
+export async function inspectInstallation(ctx: Ctx, scope: StepScope): Promise<readonly InspectedPart[]> {
+  const [manager] = await inspectParts(withComponents(ctx, { manager: [managerOf(ctx).host] }), scope);
+  return inspectParts(manager?.release ? atRelease(ctx, manager.release) : ctx, scope);
+}
+
 export async function inspectParts(ctx: Ctx, scope: StepScope): Promise<readonly InspectedPart[]> {
   const hosts = [...Map.groupBy(partsIn(ctx), ({ host }) => host)];
   const looks = await onEach(hosts, async ([host, parts]) => {
-    const asked = parts.flatMap((part) => [unitOf(part), part.environment, packageOf(part)]);
+    const asked = parts.flatMap((part) => [unitOf(part), part.environment, packageOf(part.component)]);
     const said = await outputOf(ctx, {
       host,
       argv: asOwner(ctx, ['sh', '-c', LOOK, 'look', ...asked]),
@@ -52,17 +69,17 @@ export async function inspectParts(ctx: Ctx, scope: StepScope): Promise<readonly
 function readLook(part: Part, text: string): InspectedPart {
   const runs = /^ActiveState=active$/m.test(text);
   const isSteady = runs && !/^NRestarts=[1-9]/m.test(text);
-  return { ...part, ...readInstalled(text, packageOf(part)), runs, isSteady };
-}
-
-function packageOf({ component }: Part): string {
-  return `backend.ai-${COMPONENTS[component].package}`;
+  return { ...part, ...readInstalled(text, packageOf(part.component)), runs, isSteady };
 }
 
 /** All releases in the package index, including those that need another Python version than the installed one. */
-export async function readPublishedReleases(ctx: Ctx, scope: StepScope): Promise<readonly string[]> {
-  const { host, environment } = managerOf(ctx);
-  const versions = ['index', 'versions', '--ignore-requires-python', 'backend.ai-manager'];
+export async function readPublishedReleases(
+  ctx: Ctx,
+  scope: StepScope,
+  { host, environment }: Part = managerOf(ctx),
+  name = packageOf('manager'),
+): Promise<readonly string[]> {
+  const versions = ['index', 'versions', '--ignore-requires-python', name];
   const argv = asOwner(ctx, [`${environment}/bin/pip`, ...versions]);
   return readPublished(await outputOf(ctx, { host, argv, scope }));
 }
@@ -84,18 +101,28 @@ export async function assertBackupCommand(ctx: Ctx, scope: StepScope): Promise<v
 
 /**
  * The Python version that a release needs; null if the installed one is suitable. Permanent error if the release cannot be
- * installed.
+ * installed. Dependencies are resolved once for each set of packages, because that may download them.
  */
 export function findRequiredPython(
   ctx: Ctx,
-  release: string,
-  places: readonly PythonEnvironment[],
+  { from, to: release }: Hop,
+  installed: readonly InstalledPart[],
 ): Promise<string | null> {
+  // Components that the release adds have no environment yet.
+  const present = partsIn(atRelease(ctx, from));
+  const kept = partsIn(atRelease(ctx, release)).filter((part) =>
+    present.some((one) => isSamePart(one, part)),
+  );
+  const places = environmentsAt(release, kept, installed);
   return ctx.step(`${release}: see whether it can be installed`, LONG_READ, async (scope) => {
     const needs = await onEach(places, async (place) => {
       const { host } = place;
-      const argv = installing(ctx, place, { release, options: ['--dry-run', '--no-deps'] });
-      const answer = await runShort(ctx, { host, argv, scope });
+      const isFirst = place === places.find(({ packages }) => packages.join() === place.packages.join());
+      const argv = installing(ctx, place, {
+        release,
+        options: isFirst ? ['--dry-run'] : ['--dry-run', '--no-deps'],
+      });
+      const answer = await runShort(ctx, { host, argv, scope }, RESOLVE_MS);
       if (answer.exit === 0) return null;
       const python = otherPythonFor(release, answer.stderr);
       if (python !== undefined) return python;

@@ -34,7 +34,7 @@ export interface Migration {
   readonly had: readonly string[];
 }
 
-const UP_TO_NOW = ['history', '--rev-range', ':current'];
+export const UP_TO_NOW = ['history', '--rev-range', ':current'];
 
 /** The history of the database, newest first, as known to the installed release. */
 export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly string[]> {
@@ -61,10 +61,18 @@ export async function migrate(ctx: Ctx, migration: Migration): Promise<void> {
     await alembic('mark the database', 'stamp', '--purge', 'head');
     return;
   }
-  if (lack !== null) {
-    await alembic('mark the database as it was before what it lacks', 'stamp', '--purge', lack.after);
-    await alembic('add what the database lacks', 'upgrade', lack.last);
-    await alembic('mark the database as it was', 'stamp', '--purge', migration.had[0]!);
+  await upgradeToHead(alembic, lack === null ? undefined : { ...lack, current: migration.had[0]! });
+}
+
+/** Applies the revisions of `gap`, which Alembic would skip, and then all after the `current` one. */
+export async function upgradeToHead(
+  alembic: (key: string, ...args: readonly string[]) => Promise<unknown>,
+  gap: (Gap & { readonly current: string }) | undefined,
+): Promise<void> {
+  if (gap !== undefined) {
+    await alembic('mark the database as it was before what it lacks', 'stamp', '--purge', gap.after);
+    await alembic('add what the database lacks', 'upgrade', gap.last);
+    await alembic('mark the database as it was', 'stamp', '--purge', gap.current);
   }
   await alembic('migrate the database', 'upgrade', 'head');
 }

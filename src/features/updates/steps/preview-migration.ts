@@ -2,27 +2,27 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { StepScope } from '../../../context.ts';
+import { type Component, packageOf } from '../backend-ai.ts';
 import {
   likelyDumps,
   migrationMethodFor,
   parseShippedMigrations,
   type ShippedMigrations,
 } from '../backend-ai-database.ts';
-import { type MigrationPlan, planMigrations, TAKE_BACK, whyNotMigratable } from '../backend-ai-entries.ts';
+import { TAKE_BACK, whyNotMigratable } from '../backend-ai-entries.ts';
 import { lineOf } from '../backend-ai-releases.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asOwner, type Ctx, formatFailure, managerOf, runShort } from './ask-backend-ai.ts';
-import { readHistory } from './migrate-backend-ai.ts';
 
 /**
- * Arguments: the environment of the manager, and a release. Downloads its package to a temporary folder and lists its
- * revisions in the format of `alembic history`, and the histories of older releases.
+ * Arguments: the environment of the manager, and a package with its release. Downloads it to a temporary folder and
+ * prints its revisions in the format of `alembic history`, the histories of older releases, and the Python that it needs.
  */
 const SHIPPED = `
 folder=$(mktemp -d) || exit
 trap 'rm -rf "$folder"' EXIT
 "$1/bin/pip" download --quiet --disable-pip-version-check --ignore-requires-python --no-deps \\
-  --dest "$folder" "backend.ai-manager==$2" >&2 || exit
+  --dest "$folder" "$2" >&2 || exit
 "$1/bin/python" - "$folder" <<'PYTHON'
 import ast, json, pathlib, re, sys, zipfile
 def value(name, text):
@@ -31,7 +31,7 @@ def value(name, text):
 [package] = pathlib.Path(sys.argv[1]).iterdir()
 with zipfile.ZipFile(package) as files:
     for path in files.namelist():
-        if re.search(r"/manager/models/alembic/versions/[^/]+\\.py$", path):
+        if re.search(r"/(manager|coordinator)/models/alembic/versions/[^/]+\\.py$", path):
             text = files.read(path).decode()
             follows, revision = value("down_revision", text), value("revision", text)
             if revision:
@@ -40,37 +40,54 @@ with zipfile.ZipFile(package) as files:
         elif dump := re.search(r"/alembic/revision_history/(.+)\\.json$", path):
             known = json.loads(files.read(path))["revisions"]
             print("dump", dump.group(1), *(one["revision"] for one in known))
+        elif path.endswith(".dist-info/METADATA"):
+            print(*re.findall(r"^Requires-Python: .*", files.read(path).decode(), re.M))
 PYTHON`;
 
-async function askShipped(ctx: Ctx, scope: StepScope, release: string): Promise<ShippedMigrations> {
+interface ShippedPackage extends ShippedMigrations {
+  readonly python: string | undefined;
+}
+
+async function askShipped(
+  ctx: Ctx,
+  scope: StepScope,
+  release: string,
+  component: Component = 'manager',
+): Promise<ShippedPackage> {
   const { host, environment } = managerOf(ctx);
-  const argv = asOwner(ctx, ['sh', '-c', SHIPPED, 'shipped', environment, release]);
+  const argv = asOwner(ctx, [
+    'sh',
+    '-c',
+    SHIPPED,
+    'shipped',
+    environment,
+    `${packageOf(component)}==${release}`,
+  ]);
   const answer = await runShort(ctx, { host, argv, scope });
   const shipped = parseShippedMigrations(answer.stdout);
-  if (answer.exit === 0 && shipped.revisions.length > 0) return shipped;
+  const python = /^Requires-Python: (.*)$/m.exec(answer.stdout)?.[1];
+  if (answer.exit === 0 && shipped.revisions.length > 0) return { ...shipped, python };
   const why =
-    answer.exit === 0 ? 'its package has no revisions in the expected folder' : formatFailure(answer);
+    answer.exit === 0
+      ? `${packageOf(component)} has no revisions in the expected folder`
+      : formatFailure(answer);
   throw new PermanentError(
     `nothing was stopped, because it is not known whether the database can be migrated to ${release}: ${host}: ${why}`,
   );
 }
 
-/** Plans the migrations of the database along the upgrade path. Permanent error if one is not possible. */
-export async function previewMigrations(
+/** Reads the packages of a component, each release only once. Permanent error if one cannot be read. */
+export function packageReader(
   ctx: Ctx,
   scope: StepScope,
-  { hops, published }: { readonly hops: readonly Hop[]; readonly published: readonly string[] },
-): Promise<MigrationPlan> {
-  const had = await readHistory(ctx, scope);
-  const known = new Map<string, Promise<ShippedMigrations>>();
-  const shippedBy = (release: string) => {
-    const shipped = known.get(release) ?? askShipped(ctx, scope, release);
+  component: Component,
+): (release: string) => Promise<ShippedPackage> {
+  const known = new Map<string, Promise<ShippedPackage>>();
+  return (release) => {
+    const shipped = known.get(release) ?? askShipped(ctx, scope, release, component);
     known.set(release, shipped);
     return shipped;
   };
-  const entries = await planMigrations(hops, { had, published, shippedBy });
-  if ('refused' in entries) throw new PermanentError(`nothing was started: ${entries.refused}`);
-  return entries;
 }
 
 /**

@@ -1,13 +1,24 @@
 /** Upgrades a Backend.AI cluster by one release. All its components are down meanwhile. */
 
 import { isPermanent, messageOf, PermanentError } from '../../../common/errors.ts';
+import { formatList } from '../../../common/format.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import type { StepScope } from '../../../context.ts';
 import { asRoot } from '../as-root.ts';
-import { formatParts, type PythonEnvironment, releaseOf } from '../backend-ai.ts';
+import {
+  formatParts,
+  type InstalledPart,
+  type Part,
+  type PythonEnvironment,
+  releaseOf,
+} from '../backend-ai.ts';
+import type { PathForecast } from '../backend-ai-forecast.ts';
+import { formatHealthFault } from '../backend-ai-health.ts';
+import { environmentsAt, replacesWsproxy } from '../backend-ai-replacements.ts';
 import { askWhetherDone, downMs } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
 import {
+  atRelease,
   type Ctx,
   managerOf,
   onEach,
@@ -17,14 +28,19 @@ import {
   SUBJECT,
   unitOf,
 } from './ask-backend-ai.ts';
-import { assertNoSessions, awaitSessions, type SessionDrain } from './await-sessions.ts';
+import { awaitSessions, hasNewSessions, type SessionDrain } from './await-sessions.ts';
+import { awaitAnswers, findUnreachable } from './check-backend-ai-health.ts';
 import { inspectParts, installing, LONG_READ } from './inspect-backend-ai.ts';
+import { type AppProxyMigration, migrateAppProxy, planAppProxy } from './migrate-app-proxy.ts';
 import { migrate, readHistory } from './migrate-backend-ai.ts';
 import { assertMigratable } from './preview-migration.ts';
 
 export interface Upgrade extends SessionDrain {
   readonly published: readonly string[];
-  readonly places: readonly PythonEnvironment[];
+  /** What was installed when the run began. */
+  readonly parts: readonly InstalledPart[];
+  /** Absent in runs that an older release of Nightshift planned. They keep their steps. */
+  readonly forecast: PathForecast | undefined;
   /** Manual steps, to be done once everything is stopped. */
   readonly byHand: readonly string[];
   /** `byHand` includes a downgrade of the database. */
@@ -33,35 +49,89 @@ export interface Upgrade extends SessionDrain {
   readonly python: string | null;
 }
 
+type Checked = {
+  /** Parts that are not asked for their health. */
+  readonly unasked: readonly Part[];
+  /** Absent if the app-proxy database stays as it is. */
+  readonly appProxy?: AppProxyMigration;
+};
+
 const UNITS = { effect: 'idempotent', timeoutMs: 30 * 60_000 } as const;
 
 /**
  * Waits for the window and for compute sessions to end, then stops everything, upgrades it and starts it again.
  *
  * If something fails before the new release is installed, the old one is started again. After that there is no automatic
- * way back: the run fails at the step that needs a person, and continues there when it is resumed.
+ * way back: the run fails at the step that needs a person, and continues there when it is resumed. Returns the parts
+ * that could not be asked for their health.
  */
-export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<void> {
-  const { hop, published, places } = upgrade;
+export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly Part[]> {
+  const { hop, published, parts } = upgrade;
   const { to } = hop;
-  await awaitSessions(ctx, upgrade);
-  const had = await lookAgain(ctx, upgrade);
-  await standStill(ctx, upgrade);
+  const { had, unasked, appProxy } = await stopWhenIdle(ctx, upgrade);
+  await orStartAgain(ctx, hop, unasked, () => prepare(ctx, upgrade));
+  const next = atRelease(ctx, to);
   await whileDown(hop, async () => {
-    await install(ctx, to, places);
-    await migrate(ctx, { hop, published, had });
-    await start(ctx, `${to}: start`, to);
+    await install(next, to, environmentsAt(to, partsIn(next), parts));
+    await migrate(next, { hop, published, had });
+    if (appProxy !== undefined) await migrateAppProxy(next, to, appProxy);
+    await start(next, `${to}: start`, { release: to, unasked });
   });
   ctx.note({ subject: SUBJECT, verdict: 'done', why: `every component runs ${to}` });
+  return unasked;
+}
+
+/** Waits again if a session starts at the last moment, which a frozen manager allows since 26.4. */
+async function stopWhenIdle(
+  ctx: Ctx,
+  upgrade: Upgrade,
+): Promise<Checked & { readonly had: readonly string[] }> {
+  const { hop } = upgrade;
+  const old = atRelease(ctx, hop.from);
+  for (let attempt = 1; ; attempt += 1) {
+    const prefix = attempt === 1 ? hop.to : `${hop.to}, attempt ${attempt}`;
+    await awaitSessions(old, prefix, upgrade);
+    const had = await lookAgain(old, `${prefix}: look again`, upgrade);
+    const checked = await checkComponents(old, `${prefix}: check the components`, upgrade);
+    const outcome = await orStartAgain(ctx, hop, checked.unasked, () =>
+      stop(old, `${prefix}: stop`, upgrade),
+    );
+    if (outcome !== 'busy') return { ...checked, had };
+  }
+}
+
+function stop(ctx: Ctx, key: string, upgrade: Upgrade): Promise<'busy' | 'stopped'> {
+  return ctx.step(key, { ...UNITS, disruptive: true }, async (scope) => {
+    if (await hasNewSessions(ctx, scope, upgrade)) {
+      scope.skipped('a compute session has just started');
+      return 'busy';
+    }
+    await ctx.handback.write(SUBJECT, formatWayBack(ctx, upgrade));
+    await systemctl(ctx, 'stop', scope);
+    return 'stopped';
+  });
+}
+
+async function checkComponents(ctx: Ctx, key: string, { hop, forecast }: Upgrade): Promise<Checked> {
+  if (forecast === undefined) return { unasked: partsIn(ctx) };
+  return ctx.step(key, LONG_READ, async (scope): Promise<Checked> => {
+    const unasked = (await findUnreachable(ctx, scope, forecast.unreachable)).map(({ part }) => part);
+    if (forecast.hops[hop.to]!.revisions.appProxy === 0) return { unasked };
+    return { unasked, appProxy: await planAppProxy(ctx, scope, hop) };
+  });
 }
 
 /**
  * Repeats the checks, because the run may have waited for an answer and a window since it was planned. Returns the history
  * of the database. Permanent error if it cannot be migrated.
  */
-function lookAgain(ctx: Ctx, { hop, published, takesBack }: Upgrade): Promise<readonly string[]> {
+function lookAgain(
+  ctx: Ctx,
+  key: string,
+  { hop, published, takesBack }: Upgrade,
+): Promise<readonly string[]> {
   const { from, to } = hop;
-  return ctx.step(`${to}: look again`, LONG_READ, async (scope) => {
+  return ctx.step(key, LONG_READ, async (scope) => {
     const now = releaseOf(await inspectParts(ctx, scope));
     if ('refused' in now) throw new PermanentError(`the upgrade to ${to} was not started: ${now.refused}`);
     if (now.release !== from)
@@ -74,27 +144,32 @@ function lookAgain(ctx: Ctx, { hop, published, takesBack }: Upgrade): Promise<re
   });
 }
 
-async function standStill(ctx: Ctx, upgrade: Upgrade): Promise<void> {
+/** The backup and the manual steps. */
+async function prepare(ctx: Ctx, upgrade: Upgrade): Promise<void> {
   const { from, to } = upgrade.hop;
   const way = `during the upgrade from ${from} to ${to}; the folder handback says how to go back without Nightshift`;
+  ctx.note({ subject: SUBJECT, verdict: 'stands still', why: way });
+  const saving = { host: managerOf(ctx).host, argv: ctx.options.backup };
+  const said = (await runLong(ctx, `${to}: back up the database`, saving)).at(-1) ?? 'no output';
+  ctx.note({ subject: SUBJECT, verdict: 'stands still', why: `${way}. Its database is backed up: ${said}` });
+  if (upgrade.byHand.length > 0) await awaitHands(ctx, upgrade);
+}
+
+/** Starts the old release again if `act` fails. */
+async function orStartAgain<T>(
+  ctx: Ctx,
+  hop: Hop,
+  unasked: readonly Part[],
+  act: () => Promise<T>,
+): Promise<T> {
+  const { from, to } = hop;
   try {
-    await ctx.step(`${to}: stop`, { ...UNITS, disruptive: true }, async (scope) => {
-      await assertNoSessions(ctx, scope, upgrade);
-      await ctx.handback.write(SUBJECT, formatWayBack(ctx, upgrade));
-      await systemctl(ctx, 'stop', scope);
-    });
-    ctx.note({ subject: SUBJECT, verdict: 'stands still', why: way });
-    const saving = { host: managerOf(ctx).host, argv: ctx.options.backup };
-    const said = (await runLong(ctx, `${to}: back up the database`, saving)).at(-1) ?? 'no output';
-    ctx.note({
-      subject: SUBJECT,
-      verdict: 'stands still',
-      why: `${way}. Its database is backed up: ${said}`,
-    });
-    if (upgrade.byHand.length > 0) await awaitHands(ctx, upgrade);
+    return await act();
   } catch (error) {
     if (!isPermanent(error)) throw error;
-    await whileDown(upgrade.hop, () => start(ctx, `${to}: start ${from} again`, from));
+    await whileDown(hop, () =>
+      start(atRelease(ctx, from), `${to}: start ${from} again`, { release: from, unasked }),
+    );
     const why = `nothing was installed, and every component runs ${from} again`;
     ctx.note({ subject: SUBJECT, verdict: 'given back', why });
     throw isCancelled(error) ? error : new PermanentError(`${messageOf(error)}; ${why}`);
@@ -109,7 +184,12 @@ async function awaitHands(ctx: Ctx, { hop, byHand, takesBack, python, published 
   if (answer === 'no') throw new PermanentError(`the manual steps are not done (${by}: ${why})`);
   // The person, or a reboot of a host, may have started something.
   await ctx.step(`${hop.to}: stop again`, UNITS, async (scope) => {
-    await systemctl(ctx, 'stop', scope);
+    await systemctl(atRelease(ctx, hop.from), 'stop', scope);
+    if (replacesWsproxy(ctx.options.components, hop)) {
+      // These fail if a new component lacks its environment or its unit.
+      await inspectParts(atRelease(ctx, hop.to), scope);
+      await systemctl(atRelease(ctx, hop.to), 'stop', scope);
+    }
     if (!takesBack || python !== null) return;
     const had = await readHistory(ctx, scope);
     await assertMigratable(ctx, scope, { hop, published, had, willTakeBack: false });
@@ -137,18 +217,24 @@ async function install(ctx: Ctx, release: string, places: readonly PythonEnviron
   for (const end of ends) if (!end.ok) throw end.error;
 }
 
-/** Permanent error if a component does not run this release, or does not keep running. */
-async function start(ctx: Ctx, key: string, release: string): Promise<void> {
+/** Permanent error if a component does not run this release, does not keep running, or does not answer. */
+async function start(
+  ctx: Ctx,
+  key: string,
+  { release, unasked }: { readonly release: string; readonly unasked: readonly Part[] },
+): Promise<void> {
   await ctx.step(key, UNITS, async (scope) => {
     await systemctl(ctx, 'start', scope);
     // Resets the counters of automatic restarts.
     await systemctl(ctx, 'reset-failed', scope);
     await scope.timers.pause(ctx.options.settleSeconds * 1000, scope.signal);
+    const silent = await awaitAnswers(ctx, scope, unasked);
     const seen = await inspectParts(ctx, scope);
     const ill = seen.filter((part) => !part.isSteady || part.release !== release);
-    if (ill[0] !== undefined) {
-      const look = `journalctl --unit ${unitOf(ill[0])}`;
-      throw new PermanentError(`not healthy in ${release}: ${formatParts(ill)}; see ${look}`);
+    const first = ill[0] ?? silent[0]?.part;
+    if (first !== undefined) {
+      const which = ill.length > 0 ? formatParts(ill) : formatList(silent.map(formatHealthFault), 6);
+      throw new PermanentError(`not healthy in ${release}: ${which}; see journalctl --unit ${unitOf(first)}`);
     }
     await ctx.handback.clear(SUBJECT);
   });
@@ -171,12 +257,13 @@ async function systemctl(ctx: Ctx, verb: 'start' | 'stop' | 'reset-failed', scop
 }
 
 /** Commands that bring the old release back, whatever has been done until then. */
-function formatWayBack(ctx: Ctx, { hop: { from, to }, places }: Upgrade): readonly string[] {
+function formatWayBack(ctx: Ctx, { hop: { from, to }, parts }: Upgrade): readonly string[] {
+  const places = environmentsAt(from, partsIn(ctx), parts);
   const units = partsIn(ctx).map((part) => `ssh ${part.host} sudo systemctl start ${unitOf(part)}`);
   return [
     `# Backend.AI is down during the upgrade from ${from} to ${to}. If ${to} is already installed anywhere, install ${from} again:`,
     ...places.map((place) => `ssh ${place.host} ${installing(ctx, place, { release: from }).join(' ')}`),
-    `# If ${to} has already changed the database, restore it from the latest backup. Then:`,
+    `# If ${to} has already changed a database, restore it from the latest backup. Then:`,
     ...units,
   ];
 }

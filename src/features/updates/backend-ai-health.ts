@@ -1,0 +1,56 @@
+/** Health requests to the components of Backend.AI. They are made with curl on each component's own host. */
+import type { Component, Part } from './backend-ai.ts';
+
+/** `{{ host }}` in a URL stands for the name of the host. */
+export type HealthUrls = Readonly<Partial<Record<Component, string>>>;
+
+/** The ports of the installation guide and sample configurations, and the readiness paths of 26.8. */
+const DEFAULT_URLS: Required<HealthUrls> = {
+  manager: 'http://127.0.0.1:8081/health/readyz',
+  'storage-proxy': 'http://127.0.0.1:6021/',
+  'agent-watcher': 'http://127.0.0.1:6009/',
+  agent: 'http://127.0.0.1:6003/readyz',
+  wsproxy: 'http://127.0.0.1:5050/',
+  'app-proxy-coordinator': 'http://127.0.0.1:10200/health/readyz',
+  'app-proxy-worker': 'http://127.0.0.1:10201/readyz',
+  webserver: 'http://127.0.0.1:8080/readyz',
+};
+
+export type HealthFault = {
+  readonly part: Part;
+  readonly why: string;
+  /** No HTTP server was found, so the address may be wrong. */
+  readonly unreachable: boolean;
+};
+
+const CURL_TIMED_OUT = 28;
+
+function urlOf({ component, host }: Part, urls: HealthUrls): string {
+  return (urls[component] ?? DEFAULT_URLS[component]).split(/\{\{\s*host\s*\}\}/).join(host);
+}
+
+/** Prints the HTTP status. */
+export function healthRequest(part: Part, urls: HealthUrls): readonly string[] {
+  const output = ['-sS', '--output', '/dev/null', '--write-out', '%{http_code}'];
+  return ['curl', '--disable', ...output, '--noproxy', '*', '--max-time', '20', urlOf(part, urls)];
+}
+
+/**
+ * Undefined if the component answers without a server error. 4xx counts as an answer: older releases have no readiness
+ * path, and the watcher refuses every request without its token.
+ */
+export function healthFaultOf(
+  part: Part,
+  urls: HealthUrls,
+  { exit, stdout, stderr }: { readonly exit: number; readonly stdout: string; readonly stderr: string },
+): HealthFault | undefined {
+  const status = stdout.slice(-3);
+  if (exit === 0 && /^[2-4]\d\d$/.test(status)) return undefined;
+  const what = exit === 0 ? `HTTP ${status}` : stderr.trim().split('\n')[0] || `exit ${exit}`;
+  return { part, why: `${urlOf(part, urls)}: ${what}`, unreachable: exit !== 0 && exit !== CURL_TIMED_OUT };
+}
+
+/** `manager on m1 (http://…: HTTP 503)` */
+export function formatHealthFault({ part, why }: HealthFault): string {
+  return `${part.component} on ${part.host} (${why})`;
+}

@@ -30,7 +30,7 @@ windows:
 #  # Also posts them as JSON { id, subject, text, run, at }, with the id as Idempotency-Key. The URL may contain a token.
 #  #webhook: env:OPERATORS_WEBHOOK           # or https://…, or http://… on this machine
 #  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
-#  #webhookCa: /etc/nightshift/ca.pem       # trusted in addition to the system's CAs, like every `ca` below
+#  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs, like every `ca` below
 
 # A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
 # work that is due. Alert when it stops. Default: none.
@@ -42,8 +42,8 @@ windows:
 
 # Default: REDIS_URL from the environment, or else a private Redis in stateDir.
 #redis:
-#  url: env:REDIS_URL
-#  #ca: /etc/nightshift/ca.pem              # for rediss://
+#  url: env:REDIS_URL                        # for Sentinel, see deploy/README.md
+#  #ca: /etc/nightshift/ca.pem               # for rediss://
 
 # Holds the private Redis, logs of runs, instructions for undoing changes by hand, and daemon.json, by which commands
 # find the daemon's Redis.
@@ -214,6 +214,7 @@ windows:
 #  matrix: /etc/nightshift/downtime-matrix.yaml   # downtime per component; default: config/ai-factory/downtime-matrix.yaml
 #  inventory: /etc/nightshift/inventory.yaml # your versions, nodes and contacts; without it, plans list what is unknown
 #  remind: 2wd                               # while a security release is not installed: daily, weekly, 3d, 2wd, never
+#  preReleases: false                        # true: release candidates are fetched and reported, too
 
 # A job that is not listed is not armed, and runs only on request.
 jobs:

@@ -8,27 +8,29 @@ import { findConfigFile } from '../config/config-file.ts';
 import { readEnvironmentFile } from '../config/environment-file.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
-import { registerAddressCommands } from './address-commands.ts';
+import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
+import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
+import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
-import { registerBreakerCommands } from './breaker-commands.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
 import { registerCheckConfigCommand } from './check-config-command.ts';
-import { registerClaimCommands } from './claim-commands.ts';
 import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.ts';
 import { registerCompletionCommands } from './completion-commands.ts';
 import { registerDaemonCommands } from './daemon-commands.ts';
 import { registerDemoCommand } from './demo-command.ts';
-import { registerExemptionCommands } from './exemption-commands.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
+import { registerHealthCommand } from './health-command.ts';
 import { registerInitCommand } from './init-command.ts';
 import { registerMailCommands } from './mail-commands.ts';
-import { registerPersonCommands } from './person-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
 import { registerQueryCommands } from './query-commands.ts';
 import { registerRehearseCommand } from './rehearse-command.ts';
-import { registerReleaseCommands } from './release-commands.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
 import { registerRunControlCommands } from './run-control-commands.ts';
@@ -63,16 +65,17 @@ export function commandLine(): Command {
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
     ['Releases:', registerAnnouncementCommand],
-    ['Releases:', registerReleaseCommands],
+    ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],
-    ['Holds and exceptions:', registerClaimCommands],
-    ['Holds and exceptions:', registerBreakerCommands],
-    ['Holds and exceptions:', registerAddressCommands],
-    ['Holds and exceptions:', registerExemptionCommands],
+    ['Holds and exceptions:', actionCommands(CLAIM_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
     ['Installation:', registerDaemonCommands],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
-    ['Installation:', registerPersonCommands],
+    ['Installation:', registerHealthCommand],
+    ['Installation:', actionCommands(PERSON_ACTIONS)],
   ] as const) {
     program.commandsGroup(group);
     register(program);
@@ -104,7 +107,7 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
       if (error.exitCode !== 0) terminalFor(common).json({ error: why.replace(/^error: /, '') });
     } else {
       process.exitCode = codeOfError(error);
-      const hint = error instanceof RedisDistrusted ? [ACCEPT_HINT] : [];
+      const hint = error instanceof RedisDistrusted && !error.newerFormat ? [ACCEPT_HINT] : [];
       terminalFor(common).warn(messageOf(error), ...hint);
       terminalFor(common).json({ error: messageOf(error), ...faultsOf(error) });
     }

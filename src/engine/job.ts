@@ -7,15 +7,10 @@
  */
 import type { z } from 'zod';
 import type { Timers } from './clock.ts';
+import type { Answered, Json, Note, Report, Trigger } from './records.ts';
 import type { Compute } from './worker-thread.ts';
 
-export type Json =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Json[]
-  | { readonly [key: string]: Json | undefined };
+export type { Answered, Json, Note, Report, Sheet, Trigger } from './records.ts';
 
 /**
  * What happens to a step whose owner died before its end was journalled: `read` and `idempotent` run again,
@@ -67,6 +62,10 @@ export interface StepOptions<T> {
    * Cleanup steps are not disruptive.
    */
   readonly disruptive?: boolean;
+  /** The key or effect that this step had in earlier versions of the job. Runs that began it then keep its record. */
+  readonly formerly?: { readonly key?: string; readonly effect?: Effect };
+  /** Earlier versions of the job lacked this step, and runs that are already past it catch up on it. */
+  readonly added?: boolean;
 }
 
 /**
@@ -155,40 +154,6 @@ export interface StepScope {
   mail(key: string, mail: Mail): void;
 }
 
-/** A fact that a run reports to people. A later note on the same subject replaces it. */
-export type Note = {
-  /** A noun and a name, such as `hypervisor hv11`; `why` looks facts up by it. */
-  readonly subject: string;
-  /** One word or two: held, done, waits, failed, needs you … */
-  readonly verdict: string;
-  readonly why: string;
-  readonly evidence?: string;
-  /** When it began, ISO 8601 in UTC; `until`: when it ends at the latest. */
-  readonly since?: string;
-  readonly until?: string;
-  /** The details, as a table. */
-  readonly sheet?: Sheet;
-  /** Sentences below the table. */
-  readonly lines?: readonly string[];
-};
-
-/** A text, a number, an instant (ISO 8601 in UTC, shown in the reader's time zone), or nothing. */
-type Cell = string | number | null | { readonly at: string };
-
-/** A table for people; numbers are aligned right. */
-export type Sheet = {
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly Cell[])[];
-};
-
-/** Summary of the result of a run, as the command line and mails show it. */
-export interface Report {
-  readonly headline: string;
-  readonly sheet?: Sheet;
-  /** Lines below the table: what is held or left out, and why. */
-  readonly lines?: readonly string[];
-}
-
 /** What a run waits for, and for how long. */
 export interface Wait {
   /** Completes the sentence "waits for …"; a function is called after each check. */
@@ -210,13 +175,6 @@ export interface Question {
   readonly otherwise: 'yes' | 'no';
 }
 
-export type Answered = {
-  readonly answer: 'yes' | 'no';
-  /** A person's name, or `nobody` if the time ran out. */
-  readonly by: string;
-  readonly why: string;
-};
-
 /** How a child run ended: with its return value, or the reason why it failed. */
 export type ChildEnd = {
   readonly id: string;
@@ -226,14 +184,6 @@ export type ChildEnd = {
   /** What it reported to people. */
   readonly notes: readonly Note[];
 };
-
-export interface Trigger {
-  readonly kind: 'cron' | 'http' | 'cli' | 'run' | 'mail';
-  /** Who started it: the name of a person or a token, the id of a run, or the name of a mail source. */
-  readonly by?: string;
-  /** When a run started by cron was due. */
-  readonly instant?: string;
-}
 
 /** What every run receives in addition to the clients. */
 export interface EngineContext<Options> {
@@ -257,6 +207,11 @@ export interface EngineContext<Options> {
     options: StepOptions<T>,
     fn: (scope: StepScope) => Promise<T>,
   ): Promise<T>;
+  /**
+   * Whether this run passed the place of the step `key` before that step was added to the job. `next` is the key of a
+   * step that always follows it; the key of `approval(KEY)` is `approval KEY`.
+   */
+  predates(key: string, next: string): boolean;
   /**
    * Acquires the exclusive lease `name`. Parks the run while another run holds it; first come, first served.
    * Kept until `release` or the end of the run. A replay does not acquire again what the run has released
@@ -306,6 +261,17 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
   readonly options: Schema;
   /** Time limit for a run, including waits. */
   readonly timeoutMs?: number;
+  /**
+   * A whole number, 1 by default. Raise it when steps change: daemons with a lower version then leave the runs that
+   * this one has created or advanced to other daemons.
+   */
+  readonly version?: number;
+  /** Keys of steps with an effect that earlier versions had and this one no longer calls. */
+  readonly removedSteps?: readonly (string | RegExp)[];
+  /** Converts the options of a run that an earlier version created. Called only if they do not fit `options`. */
+  readonly upgradeOptions?: (
+    stored: Readonly<Record<string, Json | undefined>>,
+  ) => Record<string, Json | undefined>;
   /** The return value is kept with the run, up to 64 KiB, and passed to the run that called it. */
   run(ctx: EngineContext<z.output<Schema>> & Clients): Promise<Json | void>;
 }

@@ -1,12 +1,13 @@
 /** Routes for the installation: liveness, readiness, schedule, and explanations of a subject's state. */
 import { z } from 'zod';
 import type { ScheduleFault } from '../engine/cron.ts';
+import { WhySchema } from '../engine/records.ts';
 import type { SubjectNote } from '../engine/runs.ts';
 import { explainPatching } from '../operator-actions/explain.ts';
 import { whyRelease } from '../operator-actions/releases.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
-import { ScheduleFaults, ScheduleQuery, ScheduleSchema, WhySchema } from './schemas.ts';
+import { ScheduleFaults, ScheduleQuery, ScheduleSchema } from './schemas.ts';
 
 const LIVES = z.object({ status: z.literal('lives') });
 const READY = z.object({
@@ -60,7 +61,8 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
       response: { 200: READY, ...ERROR_RESPONSES },
     },
     handler: async () => {
-      await ask(() => engine.control.mode());
+      const problem = await ask(() => engine.redisProblem());
+      if (problem !== undefined) throw new Problem('unavailable', problem);
       if (engine.doubt !== undefined) throw new Problem('unavailable', engine.doubt);
       if (engine.leaving) throw new Problem('unavailable', 'This daemon is shutting down');
       const { schedulesHeld } = engine;

@@ -17,20 +17,19 @@ x-daemon: &daemon
   environment:
     REDIS_URL: redis://:${VALKEY_PASSWORD:?set it in the file .env}@valkey:6379
     NIGHTSHIFT_CONFIG: /etc/nightshift/nightshift.yaml
-    OS_CLIENT_CONFIG_FILE: /etc/nightshift/clouds.yaml
 
 services:
   daemon-1:
     <<: *daemon
     hostname: daemon-1
     ports: ["127.0.0.1:${NIGHTSHIFT_PORT_1:-7460}:7460"]
-    volumes: ["./etc:/etc/nightshift:ro,z", "state-1:/var/lib/nightshift"]
+    volumes: ["./etc:/etc/nightshift:ro,z", "./etc:/etc/openstack:ro,z", "state-1:/var/lib/nightshift"]
 
   daemon-2:
     <<: *daemon
     hostname: daemon-2
     ports: ["127.0.0.1:${NIGHTSHIFT_PORT_2:-7461}:7460"]
-    volumes: ["./etc:/etc/nightshift:ro,z", "state-2:/var/lib/nightshift"]
+    volumes: ["./etc:/etc/nightshift:ro,z", "./etc:/etc/openstack:ro,z", "state-2:/var/lib/nightshift"]
 
   valkey:
     image: docker.io/valkey/valkey:9

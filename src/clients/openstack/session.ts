@@ -47,6 +47,8 @@ export interface Session {
   userId(): Promise<string | undefined>;
   /** Whether the cloud has Neutron. */
   hasNetwork(): Promise<boolean>;
+  /** Whether the catalog lists Manila. */
+  hasManila(): Promise<boolean>;
 }
 
 interface Endpoint {
@@ -67,7 +69,7 @@ export function openSession(
   // Discovered again with every token, so that upgrades of the cloud are noticed.
   const endpoints = new WeakMap<Login, Map<Service, Promise<Endpoint>>>();
 
-  return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork });
+  return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork, hasManila });
 
   async function session<T>(call: Call, schema: z.ZodType<T>): Promise<T> {
     const name = nameOf(call);
@@ -84,6 +86,12 @@ export function openSession(
     if (settings.hasNetwork === false) return false;
     if (settings.endpoints.network !== undefined) return true;
     return hasService((await currentLogin()).catalog, placeOf('network'));
+  }
+
+  async function hasManila(): Promise<boolean> {
+    return (await currentLogin()).catalog.some(({ type }) =>
+      /^(share|sharev2|shared-file-system)$/.test(type),
+    );
   }
 
   async function make<T>(

@@ -1,4 +1,5 @@
 /** Reproducible random numbers: the same seed gives the same sequence. */
+import { randomFrom } from '../../../src/common/random.ts';
 
 export interface Chance {
   /** From 0 up to 1. */
@@ -9,15 +10,8 @@ export interface Chance {
   shuffled<T>(all: readonly T[]): T[];
 }
 
-/** mulberry32. */
 export function chanceOf(seed: number): Chance {
-  let state = seed >>> 0;
-  const next = (): number => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
+  const next = randomFrom(seed);
   const int = (least: number, most: number): number => least + Math.floor(next() * (most - least + 1));
   return {
     next,

@@ -1,15 +1,16 @@
 /**
  * Builds a simulated cloud from a fleet file. What the file does not contain is generated from the seed. NUMA cells and
- * extra resources are not simulated.
+ * extra resources other than dedicated CPUs are not simulated.
  */
 
 import type { RandomState } from '../common/random.ts';
 import type { FleetFile, FleetHypervisor, FleetServer } from '../features/fleet/fleet-file.ts';
+import { dedicated, PCPU } from '../features/fleet/resources.ts';
 import { noFaults } from './faults.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
 import { drawHex, drawInt, drawUuid } from './random.ts';
 import { hasDevice, sizesOf } from './scheduler.ts';
-import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, User } from './state.ts';
+import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, Stock, User } from './state.ts';
 import { PACE, type SimulatedTimings } from './timings.ts';
 import { type Handlers, World } from './world.ts';
 
@@ -36,11 +37,17 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
   const flavors = new Map<string, Flavor>();
   const homes = new Map<string, Hypervisor>();
   const devices = devicesOf(fleet);
+  const pcpuIndex = fleet.extraResources.indexOf(PCPU);
   const cloudPace = { ...PACE, mbPerSecond: fleet.migrationGbps * GIGABIT_MB, ...pace };
   for (const [index, each] of fleet.hypervisors.entries())
     homes.set(
       each.name,
-      hypervisorOf(dice, each, { index, at, pace: cloudPace, gpus: devices.get(each.name) ?? 0 }),
+      hypervisorOf(dice, each, {
+        index,
+        at,
+        pace: cloudPace,
+        extra: { gpus: devices.get(each.name) ?? 0, ...dedicated(each.extra[pcpuIndex]) },
+      }),
     );
 
   const groupOf = new Map(fleet.groups.flatMap(({ id, members }) => members.map((member) => [member, id])));
@@ -61,7 +68,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
       name: each.id,
       projectId,
       userId: userOf.get(projectId) ?? '',
-      flavor: flavorOf(flavors, each).name,
+      flavor: flavorOf(flavors, each, each.extra[pcpuIndex]).name,
       metadata: staysByPreference(each) ? { 'nightshift:drain': 'never' } : {},
       createdAt,
       updatedAt: createdAt,
@@ -111,7 +118,12 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
 function hypervisorOf(
   dice: RandomState,
   each: FleetHypervisor,
-  { index, at, pace, gpus }: { index: number; at: number; pace: SimulatedTimings; gpus: number },
+  {
+    index,
+    at,
+    pace,
+    extra,
+  }: { index: number; at: number; pace: SimulatedTimings; extra: Pick<Stock, 'gpus' | 'pcpus'> },
 ): Hypervisor {
   const { running, next } = each.kernel ?? { running: RUNNING, next: NEXT };
   const bootedAt = at - 30 * DAY_MS - drawInt(dice, 60 * DAY_MS);
@@ -135,7 +147,7 @@ function hypervisorOf(
       reservedVcpus,
       reservedRamMb,
       reservedDiskGb,
-      gpus,
+      ...extra,
     },
     traits: [...new Set(['COMPUTE_NODE', ...each.traits, ...each.cpu])],
     disabled: !each.enabled,
@@ -169,15 +181,16 @@ function isPinned(server: FleetServer): boolean {
 }
 
 /** Reuses a flavor with the same size and requirements, or adds one. */
-function flavorOf(flavors: Map<string, Flavor>, server: FleetServer): Flavor {
+function flavorOf(flavors: Map<string, Flavor>, server: FleetServer, pcpus = 0): Flavor {
   const { vcpus, ramMb, diskGb, requiredTraits, aggregate } = server;
   const device = isPinned(server) ? { 'pci_passthrough:alias': 'gpu:1' } : {};
   const traits = Object.fromEntries(requiredTraits.map((trait) => [`trait:${trait}`, 'required']));
   const wants = {
-    vcpus,
+    vcpus: vcpus + pcpus,
+    ...(pcpus > 0 && { cpus: { vcpus, pcpus } }),
     ramMb,
     diskGb,
-    extraSpecs: { ...device, ...traits },
+    extraSpecs: { ...device, ...traits, ...cpuPolicyOf(vcpus, pcpus) },
     ...(aggregate && { aggregate }),
   };
   const key = JSON.stringify(wants);
@@ -186,6 +199,12 @@ function flavorOf(flavors: Map<string, Flavor>, server: FleetServer): Flavor {
   const made: Flavor = { name: `f${flavors.size + 1}`, ...wants };
   flavors.set(key, made);
   return made;
+}
+
+function cpuPolicyOf(vcpus: number, pcpus: number): Flavor['extraSpecs'] {
+  if (pcpus === 0) return {};
+  if (vcpus === 0) return { 'hw:cpu_policy': 'dedicated' };
+  return { 'hw:cpu_policy': 'mixed', 'hw:cpu_dedicated_mask': `0-${pcpus - 1}` };
 }
 
 function stateOf({ status, hypervisor }: FleetServer): Pick<Server, 'vmState' | 'power' | 'domain'> {

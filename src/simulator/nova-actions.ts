@@ -1,10 +1,12 @@
 /** Nova's server actions: migrate, confirm, stop, start, lock and reset state. */
+
 import { beginColdMigration, confirm, revert, unconfirmed } from './cold-migration.ts';
 import { type Fields, isFields, type Route, type ServiceResponse } from './http.ts';
 import { beginLiveMigration } from './live-migration.ts';
 import { type Call, needAdmin, needCells, refused, type SignedIn } from './nova-call.ts';
 import { recordAction } from './nova-instance-actions.ts';
 import { needServer, reachServer } from './nova-servers.ts';
+import { hasTpm } from './scheduler.ts';
 import { startServer, stopServer } from './servers.ts';
 import type { Migration, Server } from './state.ts';
 import type { World } from './world.ts';
@@ -97,6 +99,8 @@ function liveMigrate({ world, call, server, details }: ActionRequest): ServiceRe
     );
   }
   if (host === '') throw refused(400, "Invalid input for field/attribute host. Value: . '' is too short");
+  if (hasTpm(world.flavorOf(server)))
+    throw refused(400, `Operation 'live-migration' not supported for vTPM-enabled instance (${server.id}).`);
   needState(server, 'os-migrateLive', ['active', 'paused']);
   needHost(world, host);
   beginLiveMigration(world, server, typeof host === 'string' ? host : null);

@@ -14,7 +14,7 @@ export type SignedIn = (
   answer: (call: Call, ...caught: string[]) => ServiceResponse | Promise<ServiceResponse>,
 ) => Route[2];
 
-export const NEWEST_MINOR = 93;
+export const NEWEST_MINOR = 98;
 
 /** The requested microversion; the oldest by default. */
 export function minorOf({ headers }: ServiceRequest): number {

@@ -58,6 +58,7 @@ export function wholeServer(world: World, call: Call, server: Server): object {
     links: serverLinks(call, server),
     progress: percent(world, server),
     'OS-EXT-AZ:availability_zone': host === null ? '' : world.zoneOf(host),
+    ...(call.minor >= 96 && { pinned_availability_zone: server.zone ?? null }),
     'OS-SRV-USG:launched_at': server.launchedAt === null ? null : novaTime(server.launchedAt),
     'OS-SRV-USG:terminated_at': null,
     'OS-EXT-SRV-ATTR:host': host,
@@ -115,8 +116,12 @@ export function domainName({ number }: Server): string {
   return `instance-${number.toString(16).padStart(8, '0')}`;
 }
 
-function image({ state }: World, { url }: Call): object {
-  return { id: state.image, links: [{ rel: 'bookmark', href: `${url}/images/${state.image}` }] };
+function image({ state }: World, { url, minor }: Call): object {
+  return {
+    id: state.image,
+    ...(minor >= 98 && { properties: {} }),
+    links: [{ rel: 'bookmark', href: `${url}/images/${state.image}` }],
+  };
 }
 
 function flavorIn({ name, vcpus, ramMb, diskGb, extraSpecs }: Flavor, { minor, url }: Call): object {

@@ -24,6 +24,7 @@ export function serverRoutes(world: World, as: SignedIn): Route[] {
     ['POST', /^\/servers$/, as((call) => create(world, call))],
     ['GET', /^\/servers\/([^/]+)$/, as((call, id) => show(world, call, id))],
     ['DELETE', /^\/servers\/([^/]+)$/, as((call, id) => remove(world, call, id))],
+    ['GET', /^\/servers\/([^/]+)\/shares$/, as((call, id) => listShares(world, call, id))],
     ['POST', /^\/servers\/([^/]+)\/metadata$/, as((call, id) => setMetadata(world, call, id))],
     ['PUT', /^\/servers\/([^/]+)\/tags$/, as((call, id) => setTags(world, call, id))],
   ];
@@ -149,6 +150,13 @@ function create(world: World, { body, token, url }: Call): ServiceResponse {
 async function remove(world: World, call: Call, id: string): Promise<ServiceResponse> {
   deleteServer(world, await reachServer(world, call, id));
   return { status: 204 };
+}
+
+/** Always empty, because the simulated cloud has no Manila. */
+async function listShares(world: World, call: Call, id: string): Promise<ServiceResponse> {
+  if (call.minor < 97) throw refused(404, 'The resource could not be found.');
+  await reachServer(world, call, id);
+  return { status: 200, body: { shares: [] } };
 }
 
 async function setMetadata(world: World, call: Call, id: string): Promise<ServiceResponse> {

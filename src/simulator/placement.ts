@@ -129,6 +129,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
       resource_provider_generation: 1,
       inventories: {
         VCPU: row(stock.vcpus, stock.cpuRatio, stock.reservedVcpus ?? 0),
+        ...(stock.pcpus && { PCPU: row(stock.pcpus, 1, 0) }),
         MEMORY_MB: row(stock.ramMb, stock.ramRatio ?? 1, stock.reservedRamMb),
         DISK_GB: row(stock.diskGb, stock.diskRatio ?? 1, stock.reservedDiskGb ?? 0),
       },
@@ -137,9 +138,9 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
 
   function usages(provider: Hypervisor | ChildProvider): ServiceResponse {
     if (isChild(provider)) return ok({ resource_provider_generation: 1, usages: sumOf(provider) });
-    const { host } = provider;
-    const { vcpus, ramMb, diskGb } = world.used(host);
-    const sums = { VCPU: vcpus, MEMORY_MB: ramMb, DISK_GB: diskGb };
+    const { host, stock } = provider;
+    const { vcpus, pcpus = 0, ramMb, diskGb } = world.used(host);
+    const sums = { VCPU: vcpus, ...(stock.pcpus && { PCPU: pcpus }), MEMORY_MB: ramMb, DISK_GB: diskGb };
     return ok({ resource_provider_generation: 1, usages: sums });
   }
 
@@ -255,8 +256,8 @@ function providerRow({ id, name }: Pick<Hypervisor, 'id' | 'name'>, parent?: str
   };
 }
 
-function amounts({ vcpus, ramMb, diskGb }: Allocation): Record<string, number> {
-  return { DISK_GB: diskGb, MEMORY_MB: ramMb, VCPU: vcpus };
+function amounts({ vcpus, pcpus, ramMb, diskGb }: Allocation): Record<string, number> {
+  return { DISK_GB: diskGb, MEMORY_MB: ramMb, ...(vcpus && { VCPU: vcpus }), ...(pcpus && { PCPU: pcpus }) };
 }
 
 function ok(body: object): ServiceResponse {

@@ -1,17 +1,23 @@
 /** Simplified Nova scheduler: chooses the host for a server. */
+import { dedicated } from '../features/fleet/resources.ts';
 import { isUp } from './power.ts';
 import type { Allocation, Flavor, Hypervisor, Server } from './state.ts';
 import type { World } from './world.ts';
 
 export type Sizes = Omit<Allocation, 'host'>;
 
-export function sizesOf({ vcpus, ramMb, diskGb }: Flavor): Sizes {
-  return { vcpus, ramMb, diskGb };
+export function sizesOf({ vcpus, ramMb, diskGb, cpus }: Flavor): Sizes {
+  return { vcpus, ramMb, diskGb, ...cpus };
 }
 
 /** Whether the flavor requests a PCI device, which prevents live migration. */
 export function hasDevice({ extraSpecs }: Flavor): boolean {
   return extraSpecs['pci_passthrough:alias'] !== undefined;
+}
+
+/** Whether the flavor requests a vTPM, for which Nova refuses live migration. */
+export function hasTpm({ extraSpecs }: Flavor): boolean {
+  return extraSpecs['hw:tpm_version'] !== undefined;
 }
 
 /** Placement's floor((total - reserved) × allocation ratio). */
@@ -20,6 +26,7 @@ export function capacityOf({ stock }: Pick<Hypervisor, 'stock'>): Sizes {
   const { reservedVcpus = 0, reservedRamMb, reservedDiskGb = 0 } = stock;
   return {
     vcpus: Math.floor((vcpus - reservedVcpus) * cpuRatio),
+    ...dedicated(stock.pcpus),
     ramMb: Math.floor((ramMb - reservedRamMb) * ramRatio),
     diskGb: Math.floor((diskGb - reservedDiskGb) * diskRatio),
   };
@@ -63,7 +70,10 @@ function admits(world: World, hypervisor: Hypervisor, server: Server): boolean {
 function fits(world: World, hypervisor: Hypervisor, flavor: Flavor): boolean {
   const capacity = capacityOf(hypervisor);
   const used = world.used(hypervisor.host);
-  return (['vcpus', 'ramMb', 'diskGb'] as const).every((what) => used[what] + flavor[what] <= capacity[what]);
+  const size = sizesOf(flavor);
+  return (['vcpus', 'pcpus', 'ramMb', 'diskGb'] as const).every(
+    (what) => (used[what] ?? 0) + (size[what] ?? 0) <= (capacity[what] ?? 0),
+  );
 }
 
 function hasTraits({ traits }: Hypervisor, { extraSpecs }: Flavor): boolean {

@@ -47,6 +47,27 @@ const FLAVORS: readonly Flavor[] = [
   { name: 'm1.medium', vcpus: 2, ramMb: 4096, diskGb: 20, extraSpecs: {} },
   { name: 'm1.large', vcpus: 8, ramMb: 16_384, diskGb: 80, extraSpecs: {} },
   { name: 'g1.gpu', vcpus: 8, ramMb: 16_384, diskGb: 80, extraSpecs: { 'pci_passthrough:alias': 'gpu:1' } },
+  { name: 't1.vtpm', vcpus: 1, ramMb: 2048, diskGb: 10, extraSpecs: { 'hw:tpm_version': '2.0' } },
+  {
+    name: 'p1.dedicated',
+    vcpus: 4,
+    ramMb: 2048,
+    diskGb: 10,
+    cpus: { vcpus: 0, pcpus: 4 },
+    extraSpecs: { 'hw:cpu_policy': 'dedicated' },
+  },
+  {
+    name: 'p1.mixed',
+    vcpus: 4,
+    ramMb: 2048,
+    diskGb: 10,
+    cpus: { vcpus: 2, pcpus: 3 },
+    extraSpecs: {
+      'hw:cpu_policy': 'mixed',
+      'hw:cpu_dedicated_mask': '^0-1',
+      'hw:emulator_threads_policy': 'isolate',
+    },
+  },
 ];
 
 /** Servers of each anti-affinity group. */

@@ -58,9 +58,11 @@ export function startServer(world: World, server: Server): void {
   world.plan(2 * world.state.pace.stepMs, 'server started', server.id);
 }
 
+/** With the metadata `lab:delete=soft`, deletes like a Nova with `reclaim_instance_interval`. */
 export function deleteServer(world: World, server: Server): void {
-  server.task = 'deleting';
-  world.plan(2 * world.state.pace.stepMs, 'server deleted', server.id);
+  const isSoft = server.metadata['lab:delete'] === 'soft';
+  server.task = isSoft ? 'soft-deleting' : 'deleting';
+  world.plan(2 * world.state.pace.stepMs, isSoft ? 'server soft-deleted' : 'server deleted', server.id);
 }
 
 export const serverHandlers = {
@@ -79,6 +81,11 @@ export const serverHandlers = {
     onceItsHostAnswers(world, event, (server) => setRunning(world, server, false)),
   'server started': (world, event) =>
     onceItsHostAnswers(world, event, (server) => setRunning(world, server, true)),
+  'server soft-deleted': (world, event) =>
+    onceItsHostAnswers(world, event, (server) => {
+      setRunning(world, server, false);
+      server.vmState = 'soft-delete';
+    }),
   'server deleted': (world, { of }) => purgeServer(world, of),
 } satisfies Partial<Handlers>;
 

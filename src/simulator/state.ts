@@ -106,6 +106,8 @@ export interface ChildStock {
 
 export interface Stock {
   readonly vcpus: number;
+  /** Dedicated CPUs; none by default. */
+  readonly pcpus?: number;
   readonly ramMb: number;
   readonly diskGb: number;
   readonly cpuRatio: number;
@@ -251,6 +253,7 @@ export interface Failure {
 export interface Allocation {
   readonly host: string;
   readonly vcpus: number;
+  readonly pcpus?: number;
   readonly ramMb: number;
   readonly diskGb: number;
 }
@@ -281,6 +284,8 @@ export interface Flavor {
   readonly vcpus: number;
   readonly ramMb: number;
   readonly diskGb: number;
+  /** What Placement allocates instead of `vcpus` if `extraSpecs` request dedicated CPUs. */
+  readonly cpus?: { readonly vcpus: number; readonly pcpus: number };
   /** As in Nova, for example `trait:X` = `required`. */
   readonly extraSpecs: Readonly<Record<string, string>>;
   /** Required aggregate. */
@@ -312,6 +317,6 @@ export interface Event {
 export type EventName =
   | `live ${'begin' | 'claim' | 'place' | 'refuse' | 'prepare' | 'run' | 'arrive' | 'finish' | 'lose' | 'roll back' | 'fail'}`
   | `cold ${'begin' | 'place' | 'refuse' | 'leave' | 'arrive' | 'finish' | 'confirm' | 'confirmed' | 'revert' | 'reverted'}`
-  | `server ${'built' | 'stopped' | 'started' | 'deleted' | 'ends'}`
+  | `server ${'built' | 'stopped' | 'started' | 'deleted' | 'soft-deleted' | 'ends'}`
   | `host ${'stop' | 'boot' | 'agent' | 'look'}`
   | `cordon ${'landed on' | 'taken over' | 'ended'}`;

@@ -1,8 +1,10 @@
 /** Exports the current state of the simulated cloud as a fleet file. */
+
 import type { FleetFile, FleetHypervisor, FleetServer } from '../features/fleet/fleet-file.ts';
+import { PCPU } from '../features/fleet/resources.ts';
 import { statusOf } from './nova-rows.ts';
 import { isUp } from './power.ts';
-import { hasDevice } from './scheduler.ts';
+import { hasDevice, hasTpm, sizesOf } from './scheduler.ts';
 import type { Hypervisor, Server } from './state.ts';
 import type { World } from './world.ts';
 
@@ -10,19 +12,24 @@ const GIGABIT_MB = 125;
 /** Why a server with a device stays where it is. */
 const DEVICE = 'PCI device';
 
+/** The extra resources of a row with this many dedicated CPUs. */
+type ExtraOf = (pcpus: number | undefined) => number[];
+
 /** Omits servers that are on no hypervisor. */
 export function fleetOf(world: World, name: string): FleetFile {
   const { state } = world;
   const placed = Object.values(state.servers).filter(({ host }) => host !== null);
+  const hasPcpus = Object.values(state.hypervisors).some(({ stock }) => stock.pcpus);
+  const extraOf: ExtraOf = (pcpus = 0) => (hasPcpus ? [pcpus] : []);
   return {
     format: 'fleet/1',
     name,
     takenAt: new Date(world.now).toISOString(),
-    extraResources: [],
+    extraResources: hasPcpus ? [PCPU] : [],
     isolatedAggregates: state.aggregates.flatMap(({ name, isolated }) => (isolated ? [name] : [])),
     migrationGbps: state.pace.mbPerSecond / GIGABIT_MB,
-    hypervisors: Object.values(state.hypervisors).map((each) => hypervisorIn(world, each)),
-    servers: placed.map((server) => serverIn(world, server)),
+    hypervisors: Object.values(state.hypervisors).map((each) => hypervisorIn(world, each, extraOf)),
+    servers: placed.map((server) => serverIn(world, server, extraOf)),
     groups: state.groups.map(({ id, policy, maxPerHost = 1 }) => ({
       id,
       policy,
@@ -32,9 +39,9 @@ export function fleetOf(world: World, name: string): FleetFile {
   };
 }
 
-function hypervisorIn(world: World, hypervisor: Hypervisor): FleetHypervisor {
+function hypervisorIn(world: World, hypervisor: Hypervisor, extraOf: ExtraOf): FleetHypervisor {
   const { name, host, cell, traits, disabled, disabledReason, boot, kernels } = hypervisor;
-  const { gpus: _, ...stock } = hypervisor.stock;
+  const { gpus: _, pcpus, ...stock } = hypervisor.stock;
   const others = world.state.aggregates.filter(({ zone, hosts }) => zone === null && hosts.includes(host));
   return {
     name,
@@ -49,18 +56,19 @@ function hypervisorIn(world: World, hypervisor: Hypervisor): FleetHypervisor {
     cell,
     aggregates: others.map((aggregate) => aggregate.name),
     traits,
-    extra: [],
+    extra: extraOf(pcpus),
     cpu: [],
     kernel: { running: boot.kernel, next: kernels.at(-1) ?? boot.kernel },
     ...(disabled && { disabledReason: disabledReason ?? '' }),
   };
 }
 
-function serverIn(world: World, server: Server): FleetServer {
+function serverIn(world: World, server: Server, extraOf: ExtraOf): FleetServer {
   const { id, host, zone, locked, projectId, createdAt, dirtyRatio = 0, localDisk = false } = server;
   const flavor = world.flavorOf(server);
-  const { vcpus, ramMb, diskGb, aggregate, extraSpecs } = flavor;
-  const isPinned = hasDevice(flavor);
+  const { aggregate, extraSpecs } = flavor;
+  const { vcpus, pcpus, ramMb, diskGb } = sizesOf(flavor);
+  const isPinned = hasDevice(flavor) || hasTpm(flavor);
   const required = Object.entries(extraSpecs).filter(([, value]) => value === 'required');
   return {
     id,
@@ -69,7 +77,7 @@ function serverIn(world: World, server: Server): FleetServer {
     ramMb,
     diskGb,
     movable: !isPinned,
-    ...(isPinned && { pinned: DEVICE }),
+    ...(isPinned && { pinned: hasDevice(flavor) ? DEVICE : 'vTPM' }),
     ...(zone !== undefined && { az: zone }),
     requiredTraits: required.map(([key]) => key.replace(/^trait:/, '')),
     ...(aggregate !== undefined && { aggregate }),
@@ -80,6 +88,6 @@ function serverIn(world: World, server: Server): FleetServer {
     localDisk,
     dirtyRatio,
     cost: ramMb,
-    extra: [],
+    extra: extraOf(pcpus),
   };
 }

@@ -15,7 +15,7 @@ import type {
 type Handler = (world: World, event: Event) => void;
 export type Handlers = Readonly<Record<EventName, Handler>>;
 
-type Sum = { vcpus: number; ramMb: number; diskGb: number };
+type Sum = { vcpus: number; pcpus?: number; ramMb: number; diskGb: number };
 
 interface Waiter {
   readonly until: () => boolean;
@@ -286,12 +286,13 @@ export class World {
     this.changed();
   }
 
-  #count(consumer: string, { host, vcpus, ramMb, diskGb }: Allocation, sign: 1 | -1): void {
+  #count(consumer: string, { host, vcpus, pcpus, ramMb, diskGb }: Allocation, sign: 1 | -1): void {
     const booked = this.#booked.get(host);
     if (booked === undefined) return;
     if (sign === 1) booked.consumers.add(consumer);
     else booked.consumers.delete(consumer);
     booked.sum.vcpus += sign * vcpus;
+    if (pcpus !== undefined) booked.sum.pcpus = (booked.sum.pcpus ?? 0) + sign * pcpus;
     booked.sum.ramMb += sign * ramMb;
     booked.sum.diskGb += sign * diskGb;
   }

@@ -1,7 +1,9 @@
 /** Client for an OpenStack cloud: Nova, Placement, Neutron and Keystone. Implements the `Cloud` port. */
+
 import type { Cloud } from '../../features/fleet/cloud.ts';
 import { listActions, readWhyMigrationFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
+import { openAttachments } from './attachments.ts';
 import { listDevices } from './devices.ts';
 import { OpenStackError } from './error.ts';
 import { readFleet } from './fleet.ts';
@@ -15,10 +17,11 @@ import { listBookings, listProvidersOf } from './placement.ts';
 import { confirmResize, requestColdMigration, startServer, stopServer } from './server-actions.ts';
 import {
   listServersNamed,
-  readServer,
+  readServerRow,
   requestDeletion,
   requestLiveMigration,
   requestServer,
+  toServer,
 } from './servers.ts';
 import { openSession } from './session.ts';
 import type { OpenStackSettings } from './settings.ts';
@@ -32,9 +35,10 @@ const LONGEST_REASON = 255;
  */
 export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpRequest): Cloud {
   const session = openSession(settings, exchange);
+  const readAttachments = openAttachments(session);
 
   return {
-    fleet: () => readFleet(session),
+    fleet: () => readFleet(session, readAttachments),
 
     service: async (hypervisor) => toComputeService(await needService(session, hypervisor)),
     agents: (hypervisor) => readAgents(session, hypervisor),
@@ -48,7 +52,11 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
       await setService(session, (await needService(session, hypervisor)).id);
     },
 
-    server: (id) => readServer(session, id),
+    async server(id) {
+      const row = await readServerRow(session, id);
+      return row && toServer(row, (await readAttachments([row])).get(id));
+    },
+
     serversNamed: (name) => listServersNamed(session, name),
     owners: (servers) => readOwners(session, servers),
     projectContacts: (ids) => readProjectContacts(session, ids),

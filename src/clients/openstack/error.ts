@@ -78,10 +78,10 @@ export function codeOf(error: unknown): string | undefined {
 
 /**
  * Whether the same call may succeed later. A conflict is temporary if the server is busy with a task, but not if its
- * state (stopped, locked) forbids the call.
+ * state (stopped, locked) or one of its features (shares, vTPM, SEV, vDPA) forbids the call.
  */
 export function isTemporaryStatus(status: number, said = ''): boolean {
-  if (status === 409) return !/\bin vm_state\b|\bis locked\b/.test(said);
+  if (status === 409) return !/\bin vm_state\b|\bis locked\b|\bnot supported\b/.test(said);
   return status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
 }
 

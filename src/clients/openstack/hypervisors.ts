@@ -14,39 +14,70 @@ export interface Node {
   readonly id: string;
   /** Host name of its compute service. */
   readonly serviceHost: string;
+  /** A physical machine managed by Ironic, which Nova lists among its hypervisors. */
+  readonly isBareMetal: boolean;
 }
 
 const Row = z
   .object({
     id: z.string(),
     hypervisor_hostname: z.string(),
+    hypervisor_type: z.string().nullish(),
     service: z.object({ host: z.string() }),
   })
   .transform(
-    ({ id, hypervisor_hostname, service }): Node => ({
+    ({ id, hypervisor_hostname, hypervisor_type, service }): Node => ({
       name: hypervisor_hostname,
       id,
       serviceHost: service.host,
+      isBareMetal: hypervisor_type === 'ironic',
     }),
   );
 
 const details: Call = { service: 'compute', method: 'GET', path: '/os-hypervisors/detail', everyCell: true };
 
-/** All hypervisors. Hangs while a cell is silent: call `needServices` first. */
-export function listNodes(session: Session): Promise<Node[]> {
-  return readPages(session, details, { key: 'hypervisors', row: Row });
+/**
+ * All nodes. Hangs while a cell is silent: call `needServices` first, and pass the hosts of all compute services.
+ *
+ * Nova drops nodes without a service from a page, and then omits the link to the next one because the page is not full.
+ * So this reads on while hosts are missing. A page may even be dropped entirely, so it finally searches for them.
+ */
+export async function listNodes(session: Session, hosts: readonly string[]): Promise<Node[]> {
+  const nodes = new Map<string, Node>();
+  const missing = new Set(hosts);
+  /** Returns the last new node. */
+  const add = (found: readonly Node[]): Node | undefined => {
+    const fresh = found.filter(({ id }) => !nodes.has(id));
+    for (const node of fresh) {
+      nodes.set(node.id, node);
+      missing.delete(node.serviceHost);
+    }
+    return fresh.at(-1);
+  };
+  const list = { key: 'hypervisors', row: Row } as const;
+
+  let last = add(await readPages(session, details, list));
+  while (last !== undefined && missing.size > 0)
+    last = add(await readPages(session, { ...details, query: { marker: last.id } }, list));
+  // Either name may have a domain that the other lacks.
+  for (const host of missing) add(await searchNodes(session, /[\w-]+/.exec(host)?.[0] ?? host));
+  return [...nodes.values()];
 }
 
-async function findNode(session: Session, name: string): Promise<Node | undefined> {
-  // The pattern also matches parts of names.
-  const call = { ...details, query: { hypervisor_hostname_pattern: name } };
+/** Nodes whose name contains `part`. Nova does not page this list. */
+async function searchNodes(session: Session, part: string): Promise<Node[]> {
+  const call = { ...details, query: { hypervisor_hostname_pattern: part } };
   const answer = await unlessGone(session(call, z.object({ hypervisors: z.array(Row) })));
-  return answer?.hypervisors.find((node) => node.name === name);
+  return answer?.hypervisors ?? [];
 }
 
 /** Not cached. Throws a permanent OpenStackError if the hypervisor does not exist. Needs a cloud without silent cells. */
 export async function needNode(session: Session, name: string): Promise<Node> {
-  const node = await findNode(session, name);
+  const node = (await searchNodes(session, name)).find((found) => found.name === name);
+  if (node?.isBareMetal)
+    throw new OpenStackError(`${name} is a bare-metal node, not a hypervisor; manage it with Ironic`, {
+      retryable: false,
+    });
   if (node !== undefined) return node;
   const advice = '`openstack hypervisor list` shows all of them';
   throw new OpenStackError(`Nova has no hypervisor ${name}; ${advice}`, { retryable: false });

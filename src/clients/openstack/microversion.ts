@@ -10,16 +10,17 @@ export interface SupportedVersions {
 
 /**
  * Compute 2.69 is the first version that returns the rows of a silent cell as UNKNOWN. 2.87 is the last whose list of
- * hypervisors does not query every compute service for its uptime: since 2.88, the whole list is a 500 if one has just
+ * hypervisors does not query every compute service for its uptime: since 2.88, the whole list can be a 500 if one has just
  * died.
  *
- * `servers` is for calls below `/servers`: 2.96 is the first version that returns the zone to which a server is pinned.
+ * `servers` is for calls below `/servers`: 2.96 adds the zone to which a server is pinned, 2.97 its shares, and 2.98
+ * the properties of its image.
  *
  * Placement 1.14 is the first version with provider trees.
  */
 export const WANTED = {
   compute: { atLeast: '2.69', atMost: '2.87' },
-  servers: { atLeast: '2.69', atMost: '2.96' },
+  servers: { atLeast: '2.69', atMost: '2.98' },
   placement: { atLeast: '1.14', atMost: '1.39' },
 } as const satisfies Record<string, SupportedVersions>;
 

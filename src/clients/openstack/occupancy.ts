@@ -12,7 +12,7 @@ import {
 } from './hypervisors.ts';
 import { listMigrations } from './migrations.ts';
 import { findProvider, listAllocations } from './placement.ts';
-import { listServersOn, listUnknownServers, readServer } from './servers.ts';
+import { listServersOn, listUnknownServers, readServerRow, toServer } from './servers.ts';
 import type { Session } from './session.ts';
 
 type Found = Pick<Occupancy, 'servers' | 'allocations' | 'migrations'>;
@@ -62,7 +62,7 @@ async function readWithoutCell(
 
 /**
  * Servers that are missing in the list of servers but that the cell reports, such as soft-deleted ones. Asks the cell
- * again, to leave out servers that moved away between the two calls.
+ * again, to leave out servers that moved away or were deleted in the meantime.
  */
 async function readUnlisted(
   session: Session,
@@ -72,17 +72,15 @@ async function readUnlisted(
   const known = new Set(listed.map((server) => server.id));
   const unlisted = ids.filter((id) => !known.has(id));
   if (unlisted.length === 0) return [];
-  const still = new Set(await listServerIdsOn(session, node));
-  return Promise.all(
-    unlisted
-      .filter((id) => still.has(id))
-      .map(async (id) => {
-        const server = await readServer(session, id);
-        return server === undefined
-          ? { id, name: '', status: 'UNKNOWN', hypervisor: node.name }
-          : { ...brief(server), hypervisor: node.name };
-      }),
+  const servers = await Promise.all(
+    unlisted.map(async (id) => {
+      const row = await readServerRow(session, id);
+      const server = row === undefined ? { id, name: '', status: 'ORPHANED' } : brief(toServer(row));
+      return { ...server, hypervisor: node.name };
+    }),
   );
+  const still = new Set(await listServerIdsOn(session, node));
+  return servers.filter(({ id }) => still.has(id));
 }
 
 function brief({ id, name, status, task, hypervisor }: Server): Found['servers'][number] {

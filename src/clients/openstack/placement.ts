@@ -1,7 +1,9 @@
 /** Placement client: capacity, usage and allocations of hypervisors. */
+
 import { z } from 'zod';
 import { mapWithLimit } from '../../common/concurrency-limit.ts';
 import type { Booking, Occupancy, Resources } from '../../features/fleet/cloud.ts';
+import { dedicated, PCPU } from '../../features/fleet/resources.ts';
 import { unlessGone } from './error.ts';
 import type { Session } from './session.ts';
 
@@ -44,9 +46,25 @@ export async function readResources(session: Session, provider: string): Promise
   const usages = used?.usages ?? {};
   return {
     capacity: capacityOf(stock?.inventories ?? {}),
-    used: { vcpus: usages['VCPU'] ?? 0, ramMb: usages['MEMORY_MB'] ?? 0, diskGb: usages['DISK_GB'] ?? 0 },
+    used: { ...cpusIn(usages), ramMb: usages['MEMORY_MB'] ?? 0, diskGb: usages['DISK_GB'] ?? 0 },
     traits: known?.traits ?? [],
   };
+}
+
+export type Cpus = Pick<Resources, 'vcpus' | 'pcpus'>;
+
+function cpusIn(resources: Readonly<Record<string, number>>): Cpus {
+  return { vcpus: resources['VCPU'] ?? 0, ...dedicated(resources[PCPU]) };
+}
+
+/** The CPUs allocated on a provider, by consumer. */
+export async function listAllocatedCpus(session: Session, provider: string): Promise<[string, Cpus][]> {
+  const path = `/resource_providers/${provider}/allocations`;
+  const answer = await unlessGone(session({ service: 'placement', method: 'GET', path }, Allocations));
+  return Object.entries(answer?.allocations ?? {}).map(([consumer, { resources }]) => [
+    consumer,
+    cpusIn(resources),
+  ]);
 }
 
 type Stocks = z.infer<typeof Inventories>['inventories'];
@@ -54,7 +72,12 @@ type Stocks = z.infer<typeof Inventories>['inventories'];
 /** Allocatable capacity: (total - reserved) × allocation ratio, rounded down. */
 export function capacityOf(inventories: Stocks): Resources {
   const capacity = (resourceClass: string) => capacityOfClass(inventories, resourceClass);
-  return { vcpus: capacity('VCPU'), ramMb: capacity('MEMORY_MB'), diskGb: capacity('DISK_GB') };
+  return {
+    vcpus: capacity('VCPU'),
+    ...dedicated(capacity(PCPU)),
+    ramMb: capacity('MEMORY_MB'),
+    diskGb: capacity('DISK_GB'),
+  };
 }
 
 /** Allocatable capacity of one resource class; 0 if the provider has none. */
@@ -129,19 +152,31 @@ const Provider = z.object({ name: z.string(), root_provider_uuid: z.string() });
 
 /** Names of the hypervisors on which `consumer` has allocations. */
 export async function listProvidersOf(session: Session, consumer: string): Promise<string[]> {
-  const { allocations } = await session(
-    { service: 'placement', method: 'GET', path: `/allocations/${consumer}` },
-    Allocations,
-  );
+  const { allocations } = await readAllocationsOf(session, consumer);
   const names = await Promise.all(Object.keys(allocations).map((uuid) => rootName(session, uuid)));
   return [...new Set(names)].toSorted();
 }
 
+/** Whether the consumer gets this class from a provider below a root; undefined if it has no such allocation. */
+export async function isOnChildProvider(
+  session: Session,
+  consumer: string,
+  resourceClass: string,
+): Promise<boolean | undefined> {
+  const { allocations } = await readAllocationsOf(session, consumer);
+  const [uuid] = Object.entries(allocations).find(([, { resources }]) => resourceClass in resources) ?? [];
+  return uuid === undefined ? undefined : (await readProvider(session, uuid)).root_provider_uuid !== uuid;
+}
+
 async function rootName(session: Session, uuid: string): Promise<string> {
-  const path = `/resource_providers/${uuid}`;
-  const { name, root_provider_uuid: root } = await session(
-    { service: 'placement', method: 'GET', path },
-    Provider,
-  );
+  const { name, root_provider_uuid: root } = await readProvider(session, uuid);
   return root === uuid ? name : rootName(session, root);
+}
+
+function readAllocationsOf(session: Session, consumer: string): Promise<z.infer<typeof Allocations>> {
+  return session({ service: 'placement', method: 'GET', path: `/allocations/${consumer}` }, Allocations);
+}
+
+function readProvider(session: Session, uuid: string): Promise<z.infer<typeof Provider>> {
+  return session({ service: 'placement', method: 'GET', path: `/resource_providers/${uuid}` }, Provider);
 }

@@ -1,7 +1,7 @@
 /** Actions on servers in Nova: cold migration, stop and start. */
 import { z } from 'zod';
 import { OpenStackError } from './error.ts';
-import { readServer } from './servers.ts';
+import { readServerRow } from './servers.ts';
 import type { Session } from './session.ts';
 
 /** If `serviceHost` is null, the scheduler chooses. */
@@ -41,7 +41,7 @@ async function actUnless(
     await act(session, id, body);
   } catch (error) {
     if (!(error instanceof OpenStackError) || !CONFLICTS.includes(error.status ?? 0)) throw error;
-    const server = await readServer(session, id);
+    const server = await readServerRow(session, id);
     if (server !== undefined && !holds(server.status)) throw error;
   }
 }

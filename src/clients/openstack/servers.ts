@@ -2,11 +2,12 @@
 import { z } from 'zod';
 import type { NewServer, Server } from '../../features/fleet/cloud.ts';
 import { unlessGone } from './error.ts';
-import { Flavor, pinnedBy, sizeOf } from './flavor.ts';
+import { Flavor, ImageProperties, sizeOf } from './flavor.ts';
+import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
 import { readPages } from './pages.ts';
 import type { Call, Session } from './session.ts';
 
-const HYPERVISOR = 'OS-EXT-SRV-ATTR:hypervisor_hostname';
+export const HYPERVISOR = 'OS-EXT-SRV-ATTR:hypervisor_hostname';
 
 /** For a server in a silent cell, Nova returns little more than its id. */
 const Row = z
@@ -21,14 +22,17 @@ const Row = z
     flavor: Flavor.optional(),
     /** Null if there is none. Nova returns it since 2.96. */
     pinned_availability_zone: z.string().nullish(),
-    /** `""` if the server boots from a volume. */
-    image: z.union([z.literal(''), z.object({ id: z.string() })]).optional(),
+    /** `""` if the server boots from a volume. Nova returns the properties since 2.98. */
+    image: z
+      .union([z.literal(''), z.object({ id: z.string(), properties: ImageProperties.optional() })])
+      .optional(),
     locked: z.boolean().default(false),
     metadata: z.record(z.string(), z.string()).default({}),
     tags: z.array(z.string()).default([]),
     /** By network. */
     addresses: z.record(z.string(), z.array(z.object({ addr: z.string() }))).default({}),
     created: z.string().default(''),
+    updated: z.string().default(''),
     /** Only for servers in ERROR. */
     fault: z.object({ message: z.string().default('') }).optional(),
   })
@@ -37,9 +41,10 @@ const Row = z
     path: [HYPERVISOR],
     message: 'is missing; seeing the hypervisors of servers requires the admin role',
   });
+export type ServerRow = z.infer<typeof Row>;
 
-function toServer(row: z.infer<typeof Row>): Server {
-  const pinned = row.flavor && pinnedBy(row.flavor);
+export function toServer(row: ServerRow, attachments?: Attachments): Server {
+  const image = row.image ? row.image.properties : undefined;
   const task = row['OS-EXT-STS:task_state'];
   const addresses = Object.values(row.addresses).flatMap((ports) => ports.map(({ addr }) => addr));
   return {
@@ -50,8 +55,8 @@ function toServer(row: z.infer<typeof Row>): Server {
     hypervisor: row[HYPERVISOR] ?? '',
     status: row.status,
     ...(task && { task }),
-    size: row.flavor ? sizeOf(row.flavor, row.image === '') : { vcpus: 0, ramMb: 0, diskGb: 0 },
-    ...(pinned !== undefined && { pinned }),
+    size: row.flavor ? sizeOf(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
+    ...(row.flavor && obstaclesOf(row.flavor, image, attachments)),
     ...(row.pinned_availability_zone !== undefined && { zone: row.pinned_availability_zone }),
     locked: row.locked,
     metadata: row.metadata,
@@ -76,35 +81,35 @@ const everyServer: Call = {
  * All servers of the cloud. Those in a silent cell have the status UNKNOWN, or are missing if they do not fit on Nova's
  * first page. Check `silentHosts` before relying on the absence of a server.
  */
-export async function listServers(session: Session): Promise<Server[]> {
+export async function listServerRows(session: Session): Promise<ServerRow[]> {
   const rows = await readPages(session, everyServer, { key: 'servers', row: Row });
   // Servers created between two pages shift the rows, so that some occur twice.
-  return [...new Map(rows.map((row) => [row.id, toServer(row)])).values()];
+  return [...new Map(rows.map((row) => [row.id, row])).values()];
 }
 
 /** The servers on the host of a compute service. Also empty if its cell is silent. */
 export async function listServersOn(session: Session, serviceHost: string): Promise<Server[]> {
   const call = { ...everyServer, query: { ...everyServer.query, host: serviceHost } };
-  return (await readPages(session, call, { key: 'servers', row: Row })).map(toServer);
+  return (await readPages(session, call, { key: 'servers', row: Row })).map((row) => toServer(row));
 }
 
 /** The servers in ERROR, without those in silent cells. */
 export async function listErrorServers(session: Session): Promise<Server[]> {
   const call = { ...everyServer, query: { ...everyServer.query, status: 'ERROR' } };
-  return (await readPages(session, call, { key: 'servers', row: Row })).map(toServer);
+  return (await readPages(session, call, { key: 'servers', row: Row })).map((row) => toServer(row));
 }
 
 /** Rows of status UNKNOWN: the servers of silent cells. */
 export async function listUnknownServers(session: Session): Promise<Server[]> {
   const { servers } = await session(everyServer, z.object({ servers: z.array(Row) }));
-  return servers.filter((row) => row.status === 'UNKNOWN').map(toServer);
+  return servers.filter((row) => row.status === 'UNKNOWN').map((row) => toServer(row));
 }
 
 /** Undefined if the server does not exist. */
-export async function readServer(session: Session, id: string): Promise<Server | undefined> {
+export async function readServerRow(session: Session, id: string): Promise<ServerRow | undefined> {
   const call: Call = { ...everyServer, path: `/servers/${id}`, query: {} };
   const answer = await unlessGone(session(call, z.object({ server: Row })));
-  return answer && toServer(answer.server);
+  return answer?.server;
 }
 
 /** Servers of all projects with exactly this name. */
@@ -112,7 +117,7 @@ export async function listServersNamed(session: Session, name: string): Promise<
   // Nova treats the name as a regular expression in the database's dialect, so escape it with `.`.
   const query = { ...everyServer.query, name: `^${name.replaceAll(/[^\w ~-]/g, '.')}$` };
   const rows = await readPages(session, { ...everyServer, query }, { key: 'servers', row: Row });
-  return rows.map(toServer).filter((server) => server.name === name);
+  return rows.map((row) => toServer(row)).filter((server) => server.name === name);
 }
 
 /** Creates the server on that hypervisor, which Nova supports since 2.74. Returns its id. */

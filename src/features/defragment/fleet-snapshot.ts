@@ -3,7 +3,7 @@ import { type DrainPolicy, decideDrain } from '../drain/drain-policy.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../fleet/cloud.ts';
 import type { FleetFile, FleetGroup, FleetHypervisor, FleetServer } from '../fleet/fleet-file.ts';
 import { CPU_TRAIT, type MigrationRules } from '../fleet/migration-compatibility.ts';
-import { minus, NOTHING, plus } from '../fleet/resources.ts';
+import { minus, NOTHING, PCPU, plus } from '../fleet/resources.ts';
 
 /** What the cloud's APIs do not tell. */
 export interface SnapshotRules {
@@ -23,6 +23,10 @@ export interface SnapshotRules {
   readonly stay?: Readonly<Record<string, string>>;
 }
 
+interface Conversion extends SnapshotRules {
+  readonly extraOf: (amounts: Resources) => readonly number[];
+}
+
 export interface Snapshot {
   readonly fleet: FleetFile;
   /** Servers missing from the file, because they are not on any known hypervisor. */
@@ -32,23 +36,28 @@ export interface Snapshot {
 /**
  * The fleet as it is now. Capacity is what Placement allows to be allocated, so all ratios are 1. Allocations beyond
  * the listed servers, such as those of migrations, count as reserved. Traits and NUMA cells that flavors demand are
- * not included; the scheduler checks them.
+ * not included; the scheduler checks them. Dedicated CPUs, if the cloud has any, are the extra resource `PCPU`.
  */
 export function snapshotOf(fleet: Fleet, name: string, rules: SnapshotRules): Snapshot {
   const homes = new Map(fleet.hypervisors.map((hypervisor) => [hypervisor.name, hypervisor]));
   const seen = fleet.servers.filter(({ hypervisor }) => homes.has(hypervisor));
   const serversOn = Map.groupBy(seen, ({ hypervisor }) => hypervisor);
   const known = new Set(seen.map(({ id }) => id));
+  const hasPcpus =
+    fleet.hypervisors.some(({ capacity }) => capacity.pcpus) || seen.some(({ size }) => size.pcpus);
+  const conversion: Conversion = { ...rules, extraOf: ({ pcpus = 0 }) => (hasPcpus ? [pcpus] : []) };
   return {
     fleet: {
       format: 'fleet/1',
       name,
       takenAt: fleet.takenAt,
-      extraResources: [],
+      extraResources: hasPcpus ? [PCPU] : [],
       isolatedAggregates: rules.isolatedAggregates,
       migrationGbps: (rules.mbPerSecond * 8) / 1000,
-      hypervisors: fleet.hypervisors.map((one) => asHypervisor(one, serversOn.get(one.name) ?? [], rules)),
-      servers: seen.map((server) => asServer(server, homes.get(server.hypervisor)!, rules)),
+      hypervisors: fleet.hypervisors.map((one) =>
+        asHypervisor(one, serversOn.get(one.name) ?? [], conversion),
+      ),
+      servers: seen.map((server) => asServer(server, homes.get(server.hypervisor)!, conversion)),
       groups: fleet.groups.map((group) => asGroup(group, known)),
     },
     leftOut: fleet.servers
@@ -71,7 +80,7 @@ export function withoutResting(fleet: FleetFile): FleetFile {
   const left = new Set(fleet.servers.filter((server) => !rests(server)).map(({ id }) => id));
   return {
     ...fleet,
-    hypervisors: fleet.hypervisors.map((one) => reserve(one, sumOf(held.get(one.name) ?? []))),
+    hypervisors: fleet.hypervisors.map((one) => (held.get(one.name) ?? []).reduce(reserve, one)),
     servers: fleet.servers.filter(({ id }) => left.has(id)),
     groups: fleet.groups.map((group) => ({ ...group, members: group.members.filter((id) => left.has(id)) })),
   };
@@ -85,7 +94,7 @@ export function isolationOf(
   return isolatedAggregates.find((name) => aggregates.includes(name));
 }
 
-function asHypervisor(one: Hypervisor, servers: readonly Server[], rules: SnapshotRules): FleetHypervisor {
+function asHypervisor(one: Hypervisor, servers: readonly Server[], rules: Conversion): FleetHypervisor {
   const { name, up, disabled, zone, aggregates, traits, capacity, used } = one;
   const { reach, rackPrefixes, whyLeft } = rules;
   const cells = cellsOf(one, reach);
@@ -93,7 +102,9 @@ function asHypervisor(one: Hypervisor, servers: readonly Server[], rules: Snapsh
   const out = disabled === undefined ? whyLeft?.(one) : disabled;
   const plain: FleetHypervisor = {
     name,
-    ...capacity,
+    vcpus: capacity.vcpus,
+    ramMb: capacity.ramMb,
+    diskGb: capacity.diskGb,
     cpuRatio: 1,
     ramRatio: 1,
     diskRatio: 1,
@@ -107,16 +118,16 @@ function asHypervisor(one: Hypervisor, servers: readonly Server[], rules: Snapsh
     ...(cells !== '' && { cell: cells }),
     aggregates,
     traits,
-    extra: [],
+    extra: rules.extraOf(capacity),
     cpu: reach.cpuDirection ? traits.filter((trait) => trait.startsWith(CPU_TRAIT)) : [],
     ...(out !== undefined && { disabledReason: out }),
   };
   const unaccounted = minus(used, servers.map(({ size }) => size).reduce(plus, NOTHING));
-  return reserve(plain, unaccounted);
+  return reserve(plain, { ...unaccounted, extra: rules.extraOf(unaccounted) });
 }
 
-/** Expects ratios of 1. Never reserves more than the total. */
-function reserve(one: FleetHypervisor, more: Resources): FleetHypervisor {
+/** Expects ratios of 1. Never reserves more than the total. Extra resources have no reserve, so their total shrinks. */
+function reserve(one: FleetHypervisor, more: Resources & Pick<FleetServer, 'extra'>): FleetHypervisor {
   const within = (reserved: number, extra: number, total: number): number =>
     Math.min(total, reserved + Math.max(0, extra));
   return {
@@ -124,10 +135,11 @@ function reserve(one: FleetHypervisor, more: Resources): FleetHypervisor {
     reservedVcpus: within(one.reservedVcpus, more.vcpus, one.vcpus),
     reservedRamMb: within(one.reservedRamMb, more.ramMb, one.ramMb),
     reservedDiskGb: within(one.reservedDiskGb, more.diskGb, one.diskGb),
+    extra: one.extra.map((total, r) => total - within(0, more.extra[r] ?? 0, total)),
   };
 }
 
-function asServer(server: Server, home: Hypervisor, rules: SnapshotRules): FleetServer {
+function asServer(server: Server, home: Hypervisor, rules: Conversion): FleetServer {
   const { id, hypervisor, size, locked, status, projectId, createdAt } = server;
   const { reach, isolatedAggregates, lastMoved = {} } = rules;
   const pinned = whyStays(server, home, rules);
@@ -137,7 +149,9 @@ function asServer(server: Server, home: Hypervisor, rules: SnapshotRules): Fleet
   return {
     id,
     hypervisor,
-    ...size,
+    vcpus: size.vcpus,
+    ramMb: size.ramMb,
+    diskGb: size.diskGb,
     movable: pinned === undefined,
     ...(pinned !== undefined && { pinned }),
     ...(az !== undefined && { az }),
@@ -151,7 +165,7 @@ function asServer(server: Server, home: Hypervisor, rules: SnapshotRules): Fleet
     localDisk: size.diskGb > 0,
     dirtyRatio: 0,
     cost: size.ramMb,
-    extra: [],
+    extra: rules.extraOf(size),
   };
 }
 
@@ -187,11 +201,8 @@ function cellsOf({ aggregates }: Hypervisor, { cellPrefixes }: MigrationRules): 
   return cells.toSorted().join(' and ');
 }
 
-function sumOf(servers: readonly Resources[]): Resources {
-  return servers.reduce(plus, NOTHING);
-}
-
-function whyOut({ hypervisor, status }: Server): string {
+function whyOut({ hypervisor, status, bareMetal }: Server): string {
+  if (bareMetal) return 'it is a bare-metal server';
   if (status === 'UNKNOWN') return 'Nova cannot see it: its cell is down';
   return hypervisor === '' ? `it is on no hypervisor (${status})` : `no hypervisor is called ${hypervisor}`;
 }

@@ -107,11 +107,12 @@ function asBefore(seen: FleetFile, underWay: readonly PlannedMove[]): FleetFile 
 }
 
 /** A snapshot shows the other host of a migration as resources that are reserved there. */
-function unbooked(one: FleetHypervisor, { vcpus, ramMb, diskGb }: FleetServer): FleetHypervisor {
+function unbooked(one: FleetHypervisor, { vcpus, ramMb, diskGb, extra }: FleetServer): FleetHypervisor {
   return {
     ...one,
     reservedVcpus: Math.max(0, one.reservedVcpus - vcpus),
     reservedRamMb: Math.max(0, one.reservedRamMb - ramMb),
     reservedDiskGb: Math.max(0, one.reservedDiskGb - diskGb),
+    extra: one.extra.map((total, r) => total + (extra[r] ?? 0)),
   };
 }

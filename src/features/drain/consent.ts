@@ -2,7 +2,7 @@
 
 import { formatInstant } from '../../common/format.ts';
 import type { Owner, Server } from '../fleet/cloud.ts';
-import { DRAIN_KEY } from './drain-preference.ts';
+import { ownPreferenceOf } from './drain-preference.ts';
 import {
   earliestAfter,
   formatNotice,
@@ -44,17 +44,17 @@ interface Noted {
 }
 
 /**
- * The answer from the server's metadata, or the reply recorded by an operator. The latter does not count if the
- * metadata states another preference, because that is newer or contradicts it.
+ * The answer from the server's metadata or tags, or the reply recorded by an operator. The latter does not count if the
+ * server states another preference, because that is newer or contradicts it.
  */
 export function answerOf(
-  { metadata }: Pick<Server, 'metadata'>,
+  server: Pick<Server, 'metadata' | 'tags'>,
   noted: Noted | undefined,
 ): Answer | undefined {
-  const own = metadata[DRAIN_KEY];
-  if (own === 'stop')
-    return { is: 'yes', by: 'owner', why: `its owner agrees to a stop (${DRAIN_KEY} = stop)` };
-  if (noted === undefined || (own !== undefined && own !== 'ask')) return undefined;
+  const own = ownPreferenceOf(server);
+  if (own?.wish === 'stop')
+    return { is: 'yes', by: 'owner', why: `its owner agrees to a stop (${own.says})` };
+  if (noted === undefined || (own !== undefined && own.wish !== 'ask')) return undefined;
   const { answer, by, why } = noted;
   if (answer === 'yes')
     return { is: 'yes', by: 'operator', why: `${by} noted that its owner agrees to a stop: ${why}` };

@@ -5,7 +5,12 @@ import { matchesWildcard } from '../../common/wildcard.ts';
 import type { Server } from '../fleet/cloud.ts';
 import type { ColdTargets } from '../fleet/free-devices.ts';
 import { type ClusterRule, classOf } from './cluster-members.ts';
-import { DRAIN_KEY, DRAIN_PREFERENCES, type DrainPreference } from './drain-preference.ts';
+import {
+  type DrainPreference,
+  ownPreferenceOf,
+  type StatedPreference,
+  validValuesFor,
+} from './drain-preference.ts';
 
 export interface DrainPolicy {
   /** Preferences of projects, by project id. */
@@ -39,14 +44,18 @@ export type DrainDecision =
   | { readonly does: 'stays' }
   /** An operation is in progress. Check again later. */
   | { readonly does: 'waits'; readonly why: string }
-  /** It cannot be moved because of a device, and must end first. `because` is the reason alone. */
+  /** It cannot be moved because of a device, a vTPM or the like, and must end first. `because` is the reason alone. */
   | { readonly does: 'pinned'; readonly why: string; readonly because: string }
   /** It can neither be moved nor stay. */
   | { readonly does: 'held'; readonly why: string };
 
 type KnownStatus = 'runs' | 'paused' | 'rests' | { readonly passes: string } | { readonly held: string };
 
-/** Every status of the Compute API. */
+/** Completes a sentence that begins with the name of a server. */
+export const ORPHANED =
+  "is in its cell's database, but Nova does not find it by id (`nova-manage cell_v2 map_instances` restores a lost mapping)";
+
+/** Every status of the Compute API, and ORPHANED of `Occupancy`. */
 const STATUS: ReadonlyMap<string, KnownStatus> = new Map<string, KnownStatus>(
   Object.entries({
     ACTIVE: 'runs',
@@ -64,16 +73,17 @@ const STATUS: ReadonlyMap<string, KnownStatus> = new Map<string, KnownStatus>(
     PASSWORD: { passes: 'gets a new password' },
     RESIZE: { passes: 'is being resized' },
     REVERT_RESIZE: { passes: 'is being resized back' },
-    MIGRATING: { passes: 'is being migrated by somebody else' },
+    MIGRATING: { passes: 'is being migrated' },
     VERIFY_RESIZE: { held: 'has a resize that nobody has confirmed' },
     RESCUE: { held: 'runs its rescue image, which cannot be moved' },
     ERROR: { held: 'is in ERROR and may still run' },
     UNKNOWN: { held: 'cannot be seen by Nova: its cell is down' },
+    ORPHANED: { held: ORPHANED },
   }),
 );
 
 /** `metadata`, `projectId`, `name` and `tags` determine the owner's preference. Without them there is none. */
-export type Drained = Pick<Server, 'status' | 'task' | 'locked' | 'pinned'> &
+export type Drained = Pick<Server, 'status' | 'task' | 'locked' | 'pinned' | 'coldMigration'> &
   Partial<Pick<Server, 'id' | 'metadata' | 'projectId' | 'name' | 'tags'>>;
 
 /**
@@ -118,36 +128,50 @@ function decideRunning(server: Drained, policy: DrainPolicy, known: 'runs' | 'pa
     case 'never':
       return held(`has an owner who does not want it touched (${says})`);
     case undefined:
-      return held(`has an unknown drain preference (${says}); valid are ${formatList(DRAIN_PREFERENCES)}`);
+      return held(
+        `has an unknown drain preference (${says}); valid are ${formatList(validValuesFor({ wish, says }))}`,
+      );
   }
 }
 
-function pinnedBy(device: string): DrainDecision {
-  return { does: 'pinned', why: `cannot be moved (${device})`, because: device };
+function pinnedBy(because: string): DrainDecision {
+  return { does: 'pinned', why: `cannot be moved (${because})`, because };
 }
 
-/** It is to be migrated cold, but no matching device is free. */
+/** It is to be migrated cold, but Nova refuses that too, or no matching device is free. */
 function whyNoPlace(
-  { id = '' }: Drained,
+  { id = '', coldMigration }: Drained,
   pinned: string,
   { coldPlaces = {} }: DrainPolicy,
 ): DrainDecision | undefined {
+  if (coldMigration === 'refused') return pinnedBy(`${pinned}; Nova refuses a cold migration as well`);
   const place = coldPlaces[id];
   return place === undefined || 'to' in place ? undefined : pinnedBy(`${pinned}; ${place.why}`);
 }
 
 /** Why it cannot be live-migrated at this site; undefined when it can. */
 function whyPinned({ pinned }: Drained, { movable = [] }: DrainPolicy): string | undefined {
-  return pinned === undefined || movable.some((pattern) => matchesWildcard(pinned, pattern))
-    ? undefined
-    : pinned;
+  const reasons = pinned
+    ?.split(' and ')
+    .filter((reason) => !movable.some((pattern) => matchesWildcard(reason, pattern)));
+  return reasons?.join(' and ') || undefined;
+}
+
+/** Whether it is to be migrated cold, and needs a free device like its own on the target. */
+export function needsDeviceElsewhere(server: Drained, policy: DrainPolicy): boolean {
+  return (
+    server.pinned !== undefined &&
+    server.coldMigration === undefined &&
+    decideDrain(server, policy).does === 'cold'
+  );
 }
 
 /** An agreement lapses when the owner changes the preference. */
-function hasAgreed({ id = '', metadata = {} }: Drained, { agreed = {} }: DrainPolicy): boolean {
-  const own = metadata[DRAIN_KEY];
-  if (agreed[id] === 'owner') return own === 'stop';
-  return agreed[id] === 'operator' && (own === undefined || own === 'stop' || own === 'ask');
+function hasAgreed(server: Drained, { agreed = {} }: DrainPolicy): boolean {
+  const by = agreed[server.id ?? ''];
+  if (by === undefined) return false;
+  const own = ownPreferenceOf(server);
+  return own?.wish === 'stop' || (by === 'operator' && (own === undefined || own.wish === 'ask'));
 }
 
 const ASKED = { cold: 'migrated cold', stop: 'stopped' } as const;
@@ -156,13 +180,9 @@ const ASKED = { cold: 'migrated cold', stop: 'stopped' } as const;
 function preferenceOf(
   { name = '', projectId = '', metadata = {}, tags = [] }: Drained,
   { projects, classes }: DrainPolicy,
-): { wish: DrainPreference | undefined; says: string } {
-  const own = metadata[DRAIN_KEY];
-  if (own !== undefined)
-    return {
-      wish: DRAIN_PREFERENCES.find((wish) => wish === own),
-      says: `${DRAIN_KEY} = ${own.slice(0, 40)}`,
-    };
+): StatedPreference {
+  const own = ownPreferenceOf({ metadata, tags });
+  if (own !== undefined) return own;
   const kind = classOf({ name, projectId, metadata, tags }, classes);
   if (kind?.drain !== undefined) return { wish: kind.drain, says: `class ${kind.class}: ${kind.drain}` };
   const project = projects[projectId];

@@ -9,7 +9,7 @@ import { serverName } from '../../common/names.ts';
 import type { Occupancy } from '../fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../fleet/stale-records.ts';
 import type { HostGuests } from '../hosts/host-guests.ts';
-import { decideDrain } from './drain-policy.ts';
+import { decideDrain, ORPHANED } from './drain-policy.ts';
 
 /** Evidence is only valid if all of it was read within this time. */
 const ONE_MOMENT_MS = 30_000;
@@ -78,7 +78,7 @@ function reasonsByHost(host: HostGuests): string[] {
 function reasonsByServers({ servers }: Occupancy): string[] {
   const unseen = servers.filter((server) => server.status === 'UNKNOWN');
   const running = servers.filter((server) => server.status !== 'UNKNOWN' && !isAtRest(server));
-  const reasons = running.map((server) => `${serverName(server)} is ${server.status}${taskOf(server)}`);
+  const reasons = running.map((server) => `${serverName(server)} ${describeState(server)}`);
   if (unseen.length > 0)
     reasons.push(`Nova cannot see ${formatCount(unseen.length, 'server')}: a cell is down`);
   return reasons;
@@ -108,6 +108,7 @@ function isAtRest(server: Occupancy['servers'][number]): boolean {
   return decideDrain({ ...server, locked: false }).does === 'stays';
 }
 
-function taskOf({ task }: Occupancy['servers'][number]): string {
-  return task === undefined ? '' : ` (${task})`;
+function describeState({ status, task }: Occupancy['servers'][number]): string {
+  if (status === 'ORPHANED') return ORPHANED;
+  return task === undefined ? `is ${status}` : `is ${status} (${task})`;
 }

@@ -7,12 +7,15 @@
 
 /** Amounts of resources as in Placement: vCPU, MiB of memory, GiB of disk. */
 export interface Resources {
+  /** Shared CPUs (`VCPU`). */
   readonly vcpus: number;
+  /** Dedicated CPUs (`PCPU`); absent if there are none. Neither kind of CPU can replace the other. */
+  readonly pcpus?: number;
   readonly ramMb: number;
   readonly diskGb: number;
 }
 
-/** A compute host as Nova lists it. */
+/** A compute host as Nova lists it. Bare-metal nodes are not hypervisors. */
 export interface Hypervisor {
   /** Hypervisor hostname, `hv01.example.org`; identifies it everywhere. */
   readonly name: string;
@@ -42,8 +45,12 @@ export interface Server {
   /** Nova's task state while an operation is in progress. */
   readonly task?: string;
   readonly size: Resources;
-  /** Why it cannot be live-migrated; absent when it can. */
+  /** Why it cannot be live-migrated, with ` and ` between several reasons; absent when it can. */
   readonly pinned?: string;
+  /** For a pinned server. Absent if a cold migration needs a free device like its own. */
+  readonly coldMigration?: 'possible' | 'refused';
+  /** Set in a fleet if it is a physical machine. `hypervisor` is then the name of its bare-metal node. */
+  readonly bareMetal?: true;
   /** Availability zone that it is pinned to; null if it may leave its zone; absent if Nova does not report it (before 2024.1). */
   readonly zone?: string | null;
   readonly locked: boolean;
@@ -174,7 +181,10 @@ export interface Occupancy {
   /** When reading began and ended, ISO 8601 in UTC. */
   readonly from: string;
   readonly to: string;
-  /** Servers on it according to Nova, and all servers of status UNKNOWN, whose hypervisor Nova does not know. */
+  /**
+   * Servers on it according to Nova, and all servers of status UNKNOWN, whose hypervisor Nova does not know. Those that
+   * only the cell's database has get the status ORPHANED.
+   */
   readonly servers: readonly Pick<Server, 'id' | 'name' | 'status' | 'task' | 'hypervisor'>[];
   /** Allocations on its whole provider tree, by consumer (uuid of a server or a migration). */
   readonly allocations: readonly { readonly consumer: string; readonly resources: string }[];
@@ -203,8 +213,9 @@ export type Owned = Pick<Server, 'id' | 'projectId' | 'userId' | 'metadata'>;
  */
 export interface Cloud {
   /**
-   * The whole fleet. The number of calls does not grow with the number of servers, except for paging. While a cell does
-   * not respond, the error has `silentHosts`: the hosts that Nova cannot see.
+   * The whole fleet. The number of calls does not grow with the number of servers, except for paging and for servers
+   * that may have Manila shares. While a cell does not respond,
+   * the error has `silentHosts`: the hosts that Nova cannot see.
    */
   fleet(): Promise<Fleet>;
   /** The hypervisor's compute service, never cached. Permanent error if there is no such hypervisor. */

@@ -1,7 +1,13 @@
 /** Checks whether all running guests of a hypervisor fit on other hypervisors at the same time. */
 import { formatCount, formatList } from '../../common/format.ts';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from './cloud.ts';
-import { ANYWHERE, canMigrateTo, type MigrationRules, whyIncompatible } from './migration-compatibility.ts';
+import {
+  ANYWHERE,
+  canMigrateTo,
+  type MigrationRules,
+  whenCold,
+  whyIncompatible,
+} from './migration-compatibility.ts';
 import { amounts, fits, freeOn, minus, NOTHING, plus } from './resources.ts';
 
 export type Room =
@@ -15,10 +21,14 @@ export type Room =
 /** Number of placements to try before the fleet counts as too full. */
 const TRIES = 2000;
 
+const NONE: ReadonlySet<string> = new Set();
+
 /** A guest with the zone that it must stay in, if any, and its hard server groups. */
 interface Candidate {
   readonly server: Server;
   readonly zone: string | undefined;
+  /** Hypervisors that only guests that are migrated cold can reach. Empty if it is such a guest. */
+  readonly barred: ReadonlySet<string>;
   readonly groups: readonly HardGroup[];
 }
 
@@ -32,6 +42,7 @@ interface HardGroup {
  * Finds a place for each of `guests`, which are on `from`. Targets must be enabled and up, have free capacity in
  * Placement, be in the zone that the guest is pinned to, and respect hard server groups. If Nova does not report the
  * pinned zone, it is that of `from`. Best fit, most constrained and largest first, followed by a bounded search.
+ * The guests in `reach.cold` are migrated cold, so any CPU will do for them.
  *
  * Flavors, traits and devices are left to the scheduler, so migrations do not name these targets. If the scheduler
  * moves a guest to another zone, that only leaves more room here.
@@ -40,34 +51,28 @@ export function findRoom(
   fleet: Fleet,
   from: Hypervisor,
   guests: readonly Server[],
-  reach: MigrationRules = ANYWHERE,
+  reach: MigrationRules & { readonly cold?: readonly Server[] } = ANYWHERE,
 ): Room {
-  const near = within(fleet, from, reach);
-  const bound = (zone: (server: Server) => string | undefined) =>
+  const { cold = [] } = reach;
+  const isFar = (one: Hypervisor): boolean => !canMigrateTo(from, one, reach);
+  const near = within(fleet, from, cold.length > 0 ? whenCold(reach) : reach);
+  const coldOnly = cold.length > 0 ? new Set(near.hypervisors.filter(isFar).map(({ name }) => name)) : NONE;
+  const candidates = (zone: (server: Server) => string | undefined, barred = coldOnly) =>
     withGroups(
       fleet,
-      guests.map((server) => ({ server, zone: zone(server) })),
+      guests.map((server) => ({ server, zone: zone(server), barred: cold.includes(server) ? NONE : barred })),
     );
-  const room = search(near, from, bound(zoneOf));
+  const room = search(near, from, candidates(zoneOf));
   if (room.found) return room;
-  const far = fleet.hypervisors.filter((one) => !near.hypervisors.includes(one));
-  if (far.length > 0) {
-    const there = search(fleet, from, bound(zoneOf));
-    const used = there.found ? far.filter(({ name }) => [...there.places.values()].includes(name)) : [];
-    if (there.found)
-      return {
-        found: false,
-        why: `${room.why}; others have room, but ${whyIncompatible(from, used, reach)}`,
-      };
+  const far = fleet.hypervisors.filter(isFar);
+  const anywhere = far.length > 0 ? search(fleet, from, candidates(zoneOf, NONE)) : room;
+  if (anywhere.found) {
+    const used = far.filter(({ name }) => [...anywhere.places.values()].includes(name));
+    const why = whyIncompatible(from, used, cold.length === guests.length ? whenCold(reach) : reach);
+    return { found: false, why: `${room.why}; others have room, but ${why}` };
   }
-  if (
-    !search(
-      near,
-      from,
-      bound(() => undefined),
-    ).found
-  )
-    return room;
+  const inAnyZone = candidates(() => undefined);
+  if (!search(near, from, inAnyZone).found) return room;
   return { found: false, why: `${room.why}; other zones have room, ${whyNotThere(guests, from, reach)}` };
 
   function zoneOf({ zone }: Server): string | undefined {
@@ -161,6 +166,7 @@ function isLegal(
 ): boolean {
   return (
     isWithin(guest, zone) &&
+    !guest.barred.has(target) &&
     fits(guest.server.size, left) &&
     guest.groups.every((group) => admits(group, target, from))
   );
@@ -221,6 +227,8 @@ function countBy(names: readonly (string | undefined)[]): Map<string, number> {
 function hardestFirst(a: Candidate, b: Candidate): number {
   return (
     b.groups.length - a.groups.length ||
+    b.barred.size - a.barred.size ||
+    (b.server.size.pcpus ?? 0) - (a.server.size.pcpus ?? 0) ||
     b.server.size.ramMb - a.server.size.ramMb ||
     b.server.size.vcpus - a.server.size.vcpus ||
     (a.server.id < b.server.id ? -1 : 1)
@@ -229,7 +237,9 @@ function hardestFirst(a: Candidate, b: Candidate): number {
 
 function whyNowhere(guest: Candidate, { free, zones, from }: Search): string {
   const { name, size } = guest.server;
-  const targets = [...free.keys()].filter((target) => isWithin(guest, zones.get(target)));
+  const targets = [...free.keys()].filter(
+    (target) => isWithin(guest, zones.get(target)) && !guest.barred.has(target),
+  );
   const narrow = guest.groups.find((g) => !targets.some((target) => admits(g, target, from)));
   if (narrow?.group.policy === 'affinity') {
     return `server group ${narrow.group.name} (affinity) ties ${name} to this hypervisor`;

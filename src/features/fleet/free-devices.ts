@@ -2,7 +2,7 @@
 import { formatCount, formatList } from '../../common/format.ts';
 import type { DeviceStock, Fleet, Hypervisor, Server } from './cloud.ts';
 import { findRoom } from './find-room.ts';
-import { canMigrateTo, type MigrationRules } from './migration-compatibility.ts';
+import { canMigrateTo, type MigrationRules, whenCold } from './migration-compatibility.ts';
 import { plus } from './resources.ts';
 
 /** The hypervisor with a matching device and room, or why there is none. */
@@ -47,7 +47,8 @@ export function findColdTargets(question: ColdQuestion, servers: readonly Server
 }
 
 function placeFor(question: ColdQuestion, left: Remaining, server: Server): ColdTarget {
-  const { from, reach, avoid = [] } = question;
+  const { from, avoid = [] } = question;
+  const reach = whenCold(question.reach);
   const needs = needsOf(question.devices, server);
   if (needs.length === 0)
     return { why: 'Placement does not track its device, so none is known to be free elsewhere' };

@@ -25,7 +25,7 @@ const RUNS = new Set(['ACTIVE', 'PAUSED']);
 const NAMED = 3;
 
 /**
- * Why there is not enough headroom; undefined when there is. Counts memory, vCPU and disk of running guests, with those
+ * Why there is not enough headroom; undefined when there is. Counts memory, CPUs and disk of running guests, with those
  * of `from` moved to `places`. Ignores server groups: after a failure, guests go wherever there is room.
  */
 export function whyNoHeadroom(

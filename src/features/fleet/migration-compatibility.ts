@@ -1,9 +1,9 @@
-/** Compatibility of hypervisors for live migration, by CPU features and cell. */
+/** Compatibility of hypervisors for migration, by CPU features and cell. */
 import { formatList } from '../../common/format.ts';
 import type { Hypervisor } from './cloud.ts';
 
 export interface MigrationRules {
-  /** Move only to CPUs that have all features of the current one. */
+  /** Live-migrate only to CPUs that have all features of the current one. */
   readonly cpuDirection: boolean;
   /** Prefixes of aggregates that stand for cells, which guests never leave. */
   readonly cellPrefixes: readonly string[];
@@ -13,6 +13,11 @@ export interface MigrationRules {
 
 /** No restrictions except the guest's own zone. */
 export const ANYWHERE: MigrationRules = { cpuDirection: false, cellPrefixes: [], crossAzAttach: true };
+
+/** The rules for cold migration: the guest boots again, and uses whatever CPU it finds. */
+export function whenCold(rules: MigrationRules): MigrationRules {
+  return { ...rules, cpuDirection: false };
+}
 
 /** Prefix of the traits for CPU features. */
 export const CPU_TRAIT = 'HW_CPU_X86_';

@@ -2,7 +2,7 @@
 
 import { formatDay } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import { decideDrain } from '../drain/drain-policy.ts';
+import { decideDrain, needsDeviceElsewhere } from '../drain/drain-policy.ts';
 import { usualSpeed } from '../fleet/bandwidth.ts';
 import { ANY_ROOM } from '../fleet/capacity-rules.ts';
 import type { Hypervisor, Server } from '../fleet/cloud.ts';
@@ -129,7 +129,7 @@ function withColdTargets(
   if (policy === undefined || devices === undefined) return question;
   const places = fleet.hypervisors.map((from) => {
     const movers = (needs[from.name] === undefined ? [] : (serversByHost.get(from.name) ?? [])).filter(
-      (server) => server.pinned !== undefined && decideDrain(server, policy).does === 'cold',
+      (server) => needsDeviceElsewhere(server, policy),
     );
     return findColdTargets({ fleet, devices, from, reach }, movers);
   });

@@ -3,7 +3,7 @@ import { whyNotArmed } from '../../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../../common/format.ts';
 import { serverName } from '../../common/names.ts';
 import { type DrainDecision, type DrainPolicy, decideDrain } from '../drain/drain-policy.ts';
-import { DRAIN_KEY } from '../drain/drain-preference.ts';
+import { ownPreferenceOf } from '../drain/drain-preference.ts';
 import { askedAgainAt, standingRefusal, whyTooEarly } from '../drain/owner-notices.ts';
 import { ANY_ROOM } from '../fleet/capacity-rules.ts';
 import type { Fleet, Hypervisor, Server } from '../fleet/cloud.ts';
@@ -74,7 +74,7 @@ export function whyRefused({ policy, notice, holds = NO_HOLDS }: RebootQuestion,
   const refused = servers.flatMap((server) => {
     const refusal = standingRefusal(notice?.refusals ?? {}, server.id, holds.now);
     const isPinned = decideDrain(server, policy).does === 'pinned';
-    if (refusal === undefined || !isPinned || server.metadata[DRAIN_KEY] === 'stop') return [];
+    if (refusal === undefined || !isPinned || ownPreferenceOf(server)?.wish === 'stop') return [];
     const again = formatInstant(askedAgainAt(refusal), 'UTC');
     return [`${serverName(server)} (${refusal.why}; asked again after ${again})`];
   });
@@ -103,7 +103,9 @@ function whyNoRoom(
   hypervisor: Hypervisor,
   servers: readonly Server[],
 ): string | undefined {
-  const room = findRoom(fleet, hypervisor, movers(servers, policy), reach);
+  const guests = movers(servers, policy);
+  const cold = guests.filter((server) => decideDrain(server, policy).does === 'cold');
+  const room = findRoom(fleet, hypervisor, guests, { ...reach, cold });
   return room.found ? whyNoHeadroom(fleet, hypervisor, { headroom, places: room.places }) : room.why;
 }
 

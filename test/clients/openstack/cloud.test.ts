@@ -514,7 +514,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(servers).toHaveLength(4);
   });
 
-  it('has a server that only its cell knows as UNKNOWN', async () => {
+  it('has a server that only its cell knows as ORPHANED', async () => {
     openstack.instead('GET /servers/detail', { status: 200, body: { servers: [] } });
     openstack.instead(`GET /servers/${VM06}`, {
       status: 404,
@@ -523,7 +523,7 @@ describe('the occupancy of a hypervisor', () => {
 
     const { servers } = await cloud.occupancy(HV01);
 
-    expect(servers).toContainEqual({ id: VM06, name: '', status: 'UNKNOWN', hypervisor: HV01 });
+    expect(servers).toContainEqual({ id: VM06, name: '', status: 'ORPHANED', hypervisor: HV01 });
   });
 
   it('leaves out servers that moved away in the meantime', async () => {

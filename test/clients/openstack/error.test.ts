@@ -34,6 +34,7 @@ describe('a status', () => {
     ["Cannot 'os-migrateLive' instance 3f12 while it is in task_state migrating", true],
     ["Cannot 'os-migrateLive' instance 7e6d while it is in vm_state stopped", false],
     ['Instance 7e6d is locked', false],
+    ['Feature not supported with instances that have shares.', false],
   ])('409 with "%s" may go well later: %s', (said, retryable) => {
     expect(isTemporaryStatus(409, said)).toBe(retryable);
   });

@@ -1,5 +1,5 @@
 /** Test fixture of the cloud contract: clients, raw requests, and servers with injected behaviour. */
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import { openStackCloud } from '../../../src/clients/openstack/cloud.ts';
 import { sshHosts } from '../../../src/clients/ssh.ts';
 import type { Cloud, Host, Migration, Server } from '../../../src/features/fleet/cloud.ts';
@@ -83,6 +83,7 @@ export async function openBench(side: Side): Promise<Bench> {
         method,
         headers: {
           'x-auth-token': token,
+          accept: 'application/json',
           'openstack-api-version': `compute ${microversion}`,
           ...(body && { 'content-type': 'application/json' }),
         },
@@ -141,7 +142,7 @@ export async function openBench(side: Side): Promise<Bench> {
       await bench.until(async () => expect(await cloud.server(server)).toMatchObject({ status: 'SHUTOFF' }));
     },
 
-    until: (look) => vi.waitFor(look, side.patience),
+    until: (look) => side.until(look),
 
     migrating: (server, status) =>
       bench.until(async () => {

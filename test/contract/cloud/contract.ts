@@ -2,6 +2,7 @@
  * Contract tests for the cloud API that Nightshift relies on, run against a real OpenStack and against the
  * simulator.
  */
+
 import { afterAll, beforeAll, describe } from 'vitest';
 import { agentContract, lostAgentContract } from './agents.ts';
 import { type Bench, openBench } from './bench.ts';
@@ -20,6 +21,7 @@ import { rebootContract } from './reboot.ts';
 import { serviceContract } from './service.ts';
 import type { Side } from './side.ts';
 import { signInContract } from './sign-in.ts';
+import { specialServerContract } from './special-servers.ts';
 
 /** `without`: parts that do not apply to this side. */
 export function cloudContract(
@@ -40,6 +42,7 @@ export function cloudContract(
       'its devices': devicesContract,
       'a live migration': liveMigrationContract,
       'a live migration that goes wrong': migrationFaultContract,
+      'a special server': specialServerContract,
       'a cold migration': coldMigrationContract,
       'a server that is stopped and started': powerContract,
       'a compute service': serviceContract,

@@ -32,8 +32,10 @@ export function fleetContract(open: () => Bench): void {
   });
 
   it('has the capacity according to Placement: (total - reserved) × ratio', () => {
-    for (const { capacity } of fleet.hypervisors)
-      expect(capacity).toEqual({ vcpus: 128, ramMb: 126_976, diskGb: 2000 });
+    const shared = { vcpus: 128, ramMb: 126_976, diskGb: 2000 };
+    const both = { ...shared, pcpus: 8 };
+
+    expect(fleet.hypervisors.map(({ capacity }) => capacity)).toEqual([both, both, shared, shared, shared]);
   });
 
   it('has the usage of all servers, including stopped ones', () => {
@@ -97,6 +99,7 @@ export function fleetContract(open: () => Bench): void {
       hypervisor: bench.hv[0],
       status: 'ACTIVE',
       size: { vcpus: 1, ramMb: 2048, diskGb: 10 },
+      ...(bench.side.newestMinor >= 96 && { zone: null }),
       locked: false,
       metadata: { 'lab:migrate': '1' },
       image: expect.stringMatching(/^[0-9a-f-]{36}$/),

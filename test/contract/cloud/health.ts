@@ -38,6 +38,7 @@ export function healthContract(open: () => Bench): void {
 
   it('includes a service that is down, unless it is disabled', async () => {
     await bench.side.crash(name);
+    await bench.side.backdateHeartbeat?.(name);
     await bench.until(async () => expect((await bench.cloud.health()).down).toEqual(down()));
 
     await bench.cloud.cordon(name, 'looking into it');

@@ -64,6 +64,7 @@ export function serviceContract(open: () => Bench): void {
 
   it('seems to send a heartbeat when its record is changed, even if it is dead', async () => {
     await bench.side.crash(name);
+    await bench.side.backdateHeartbeat?.(name);
     const down = await becomes({ up: false });
 
     await bench.cloud.cordon(name, 'looking into it');

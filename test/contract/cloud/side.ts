@@ -12,8 +12,8 @@ export interface Person {
 
 /**
  * A cloud of five hypervisors of 32 vCPU, 128 GiB and 2000 GiB each. The first three are in aggregate
- * `rack-a` and zone `az1`, the others in `rack-b` and `az2`; the last two have GPUs. Live migrations are nearly
- * instant unless a server's metadata `lab:migrate` says otherwise.
+ * `rack-a` and zone `az1`, the others in `rack-b` and `az2`; the first two also have 8 dedicated CPUs, the last two
+ * GPUs. Live migrations are nearly instant unless a server's metadata `lab:migrate` says otherwise.
  */
 export interface Side {
   readonly settings: OpenStackSettings;
@@ -27,16 +27,20 @@ export interface Side {
   readonly tenant: Person;
   /** Id of an image for new servers. */
   readonly image: string;
+  /** Nova's newest microversion: 93 for 2.93. */
+  readonly newestMinor: number;
   /** The kernel that runs after `reset`, and the one that boots next. */
   readonly kernels: { readonly old: string; readonly next: string };
   /** Binaries of Neutron's agents on a hypervisor, in order of name. */
   agents(hypervisor: string): readonly string[];
-  /** Timeout and polling interval for conditions. */
-  readonly patience: { readonly timeout: number; readonly interval: number };
+  /** Retries `look` until it no longer throws. */
+  until<T>(look: () => T | Promise<T>): Promise<T>;
   /** Resets to no servers, and every hypervisor on, enabled and up, with a new kernel that needs a reboot. */
   reset(): Promise<void>;
   /** Kills the compute service; its guests keep running. */
   crash(hypervisor: string): Promise<void>;
+  /** Makes the last heartbeat of a dead service look old, which saves waiting for Nova's timeout in real time. */
+  backdateHeartbeat?(hypervisor: string): Promise<void>;
   /** Starts the compute service again. */
   start(hypervisor: string): Promise<void>;
   /** Makes the cell's database refuse connections or stop responding, until the returned function is called. */

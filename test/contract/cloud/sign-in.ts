@@ -46,13 +46,13 @@ export function signInContract(open: () => Bench): void {
   });
 
   it.each([
-    ['2.99', 406, 'Version 2.99 is not supported by the API. Minimum is 2.1 and maximum is 2.93.'],
+    ['2.999', 406, 'Version 2.999 is not supported by the API. Minimum is 2.1 and maximum is 2.NEWEST.'],
     ['x', 400, 'API Version String x is of invalid format. Must be of format MajorNum.MinorNum.'],
   ])('is checked before microversion %s is rejected with %i', async (microversion, expected, message) => {
     const { status, body } = await bench.nova('GET', '/servers/detail', { microversion });
 
     expect(status).toBe(expected);
-    expect(JSON.stringify(body)).toContain(message);
+    expect(JSON.stringify(body)).toContain(message.replace('NEWEST', String(bench.side.newestMinor)));
   });
 }
 

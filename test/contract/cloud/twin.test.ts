@@ -1,6 +1,9 @@
 /** Runs the cloud contract against the simulator. */
+
+import { vi } from 'vitest';
 import { machineOf } from '../../../src/simulator/machine.ts';
 import { networkAgents } from '../../../src/simulator/network-agents.ts';
+import { NEWEST_MINOR } from '../../../src/simulator/nova-call.ts';
 import type { Simulator } from '../../../src/simulator/simulator.ts';
 import { openTestTwin } from '../../support/simulator.ts';
 import { cloudContract } from './contract.ts';
@@ -23,6 +26,7 @@ async function openTwinSide(): Promise<Side & { simulator: Simulator }> {
   const { simulator, settings, ssh } = opened;
   const { state } = simulator.world;
   const hypervisors = Object.values(state.hypervisors);
+  for (const { stock } of hypervisors.slice(0, 2)) Object.assign(stock, { pcpus: 8 });
 
   return {
     simulator,
@@ -32,12 +36,13 @@ async function openTwinSide(): Promise<Side & { simulator: Simulator }> {
     admin: { name: 'admin', password: 'twin', project: 'admin' },
     tenant: { name: 'alice', password: 'twin', project: 'alpha' },
     image: state.image,
+    newestMinor: NEWEST_MINOR,
     kernels: KERNELS,
     agents: (name) =>
       networkAgents(simulator.world.named(name))
         .map(({ binary }) => binary)
         .toSorted(),
-    patience: { timeout: 20_000, interval: 10 },
+    until: (look) => vi.waitFor(look, { timeout: 20_000, interval: 10 }),
     async reset() {
       for (const id of Object.keys(state.servers)) simulator.world.plan(0, 'server deleted', id);
       for (const hypervisor of hypervisors) {

@@ -105,7 +105,7 @@ describe('a snapshot', () => {
     { what: 'does not run', more: { status: 'SHUTOFF' }, why: 'does not run' },
     { what: 'is locked', more: { locked: true }, why: 'is locked' },
     { what: 'is in ERROR', more: { status: 'ERROR' }, why: 'is in ERROR and may still run' },
-    { what: 'is being migrated', more: { status: 'MIGRATING' }, why: 'is being migrated by somebody else' },
+    { what: 'is being migrated', more: { status: 'MIGRATING' }, why: 'is being migrated' },
     { what: 'has a device', more: { pinned: 'PCI device of class gpu' }, why: 'PCI device of class gpu' },
     {
       what: 'has a device that moves along here',

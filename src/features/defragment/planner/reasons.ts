@@ -1,5 +1,7 @@
 /** Explains why hypervisors are not emptied, and which of their servers prevent it. */
-import { formatCount } from '../../../common/format.ts';
+
+import { formatCount, formatList } from '../../../common/format.ts';
+import type { FleetFile, FleetServer } from '../../fleet/fleet-file.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../defragment-plan.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { moveUnit } from './drain.ts';
@@ -114,19 +116,26 @@ function whyNoRoom({ draft, weights }: ReasonsInput, h: number, own: readonly nu
       why: `its ${formatCount(own.length, 'server')} fit elsewhere only if another hypervisor stays in use`,
       servers: [],
     };
-  const total = (of: (server: { vcpus: number; ramMb: number }) => number) =>
-    stuck.reduce((sum, s) => sum + of(model.fleet.servers[s]!), 0);
-  const gib = Math.ceil(total(({ ramMb }) => ramMb) / MB_PER_GIB);
   return {
-    why: `no room for ${stuck.length} of its ${formatCount(all.length, 'server')} elsewhere: ${gib} GiB and ${formatCount(
-      total(({ vcpus }) => vcpus),
-      'vCPU',
-    )} missing`,
+    why: `no room for ${stuck.length} of its ${formatCount(all.length, 'server')} elsewhere: ${formatDemand(model.fleet, stuck)} missing`,
     servers: (stuck.length > NAMED ? [] : stuck).map((server) => ({
       server,
       why: whyNowhere(draft, server),
     })),
   };
+}
+
+/** `12 GiB, 2 vCPUs and 8 PCPU`: what these servers need together. */
+function formatDemand(fleet: FleetFile, servers: readonly number[]): string {
+  const total = (of: (server: FleetServer) => number): number =>
+    servers.reduce((sum, s) => sum + of(fleet.servers[s]!), 0);
+  const vcpus = total((server) => server.vcpus);
+  const extras = fleet.extraResources.flatMap((name, r) => {
+    const amount = total(({ extra }) => extra[r] ?? 0);
+    return amount > 0 ? [`${amount} ${name}`] : [];
+  });
+  const gib = Math.ceil(total(({ ramMb }) => ramMb) / MB_PER_GIB);
+  return formatList([`${gib} GiB`, ...(vcpus > 0 ? [formatCount(vcpus, 'vCPU')] : []), ...extras]);
 }
 
 function whyNowhere({ model, isClosed }: CandidatePlan, server: number): string {

@@ -2,7 +2,7 @@
 import type { Context } from '../../../context.ts';
 import type { Cloud, DeviceStock, Server } from '../../fleet/cloud.ts';
 import { type ColdTargets, findColdTargets } from '../../fleet/free-devices.ts';
-import { type DrainPolicy, decideDrain } from '../drain-policy.ts';
+import { type DrainPolicy, needsDeviceElsewhere } from '../drain-policy.ts';
 import type { TargetSettings } from './migration-target.ts';
 
 /** By server id. Undefined, without reading anything, if none of them is to be migrated cold with its device. */
@@ -11,7 +11,7 @@ export async function coldPlacesOf(
   name: string,
   servers: readonly Server[],
 ): Promise<ColdTargets | undefined> {
-  const movers = servers.filter((server) => movesCold(server, options));
+  const movers = servers.filter((server) => needsDeviceElsewhere(server, options));
   if (movers.length === 0) return undefined;
   const devices = await cloud.devices();
   const fleet = await cloud.fleet();
@@ -26,9 +26,5 @@ export async function devicesFor(
   servers: readonly Server[],
   policy: DrainPolicy,
 ): Promise<readonly DeviceStock[] | undefined> {
-  return servers.some((server) => movesCold(server, policy)) ? cloud.devices() : undefined;
-}
-
-function movesCold(server: Server, policy: DrainPolicy): boolean {
-  return server.pinned !== undefined && decideDrain(server, policy).does === 'cold';
+  return servers.some((server) => needsDeviceElsewhere(server, policy)) ? cloud.devices() : undefined;
 }

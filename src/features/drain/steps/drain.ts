@@ -148,6 +148,9 @@ async function readRows(
     else {
       const server = await cloud.server(row.id);
       if (server !== undefined) rows.push({ row, server });
+      // A server that was just deleted is no longer listed either.
+      else if ((await cloud.occupancy(name)).servers.some(({ id }) => id === row.id))
+        rows.push({ row: { ...row, status: 'ORPHANED' } });
     }
   }
   return rows;

@@ -91,6 +91,9 @@ export async function standingOf(
   }
   if (decision.does === 'held' || decision.does === 'pinned')
     return { is: 'failed', why: `it ${decision.why}` };
+  // The request may well be our own.
+  if (server.status === 'MIGRATING')
+    return { is: 'pending', why: 'Nova shows it as migrating, but has no record of the migration' };
   if (decision.does === 'waits') return { is: 'pending', why: `it ${decision.why}` };
   return decision.does === by
     ? { is: 'here' }

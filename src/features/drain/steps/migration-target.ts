@@ -13,7 +13,7 @@ export interface TargetSettings extends DrainPolicy, MigrationRules {
 }
 
 /**
- * Targets by server id, chosen so that refusal guest moves twice: for all of them together if they fit on hypervisors that
+ * Targets by server id, chosen so that no guest moves twice: for all of them together if they fit on hypervisors that
  * are not about to be drained, otherwise for those that fit. The scheduler chooses for the rest. Reads the fleet once,
  * or not at all if there is nothing to avoid.
  */

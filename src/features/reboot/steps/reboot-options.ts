@@ -31,7 +31,9 @@ export const rebootSettings = {
     .number()
     .positive()
     .default(300)
-    .describe('Timeout for the host to go down after the reboot request'),
+    .describe(
+      'Timeout for the host to go down after the reboot request; nova-compute 2026.1 alone takes 160 s to stop',
+    ),
   backWithinMinutes: z
     .number()
     .positive()

@@ -36,7 +36,7 @@ interface Observation extends Look {
 
 /** Shown when it still answers from its old boot long after the reboot request. */
 const NEVER_WENT_DOWN =
-  'it answers but has not rebooted; something on it may have blocked the request (molly-guard?)';
+  'it answers but has not rebooted; something on it may have blocked the request (molly-guard?), or it needs longer than stopWithinSeconds to shut down';
 
 /** Returns the checks once all have passed. Permanent error with the failed ones once waiting cannot help. */
 export async function verifyHost(

@@ -5,23 +5,31 @@ import { join } from 'node:path';
 import { readOpenStackSettings } from '../../src/clients/openstack/settings.ts';
 import { cloudContract } from '../contract/cloud/contract.ts';
 import type { Side } from '../contract/cloud/side.ts';
-import { shutCell, silenceCell } from './support/cell.ts';
+import { shutCell, silenceCell, sql } from './support/cell.ts';
 import {
   ADDRESSES,
   HYPERVISORS,
+  IMAGES,
   labDir,
+  NETWORK_AGENTS,
   NEW_KERNEL,
   OLD_KERNEL,
   openrc,
+  RELEASE,
   resetLab,
   serviceHost,
+  until,
 } from './support/lab.ts';
 
 const up = new URL('openstack/up', import.meta.url).pathname;
 
 async function openLabSide(): Promise<Side> {
   const env = openrc();
-  const image = ['image', 'list', '-f', 'value', '-c', 'ID'];
+  resetLab();
+  // Safety check: without the stand-in commands, `reboot` would hit the test machine itself.
+  await until(() => {
+    for (const name of HYPERVISORS) needStandIn(name);
+  });
   return {
     settings: readOpenStackSettings({ env, cwd: labDir, home: labDir }),
     ssh: {
@@ -33,17 +41,17 @@ async function openLabSide(): Promise<Side> {
     hypervisors: HYPERVISORS,
     admin: { name: 'admin', password: 'lab', project: 'admin' },
     tenant: { name: 'alice', password: 'lab', project: 'alpha' },
-    image: execFileSync('openstack', image, { env: { ...process.env, ...env }, encoding: 'utf8' }).trim(),
+    image: IMAGES.plain,
+    newestMinor: { zed: 93, '2025.1': 100, '2026.1': 103 }[RELEASE],
     kernels: { old: OLD_KERNEL, next: NEW_KERNEL },
-    // Its Neutron is a test double without agents.
-    agents: () => [],
-    patience: { timeout: 90_000, interval: 100 },
-    async reset() {
-      resetLab();
-      // Safety check: without the stand-in commands, `reboot` would hit the test machine itself.
-      for (const name of HYPERVISORS) needStandIn(name);
-    },
+    agents: () => NETWORK_AGENTS,
+    until,
+    reset: async () => resetLab(),
     crash: async (name) => host(name, 'crash'),
+    async backdateHeartbeat(name) {
+      sql(`update nova.services set last_seen_up = last_seen_up - interval 1 minute,
+        updated_at = updated_at - interval 1 minute where host = '${serviceHost(name)}';`);
+    },
     start: async (name) => host(name, 'agent'),
     loseCell: (how) => (how === 'silent' ? silenceCell() : shutCell()),
     hangConductor: async () => {
@@ -65,4 +73,8 @@ function needStandIn(name: string): void {
   if (found !== join(labDir, 'hostbin/systemctl')) throw new Error(`${name} would run ${found}`);
 }
 
-cloudContract('a real OpenStack', openLabSide, ['a network agent that dies']);
+cloudContract(
+  `OpenStack ${RELEASE}`,
+  openLabSide,
+  NETWORK_AGENTS.length > 0 ? [] : ['a network agent that dies'],
+);

@@ -3,7 +3,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cloud } from './support/cloud.ts';
-import { labDir, openrc } from './support/lab.ts';
+import { labDir, openrc, PATH } from './support/lab.ts';
 
 const run = promisify(execFile);
 
@@ -19,7 +19,7 @@ function lab(...args: string[]): void {
 
 async function openstack(...args: string[]): Promise<Record<string, unknown>[]> {
   const { stdout } = await run('openstack', [...args, '-f', 'json'], {
-    env: { ...process.env, ...openrc() },
+    env: { PATH, ...openrc() },
   });
   return JSON.parse(stdout);
 }

@@ -1,7 +1,7 @@
 /** Canary servers on a real Nova decide whether a rebooted hypervisor stays in service. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { cloud, disabled, findImage, standing } from './support/cloud.ts';
-import { HYPERVISORS, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
+import { cloud, disabled, standing } from './support/cloud.ts';
+import { HYPERVISORS, IMAGES, kernelOf, NEW_KERNEL, resetLab, serviceHost } from './support/lab.ts';
 import { Site } from './support/site.ts';
 
 const [HV01, HV02] = HYPERVISORS;
@@ -11,7 +11,7 @@ const SETTINGS = {
 };
 
 describe('a hypervisor of a real OpenStack that has come back', () => {
-  const image = findImage();
+  const image = IMAGES.plain;
   beforeAll(() => resetLab());
 
   describe('on which a canary comes up', () => {

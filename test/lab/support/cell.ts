@@ -1,17 +1,17 @@
-/** Simulates the loss of the lab's cell database, in two ways. */
+/** Direct access to the lab's databases, and two ways of losing that of the cell. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { labDir } from './lab.ts';
+import { labDir, PATH } from './lab.ts';
 
 const MARIADB = ['--no-defaults', '-S', join(labDir, 'run/mariadb.sock'), '-uroot'];
 /** Database user of Nova's services. */
 const NOVA = "lab@'127.0.0.1'";
-const OTHERS = ['keystone', 'placement', 'glance', 'nova_api', 'nova_cell0'];
+const OTHERS = ['keystone', 'placement', 'glance', 'neutron', 'nova_api', 'nova_cell0'];
 
 /** Locks its tables, so that Nova times out. Returns a function that releases them. */
 export async function silenceCell(): Promise<() => Promise<void>> {
-  const client = spawn('mariadb', [...MARIADB, '--unbuffered', 'nova']);
+  const client = spawn('mariadb', [...MARIADB, '--unbuffered', 'nova'], { env: { PATH } });
   const closed = once(client, 'close');
   const tables = ['instances', 'services', 'compute_nodes', 'migrations'].map((table) => `${table} WRITE`);
   client.stdin.write(`LOCK TABLES ${tables.join(', ')}; SELECT 'held';\n`);
@@ -36,9 +36,10 @@ export async function shutCell(): Promise<() => Promise<void>> {
   return async () => void sql(`grant all on *.* to ${NOVA};`);
 }
 
-function sql(...statements: string[]): string {
+export function sql(...statements: string[]): string {
   return execFileSync('mariadb', [...MARIADB, '--force', '-N'], {
     input: statements.join('\n'),
+    env: { PATH },
     encoding: 'utf8',
   });
 }

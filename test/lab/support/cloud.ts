@@ -7,17 +7,18 @@ import { listServersOn } from '../../../src/clients/openstack/servers.ts';
 import { openSession } from '../../../src/clients/openstack/session.ts';
 import { readOpenStackSettings } from '../../../src/clients/openstack/settings.ts';
 import type { Migration } from '../../../src/features/fleet/cloud.ts';
-import { labDir, openrc, serviceHost, until } from './lab.ts';
+import { IMAGES, labDir, openrc, PATH, serviceHost, until } from './lab.ts';
 
-const settings = readOpenStackSettings({ env: openrc(), cwd: labDir, home: labDir });
-const session = openSession(settings);
+export const settings = readOpenStackSettings({ env: openrc(), cwd: labDir, home: labDir });
+export const session = openSession(settings);
 
 export const cloud = openStackCloud(settings);
 
 export interface Wish {
   readonly on: string;
-  /** `g1.gpu` uses a device of its hypervisor. Default: `m1.small`. */
-  readonly flavor?: 'g1.gpu';
+  /** With a PCI device, dedicated CPUs or a vTPM. Default: `m1.small`. */
+  readonly flavor?: 'g1.gpu' | 'p1.dedicated' | 't1.vtpm' | (string & {});
+  readonly image?: keyof typeof IMAGES;
   readonly is?: 'SHUTOFF' | 'PAUSED';
   /** Id of its server group. */
   readonly group?: string;
@@ -30,23 +31,24 @@ const ACTION = { SHUTOFF: 'os-stop', PAUSED: 'pause' } as const;
 export async function createServers<Name extends string>(
   wishes: Record<Name, Wish>,
 ): Promise<Record<Name, string>> {
-  const image = findImage();
   const made = await Promise.all(
-    (Object.entries(wishes) as [Name, Wish][]).map(async ([name, { on, flavor = 'm1.small', is, group }]) => {
-      const server = {
-        name,
-        imageRef: image,
-        flavorRef: flavor,
-        networks: 'none',
-        host: serviceHost(on),
-      };
-      const hints = group === undefined ? {} : { 'os:scheduler_hints': { group } };
-      const { server: made } = await post('/servers', { server, ...hints }, Made);
-      const { id } = made;
-      await become(id, 'ACTIVE');
-      if (is !== undefined) await act(id, ACTION[is], is);
-      return [name, id] as const;
-    }),
+    (Object.entries(wishes) as [Name, Wish][]).map(
+      async ([name, { on, flavor = 'm1.small', image = 'plain', is, group }]) => {
+        const server = {
+          name,
+          imageRef: IMAGES[image],
+          flavorRef: flavor,
+          networks: 'none',
+          host: serviceHost(on),
+        };
+        const hints = group === undefined ? {} : { 'os:scheduler_hints': { group } };
+        const { server: made } = await post('/servers', { server, ...hints }, Made);
+        const { id } = made;
+        await become(id, 'ACTIVE');
+        if (is !== undefined) await act(id, ACTION[is], is);
+        return [name, id] as const;
+      },
+    ),
   );
   return Object.fromEntries(made) as Record<Name, string>;
 }
@@ -72,6 +74,17 @@ export async function act(
   await become(server, status);
 }
 
+export async function setMetadata(server: string, metadata: Record<string, string>): Promise<void> {
+  await post(`/servers/${server}/metadata`, { metadata }, z.unknown());
+}
+
+/** Deletes a server as a cloud with `reclaim_instance_interval` does. */
+export async function softDelete(server: string): Promise<void> {
+  await setMetadata(server, { 'lab:delete': 'soft' });
+  await cloud.deleteServer(server);
+  await become(server, 'SOFT_DELETED');
+}
+
 /** Requests a live migration to this hypervisor. Resolves once it is running. */
 export async function sendTo(server: string, hypervisor: string): Promise<Migration> {
   const details = { host: serviceHost(hypervisor), block_migration: 'auto' };
@@ -86,7 +99,7 @@ export async function complete(server: string, { id }: Migration): Promise<void>
 
 /** Runs a shell script with the OpenStack client, as an operator would. */
 export function openstack(script: string): void {
-  const env = { PATH: '/usr/bin:/bin', ...openrc() };
+  const env = { PATH, ...openrc() };
   execFileSync('sh', ['-eu'], { input: script, env, stdio: ['pipe', 'ignore', 'pipe'] });
 }
 
@@ -134,11 +147,6 @@ export async function migrationOf(server: string): Promise<Migration> {
     expect(newest?.status).toBe('running');
     return newest as Migration;
   });
-}
-
-export function findImage(): string {
-  const args = ['image', 'list', '-f', 'value', '-c', 'ID'];
-  return execFileSync('openstack', args, { env: { ...process.env, ...openrc() }, encoding: 'utf8' }).trim();
 }
 
 async function post<T>(path: string, body: object, schema: z.ZodType<T>): Promise<T> {

@@ -1,20 +1,35 @@
 /** Machines of the lab: hosts, their boots, and resetting the lab. */
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { sparingly } from './sparingly.ts';
 
 /** The lab of this test worker. Each worker has its own. */
 export const labDir = process.env.LAB_DIR?.split(':')[Number(process.env.VITEST_POOL_ID) - 1] ?? '';
 
-const { hosts }: { hosts: Record<string, { node: string; ip: string; ssh_port: number }> } = JSON.parse(
-  readFileSync(join(labDir, 'lab.json'), 'utf8'),
-);
+interface LabFile {
+  readonly release: 'zed' | '2025.1' | '2026.1';
+  readonly hosts: Record<string, { node: string; ip: string; ssh_port: number }>;
+  /** Ids of images: without properties, with dedicated CPUs, and with a vTPM. */
+  readonly images: Record<'plain' | 'dedicated' | 'vtpm', string>;
+  /** Binaries of the agents on each hypervisor; none where Neutron is a stub. */
+  readonly network_agents: readonly string[];
+}
+
+const lab: LabFile = JSON.parse(readFileSync(join(labDir, 'lab.json'), 'utf8'));
+const { hosts } = lab;
+export const { release: RELEASE, images: IMAGES, network_agents: NETWORK_AGENTS } = lab;
+
+/** Finds `openstack` and `mariadb` of the lab's release. */
+export const PATH = `${join(labDir, 'bin')}:/usr/bin:/bin:/usr/sbin`;
+
 const up = new URL('../openstack/up', import.meta.url).pathname;
 
-/** The hypervisors by name, in order. The last two have GPUs. */
+/** The hypervisors by name, in order. The first two have dedicated CPUs, the last two GPUs. */
 export const HYPERVISORS = Object.values(hosts).map(({ node }) => node) as [
   string,
   string,
@@ -115,5 +130,5 @@ const RUNNING = 1;
 
 /** Retries `look` until it neither throws nor fails an expectation, and returns its result. */
 export async function until<T>(look: () => T | Promise<T>, timeout = 90_000): Promise<T> {
-  return await vi.waitFor(look, { timeout, interval: 50 });
+  return await vi.waitFor(sparingly(look), { timeout, interval: 50 });
 }

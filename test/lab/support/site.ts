@@ -42,6 +42,8 @@ export interface SiteOptions {
 /** Short timeouts, because the lab's hypervisors are fast. */
 const OPTIONS = { pollMs: 200 };
 
+const SHOW_EVERY_MS = 4000;
+
 /** Id of the child run in which a campaign reboots a hypervisor. */
 export function runOf(campaign: string, hypervisor: string): string {
   return `${campaign}~${hypervisor}`;
@@ -85,13 +87,22 @@ export class Site {
     return await this.ask('show', run);
   }
 
-  /** Waits until a run is in this state and returns it. */
+  /**
+   * Waits until a run is in this state and returns it. Each `show` costs a second of CPU, so it is repeated only when
+   * the run logs something outside a step, or after a while.
+   */
   async reached(run: string, state: RunState): Promise<RunRecord> {
+    let last = { events: -1, at: 0 };
+    let seen: RunRecord;
     return await until(async () => {
-      const seen = await this.show(run);
+      const events = this.log(run).filter(({ step }) => step === undefined).length;
+      if (events !== last.events || performance.now() - last.at > SHOW_EVERY_MS) {
+        seen = await this.show(run);
+        last = { events, at: performance.now() };
+      }
       expect(seen.state).toBe(state);
       return seen;
-    });
+    }, 240_000);
   }
 
   /** Runs a command in a shell, exactly as shown in a mail or on a page. */

@@ -19,7 +19,8 @@ export interface Watch {
 }
 
 const LOOK_EVERY_MS = 20;
-const ASK_EVERY_MS = 100;
+/** A hypervisor is out of service for several seconds at least. */
+const ASK_EVERY_MS = 400;
 
 /** Starts watching. Hypervisors that are already disabled do not count. */
 export async function watch(): Promise<Watch> {

@@ -1,0 +1,59 @@
+/** A campaign on a cloud with dedicated CPUs, a vTPM and a soft-deleted server. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { cloud, createServers, disabled, setMetadata, softDelete, standing } from './support/cloud.ts';
+import { HYPERVISORS, kernelOf, NEW_KERNEL, RELEASE, resetLab, until } from './support/lab.ts';
+import { runOf, Site } from './support/site.ts';
+import { type Watch, watch } from './support/watch.ts';
+
+const [HV01, HV02, HV03, HV04] = HYPERVISORS;
+
+let site: Site;
+let servers: Record<'nfv' | 'windows' | 'deleted', string>;
+let watching: Watch;
+let campaign: string;
+beforeAll(async () => {
+  resetLab();
+  servers = await createServers({
+    nfv: { on: HV01, flavor: 'p1.dedicated' },
+    // Zed does not show the properties of a server's image.
+    windows: RELEASE === 'zed' ? { on: HV03, flavor: 't1.vtpm' } : { on: HV03, image: 'vtpm' },
+    deleted: { on: HV04 },
+  });
+  await setMetadata(servers.windows, { 'nightshift:owner': 'alice@alpha.example' });
+  await softDelete(servers.deleted);
+  site = new Site({
+    options: { waitPollSeconds: 1, owners: { ask: true, noticeHours: 0, gatherMinutes: 0 } },
+  });
+  watching = await watch();
+  await site.daemon();
+});
+afterAll(async () => {
+  await watching.stop();
+  await site.close();
+});
+
+it('reboots four hypervisors, and asks the owner of the server with a vTPM', async () => {
+  campaign = await site.start();
+
+  const { report } = await site.reached(campaign, 'succeeded');
+
+  expect(report?.headline).toBe('5 needed a reboot: 4 done, 1 waits.');
+  await until(() =>
+    expect(site.mails().find(({ subject }) => subject.includes('of your servers'))?.text).toContain('vTPM'),
+  );
+  expect((await cloud.actions(servers.windows)).map(({ action }) => action)).toEqual(['create']);
+});
+
+it('reboots the fifth once the owner agrees, and loses no server', async () => {
+  await setMetadata(servers.windows, { 'nightshift:drain': 'stop' });
+
+  await site.reached(runOf(campaign, HV03), 'succeeded');
+
+  const { rebooted, cutOff } = await watching.stop();
+  expect(rebooted.toSorted()).toEqual(HYPERVISORS);
+  expect(cutOff).toEqual([]);
+  expect(HYPERVISORS.map(kernelOf)).toEqual(HYPERVISORS.map(() => NEW_KERNEL));
+  expect(await disabled()).toEqual({});
+  expect(await standing()).toEqual({ nfv: `ACTIVE on ${HV02}`, windows: `ACTIVE on ${HV03}` });
+  expect(await cloud.server(servers.deleted)).toMatchObject({ status: 'SOFT_DELETED', hypervisor: HV04 });
+});

@@ -15,12 +15,13 @@ import { fileURLToPath } from 'node:url';
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 
 if (major > 24 || (major === 24 && minor >= 12)) {
+  stopWithLauncher();
   // Not in Node's default, a directory below /tmp: cached code is executed.
   module.enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'nightshift'));
   void import('./tune-gc.js')
     .then(({ tuneGc }) => tuneGc())
     .then(() => import('./strip-types.js'))
-    .then(() => import('./cli/main.ts'));
+    .then(() => (process.argv[2] === 'demo' ? import('./demo/main.ts') : import('./cli/main.ts')));
 } else {
   const node = bundledNode();
   if (node) runOn(node);
@@ -30,6 +31,15 @@ if (major > 24 || (major === 24 && minor >= 12)) {
     );
     process.exitCode = 78;
   }
+}
+
+/** A launcher that is killed cannot pass the signal on, but its channel closes. Otherwise a daemon would keep its port. */
+function stopWithLauncher() {
+  if (!process.send) return;
+  const stop = () => process.kill(process.pid, 'SIGTERM');
+  if (!process.connected) stop();
+  process.once('disconnect', stop);
+  if (process.channel) process.channel.unref();
 }
 
 function bundledNode() {
@@ -44,11 +54,13 @@ function bundledNode() {
 /** @param {string} node */
 function runOn(node) {
   const self = fileURLToPath(import.meta.url);
-  const child = spawn(node, [...process.execArgv, self, ...process.argv.slice(2)], { stdio: 'inherit' });
+  const child = spawn(node, [...process.execArgv, self, ...process.argv.slice(2)], {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+  });
   const signals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']);
   for (const signal of signals)
     process.on(signal, () => {
-      if (signal === 'SIGTERM' || !inForegroundOfTerminal()) child.kill(signal);
+      if (signal === 'SIGTERM' || signal === 'SIGHUP' || !inForegroundOfTerminal()) child.kill(signal);
     });
   child.on('error', (error) => {
     console.error(

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { mayAct } from '../common/dry-run.ts';
 import { messageOf } from '../common/errors.ts';
+import { withProgram } from '../common/suggested-commands.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import { linkState, writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
@@ -28,6 +29,8 @@ import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
 import { redactor } from './redact.ts';
+import { connectionErrorLogger, redisAuthorities, redisCheckTask } from './redis-connection.ts';
+import { prepareStateDirectory } from './state-directory.ts';
 
 export interface Installation {
   readonly config: Config;
@@ -46,6 +49,10 @@ export interface OpenOptions {
   readonly clock?: Clock;
   /** True for the service: commands then use its Redis. */
   readonly isDaemon?: boolean;
+  /** See `Config.program`. */
+  readonly program?: string;
+  /** A further check of the configuration, before anything is opened. Throws to refuse it. */
+  readonly check?: (config: Config) => Promise<void>;
 }
 
 /** Redis cannot be reached or is not usable. */
@@ -63,15 +70,22 @@ export async function openInstallation({
   logTo,
   clock,
   isDaemon = false,
+  program,
+  check,
 }: OpenOptions = {}): Promise<Installation> {
-  const config = await checkConfig(path, { forDaemon: isDaemon });
+  const config: Config = {
+    ...(await checkConfig(path, { forDaemon: isDaemon })),
+    ...(program && { program }),
+  };
+  await check?.(config);
+  prepareStateDirectory(config);
   const secrets = secretsIn(config);
   const log = createLog({ secrets, ...(logTo === undefined ? {} : { destination: logTo }) });
   const siteRegistry = config.jobsDir === undefined ? [] : await siteJobs(config.jobsDir);
   const jobs = new Map([...(await ownJobs()), ...siteRegistry]);
   const clients = openClients(config, secrets, clock && (() => clock.now()));
   const { stateDir } = config;
-  const redis = await reachRedis({ url: config.redis.url?.reveal(), stateDir }, log);
+  const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
   const operators = operatorsOf(config);
   const redact = redactor(secrets);
@@ -94,7 +108,7 @@ export async function openInstallation({
     stateDir,
     jobs,
     clientsFor: async (run) => clients.forRun(run),
-    deliver: clients.deliver,
+    deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,
     revive: restoreYamlJob,
@@ -110,7 +124,11 @@ export async function openInstallation({
     concurrency: config.engine.concurrency,
     timings: config.engine,
     keep: config.keep,
-    periodicTasks: [...heartbeatTasks(config, daemon, log), ...announcementTrigger.periodicTasks],
+    periodicTasks: [
+      redisCheckTask(redis, () => engine.redisProblem(), log),
+      ...heartbeatTasks(config, daemon, log),
+      ...announcementTrigger.periodicTasks,
+    ],
     ...(clock === undefined ? {} : { clock }),
   });
   return {
@@ -181,10 +199,13 @@ function longWaitsOf({ jobs }: Config): Record<string, number> {
 }
 
 /** Throws `RedisAway`. */
-export async function reachRedis(place: Omit<RedisPlace, 'onError'>, log: DaemonLog): Promise<RedisAccess> {
-  const onError = (error: Error): void => log.debug('Redis is away', { why: error.message });
+export async function reachRedis(
+  place: Pick<RedisPlace, 'url' | 'stateDir'> & { readonly ca: string | undefined },
+  log: DaemonLog,
+): Promise<RedisAccess> {
+  const onError = connectionErrorLogger(log);
   try {
-    return await openRedis({ ...place, onError });
+    return await openRedis({ ...place, ca: redisAuthorities(place.url, place.ca), onError });
   } catch (error) {
     throw new RedisAway(messageOf(error), { cause: error });
   }

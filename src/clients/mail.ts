@@ -18,6 +18,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
+import { secureContextOf } from './tls.ts';
 
 export { mailFolder } from './mail-folder.ts';
 export type { MailTransport, OutgoingMail } from './mail-message.ts';
@@ -27,7 +28,7 @@ export interface SmtpSettings extends MailHeaders {
   readonly url: string;
   readonly user?: string;
   readonly password?: string;
-  /** CA certificates (PEM) to trust instead of the public ones. Certificates are always verified. */
+  /** CA certificates (PEM) to trust instead of the system's. Certificates are always verified. */
   readonly ca?: string;
   /**
    * Plain text instead of STARTTLS, for `smtp:` URLs. Default: true on the loopback interface, where certificates rarely
@@ -110,6 +111,14 @@ export function smtpTransport(settings: SmtpSettings): MailTransport {
       }
       if (tally.refused.length > 0) throw refusal(tally);
     },
+    async verify() {
+      const lent = connections.lend({ fresh: true });
+      await lent.open().catch((error: Error) => {
+        lent.breakOff(error);
+        throw error;
+      });
+      lent.giveBack();
+    },
     close() {
       connections.close();
     },
@@ -176,7 +185,7 @@ function relayOf({ url, user, password, ca, insecure, timeoutMs }: SmtpSettings)
       secure,
       ignoreTLS: plain,
       requireTLS: !secure && !plain,
-      tls: { ...(ca !== undefined && { ca }) },
+      ...(!plain && { tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca } }),
       allowInternalNetworkInterfaces: loopback,
       connectionTimeout: CONNECT_MS,
       greetingTimeout: CONNECT_MS,

@@ -12,6 +12,7 @@ import { type Clock, REAL_CLOCK, redisNow } from './clock.ts';
 import { type HeldSchedules, heldSchedules } from './clock-guard.ts';
 import { type NewRun, RunFactory } from './create-run.ts';
 import { Cron, type CronJob } from './cron.ts';
+import { checkStateFormat, NewerFormat } from './data-format.ts';
 import type { Revive } from './definition.ts';
 import { Housekeeping } from './housekeeping.ts';
 import type { IdempotentRequest } from './idempotency-key.ts';
@@ -28,6 +29,7 @@ import { RunLogs } from './run-log.ts';
 import { RunQueue } from './run-queue.ts';
 import { isOver, Runs } from './runs.ts';
 import { type CallScript, scriptsOn } from './scripts.ts';
+import { SharedLogs } from './shared-log.ts';
 import { collectStats, type Stats } from './stats.ts';
 import { Worker } from './worker.ts';
 
@@ -46,6 +48,8 @@ export interface Timings {
   readonly drainMs: number;
   /** How long a mail that is being sent is hidden from other senders: longer than sending can take. */
   readonly hideMailMs: number;
+  /** How long a run that no daemon understands waits for one that does, before a person is asked. */
+  readonly declineMs: number;
 }
 
 const TIMINGS: Timings = {
@@ -55,6 +59,7 @@ const TIMINGS: Timings = {
   graceMs: 30_000,
   drainMs: 60_000,
   hideMailMs: 120_000,
+  declineMs: 600_000,
 };
 
 /** How long a shutdown waits for running housekeeping tasks, such as a mail being sent. */
@@ -152,7 +157,8 @@ export class Engine<Clients extends object = object> {
     this.#call = options.around?.(call) ?? call;
     this.runs = new Runs(this.#redis, this.#prefix);
     const { redact = (text) => text } = options;
-    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact);
+    const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
+    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact, { shared, log: options.log });
     this.#worker = new Worker({
       node: this.#node,
       call: this.#call,
@@ -269,8 +275,10 @@ export class Engine<Clients extends object = object> {
       return connection;
     };
     try {
+      checkStateFormat(options.stateDir, { stamp: options.access === undefined });
       const engine = new Engine({ ...options, redis: { ...options.redis, connect } });
       await engine.#trust.check(engine.#redis);
+      if (engine.newerFormat) throw new NewerFormat(engine.doubt);
       return engine;
     } catch (error) {
       for (const connection of connections) connection.disconnect();
@@ -284,6 +292,11 @@ export class Engine<Clients extends object = object> {
     return this.#trust.doubt;
   }
 
+  /** The reason for `doubt` is that a newer release has upgraded the data. */
+  get newerFormat(): boolean {
+    return this.#trust.newerFormat;
+  }
+
   /**
    * Nightshift has never used this Redis. Only a process with read access can see this; others adopt such a
    * Redis.
@@ -295,6 +308,11 @@ export class Engine<Clients extends object = object> {
   /** Why this process does not do the work of a daemon; undefined if it does. */
   get unhealthyReason(): string | undefined {
     return this.#housekeeping.unhealthyReason;
+  }
+
+  /** Why Redis does not store runs reliably at the moment; undefined if it does. */
+  redisProblem(): Promise<string | undefined> {
+    return this.#options.redis.problemOf(this.#redis);
   }
 
   /** Unique id of this process. */
@@ -359,6 +377,7 @@ export class Engine<Clients extends object = object> {
 
   /** Starts executing runs, until `close`. */
   async start(): Promise<void> {
+    void this.logs.shareBacklog();
     await this.#housekeeping.start(() => this.#runQueue.listen());
   }
 
@@ -367,7 +386,7 @@ export class Engine<Clients extends object = object> {
     return this.#worker.work(run);
   }
 
-  /** Like `work`, for the run and those that it started, until message of them can continue for now. */
+  /** Like `work`, for the run and those that it started, until none of them can continue for now. */
   async workRunTree(run: string): Promise<void> {
     for (;;) {
       const runTree = (await this.control.due()).filter((id) => id === run || id.startsWith(`${run}~`));
@@ -388,6 +407,18 @@ export class Engine<Clients extends object = object> {
     const handedOver = await within(this.#timings.drainMs, this.#worker.handOver());
     this.#worker.loseAll();
     for (const run of handedOver ?? []) await within(REDIS_END_MS, this.#notify(run));
+  }
+
+  /**
+   * Makes way for another engine in this process. Unlike `handOver`, it waits without a time limit for steps that
+   * cannot be interrupted and for mails being sent, so no outcome becomes unknown. `close` must follow.
+   */
+  async retire(): Promise<void> {
+    const handedOver = this.#worker.handOver();
+    await this.#housekeeping.end();
+    await within(REDIS_END_MS, this.#runQueue.stopListening());
+    for (const run of await handedOver) await within(REDIS_END_MS, this.#notify(run));
+    await this.#housekeeping.settled();
   }
 
   /** Turns pending alerts into mails and sends the mails that are due; returns how many were sent. */

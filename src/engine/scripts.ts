@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
+import { DATA_FORMAT } from './data-format.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
 import type { RedisTrust } from './redis-trust.ts';
 
@@ -14,13 +15,16 @@ export type ScriptName =
   | 'accept-redis'
   | 'amend-journal'
   | 'answer-question'
+  | 'append-log'
   | 'begin-step'
   | 'cancel'
   | 'acquire-run'
   | 'create-run'
+  | 'decline-run'
   | 'end-run'
   | 'finish-step'
   | 'forget-instants'
+  | 'forget-log'
   | 'forget-mails'
   | 'forget-runs'
   | 'give-back-mails'
@@ -52,8 +56,9 @@ export type CallScript = (name: ScriptName, args: object, blob?: Buffer) => Prom
 
 type Script = (prefix: string, args: string, blob?: Buffer) => Promise<unknown[]>;
 
-/** Errors of a Redis that is temporarily unavailable; it has written nothing. */
-const TEMPORARY_ERROR = /^(READONLY|OOM|MISCONF|LOADING|BUSY|NOREPLICAS|MASTERDOWN|CLUSTERDOWN|TRYAGAIN)\b/;
+/** Errors of a Redis that is temporarily unavailable; it has written nothing. Redis 6.2 wraps them. */
+const TEMPORARY_ERROR =
+  /^(ERR Error running script .* -)?(READONLY|OOM|MISCONF|LOADING|BUSY|NOREPLICAS|MASTERDOWN|CLUSTERDOWN|TRYAGAIN)\b/;
 const RETRY_MS = 250;
 /** How JSON escapes an unpaired surrogate; complete pairs are not escaped. */
 const UNPAIRED_SURROGATE = '\\ud';
@@ -80,11 +85,15 @@ export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): Call
     const script = scripts.get(name);
     if (script === undefined) throw new Error(`unknown script ${name}`);
     const run = (): Promise<unknown[]> => {
-      const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq });
+      const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq, format: DATA_FORMAT });
       return blob === undefined ? script(prefix, json) : script(prefix, json, blob);
     };
     const answer = await retryWhileUnavailable(run);
     const [verdict, seq] = answer;
+    if (verdict === 'FORMAT') {
+      await trust.check(redis);
+      throw new RedisDistrusted(trust.doubt, { newerFormat: true });
+    }
     if (verdict === 'EPOCH' || verdict === 'ROLLBACK') {
       trust.distrust();
       throw new RedisDistrusted(trust.doubt);

@@ -1,5 +1,5 @@
 /** Interprets the response to an HTTP range request that resumes a download. */
-import { parseRetryAfter } from './retry-after.ts';
+import { parseRetryAfter } from '../../common/retry-after.ts';
 
 export interface RangeAnswer {
   readonly status: number;
@@ -49,7 +49,11 @@ export function parseRangeResponse(answer: RangeAnswer, part: Part, now: Date): 
   if (status === 416) {
     const total = /^bytes \*\/(\d{1,15})$/.exec(answer.contentRange ?? '')?.[1];
     if (part.bytes > 0 && Number(total) === part.bytes) return { kind: 'complete' };
-    return { kind: 'restart', why: 'the file is now shorter than the downloaded part' };
+    const why =
+      Number(total) < part.bytes
+        ? 'the file is now shorter than the downloaded part'
+        : 'the server refused the requested range (416)';
+    return { kind: 'restart', why };
   }
   if (status === 404 || status === 410) return { kind: 'absent' };
   if (status >= 500 || PASSING.has(status)) {

@@ -4,7 +4,7 @@
  *
  *   node test/run.js check | test [vitest's arguments] | crash [vitest's arguments] | search [--seed N] [vitest's arguments]
  *                          | platforms [vitest's arguments] | containers [vitest's arguments]
- *                          | lab [vitest's arguments] | bench NAME [its arguments] | ci
+ *                          | lab[s] [vitest's arguments] | bench NAME [its arguments] | ci
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -169,8 +169,26 @@ async function bench([name = '', ...args]) {
   return { passed: 1 - failed, failed, skipped: 0 };
 }
 
+/**
+ * Runs the lab's tests on each OpenStack release in turn.
+ *
+ * @param {readonly string[]} args
+ */
+async function labs(args) {
+  if (process.env.LAB_DIR) throw new Missing('LAB_DIR names a lab of one release; unset it to test all.');
+  const results = [];
+  for (const release of ['zed', '2025.1', '2026.1']) {
+    console.log(`\nOpenStack ${release}`);
+    const result = await lab(args, release);
+    results.push(result);
+    // The next lab would replace the logs of this one.
+    if (result.failed > 0 || interruption()) break;
+  }
+  return addUp(results);
+}
+
 /** @param {readonly string[]} args */
-async function lab(args) {
+async function lab(args, release = process.env.LAB_RELEASE || 'zed') {
   const running = process.env.LAB_DIR;
   const obstacle = running ? undefined : whyNoLab();
   if (obstacle) throw new Missing(obstacle);
@@ -182,7 +200,8 @@ async function lab(args) {
   try {
     // One after the other, because each looks for free ports and occupies them only later.
     for (const dir of dirs) {
-      if ((await run(LAB, ['up', '--dir', dir, '--port-shift', 'auto'], environment())) === 0) continue;
+      const up = ['up', '--release', release, '--dir', dir, '--port-shift', 'auto'];
+      if ((await run(LAB, up, environment())) === 0) continue;
       if (!interruption()) console.error('The lab did not come up.');
       return keepLogs(dirs, { passed: 0, failed: 1, skipped: 0 });
     }
@@ -277,6 +296,7 @@ async function main() {
     platforms: () => platforms(args),
     containers: () => containers(args),
     lab: () => lab(args),
+    labs: () => labs(args),
     bench: () => bench(args),
     ci,
   };

@@ -55,7 +55,7 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
   const log = createLog({ secrets, ...(logTo && { destination: logTo }) });
   const idle = () => Promise.reject(new Error('this command cannot execute runs'));
   const engine = await Engine.open<Clients>({
-    redis: await reachRedis({ url: redisUrl, stateDir }, log),
+    redis: await reachRedis({ url: redisUrl, ca: settings.redisCa, stateDir }, log),
     stateDir,
     jobs: new Map(),
     clientsFor: idle,
@@ -68,6 +68,14 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
   if (!engine.isUnused) return { settings, engine, close };
   await close();
   throw new NoState(`Redis (${engine.redisName})`);
+}
+
+/** Does nothing if the state directory cannot be determined; reading the whole configuration then says why. */
+export async function becomeServiceUser(path: string | undefined): Promise<void> {
+  const settings = await readControlSettings({ path, env: process.env, cwd: process.cwd() }).catch(
+    () => undefined,
+  );
+  if (settings !== undefined) becomeOwner(settings.stateDir);
 }
 
 /**

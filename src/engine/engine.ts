@@ -29,6 +29,7 @@ import { RunLogs } from './run-log.ts';
 import { RunQueue } from './run-queue.ts';
 import { isOver, Runs } from './runs.ts';
 import { type CallScript, scriptsOn } from './scripts.ts';
+import { SharedLogs } from './shared-log.ts';
 import { collectStats, type Stats } from './stats.ts';
 import { Worker } from './worker.ts';
 
@@ -156,7 +157,8 @@ export class Engine<Clients extends object = object> {
     this.#call = options.around?.(call) ?? call;
     this.runs = new Runs(this.#redis, this.#prefix);
     const { redact = (text) => text } = options;
-    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact);
+    const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
+    this.logs = new RunLogs(join(options.stateDir, 'logs'), redact, { shared, log: options.log });
     this.#worker = new Worker({
       node: this.#node,
       call: this.#call,
@@ -308,6 +310,11 @@ export class Engine<Clients extends object = object> {
     return this.#housekeeping.unhealthyReason;
   }
 
+  /** Why Redis does not store runs reliably at the moment; undefined if it does. */
+  redisProblem(): Promise<string | undefined> {
+    return this.#options.redis.problemOf(this.#redis);
+  }
+
   /** Unique id of this process. */
   get node(): string {
     return this.#node;
@@ -370,6 +377,7 @@ export class Engine<Clients extends object = object> {
 
   /** Starts executing runs, until `close`. */
   async start(): Promise<void> {
+    void this.logs.shareBacklog();
     await this.#housekeeping.start(() => this.#runQueue.listen());
   }
 
@@ -399,6 +407,18 @@ export class Engine<Clients extends object = object> {
     const handedOver = await within(this.#timings.drainMs, this.#worker.handOver());
     this.#worker.loseAll();
     for (const run of handedOver ?? []) await within(REDIS_END_MS, this.#notify(run));
+  }
+
+  /**
+   * Makes way for another engine in this process. Unlike `handOver`, it waits without a time limit for steps that
+   * cannot be interrupted and for mails being sent, so no outcome becomes unknown. `close` must follow.
+   */
+  async retire(): Promise<void> {
+    const handedOver = this.#worker.handOver();
+    await this.#housekeeping.end();
+    await within(REDIS_END_MS, this.#runQueue.stopListening());
+    for (const run of await handedOver) await within(REDIS_END_MS, this.#notify(run));
+    await this.#housekeeping.settled();
   }
 
   /** Turns pending alerts into mails and sends the mails that are due; returns how many were sent. */

@@ -185,7 +185,11 @@ export class Worker<Clients extends object> {
     const execution: Execution<Clients> = new Execution(run, continuation, {
       decline: (why) => this.#decline(run, { why, patient: false }),
       lease,
-      call: (name, args, blob) => call(name, { run: run.id, fence: run.fence, ...args }, blob),
+      call: async (name, args, blob) => {
+        // Whoever sees the new state, on any machine, also sees the lines that led to it.
+        if (name === 'end-run' || name === 'park-run') await logs.share(run.id);
+        return call(name, { run: run.id, fence: run.fence, ...args }, blob);
+      },
       redis,
       prefix,
       mailHost,

@@ -138,6 +138,7 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   summary: 'Update, restart or reboot the machines of clustered services, one at a time, and keep quorum',
+  version: 2,
   options: Options,
 
   async run(ctx) {

@@ -86,6 +86,7 @@ type Remarks = (edpm: EdpmState) => readonly string[];
 
 export default defineJob({
   summary: 'Update OpenStack and the nodes of its EDPM data plane, phase by phase',
+  version: 2,
   options: Options,
 
   run: (ctx) =>

@@ -125,6 +125,7 @@ function entriesAsPlanned(hops: readonly Hop[]): MigrationPlan {
 
 export default defineJob({
   summary: 'Upgrade a Backend.AI cluster, release by release',
+  version: 2,
   options: Options,
 
   async run(ctx) {

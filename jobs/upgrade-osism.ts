@@ -63,6 +63,7 @@ type Upgrade = { readonly run: string; readonly isDone: boolean };
 
 export default defineJob({
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
+  version: 2,
   options: Options,
 
   async run(ctx) {

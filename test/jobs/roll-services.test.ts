@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import rollServices from '../../jobs/roll-services.ts';
+import { runRemotely } from '../../src/common/steps/remote-command.ts';
 import type { SiteWindow } from '../../src/common/window.ts';
 import type { Clients } from '../../src/context.ts';
 import type { Json } from '../../src/engine/job.ts';
 import { isOver, type RunRecord } from '../../src/engine/runs.ts';
 import type { Host } from '../../src/features/fleet/cloud.ts';
 import { CLAIMS } from '../../src/features/reboot/claims.ts';
+import { rollServices as rollMachines } from '../../src/features/updates/steps/roll-services.ts';
 import { clientsOver } from '../support/clients.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { HAS_ETCD, startEtcd } from '../support/etcd.ts';
@@ -42,11 +44,21 @@ interface PlayOptions {
   /** Runs with the same place share their tables. */
   readonly place?: string;
   readonly claimed?: string;
+  /** The version of the job that the first owner has. */
+  readonly earlier?: typeof rollServices;
 }
 
 async function play(
   machines: { readonly hostOf: (name: string) => Host; readonly clusters: Json },
-  { options = {}, acting = true, window, deathAt, place = `p${places++}`, claimed }: PlayOptions = {},
+  {
+    options = {},
+    acting = true,
+    window,
+    deathAt,
+    place = `p${places++}`,
+    claimed,
+    earlier,
+  }: PlayOptions = {},
 ): Promise<RunRecord> {
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
@@ -54,7 +66,13 @@ async function play(
     ...(window && { window }),
   });
   const own = { clients, prefix: `{${place}}`, stateDir: join(testBed.stateDir, place) };
-  const first = await testBed.engine<Clients>(JOBS, { ...own, ...(deathAt && { deathAt }) });
+  const name = 'roll-services';
+  const jobs = earlier && new Map([[name, { name, job: earlier, definition: 'sha256:earlier' }]]);
+  const first = await testBed.engine<Clients>(JOBS, {
+    ...own,
+    ...(jobs && { jobs }),
+    ...(deathAt && { deathAt }),
+  });
   let { engine } = first;
   const takeOver = async (): Promise<void> => {
     await first.died;
@@ -353,6 +371,30 @@ describe('packages that restart their own service', () => {
       expect(guarded(machines)).toEqual([]);
     },
   );
+
+  it('do not stop a run that offered them before there were guards', async () => {
+    const run = await play(machines, {
+      options: { ...OFFERED, before: [toAll] },
+      earlier: {
+        ...rollServices,
+        version: 1,
+        async run(ctx) {
+          await runRemotely(ctx, 'before 1', {
+            host: toAll.on,
+            argv: toAll.run,
+            withinMinutes: 1,
+            pollMs: 5,
+          });
+          await rollMachines(ctx);
+        },
+      },
+      deathAt: ({ key }) => key === 'ctl2 back in turn 1',
+    });
+
+    expect(run.state).toBe('succeeded');
+    expect(run.steps.map(({ key }) => key)).toContain('packages of ctl1');
+    expect(machines.acts).toEqual(ROLLED);
+  });
 
   it('restart nothing either if nobody can tell when they come', async () => {
     const machines = restarting();

@@ -75,6 +75,7 @@ export async function offerTo(
 export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined> {
   const { before, update, updateProbe, clusters, pollSeconds } = ctx.options;
   if (before.every(isForOneMachine)) return undefined;
+  if (ctx.predates('clusters before the packages', 'before 1')) return finishUnguardedOffer(ctx);
   const starts = await awaitHealthyClusters(ctx, 'clusters before the packages');
   const whyNot = async (scope: StepScope) => {
     const late = whyTooLate(ctx, scope.now(), ctx.options.backWithinMinutes * 60_000);
@@ -105,6 +106,18 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
       await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt, starts });
   if (knowsWhenInstalled(ctx.options)) await allowRestarts(ctx);
   return awaitHealthyClusters(ctx, 'clusters with their packages', starts);
+}
+
+/** Continues a run of version 1 of the job. It has offered packages without guards, and may be restarting a machine. */
+async function finishUnguardedOffer(ctx: Ctx): Promise<undefined> {
+  const { before, update, updateProbe, clusters, pollSeconds } = ctx.options;
+  const pollMs = pollSeconds * 1000;
+  for (const [n, { on, run, withinMinutes }] of before.entries())
+    await runRemotely(ctx, `before ${n + 1}`, { host: on, argv: run, withinMinutes, pollMs });
+  if (update !== undefined || updateProbe === undefined) return;
+  const offeredAt = ctx.now();
+  for (const name of machinesOf(clusters))
+    await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt });
 }
 
 /** Its time limit is only a backstop: the steps that use it end when a machine is overdue. */

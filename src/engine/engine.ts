@@ -182,6 +182,7 @@ export class Engine<Clients extends object = object> {
     });
     this.#runQueue = new RunQueue({
       connect: () => options.redis.connect(),
+      // The name is part of the stored format.
       prefix: `${this.#prefix}:bell`,
       concurrency,
       lockMs: this.#timings.leaseMs,
@@ -254,11 +255,11 @@ export class Engine<Clients extends object = object> {
       refusals: options.refusals,
       log: options.log,
       companions: options.periodicTasks ?? [],
-      ringDue: async () => {
+      notifyDue: async () => {
         for (const run of await this.control.due()) await notify(run);
       },
       loseAll: () => this.#worker.loseAll(),
-      hasHand: () => this.#worker.inHand < concurrency,
+      hasCapacity: () => this.#worker.active < concurrency,
       isLeaving: () => this.leaving,
     });
   }

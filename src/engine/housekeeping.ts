@@ -55,11 +55,11 @@ export interface HousekeepingOptions {
   /** Periodic tasks of the application. They start last, because they may use the others. */
   readonly companions: readonly PeriodicTask[];
   /** Notifies workers of every run that is due. */
-  readonly ringDue: () => Promise<void>;
+  readonly notifyDue: () => Promise<void>;
   /** Abandons all runs at once and writes nothing more. */
   readonly loseAll: () => void;
   /** Whether this process could execute another run. */
-  readonly hasHand: () => boolean;
+  readonly hasCapacity: () => boolean;
   readonly isLeaving: () => boolean;
 }
 
@@ -82,8 +82,8 @@ export class Housekeeping {
     const { reconcileMs, leaseMs } = timings;
     this.#clockGuard = new ClockGuard({ clock, redis, prefix, node, log });
     this.#liveness = new Liveness({
-      looksMs: 10 * reconcileMs + leaseMs,
-      ...(scheduled ? { ticksMs: SCHEDULES_STUCK_MS } : {}),
+      reconcileWithinMs: 10 * reconcileMs + leaseMs,
+      ...(scheduled ? { tickWithinMs: SCHEDULES_STUCK_MS } : {}),
       dueMs: RUN_STUCK_MS + leaseMs,
     });
     this.#reconciling = {
@@ -141,7 +141,7 @@ export class Housekeeping {
   /** Why this process does not do the work of a daemon; undefined if it does. */
   get unhealthyReason(): string | undefined {
     const { trust, isLeaving } = this.#options;
-    return this.#liveness.ail({ doubt: trust.doubt, leaving: isLeaving(), held: this.schedulesHeld });
+    return this.#liveness.problem({ doubt: trust.doubt, leaving: isLeaving(), held: this.schedulesHeld });
   }
 
   /** Why schedules are paused in this process; undefined if they are not. */
@@ -166,7 +166,7 @@ export class Housekeeping {
    * are due.
    */
   async #reconcile(): Promise<void> {
-    const { trust, redis, prefix, node, timings, call, longWaitMs, ringDue, loseAll } = this.#options;
+    const { trust, redis, prefix, node, timings, call, longWaitMs, notifyDue, loseAll } = this.#options;
     await trust.check(redis);
     if (trust.doubt !== undefined) {
       loseAll();
@@ -183,15 +183,15 @@ export class Housekeeping {
       this.#reconciledAt === undefined ? {} : { sinceMs: Math.round(startedAt - this.#reconciledAt) };
     await call('reap-stale-runs', { node, graceMs, leaseMs, longWaitMs, mostMs: NOTEWORTHY_MS, ...since });
     this.#reconciledAt = startedAt;
-    await ringDue();
-    this.#liveness.looked(await this.#longestDue(now));
+    await notifyDue();
+    this.#liveness.reconciled(await this.#longestDue(now));
   }
 
   /** The run that has waited longest for a worker, if this process could execute another run. */
   async #longestDue(now: number): Promise<{ run: string; forMs: number } | undefined> {
-    const { redis, prefix, hasHand } = this.#options;
+    const { redis, prefix, hasCapacity } = this.#options;
     const [run, since] = await redis.zrange(`${prefix}:open`, '0', '0', 'WITHSCORES');
-    if (run === undefined || !hasHand()) return undefined;
+    if (run === undefined || !hasCapacity()) return undefined;
     return { run, forMs: now - Number(since) };
   }
 

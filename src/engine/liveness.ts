@@ -2,9 +2,9 @@
 
 export interface LivenessOptions {
   /** The reconciler counts as stuck if it has not finished for this long, in ms. */
-  readonly looksMs: number;
+  readonly reconcileWithinMs: number;
   /** The same for schedules; absent if there are none. */
-  readonly ticksMs?: number;
+  readonly tickWithinMs?: number;
   /** How long a run may wait for a worker while this process has a free one, in ms. */
   readonly dueMs: number;
 }
@@ -30,7 +30,7 @@ export class Liveness {
   }
 
   /** Records that the open runs were reconciled, with a trusted Redis. */
-  looked(overdue: { run: string; forMs: number } | undefined): void {
+  reconciled(overdue: { run: string; forMs: number } | undefined): void {
     this.#reconciledAt = performance.now();
     this.#overdue = overdue;
   }
@@ -41,15 +41,15 @@ export class Liveness {
   }
 
   /** Why this process does not do its work; undefined if it does. */
-  ail({ doubt, leaving, held }: DaemonState): string | undefined {
-    const { looksMs, ticksMs, dueMs } = this.#options;
+  problem({ doubt, leaving, held }: DaemonState): string | undefined {
+    const { reconcileWithinMs, tickWithinMs, dueMs } = this.#options;
     if (leaving) return 'this daemon is shutting down and handing its runs over';
     if (doubt !== undefined) return doubt;
-    if (isOlderThan(this.#reconciledAt, looksMs))
-      return `the open runs have not been checked for ${looksMs / 1000} s: Redis is down, or this daemon is stuck`;
-    if (ticksMs !== undefined && held !== undefined) return `schedules are paused: ${held}`;
-    if (ticksMs !== undefined && isOlderThan(this.#tickedAt, ticksMs))
-      return `the schedules have not been checked for ${ticksMs / 1000} s`;
+    if (isOlderThan(this.#reconciledAt, reconcileWithinMs))
+      return `the open runs have not been checked for ${reconcileWithinMs / 1000} s: Redis is down, or this daemon is stuck`;
+    if (tickWithinMs !== undefined && held !== undefined) return `schedules are paused: ${held}`;
+    if (tickWithinMs !== undefined && isOlderThan(this.#tickedAt, tickWithinMs))
+      return `the schedules have not been checked for ${tickWithinMs / 1000} s`;
     if (this.#overdue !== undefined && this.#overdue.forMs > dueMs)
       return `${this.#overdue.run} has been waiting for a worker for ${Math.round(this.#overdue.forMs / 1000)} s`;
     return undefined;

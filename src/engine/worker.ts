@@ -46,7 +46,7 @@ const MAX_ERROR_LENGTH = 4000;
 
 export class Worker<Clients extends object> {
   readonly #options: WorkerOptions<Clients>;
-  readonly #inHand = new Map<string, Promise<Worked>>();
+  readonly #active = new Map<string, Promise<Worked>>();
   readonly #executions = new Set<Execution<Clients>>();
   /** Runs that were lost because Redis did not respond, and not through their own fault. */
   readonly #cutOff = new Set<string>();
@@ -70,15 +70,15 @@ export class Worker<Clients extends object> {
   }
 
   /** Number of runs being executed. */
-  get inHand(): number {
-    return this.#inHand.size;
+  get active(): number {
+    return this.#active.size;
   }
 
   /** Executes a run as far as possible. Refuses a run that it is already executing. */
   async work(id: string): Promise<Worked> {
-    if (this.#leaving || this.#inHand.has(id)) return 'refused';
-    const worked = this.#work(id).finally(() => this.#inHand.delete(id));
-    this.#inHand.set(id, worked);
+    if (this.#leaving || this.#active.has(id)) return 'refused';
+    const worked = this.#work(id).finally(() => this.#active.delete(id));
+    this.#active.set(id, worked);
     return worked;
   }
 
@@ -143,9 +143,9 @@ export class Worker<Clients extends object> {
   async handOver(): Promise<string[]> {
     this.#leaving = true;
     for (const execution of this.#executions) execution.handOver();
-    const inHand = [...this.#inHand];
-    const ends = await Promise.allSettled(inHand.map(([, worked]) => worked));
-    return inHand.flatMap(([id], i) => {
+    const active = [...this.#active];
+    const ends = await Promise.allSettled(active.map(([, worked]) => worked));
+    return active.flatMap(([id], i) => {
       const end = ends[i];
       return end?.status === 'fulfilled' && end.value === 'queued' ? [id] : [];
     });

@@ -45,10 +45,10 @@ async function check(options: CheckOptions): Promise<number> {
   const terminal = terminalFor(options);
   await actAsService(options);
   const config = await checkConfig(options.config);
-  await checkClouds(config);
+  const unused = await checkClouds(config);
   const { file = null, notes = [] } = config;
   const outdated = await outdatedDaemons(config.stateDir);
-  terminal.warn(...notes, ...outdated.map(formatOutdated));
+  terminal.warn(...notes, ...unused, ...outdated.map(formatOutdated));
   // Only a warning: the file may be meant for another user or machine.
   const unwritable = stateDirectoryFault(config.stateDir);
   if (unwritable !== undefined) terminal.warn(`A daemon would not start here: ${unwritable}.`);

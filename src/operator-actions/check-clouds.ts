@@ -1,30 +1,31 @@
-/** Checks that each configured cloud is in a clouds.yaml with complete credentials. Sends no requests. */
+/** Offline check of the access to clouds: their entries in clouds.yaml, and the SSH settings for their hypervisors. */
 import { readFile } from 'node:fs/promises';
-import { openReadOnlyCloud } from '../app/clients.ts';
+import { cloudChoiceOf } from '../app/cloud-choice.ts';
 import { messageOf } from '../common/errors.ts';
 import type { Fault } from '../common/validation-messages.ts';
 import { type Config, ConfigError } from '../config/read-config.ts';
 import { parseYaml } from '../config/yaml.ts';
 
-/** Throws `ConfigError` with all errors of all clouds. */
-export async function checkClouds(config: Config): Promise<void> {
-  const found = await Promise.all(Object.keys(config.clouds).map((name) => faultsOf(config, name)));
-  if (config.file === undefined || found.flat().length === 0) return;
-  const yaml = parseYaml(await readFile(config.file, 'utf8'));
-  throw new ConfigError(
-    config.file,
-    found.flat().map((fault) => ({ ...fault, line: yaml.lineOf(fault.path) ?? 1 })),
-  );
-}
-
-async function faultsOf(config: Config, name: string): Promise<Fault[]> {
-  try {
-    await openReadOnlyCloud(config, name);
-    return [];
-  } catch (error) {
-    // The message is a headline, followed by one line per error.
-    const [headline = '', ...lines] = messageOf(error).split('\n');
-    const faults = lines.length === 0 ? [headline] : lines;
-    return faults.map((line) => ({ path: ['clouds', name, 'cloud'], message: line.trim() }));
+/** Returns notes about settings without effect. Throws `ConfigError` with all errors. */
+export async function checkClouds({ file, clouds, ssh }: Config): Promise<string[]> {
+  const { readOpenStackSettings } = await import('../clients/openstack/settings.ts');
+  const faults: Fault[] = ssh ? (await import('../app/ssh-faults.ts')).sshFaults(ssh) : [];
+  const notes: string[] = [];
+  for (const [key, cloud] of Object.entries(clouds)) {
+    try {
+      const { name, unused } = readOpenStackSettings(cloudChoiceOf(cloud));
+      if (unused) notes.push(`These settings of ${name} have no effect on Nightshift: ${unused.join(', ')}`);
+    } catch (error) {
+      // The message is a headline, followed by one line per error.
+      const [headline = '', ...lines] = messageOf(error).split('\n');
+      for (const line of lines.length === 0 ? [headline] : lines)
+        faults.push({ path: ['clouds', key, 'cloud'], message: line.trim() });
+    }
   }
+  if (file === undefined || faults.length === 0) return notes;
+  const yaml = parseYaml(await readFile(file, 'utf8'));
+  throw new ConfigError(
+    file,
+    faults.map((fault) => ({ ...fault, line: yaml.lineOf(fault.path) ?? 1 })),
+  );
 }

@@ -95,3 +95,19 @@ it.each([
   expect(err).toMatch(fault);
   expect(exit).toBe(78);
 });
+
+it('reports an SSH key, jump host and address that cannot be used', async () => {
+  writeFileSync(join(site.dir, 'id'), 'hunter2');
+  writeFileSync(
+    join(site.dir, 'ssh.yaml'),
+    'ssh: { user: a, key: "file:id", jump: "a b", addresses: { hv01: "c:ssh" } }',
+  );
+
+  const { exit, err } = await site.nightshift('check-config', '-c', 'ssh.yaml');
+
+  expect(exit).toBe(78);
+  expect(err).toMatch(
+    /ssh\.key.*cannot read the private key.*ssh\.jump.*"a b".*ssh\.addresses\.hv01.*"c:ssh"/s,
+  );
+  expect(err).not.toContain('hunter2');
+});

@@ -1,5 +1,6 @@
 /** Connection checks of everything that the configuration names. They only read, and send no mail. */
 import { join } from 'node:path';
+import { unusedAddresses } from '../../clients/ssh-route.ts';
 import { formatCount } from '../../common/format.ts';
 import { type Config, secretsIn } from '../../config/read-config.ts';
 import type { Secret } from '../../config/secret.ts';
@@ -26,6 +27,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
       checkCloud(main, secrets).then(async (cloud) => [
         ...cloud.connections,
         ...(await checkHypervisor(config, clients, hypervisor ?? cloud.hypervisor)),
+        ...checkAddresses(config, cloud.names),
       ]),
       ...others.map(async ([name, cloud]) => {
         const { connections } = await checkCloud(cloud, secrets);
@@ -76,6 +78,13 @@ async function checkHypervisor(
     return `${name} runs ${formatCount(Math.max(found.domains.length, found.processes), 'guest')}`;
   });
   return [login, guests];
+}
+
+function checkAddresses({ ssh }: Config, hypervisors: readonly string[] = []): Connection[] {
+  const [first, ...others] = unusedAddresses(ssh?.addresses ?? {}, hypervisors);
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : ` The same goes for ${others.length} more.`;
+  return [{ name: 'SSH addresses', result: 'failed', detail: `${first}${more}` }];
 }
 
 async function checkRelay(config: Config): Promise<Connection> {

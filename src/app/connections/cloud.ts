@@ -4,17 +4,19 @@ import { listNodes, needServices } from '../../clients/openstack/hypervisors.ts'
 import { Trees } from '../../clients/openstack/placement.ts';
 import { INTERACTIVE_TIMING } from '../../clients/openstack/retry.ts';
 import { openSession, type Session } from '../../clients/openstack/session.ts';
-import { readOpenStackSettings } from '../../clients/openstack/settings.ts';
 import { formatCount } from '../../common/format.ts';
 import type { Config } from '../../config/read-config.ts';
-import { Secret } from '../../config/secret.ts';
+import type { Secret } from '../../config/secret.ts';
 import { cloudChoiceOf } from '../cloud-choice.ts';
+import { cloudSettingsOf } from '../cloud-settings.ts';
 import { type Check, type Connection, runCheck, skipped } from './check.ts';
 
 export interface CloudConnections {
   readonly connections: readonly Connection[];
   /** A hypervisor that is up, to try SSH on. */
   readonly hypervisor?: string | undefined;
+  /** The names of all hypervisors. */
+  readonly names?: readonly string[];
 }
 
 const KEYSTONE: Check = {
@@ -31,9 +33,7 @@ export async function checkCloud(
 ): Promise<CloudConnections> {
   let session: Session | undefined;
   const keystone = await runCheck(KEYSTONE, async () => {
-    const settings = readOpenStackSettings(cloudChoiceOf(cloud));
-    const { credential } = settings;
-    secrets.push(new Secret('secret' in credential ? credential.secret : credential.password));
+    const settings = cloudSettingsOf(cloudChoiceOf(cloud), secrets);
     session = openSession({ ...settings, timing: INTERACTIVE_TIMING });
     await session.userId();
     return `signed in at ${settings.authUrl}`;
@@ -46,26 +46,28 @@ export async function checkCloud(
         ...['Nova', 'Placement', 'Neutron'].map((name) => skipped(name, 'needs Keystone')),
       ],
     };
-  const [{ nova, hypervisor }, ...others] = await Promise.all([
+  const [{ nova, hypervisor, names }, ...others] = await Promise.all([
     checkNova(session),
     checkPlacement(session),
     checkNeutron(session),
   ]);
-  return { connections: [keystone, nova, ...others], hypervisor };
+  return { connections: [keystone, nova, ...others], hypervisor, names };
 }
 
 async function checkNova(session: Session) {
   let hypervisor: string | undefined;
+  let names: string[] = [];
   const nova = await runCheck(serviceCheck('Nova', 'compute'), async () => {
     const hostsUp = new Set(
       (await needServices(session)).filter(({ state }) => state === 'up').map(({ host }) => host),
     );
     const nodes = await listNodes(session);
     const up = nodes.filter(({ serviceHost }) => hostsUp.has(serviceHost));
+    names = nodes.map(({ name }) => name);
     hypervisor = up[0]?.name;
     return `${formatCount(nodes.length, 'hypervisor')}, ${up.length} up`;
   });
-  return { nova, hypervisor };
+  return { nova, hypervisor, names };
 }
 
 function checkPlacement(session: Session): Promise<Connection> {

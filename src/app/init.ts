@@ -54,8 +54,10 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   const cloud = chooseCloud(options.cloud, service);
   const login = chooseLogin(options.sshKey, service);
   const newKey = join(dirname(file), 'id_ed25519');
+  const knownHosts =
+    service || !existsSync(join(homedir(), '.ssh')) ? join(dirname(file), 'known_hosts') : undefined;
   const user = options.sshUser || (service ? 'nightshift' : userInfo().username);
-  const ssh = { user, ...(login ?? { key: `file:${newKey}` }) };
+  const ssh = { user, ...(login ?? { key: `file:${newKey}` }), ...(knownHosts && { knownHosts }) };
   const text = formatStarter({
     reference: REFERENCE,
     timezone: localZone(),
@@ -67,9 +69,8 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   try {
     mkdirSync(dirname(file), { recursive: true });
     if (login === undefined) createKey(newKey, service);
-    // It contains no secret, and a service that is set up later must be able to read it.
-    writeFileSync(file, text, { flag: 'wx' });
-    chmodSync(file, 0o644);
+    if (knownHosts && !existsSync(knownHosts)) createReadable(knownHosts, '');
+    createReadable(file, text);
   } catch (error) {
     throw new UserError(
       `Cannot write ${file} (${messageOf(error)}). Run this as root, or choose another file with --config.`,
@@ -80,7 +81,17 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   if (cloud === undefined) todo.push(cloudAdvice(service));
   if (login === undefined)
     todo.push(`Add ${newKey}.pub to the authorized_keys of ${user} on every hypervisor.`);
+  if (knownHosts)
+    todo.push(
+      `Put the host keys of the hypervisors in ${knownHosts}, for example from a known_hosts file that you trust.`,
+    );
   return { file, text, todo, isForService: service !== undefined };
+}
+
+/** For files without secrets: the service must be able to read them, whatever the umask is. */
+function createReadable(file: string, text: string): void {
+  writeFileSync(file, text, { flag: 'wx' });
+  chmodSync(file, 0o644);
 }
 
 function stateDirFor(file: string): string {

@@ -13,7 +13,7 @@ export function configFlag(path: string | undefined): string {
 
 /** `nightshift`, with the `npx` or `sudo` that it was started by. */
 export function programAsTyped(env: NodeJS.ProcessEnv): string {
-  if (env.npm_command === 'exec' && /^"?nightshift\b/.test(env.npm_lifecycle_script ?? ''))
+  if (env.npm_command === 'exec' && /^["']?nightshift\b/.test(env.npm_lifecycle_script ?? ''))
     return 'npx nightshift';
   const [bySudo = ''] = (env.SUDO_COMMAND ?? '').split(' ');
   if (!/\/nightshift(\.js)?$/.test(bySudo)) return 'nightshift';

@@ -8,7 +8,10 @@ export interface Starter {
   readonly stateDir: string;
   /** Undefined: the cloud of the OS_* variables, or the only one in clouds.yaml. */
   readonly cloud: { readonly cloud: string; readonly file: string } | undefined;
-  readonly ssh: { readonly user: string } & ({ readonly key: string } | { readonly agent: string });
+  readonly ssh: { readonly user: string; readonly knownHosts?: string } & (
+    | { readonly key: string }
+    | { readonly agent: string }
+  );
   readonly tokenHash: string;
 }
 

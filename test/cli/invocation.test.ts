@@ -5,7 +5,7 @@ import { SUGGESTED_COMMANDS, withProgram } from '../../src/common/suggested-comm
 
 it.each([
   [{}, 'nightshift'],
-  [{ npm_command: 'exec', npm_lifecycle_script: '"nightshift"' }, 'npx nightshift'],
+  [{ npm_command: 'exec', npm_lifecycle_script: "'nightshift'" }, 'npx nightshift'],
   [{ npm_command: 'exec', npm_lifecycle_script: '"vitest"' }, 'nightshift'],
   [{ SUDO_COMMAND: '/usr/bin/nightshift runs', USER: 'root' }, 'sudo nightshift'],
   [{ SUDO_COMMAND: '/opt/ns/src/nightshift.js runs', USER: 'ns' }, 'sudo -u ns /opt/ns/src/nightshift.js'],

@@ -1,6 +1,7 @@
 /** Listings of what scripts, configurations and jobs of a site can depend on, to compare one release with the next. */
 import type { Command } from 'commander';
 import { z } from 'zod';
+import { eventually } from '../support/engine.ts';
 
 /** The members of each interface: the flags of a command, the fields of a response, and so on. */
 export type Listing = ReadonlyMap<string, readonly string[]>;
@@ -86,6 +87,7 @@ const SESSION = [
   `show ${UNDECIDED}`,
   'show no-such-run',
   'why hypervisor hv12',
+  'claim hv03 --until 1d --reason test',
   'claims',
   'breaker',
   'exemptions',
@@ -98,8 +100,8 @@ const SESSION = [
   'run ring-bell --go',
   'run ring-bell -o unknown=1',
   'unclaim hv03',
-  'reset-breaker patch-notices',
-  'address clear bob@beta.example',
+  'reset-breaker patch-notices --reason test',
+  'address clear bob@beta.example --reason test',
   `kill ${UNDECIDED}`,
   'freeze',
   'thaw',
@@ -144,7 +146,12 @@ interface OpenApi {
 
 /** The routes, their schemas and the metrics of the server at `url`. */
 export async function listApi(url: string, token: string): Promise<Entry[]> {
-  const get = (path: string) => fetch(url + path, { headers: { authorization: `Bearer ${token}` } });
+  // A busy machine may exceed the server's time limits.
+  const get = (path: string) =>
+    eventually(`a successful response to ${path}`, async () => {
+      const response = await fetch(url + path, { headers: { authorization: `Bearer ${token}` } });
+      return response.ok && response;
+    });
   const { paths, components } = (await (await get('/api/openapi.json')).json()) as OpenApi;
   const metrics = await (await get('/metrics')).text();
   return [

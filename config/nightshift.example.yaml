@@ -30,7 +30,7 @@ windows:
 #  # Also posts them as JSON { id, subject, text, run, at }, with the id as Idempotency-Key. The URL may contain a token.
 #  #webhook: env:OPERATORS_WEBHOOK           # or https://…, or http://… on this machine
 #  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
-#  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs, like every `ca` below
+#  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs
 
 # A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
 # work that is due. Alert when it stops. Default: none.

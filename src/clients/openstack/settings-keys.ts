@@ -40,7 +40,10 @@ export function sourceOf(
 
   function text(key: string, value: unknown): string | undefined {
     if (value === undefined) return undefined;
-    if (typeof value !== 'string') return void faults.add(at(key), 'must be a string');
+    if (typeof value !== 'string') {
+      faults.add(at(key), 'must be a string');
+      return undefined;
+    }
     if (key.startsWith('auth.') && key !== 'auth.auth_url') return value;
     // Values may refer to other settings, as in `https://{region_name}.example.org`.
     return value.replaceAll(/\{(\w+)\}/g, (reference, other: string) => {

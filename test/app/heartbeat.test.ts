@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { heartbeatTasks } from '../../src/app/heartbeat.ts';
+// Loaded in advance: on a busy machine, loading it at the first heartbeat takes so long that the daemon counts as stuck.
+import '../../src/clients/webhook.ts';
 import { Secret } from '../../src/config/secret.ts';
 import type { Clock } from '../../src/engine/clock.ts';
 import type { CronJob } from '../../src/engine/cron.ts';

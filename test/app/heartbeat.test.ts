@@ -5,8 +5,6 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { heartbeatTasks } from '../../src/app/heartbeat.ts';
-// Loaded in advance: on a busy machine, loading it at the first heartbeat takes so long that the daemon counts as stuck.
-import '../../src/clients/webhook.ts';
 import { Secret } from '../../src/config/secret.ts';
 import type { Clock } from '../../src/engine/clock.ts';
 import type { CronJob } from '../../src/engine/cron.ts';
@@ -14,6 +12,9 @@ import type { Engine, EngineOptions } from '../../src/engine/engine.ts';
 import { CLI, jobOf } from '../engine/support/jobs.ts';
 import { privatePid } from '../engine/support/redis-server.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
+
+// On a busy machine, loading this at the first heartbeat takes so long that the daemon counts as stuck.
+await import('../../src/clients/webhook.ts');
 
 const JOBS = { try: jobOf(async () => {}) };
 const HOURLY: CronJob = {

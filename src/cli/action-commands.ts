@@ -2,21 +2,21 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { messageOf } from '../common/errors.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
-import type { Action, ActionOption, CommandHelp } from '../operator-actions/action.ts';
+import type { ActionOption, CommandHelp, OperatorAction } from '../operator-actions/action.ts';
 import { inZone } from '../operator-actions/describe-runs.ts';
 import { currentUser, withInstallation } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { renderRows } from './table.ts';
 
 /** Returns a function that registers a command for each action. */
-export function actionCommands(actions: readonly Action[]): (program: Command) => void {
+export function actionCommands(actions: readonly OperatorAction[]): (program: Command) => void {
   return (program) => {
     for (const action of actions)
       register(action.parent ? subcommand(program, action.parent) : program, action);
   };
 }
 
-function register(parent: Command, action: Action): void {
+function register(parent: Command, action: OperatorAction): void {
   const command = subcommand(parent, action.command);
   const options = Object.entries<ActionOption>(action.options ?? {}).map(
     ([field, one]) => [field, optionOf(one)] as const,

@@ -66,7 +66,7 @@ async function preview(
   const config = await checkConfig(common.config);
   const shown = await previewMail(
     {
-      letter: mail,
+      template: mail,
       example,
       ...(facts !== undefined && { facts: { text: await readDataFile(facts), place: facts } }),
     },

@@ -16,7 +16,7 @@ export interface ActionContext {
   readonly zone: string;
 }
 
-export interface Action<Params = unknown, Body = unknown, Result extends z.ZodType = z.ZodType> {
+export interface OperatorAction<Params = unknown, Body = unknown, Result extends z.ZodType = z.ZodType> {
   /** The `operationId`. The API returns a list in a field of this name. */
   readonly id: string;
   /** The path is below `/api/v1`. */
@@ -54,9 +54,9 @@ export interface ActionOption {
 
 /** Checks the functions of an action against its schemas. */
 export function defineAction<Params, Body, Result extends z.ZodType>(
-  action: Action<Params, Body, Result>,
-): Action {
-  return action as Action;
+  action: OperatorAction<Params, Body, Result>,
+): OperatorAction {
+  return action as OperatorAction;
 }
 
 /** A field that has the right form but cannot be used. */

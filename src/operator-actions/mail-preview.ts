@@ -50,7 +50,7 @@ const SCHEMAS: { readonly [Name in MailTemplateName]: z.ZodType<TemplateData[Nam
 };
 
 export interface PreviewRequest {
-  readonly letter: string;
+  readonly template: string;
   /** Name of an example. Default: the template's first. */
   readonly example?: string | undefined;
   /** Data as JSON and the name of its file, instead of an example. */
@@ -67,9 +67,9 @@ export async function previewMail(
   asked: PreviewRequest,
   { mailTemplates, timezone }: Pick<Config, 'mailTemplates' | 'timezone'>,
 ): Promise<Preview> {
-  const name = MAIL_TEMPLATES.find((each) => each === asked.letter);
+  const name = MAIL_TEMPLATES.find((each) => each === asked.template);
   if (name === undefined)
-    throw new UserError(`${asked.letter}: ${didYouMeanMessage('mail', asked.letter, MAIL_TEMPLATES)}`);
+    throw new UserError(`${asked.template}: ${didYouMeanMessage('mail', asked.template, MAIL_TEMPLATES)}`);
   return renderPreview(name, factsFor(name, asked), { mailTemplates, timezone });
 }
 

@@ -1,9 +1,13 @@
 /** Routes generated from the definitions of operator actions. */
 import { z } from 'zod';
-import type { Action } from '../operator-actions/action.ts';
+import type { OperatorAction } from '../operator-actions/action.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
 
-export function addActionRoute(app: App, { engine, config, ask }: ServerContext, action: Action): void {
+export function addActionRoute(
+  app: App,
+  { engine, config, ask }: ServerContext,
+  action: OperatorAction,
+): void {
   const { id, params, body, result } = action;
   const [method, path, summary] = action.route;
   const isList = result instanceof z.ZodArray;

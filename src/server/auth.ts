@@ -7,7 +7,7 @@ import { basicToBearer, findToken } from './tokens.ts';
 
 const NO_TOKENS =
   'No API token is configured. Create one with `nightshift token NAME --may operate`, add the line that it prints to ' +
-  'http.tokens in the configuration, and restart the daemon';
+  'http.tokens in the configuration, and run `nightshift reload`';
 const BEARER = {
   challenge: 'Bearer realm="nightshift"',
   how: 'Send the header `Authorization: Bearer TOKEN`, with a token from http.tokens in the configuration',

@@ -29,7 +29,7 @@ export function addPreviewRoute(app: App, { config, engine, ask }: ServerContext
       response: PAGE_RESPONSES,
     },
     handler: async ({ params: { template }, query: { example } }, reply) =>
-      sendPage(reply, pageOf(await rendered(previewMail({ letter: template, example }, config)))),
+      sendPage(reply, pageOf(await rendered(previewMail({ template, example }, config)))),
   });
 
   app.route({

@@ -16,11 +16,11 @@ const asFile = (facts: unknown) => ({ text: JSON.stringify(facts), place: 'facts
 
 it.each(MAIL_TEMPLATES)(
   'every example of %s is valid as a data file, and renders the same from one',
-  async (letter) => {
-    for (const [example, facts] of Object.entries(EXAMPLES[letter])) {
-      const shown = await previewMail({ letter, example }, SITE);
+  async (template) => {
+    for (const [example, facts] of Object.entries(EXAMPLES[template])) {
+      const shown = await previewMail({ template, example }, SITE);
 
-      expect(await previewMail({ letter, facts: asFile(facts) }, SITE)).toEqual(shown);
+      expect(await previewMail({ template, facts: asFile(facts) }, SITE)).toEqual(shown);
       expect(shown.subject).not.toBe('');
     }
   },
@@ -30,7 +30,7 @@ it('reports all errors in a data file', async () => {
   const { kind: _, ...facts } = EXAMPLES['patch-notice'].first!;
   const wrong = { ...facts, cuont: 1, askedBy: 'tomorrow', late: 'no' };
 
-  await expect(previewMail({ letter: 'patch-notice', facts: asFile(wrong) }, SITE)).rejects.toMatchObject({
+  await expect(previewMail({ template: 'patch-notice', facts: asFile(wrong) }, SITE)).rejects.toMatchObject({
     name: 'DataFileError',
     faults: [
       { path: ['kind'] },
@@ -40,7 +40,7 @@ it('reports all errors in a data file', async () => {
     ],
   });
   await expect(
-    previewMail({ letter: 'patch-notice', facts: { text: '{', place: 'facts.json' } }, SITE),
+    previewMail({ template: 'patch-notice', facts: { text: '{', place: 'facts.json' } }, SITE),
   ).rejects.toThrow('is not valid JSON');
 });
 

@@ -16,7 +16,7 @@ export function readEnvironmentFile(configFile: string): Record<string, string> 
 }
 
 const ASSIGNMENT =
-  /^[ \t]*([A-Za-z_]\w*)[ \t]*=[ \t]*(?:'([^']*)'|"((?:\\.|[^"\\])*)"|((?:\\.|[^\n\\])*))/gms;
+  /^[ \t]*([A-Za-z_]\w*)[ \t]*=[ \t]*(?:'([^']*)'|"((?:\\.|[^"\\])*)"|((?:\\.|[^\r\n\\])*))/gms;
 
 /** Follows `EnvironmentFile=` in systemd.exec(5). Node's `parseEnv` would cut off a password at a `#`. */
 export function parseEnvironment(text: string): Record<string, string> {

@@ -8,7 +8,7 @@ import { eventually, openTestBed } from '../support/engine.ts';
 import { start, useContainerEngine } from './support/container-engine.ts';
 import { sharedFolder } from './support/deployment.ts';
 
-const { missing, docker } = await useContainerEngine();
+const { missing, docker } = await useContainerEngine('redis:6.2');
 const timings = { leaseMs: 60_000, reconcileMs: 100 };
 
 describe.skipIf(missing).each([

@@ -28,13 +28,13 @@ export async function outputOf(program: string, ...args: string[]): Promise<stri
   return (await promisify(execFile)(program, args, { maxBuffer: 2 ** 26 })).stdout.trim();
 }
 
-/** To be called at the top of a test file. */
-export async function useContainerEngine(): Promise<ContainerEngine> {
+/** To be called at the top of a test file. Pulls the image, and runs it to see whether the engine works. */
+export async function useContainerEngine(image = NODE): Promise<ContainerEngine> {
   const cleanup = new AsyncDisposableStack();
   try {
     const docker = process.env.DOCKER_HOST ? outputOf.bind(null, 'docker') : await startPodman(cleanup);
-    await docker('pull', NODE);
-    await docker('run', '--rm', NODE, 'node', '--version');
+    await docker('pull', image);
+    await docker('run', '--rm', image, 'env');
     afterAll(() => cleanup.disposeAsync());
     return { docker };
   } catch (error) {

@@ -439,6 +439,21 @@ describe('packages that restart their own service', () => {
       expect([machines.acts, guarded(machines)]).toEqual([[...acts, 'restart ctl2'], []]);
     });
 
+    it('are offered again by the next run, which waits for them only when the others are done', async () => {
+      const place = 'offered again';
+      const machines = breaking('ctl2');
+      await play(machines, { place, options: { ...SOON, before: [toOne] } });
+      const repair = ({ key }: DeathPoint) => {
+        if (key?.startsWith('late machines')) machines.host('ctl2').hasBrokenMirror = false;
+        return false;
+      };
+
+      const { error } = await play(machines, { place, options: { ...OFFERED, before: [toOne] }, deathAt: repair });
+
+      expect(error).toBeUndefined();
+      expect(machines.acts.slice(4)).toEqual(['restart ctl2']);
+    });
+
     it('are offered to no more machines after the second', async () => {
       const machines = breaking('ctl2', 'ctl3');
 

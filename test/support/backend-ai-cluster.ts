@@ -8,6 +8,9 @@ import { dirname, join } from 'node:path';
 import type { Host } from '../../src/features/fleet/cloud.ts';
 import { thisMachine } from './this-machine.ts';
 
+/** The python3 on the path may be a version manager's script, which is slow to start. */
+const PYTHON3 = `${existsSync('/usr/bin/python3') ? '/usr/bin/' : ''}python3 -S`;
+
 const SUDO = `
 shift
 exec "$@"`;
@@ -38,7 +41,9 @@ download)
   version=\${word##*==}
   rest=\${version#*.} version=\${version%%.*}.\${rest#0}
   [ -e "$CLUSTER/wheel.$version" ] || { echo "ERROR: No matching distribution found for $word" >&2; exit 1; }
-  cd "$CLUSTER/wheel.$version" && exec python3 -m zipfile -c "$folder/backend_ai_manager-$version-py3-none-any.whl" * ;;
+  wheel=$CLUSTER/backend_ai_manager-$version-py3-none-any.whl
+  [ -e "$wheel" ] || { cd "$CLUSTER/wheel.$version" && ${PYTHON3} -m zipfile -c "$wheel.$$" * && mv "$wheel.$$" "$wheel"; }
+  exec cp "$wheel" "$folder" ;;
 list) cd "$env"; for name in backend.ai-*; do read -r version <"$name"; echo "$name==$version"; done; exit ;;
 esac
 read -r python <"$env/python"
@@ -130,7 +135,7 @@ export interface Release {
 
 const PYTHON = '==3.12.*';
 const PYTHON_PROGRAM = `
-exec python3 "$@"`;
+exec ${PYTHON3} "$@"`;
 
 /** The revisions of an older line, and of the next one: fixes went into both, so it has `r3` before what the old one has. */
 export const OLD = ['r1', 'r2', 'r4'];

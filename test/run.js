@@ -3,7 +3,8 @@
  * runs the command, and leaves no process behind.
  *
  *   node test/run.js check | test [vitest's arguments] | crash [vitest's arguments] | search [--seed N] [vitest's arguments]
- *                          | platforms [vitest's arguments] | lab [vitest's arguments] | bench NAME [its arguments] | ci
+ *                          | platforms [vitest's arguments] | containers [vitest's arguments]
+ *                          | lab[s] [vitest's arguments] | bench NAME [its arguments] | ci
  *
  * Plain JavaScript for Node 20 without packages, because it installs them. Exit codes: 0 success, 1 failure, 78 missing
  * requirement, 130 and 143 interrupted.
@@ -27,7 +28,6 @@ import {
   MONITORING_PROGRAMS,
   TEST_PROGRAMS,
   TEST_RUN,
-  untried,
   whyNoLab,
 } from './support/machine.js';
 import { endChildrenOnSignals, endStrays, interruption, run, runAnyway } from './support/processes.js';
@@ -89,6 +89,16 @@ async function platforms(args) {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
   return await vitest('platforms', ['--project=platforms', '--maxWorkers=1', ...args], environment());
+}
+
+/**
+ * Runs the tests of the image and of each supported Redis. Without a container engine, they are skipped by name.
+ *
+ * @param {readonly string[]} args
+ */
+async function containers(args) {
+  await installPackages(TEST_RUN);
+  return await vitest('containers', ['--project=containers', '--maxWorkers=1', ...args], environment());
 }
 
 async function installTestPrerequisites() {
@@ -159,8 +169,26 @@ async function bench([name = '', ...args]) {
   return { passed: 1 - failed, failed, skipped: 0 };
 }
 
+/**
+ * Runs the lab's tests on each OpenStack release in turn.
+ *
+ * @param {readonly string[]} args
+ */
+async function labs(args) {
+  if (process.env.LAB_DIR) throw new Missing('LAB_DIR names a lab of one release; unset it to test all.');
+  const results = [];
+  for (const release of ['zed', '2025.1', '2026.1']) {
+    console.log(`\nOpenStack ${release}`);
+    const result = await lab(args, release);
+    results.push(result);
+    // The next lab would replace the logs of this one.
+    if (result.failed > 0 || interruption()) break;
+  }
+  return addUp(results);
+}
+
 /** @param {readonly string[]} args */
-async function lab(args) {
+async function lab(args, release = process.env.LAB_RELEASE || 'zed') {
   const running = process.env.LAB_DIR;
   const obstacle = running ? undefined : whyNoLab();
   if (obstacle) throw new Missing(obstacle);
@@ -172,7 +200,8 @@ async function lab(args) {
   try {
     // One after the other, because each looks for free ports and occupies them only later.
     for (const dir of dirs) {
-      if ((await run(LAB, ['up', '--dir', dir, '--port-shift', 'auto'], environment())) === 0) continue;
+      const up = ['up', '--release', release, '--dir', dir, '--port-shift', 'auto'];
+      if ((await run(LAB, up, environment())) === 0) continue;
       if (!interruption()) console.error('The lab did not come up.');
       return keepLogs(dirs, { passed: 0, failed: 1, skipped: 0 });
     }
@@ -203,7 +232,7 @@ function keepLogs(dirs, result) {
 }
 
 /**
- * @param {'test' | 'crash' | 'platforms' | 'lab'} name
+ * @param {'test' | 'crash' | 'platforms' | 'containers' | 'lab'} name
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} env
  */
@@ -228,10 +257,10 @@ function readReport(path) {
   }
 }
 
-/** Runs check, tests, crash tests and lab in this order, even if one fails. */
+/** Runs check, tests, crash tests, container tests and lab in this order, even if one fails. */
 async function ci() {
   const results = [];
-  for (const part of [check, () => test([]), () => crash([]), () => lab([])]) {
+  for (const part of [check, () => test([]), () => crash([]), () => containers([]), () => lab([])]) {
     if (interruption()) break;
     results.push(await orMissing(part));
   }
@@ -265,7 +294,9 @@ async function main() {
     crash: () => crash(args),
     search: () => search(args),
     platforms: () => platforms(args),
+    containers: () => containers(args),
     lab: () => lab(args),
+    labs: () => labs(args),
     bench: () => bench(args),
     ci,
   };
@@ -277,7 +308,6 @@ async function main() {
   endChildrenOnSignals();
 
   const result = await orStrays(commands[/** @type {keyof typeof commands} */ (command)]);
-  if (command !== 'check' && command !== 'bench') for (const each of untried()) console.log(each);
   if (command === 'ci') console.log(sentence(result));
   return result.failed > 0 || (command !== 'check' && result.passed === 0) ? 1 : 0;
 }

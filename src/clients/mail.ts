@@ -1,5 +1,4 @@
 /** Mail transport over SMTP. Its errors say whether a retry may help. */
-
 import { buffer } from 'node:stream/consumers';
 import Dkim from 'nodemailer/lib/dkim';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
@@ -19,7 +18,7 @@ import {
   type PooledConnection,
   type Relay,
 } from './smtp-connections.ts';
-import { trustedAuthorities } from './tls.ts';
+import { secureContextOf } from './tls.ts';
 
 export { mailFolder } from './mail-folder.ts';
 export type { MailTransport, OutgoingMail } from './mail-message.ts';
@@ -112,6 +111,14 @@ export function smtpTransport(settings: SmtpSettings): MailTransport {
       }
       if (tally.refused.length > 0) throw refusal(tally);
     },
+    async verify() {
+      const lent = connections.lend({ fresh: true });
+      await lent.open().catch((error: Error) => {
+        lent.breakOff(error);
+        throw error;
+      });
+      lent.giveBack();
+    },
     close() {
       connections.close();
     },
@@ -178,7 +185,7 @@ function relayOf({ url, user, password, ca, insecure, timeoutMs }: SmtpSettings)
       secure,
       ignoreTLS: plain,
       requireTLS: !secure && !plain,
-      ...(!plain && { tls: { ca: ca ?? trustedAuthorities() } }),
+      ...(!plain && { tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca } }),
       allowInternalNetworkInterfaces: loopback,
       connectionTimeout: CONNECT_MS,
       greetingTimeout: CONNECT_MS,

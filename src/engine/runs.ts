@@ -1,18 +1,21 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
-import type { Effect, Json, Note, Report, Trigger } from './job.ts';
-import { parseJournal, type StepState } from './journal.ts';
+import type { Json, Note, Report, Trigger } from './job.ts';
+import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
+import {
+  type ChildView,
+  type LeaseTurn,
+  RUN_STATES,
+  type RunRecord,
+  type RunSummary,
+  type StepView,
+  type SubjectNote,
+} from './records.ts';
+import { describeConflict, type StepConflict } from './replay-check.ts';
 
-export const RUN_STATES = [
-  'queued',
-  'running',
-  'waiting',
-  'needs-decision',
-  'succeeded',
-  'failed',
-  'cancelled',
-  'quarantined',
-] as const;
+export type { ChildView, LeaseTurn, RunRecord, RunSummary, StepView, SubjectNote } from './records.ts';
+export { RUN_STATES } from './records.ts';
+
 export type RunState = (typeof RUN_STATES)[number];
 
 const TERMINAL: ReadonlySet<RunState> = new Set(['succeeded', 'failed', 'cancelled', 'quarantined']);
@@ -20,68 +23,6 @@ const TERMINAL: ReadonlySet<RunState> = new Set(['succeeded', 'failed', 'cancell
 /** True if the run has ended. */
 export function isOver(state: RunState): boolean {
   return TERMINAL.has(state);
-}
-
-export interface StepView {
-  readonly key: string;
-  readonly state: StepState;
-  readonly effect: Effect;
-  readonly tries: number;
-  readonly startedAt: string;
-  readonly endedAt?: string;
-  readonly why?: string;
-}
-
-/** A run as shown in lists. Times are ISO 8601 in UTC. */
-export interface RunSummary {
-  readonly id: string;
-  readonly job: string;
-  readonly state: RunState;
-  readonly trigger: Trigger;
-  readonly options: Json;
-  readonly acting: boolean;
-  readonly createdAt: string;
-  readonly startedAt?: string;
-  readonly endedAt?: string;
-  readonly progress?: { readonly done: number; readonly total: number; readonly unit: string };
-  /** What it waits for, completing "waits for …", and since when. */
-  readonly waiting?: { readonly for: string; readonly since: string; readonly until?: string };
-  /** The run that started it. */
-  readonly parent?: string;
-  /** Who cancelled it, and why. */
-  readonly cancel?: string;
-  readonly error?: string;
-  readonly failedStep?: string;
-  /** The process that executes it, if any. */
-  readonly owner?: string;
-  readonly definition: string;
-}
-
-/** Summary of a run that was started by another run. */
-export interface ChildView {
-  readonly id: string;
-  readonly state: RunState;
-  /** What it waits for, completing "waits for …"; null if it is not waiting. */
-  readonly for: string | null;
-  /** Since when it has been in its state. */
-  readonly since: string;
-  /** When the wait ends at the latest, if known. */
-  readonly until: string | null;
-}
-
-/** A run with all details. */
-export interface RunRecord extends RunSummary {
-  /** The runs that it started, in that order. */
-  readonly children: readonly ChildView[];
-  /** The return value of its job. */
-  readonly result?: Json;
-  readonly report?: Report;
-  readonly notes: readonly Note[];
-  /** In the order in which they began. */
-  readonly steps: readonly StepView[];
-  /** How often an owner acquired it, and how often a person resumed it. */
-  readonly claims: number;
-  readonly resumes: number;
 }
 
 export interface RunFilter {
@@ -103,25 +44,6 @@ export interface RunPlace {
 export interface RunPage {
   readonly runs: readonly RunSummary[];
   readonly next?: RunPlace;
-}
-
-/** A run that holds the lease of a subject or waits for it. */
-export interface LeaseTurn {
-  readonly run: string;
-  /** What it needs the lease for. */
-  readonly why: string;
-  readonly since: string;
-}
-
-/** The latest note on a subject, with the runs that hold or wait for its lease. */
-export interface SubjectNote {
-  readonly run: string;
-  readonly at: string;
-  readonly note: Note;
-  /** The run that holds the lease of that name, if any. */
-  readonly held?: LeaseTurn;
-  /** The runs that wait for it, in order. */
-  readonly queue: readonly LeaseTurn[];
 }
 
 /** Number of records read at a time, and at most for one page. */
@@ -148,7 +70,7 @@ export class Runs {
       // The end of a child wakes the run. If the run was read before and the child after, the run would seem
       // to wait for a child that has ended.
       const [state, claims] = await this.#redis.hmget(`${this.#prefix}:run:${id}`, 'state', 'claims');
-      if (state === run.state && Number(claims) === run.claims) return run;
+      if (knownState(state) === run.state && Number(claims) === run.claims) return run;
     }
   }
 
@@ -171,15 +93,10 @@ export class Runs {
       ...(fields.report === undefined ? {} : { report: JSON.parse(fields.report) as Report }),
       children: (await Promise.all(started)).flat(),
       notes: Object.values(notes).map((note) => JSON.parse(note) as Note),
-      steps: steps.map(([key, { state, effect, tries, startedAt, endedAt, why }]) => ({
-        key,
-        state,
-        effect,
-        tries,
-        startedAt,
-        ...(endedAt === undefined ? {} : { endedAt }),
-        ...(why === undefined ? {} : { why }),
-      })),
+      steps: withConflict(
+        steps.map(([key, record]) => viewOf(key, record)),
+        fields,
+      ),
       claims: Number(fields.claims),
       resumes: Number(fields.resumes ?? 0),
     };
@@ -187,9 +104,8 @@ export class Runs {
 
   /** The state of the run; undefined if there is none with that id. */
   async state(id: string): Promise<RunState | undefined> {
-    return ((await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state')) ?? undefined) as
-      | RunState
-      | undefined;
+    const state = await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state');
+    return state === null ? undefined : knownState(state);
   }
 
   /** Ids of the runs that have not ended. */
@@ -228,7 +144,8 @@ export class Runs {
       for (const [i, { id }] of places.entries()) {
         const fields = rows[i] ?? {};
         place = places[i];
-        if (fields.state === undefined || (state !== undefined && fields.state !== state)) continue;
+        if (fields.state === undefined || (state !== undefined && knownState(fields.state) !== state))
+          continue;
         runs.push(summaryOf(id, fields));
         if (runs.length === limit) return withNext(runs, place);
       }
@@ -296,6 +213,52 @@ export class Runs {
   }
 }
 
+/** A run in a state that this release does not know is waiting for one that does. */
+function knownState(state: string | null | undefined): RunState {
+  return RUN_STATES.find((known) => known === state) ?? 'waiting';
+}
+
+function viewOf(key: string, record: StepRecord): StepView {
+  const { state, effect, tries, startedAt, endedAt, why } = record;
+  const unknown = unknownPartOf(record);
+  if (unknown !== undefined)
+    return {
+      key,
+      state: 'begun',
+      effect: 'once',
+      tries,
+      startedAt,
+      why: `a newer Nightshift gave it ${unknown}`,
+    };
+  return {
+    key,
+    state,
+    effect,
+    tries,
+    startedAt,
+    ...(endedAt === undefined ? {} : { endedAt }),
+    ...(why === undefined ? {} : { why }),
+  };
+}
+
+/** A step that does not match the journal is shown, and decided, like one whose outcome is unknown. */
+function withConflict(steps: StepView[], fields: Record<string, string>): StepView[] {
+  if (fields.conflict === undefined || fields.state !== 'needs-decision') return steps;
+  const conflict = JSON.parse(fields.conflict) as StepConflict;
+  const { key, effect } = conflict;
+  return [
+    ...steps.filter((step) => step.key !== key),
+    {
+      key,
+      state: 'unknown',
+      effect,
+      tries: 0,
+      startedAt: iso(fields.waitingSince ?? 0),
+      why: describeConflict(conflict),
+    },
+  ];
+}
+
 function withNext(runs: RunSummary[], next: RunPlace | undefined): RunPage {
   return next === undefined ? { runs } : { runs, next };
 }
@@ -328,7 +291,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
   return {
     id,
     job: fields.job ?? '',
-    state: fields.state as RunState,
+    state: knownState(fields.state),
     trigger: JSON.parse(fields.trigger ?? '{}') as Trigger,
     options: JSON.parse(fields.options ?? '{}') as Json,
     acting: fields.acting === '1',
@@ -339,11 +302,19 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
       ? {}
       : { progress: JSON.parse(progress) as NonNullable<RunSummary['progress']> }),
     ...waitingOf(fields),
+    ...(knownState(fields.state) === fields.state
+      ? {}
+      : {
+          waiting: {
+            for: `a newer Nightshift that knows the state "${fields.state}"`,
+            since: iso(fields.waitingSince ?? fields.createdAt ?? 0),
+          },
+        }),
     ...(parent === undefined ? {} : { parent }),
     ...(cancel === undefined ? {} : { cancel }),
     ...(error === undefined ? {} : { error }),
     ...(failedStep === undefined ? {} : { failedStep }),
-    ...(owner === undefined ? {} : { owner }),
+    ...(owner ? { owner } : {}),
     definition: fields.definition ?? '',
   };
 }

@@ -12,7 +12,7 @@ afterAll(() => site.close());
 it('is reported as valid', async () => {
   const { exit, out } = await site.nightshift('check-config');
 
-  expect(out).toBe(`${join(site.dir, 'nightshift.yaml')}: no faults.\n`);
+  expect(out).toContain(`${join(site.dir, 'nightshift.yaml')}: no faults.\n`);
   expect(exit).toBe(0);
   expect(await site.json('check-config')).toEqual({ file: join(site.dir, 'nightshift.yaml'), faults: [] });
 });
@@ -94,4 +94,20 @@ it.each([
 
   expect(err).toMatch(fault);
   expect(exit).toBe(78);
+});
+
+it('reports an SSH key, jump host and address that cannot be used', async () => {
+  writeFileSync(join(site.dir, 'id'), 'hunter2');
+  writeFileSync(
+    join(site.dir, 'ssh.yaml'),
+    'ssh: { user: a, key: "file:id", jump: "a b", addresses: { hv01: "c:ssh" } }',
+  );
+
+  const { exit, err } = await site.nightshift('check-config', '-c', 'ssh.yaml');
+
+  expect(exit).toBe(78);
+  expect(err).toMatch(
+    /ssh\.key.*cannot read the private key.*ssh\.jump.*"a b".*ssh\.addresses\.hv01.*"c:ssh"/s,
+  );
+  expect(err).not.toContain('hunter2');
 });

@@ -1,8 +1,8 @@
 /** Authenticated calls to Nova, Placement, Neutron and Keystone, with endpoints from the catalog and a common microversion. */
 import type { z } from 'zod';
-import { type EndpointQuery, findEndpoint, hasService } from './catalog.ts';
+import { openHttpClient, type SendHttpRequest } from '../http/client.ts';
+import { type EndpointQuery, findEndpoint, hasService, identityV3, type ServiceType } from './catalog.ts';
 import { OpenStackError } from './error.ts';
-import { type HttpRequest, openHttpClient, type SendHttpRequest } from './http-client.ts';
 import {
   chooseMicroversion,
   offerOf,
@@ -15,9 +15,7 @@ import { TIMING } from './retry.ts';
 import type { OpenStackSettings } from './settings.ts';
 import { type Login, openTokenCache } from './token-cache.ts';
 
-type Service = 'compute' | 'placement' | 'network' | 'identity';
-
-const NAMES: Record<Service, string> = {
+const NAMES: Record<ServiceType, string> = {
   compute: 'Nova',
   placement: 'Placement',
   network: 'Neutron',
@@ -25,8 +23,8 @@ const NAMES: Record<Service, string> = {
 };
 
 export interface Call {
-  readonly service: Service;
-  readonly method: HttpRequest['method'];
+  readonly service: ServiceType;
+  readonly method: 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
   /** Path below the service's endpoint: `/servers/detail`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -47,6 +45,8 @@ export interface Session {
   userId(): Promise<string | undefined>;
   /** Whether the cloud has Neutron. */
   hasNetwork(): Promise<boolean>;
+  /** Whether the catalog lists Manila. */
+  hasManila(): Promise<boolean>;
 }
 
 interface Endpoint {
@@ -59,15 +59,15 @@ interface Endpoint {
 /** Sends no request before the first call. */
 export function openSession(
   settings: OpenStackSettings,
-  exchange: SendHttpRequest = openHttpClient(settings.ca),
+  exchange: SendHttpRequest = openHttpClient(settings).send,
 ): Session {
   const timing = { ...TIMING, ...settings.timing };
   const send = openRequester(timing, exchange);
   const currentLogin = openTokenCache(settings, send, timing.signInMs);
   // Discovered again with every token, so that upgrades of the cloud are noticed.
-  const endpoints = new WeakMap<Login, Map<Service, Promise<Endpoint>>>();
+  const endpoints = new WeakMap<Login, Map<ServiceType, Promise<Endpoint>>>();
 
-  return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork });
+  return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork, hasManila });
 
   async function session<T>(call: Call, schema: z.ZodType<T>): Promise<T> {
     const name = nameOf(call);
@@ -84,6 +84,12 @@ export function openSession(
     if (settings.hasNetwork === false) return false;
     if (settings.endpoints.network !== undefined) return true;
     return hasService((await currentLogin()).catalog, placeOf('network'));
+  }
+
+  async function hasManila(): Promise<boolean> {
+    return (await currentLogin()).catalog.some(({ type }) =>
+      /^(share|sharev2|shared-file-system)$/.test(type),
+    );
   }
 
   async function make<T>(
@@ -109,21 +115,22 @@ export function openSession(
     return parseResponse(name, answer, schema);
   }
 
-  function endpointOf(login: Login, service: Service): Promise<Endpoint> {
-    const known = endpoints.get(login) ?? new Map<Service, Promise<Endpoint>>();
+  function endpointOf(login: Login, service: ServiceType): Promise<Endpoint> {
+    const known = endpoints.get(login) ?? new Map<ServiceType, Promise<Endpoint>>();
     endpoints.set(login, known);
     const found = known.get(service);
     if (found !== undefined) return found;
-    // The authentication URL is already Keystone's endpoint.
-    if (service === 'identity') return Promise.resolve({ url: settings.authUrl });
     const asked = discover(login, service);
     known.set(service, asked);
     asked.catch(() => known.delete(service));
     return asked;
   }
 
-  async function discover(login: Login, service: Exclude<Service, 'identity'>): Promise<Endpoint> {
-    const listed = settings.endpoints[service] ?? findEndpoint(login.catalog, placeOf(service));
+  async function discover(login: Login, service: ServiceType): Promise<Endpoint> {
+    // The authentication URL is known to be reachable, so the catalog is asked for Keystone only on request.
+    const usual = service === 'identity' && !settings.lookups?.identity ? settings.authUrl : undefined;
+    const listed = settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(service));
+    if (service === 'identity') return { url: identityV3(listed) };
     const url = withoutProject(listed, login.projectId);
     if (service === 'network') return { url: `${url.replace(/\/v2\.0$/, '')}/v2.0` };
     const name = `${NAMES[service]}: GET ${url}/`;
@@ -148,9 +155,9 @@ export function openSession(
     };
   }
 
-  function placeOf(type: Exclude<Service, 'identity'>): EndpointQuery {
+  function placeOf(type: ServiceType): EndpointQuery {
     const { interface: face, region } = settings;
-    return { type, interface: face, ...(region !== undefined && { region }) };
+    return { type, interface: face, ...(region !== undefined && { region }), ...settings.lookups?.[type] };
   }
 }
 
@@ -161,5 +168,6 @@ export function nameOf({ service, method, path }: Call): string {
 
 /** Removes the project id that old catalogs append to Nova's endpoint. There is no version document below it. */
 function withoutProject(url: string, projectId: string | undefined): string {
-  return projectId !== undefined && url.endsWith(`/${projectId}`) ? url.slice(0, -projectId.length - 1) : url;
+  const suffix = [`/${projectId}`, '/%(project_id)s'].find((end) => url.endsWith(end));
+  return suffix === undefined ? url : url.slice(0, -suffix.length);
 }

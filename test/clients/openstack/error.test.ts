@@ -4,7 +4,6 @@ import {
   connectionError,
   isTemporaryStatus,
   OpenStackError,
-  parseRetryAfter,
   statusError,
   unlessGone,
 } from '../../../src/clients/openstack/error.ts';
@@ -34,6 +33,7 @@ describe('a status', () => {
     ["Cannot 'os-migrateLive' instance 3f12 while it is in task_state migrating", true],
     ["Cannot 'os-migrateLive' instance 7e6d while it is in vm_state stopped", false],
     ['Instance 7e6d is locked', false],
+    ['Feature not supported with instances that have shares.', false],
   ])('409 with "%s" may go well later: %s', (said, retryable) => {
     expect(isTemporaryStatus(409, said)).toBe(retryable);
   });
@@ -94,22 +94,6 @@ describe('a missing response', () => {
 
     expect(error.retryable).toBe(retryable);
     expect(error.message).toMatch(/^Nova: GET \/servers got no response: it failed/);
-  });
-});
-
-describe('Retry-After', () => {
-  const now = Date.parse('2026-11-24T22:00:00Z');
-  it.each([
-    ['3', 3000],
-    ['0.5', 500],
-    ['-1', 0],
-    ['Tue, 24 Nov 2026 22:00:07 GMT', 7000],
-    ['Tue, 24 Nov 2026 21:00:00 GMT', 0],
-    ['soon', undefined],
-    ['', undefined],
-    [undefined, undefined],
-  ])('%s is %s ms', (value, ms) => {
-    expect(parseRetryAfter(value, now)).toBe(ms);
   });
 });
 

@@ -77,7 +77,9 @@ export function cordonContract(open: () => Bench): void {
     ],
     [
       { status: 'disabled', disabled_reason: '' },
-      "Invalid input for field/attribute disabled_reason. Value: . '' is too short",
+      expect.stringMatching(
+        /^Invalid input .* disabled_reason. Value: . '' (is too short|should be non-empty)$/,
+      ),
     ],
     [
       { status: 'away' },

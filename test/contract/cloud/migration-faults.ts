@@ -58,9 +58,11 @@ export function migrationFaultContract(open: () => Bench): void {
       ({ event, result, host, details }: Record<string, string>) => [event, result, host, details],
     );
     const refused = 'Migration pre-check error: lab:migrate=refuse';
+    const passedOn =
+      bench.side.newestMinor > 100 ? expect.stringContaining('MigrationPreCheckError') : refused;
     expect(seen).toEqual([
       ['compute_check_can_live_migrate_source', 'Error', bench.hostOf(hv[0]), refused],
-      ['compute_check_can_live_migrate_destination', 'Error', bench.hostOf(hv[1]), refused],
+      ['compute_check_can_live_migrate_destination', 'Error', bench.hostOf(hv[1]), passedOn],
       ['conductor_live_migrate_instance', 'Error', expect.any(String), NO_HOST],
     ]);
   });

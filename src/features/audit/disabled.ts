@@ -4,7 +4,7 @@
  */
 
 import type { Hypervisor } from '../fleet/cloud.ts';
-import { enableCommand, rebootRunOf, runOf } from '../hosts/disable-reason.ts';
+import { enableCommand, rebootRunOf, removalReason, runOf } from '../hosts/disable-reason.ts';
 import { isReserved, type Reservations, reservedRunOf } from '../hosts/reservations.ts';
 import type { RebootRecords } from '../reboot/reboot-record.ts';
 
@@ -32,6 +32,7 @@ export function adviseOnDisabled(
   if (run === undefined) return { first: whomToAsk(disabled) };
   const look = `nightshift show ${run}`;
   if (!ended.includes(run) || isReserved(reserved, hypervisor)) return { look };
+  if (disabled === removalReason(run)) return { first: 'its removal from the cloud was not finished', look };
   if (rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run)
     return { first: `ask whoever changed its reason: "${disabled}"`, look };
   const last = reboots[name];

@@ -10,6 +10,11 @@ export function rebootReason(runId: string): string {
   return `${OURS}${runId}: reboot for a new kernel`.slice(0, 255);
 }
 
+/** The reason under which a run disables a hypervisor to remove it from the cloud. */
+export function removalReason(runId: string): string {
+  return `${OURS}${runId}: removal from the cloud`.slice(0, 255);
+}
+
 /** The run that has disabled it for any purpose; undefined if somebody else has. */
 export function runOf(reason: string): string | undefined {
   return /^nightshift (\S+): /.exec(reason)?.[1];

@@ -8,7 +8,7 @@ import { CLEANUP } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Server } from '../../fleet/cloud.ts';
 import { isFinal } from '../../fleet/is-final.ts';
-import { describeCordon, rebootReason, wayBack } from '../disable-reason.ts';
+import { describeCordon, rebootReason, removalReason, wayBack } from '../disable-reason.ts';
 import { RESERVED, type Reserved, reservedReason } from '../reservations.ts';
 
 /** A server that a drain has tried to move or stop. */
@@ -37,8 +37,8 @@ export async function cordon(
   ctx: Context<unknown>,
   name: string,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
+  reason = rebootReason(ctx.runId),
 ): Promise<Cordon> {
-  const reason = rebootReason(ctx.runId);
   return ctx.step<Cordon>(`cordon ${name}`, { effect: 'idempotent', disruptive: true }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
     const kept = await scope.table(RESERVED).get<Reserved>(name);
@@ -65,8 +65,8 @@ export async function giveBack(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
   moved: readonly Moved[] = [],
+  reason = rebootReason(ctx.runId),
 ): Promise<GivenBack> {
-  const reason = rebootReason(ctx.runId);
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000 };
   return ctx.step<GivenBack>(`uncordon ${name}`, options, async (scope) => {
     await assertWhole(ctx, moved, scope);
@@ -83,7 +83,7 @@ export async function giveBack(
 /** Why it is not safe to drain or reboot it; undefined while it is disabled under this run's reason. */
 export async function whyNotOurs(ctx: Context<unknown>, name: string): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
-  if (disabled === rebootReason(ctx.runId)) return undefined;
+  if (disabled === rebootReason(ctx.runId) || disabled === removalReason(ctx.runId)) return undefined;
   return disabled === undefined
     ? 'it was enabled in the meantime, so new servers may be placed on it'
     : describeCordon(disabled);

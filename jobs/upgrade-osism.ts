@@ -8,15 +8,32 @@ import { PermanentError } from '../src/common/errors.ts';
 import { formatCount } from '../src/common/format.ts';
 import { didYouMeanMessage } from '../src/common/validation-messages.ts';
 import { type Context, defineJob } from '../src/context.ts';
+import { readHtml } from '../src/features/releases/html-to-text.ts';
 import {
+  commandOf,
   commandsOf,
   commandsOfFix,
   describeUpgrade,
-  formatTags,
+  type OsismPlan,
   Role,
 } from '../src/features/updates/osism.ts';
-import { versionsIn } from '../src/features/updates/osism-output.ts';
-import { runOsismCommand } from '../src/features/updates/steps/run-osism-command.ts';
+import { effectsOnCustomers } from '../src/features/updates/osism-customers.ts';
+import {
+  ADVISORY_ID,
+  type FixedTag,
+  fixedTagsIn,
+  formatTags,
+  roleOf,
+} from '../src/features/updates/osism-fix.ts';
+import { fetchAdvisory } from '../src/features/updates/steps/fetch-advisory.ts';
+import {
+  customerSettings,
+  describeNotice,
+  withNotice,
+} from '../src/features/updates/steps/notify-customers.ts';
+import { checkPlan, runPlan } from '../src/features/updates/steps/osism-plan.ts';
+import { osismSettings } from '../src/features/updates/steps/run-osism-command.ts';
+import { ManagerQuery, osismOf } from '../src/features/updates/steps/survey-osism.ts';
 
 const Options = z.strictObject({
   services: z
@@ -25,38 +42,36 @@ const Options = z.strictObject({
     .describe(
       'Only replace the containers of these services, as for a security fix: nova; default: the whole upgrade',
     ),
+  advisory: z
+    .string()
+    .refine(
+      (text) => ADVISORY_ID.test(text) || /^https?:\/\/\S+$/.test(text),
+      'must be an id such as OSSA-2026-002, or a URL',
+    )
+    .optional()
+    .describe('Install the fix from this security advisory of OSISM: OSSA-2026-002, or its URL'),
+  syncConfiguration: z
+    .boolean()
+    .default(false)
+    .describe('With services or advisory: first fetch the configuration repository onto the manager'),
   limit: z
     .string()
     .min(1)
     .optional()
-    .describe('With services: only on these Ansible hosts or groups: compute'),
+    .describe('With services or advisory: only on these Ansible hosts or groups: compute'),
   from: z
     .string()
     .min(1)
     .optional()
     .describe('Start at this role or name of the sequence, if everything before it is done: nova'),
-  commandMinutes: z
-    .number()
-    .positive()
-    .default(60)
-    .describe('Expected length of a command; a command that would not end within the window is not started'),
-  commandWithinHours: z
-    .number()
-    .positive()
-    .default(12)
-    .describe('A command that takes longer needs a person to look at it'),
-  pollSeconds: z.number().positive().default(30).describe('Polling interval for the manager'),
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even if the configured maintenance window is closed'),
+  ...customerSettings,
+  ...osismSettings,
 });
 
 type Ctx = Context<z.output<typeof Options>>;
 
-/** From the configuration repository of the site, as checked out on the manager. */
-const IMAGES = '/opt/configuration/environments/kolla/images.yml';
-const SHORT_MS = 60_000;
+const MIGRATION_LEFT =
+  'RabbitMQ: `osism migrate rabbitmq3to4 list` shows the classic queues that are left. Once nothing uses them, remove them with its commands `delete` and `delete-exchanges`.';
 /** Table of the latest upgrade of each manager. */
 const UPGRADES = 'osism-upgrades';
 type Upgrade = { readonly run: string; readonly isDone: boolean };
@@ -66,28 +81,36 @@ export default defineJob({
   options: Options,
 
   async run(ctx) {
-    const { manager, commands, notes } = await ctx.step('plan', { effect: 'read' }, ({ signal }) =>
-      plan(ctx, signal),
+    const { services, advisory, limit, from } = ctx.options;
+    const isUpgrade = services.length === 0 && advisory === undefined;
+    if ((isUpgrade ? limit : from) !== undefined)
+      throw new PermanentError(
+        '`limit` goes with `services` or `advisory`, and `from` with an upgrade of the whole cloud',
+      );
+    const plan = await ctx.step('plan', { effect: 'read' }, ({ signal }) =>
+      isUpgrade ? planUpgrade(ctx, signal) : planFix(ctx, signal),
     );
-    ctx.report(describeUpgrade(manager, commands, notes));
+    const { manager, commands, notes } = plan;
+    const effects = effectsOnCustomers(commands);
+    const notice = effects.length === 0 ? [] : [`mail    ${describeNotice(ctx)}`];
+    ctx.report(describeUpgrade({ ...plan, notes: [...notes, ...notice] }));
     if (!ctx.acting) return;
-    const isUpgrade = ctx.options.services.length === 0;
     if (isUpgrade && (await wasUpgradedMeanwhile(ctx, manager)))
       return ctx.report({
         headline: 'Nothing was started: another run has upgraded the cloud in the meantime.',
       });
-    for (const [n, command] of commands.entries()) {
-      ctx.progress(n, commands.length, 'commands');
-      await runOsismCommand(ctx, `${n + 1} ${command.name}`, manager, command);
-    }
-    ctx.progress(commands.length, commands.length, 'commands');
-    const versions = await ctx.step('versions', { effect: 'read' }, ({ signal, table }) => {
+    const done = await withNotice(ctx, effects, () => runPlan(ctx, plan));
+    const versions = await ctx.step('versions', { effect: 'read' }, async ({ signal, table }) => {
       if (isUpgrade) table(UPGRADES).set(manager, { run: ctx.runId, isDone: true } satisfies Upgrade);
-      return askVersions(ctx, manager, signal);
+      return (await new ManagerQuery(ctx, manager, signal).versions()).map((version) => `now     ${version}`);
     });
     ctx.report({
-      headline: `Done: ${formatCount(commands.length, 'command')} on ${manager}.`,
-      lines: [...versions, 'Hypervisors that need a new kernel: nightshift run reboot-hypervisors'],
+      headline: `Done: ${formatCount(done.length, 'command')} on ${manager}.`,
+      lines: [
+        ...versions,
+        ...(done.some(({ when }) => when === 'rabbitmq-migration') ? [MIGRATION_LEFT] : []),
+        'Hypervisors that need a new kernel: nightshift run reboot-hypervisors',
+      ],
     });
   },
 });
@@ -115,38 +138,44 @@ async function wasUpgradedMeanwhile(ctx: Ctx, manager: string): Promise<boolean>
   });
 }
 
-/** Permanent error if OSISM does not answer or the options contradict each other. */
-async function plan(ctx: Ctx, signal: AbortSignal) {
-  const { osism, options } = ctx;
-  const { services, limit, from } = options;
-  if (osism === undefined)
-    throw new PermanentError(
-      '`osism` is not configured, so the manager is not known: config/nightshift.example.yaml shows how',
-    );
-  if ((services.length > 0 ? from : limit) !== undefined)
-    throw new PermanentError('`limit` goes with `services`, and `from` with an upgrade of the whole cloud');
+async function planUpgrade(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
+  const osism = osismOf(ctx);
   const { manager } = osism;
-  const versions = await askVersions(ctx, manager, signal);
-  if (services.length > 0) {
-    const images = await ctx.host(manager).run(['cat', IMAGES], { timeoutMs: SHORT_MS, signal });
-    const tags = formatTags(images.stdout, services).map((line) => `images  ${line}`);
-    return { manager, commands: commandsOfFix(services, limit), notes: [...versions, ...tags] };
-  }
+  const { from } = ctx.options;
   const sequence = await osism.sequence();
-  const commands = commandsOf(sequence);
-  const first = from === undefined ? 0 : commands.findIndex(({ role, name }) => [role, name].includes(from));
+  const listed = sequence.commands.map(commandOf);
+  const first = from === undefined ? 0 : listed.findIndex(({ role, name }) => [role, name].includes(from));
   if (first < 0) {
-    const names = commands.map(({ role, name }) => role ?? name);
+    const names = listed.map(({ role, name }) => role ?? name);
     throw new PermanentError(`option from: ${from} is an ${didYouMeanMessage('command', from ?? '', names)}`);
   }
-  const before = sequence.before.map((line) => `before  ${line}`);
-  return { manager, commands: commands.slice(first), notes: [...versions, ...before] };
+  const commands = commandsOf({ ...sequence, commands: sequence.commands.slice(first) });
+  const notes = sequence.before.map((line) => `before  ${line}`);
+  return checkPlan(
+    { manager, commands, notes },
+    await new ManagerQuery(ctx, manager, signal).survey(commands),
+  );
 }
 
-async function askVersions(ctx: Ctx, manager: string, signal: AbortSignal): Promise<readonly string[]> {
-  const argv = ['osism', 'get', 'versions', 'manager'];
-  const { exit, stdout, stderr } = await ctx.host(manager).run(argv, { timeoutMs: SHORT_MS, signal });
-  if (exit === 0) return versionsIn(stdout).map((version) => `now     ${version}`);
-  const said = stderr.trim().split('\n').at(-1);
-  throw new PermanentError(`\`osism\` does not answer on ${manager} (exit ${exit}): ${said}`);
+async function planFix(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
+  const { manager } = osismOf(ctx);
+  const { advisory, limit, syncConfiguration } = ctx.options;
+  const fixes = advisory === undefined ? [] : await readAdvisory(ctx, advisory, signal);
+  const services = [...new Set([...ctx.options.services, ...fixes.map(({ image }) => roleOf(image))])];
+  const sync = syncConfiguration ? [commandOf({ apply: 'configuration' })] : [];
+  const commands = [...sync, ...commandsOfFix(services, limit, fixes)];
+  const survey = await new ManagerQuery(ctx, manager, signal).survey(commands);
+  const notes = formatTags(survey.tags, services).map((line) => `images  ${line}`);
+  if (advisory !== undefined) notes.push(`before  read ${advisory}: only its image tags are handled here`);
+  return checkPlan({ manager, commands, notes }, survey);
+}
+
+async function readAdvisory(ctx: Ctx, advisory: string, signal: AbortSignal): Promise<readonly FixedTag[]> {
+  const page = await fetchAdvisory(ctx, advisory, signal);
+  const fixes = fixedTagsIn(page.trimStart().startsWith('<') ? readHtml(page).text : page);
+  // The page is not trusted to name a role that the option services would refuse.
+  if (fixes.length > 0 && fixes.every(({ image }) => Role.safeParse(roleOf(image)).success)) return fixes;
+  throw new PermanentError(
+    `${advisory} does not say which image tags to set; read it, and name the affected services with the option services`,
+  );
 }

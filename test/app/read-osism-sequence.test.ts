@@ -8,7 +8,14 @@ const shipped = (name: string) => new URL(`../../config/osism/${name}`, import.m
 describe.each(['scs.yaml', 'testbed.yaml'])('%s', (file) => {
   it.each([
     ['manager', 'workers'],
-    ['workers', 'facts'],
+    ['workers', 'vault'],
+    ['vault', 'facts'],
+    ['pull grafana', 'upgrade common'],
+    ['upgrade rabbitmq', 'prepare-queues'],
+    ['prepare-queues', 'upgrade keystone'],
+    ['config nova', 'nova-update-cell-mappings'],
+    ['nova-update-cell-mappings', 'upgrade nova'],
+    ['upgrade octavia', 'nova-queues'],
     ['facts', 'upgrade common'],
     ['upgrade openvswitch', 'upgrade ovn'],
     ['upgrade ovn', 'upgrade neutron'],

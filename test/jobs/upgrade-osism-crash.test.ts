@@ -7,6 +7,7 @@ import { eventually, openTestBed } from '../support/engine.ts';
 import { everywhere } from '../support/everywhere.ts';
 import { openSite } from '../support/nightshift.ts';
 import { OsismManager } from '../support/osism-manager.ts';
+import { ScaledCloud } from './support/osism-nodes.ts';
 import { ALL, begin, engineOn, hasEnded, SEQUENCE, workUntil } from './support/osism-upgrade.ts';
 
 /** All scripts that write to the journal, except for renewals, which depend on the clock. */
@@ -90,3 +91,28 @@ engine: { leaseMs: 1000, renewMs: 200, reconcileMs: 200 }`,
   second.child.kill('SIGTERM');
   await second.ended;
 });
+
+it.each(['cordon hv1', 'migrate a off hv1', 'delete-service'])(
+  'removes a node once if the owner dies before "%s" is journalled',
+  async (step) => {
+    const [testBed, manager] = await Promise.all([openTestBed(), OsismManager.start()]);
+    onTestFinished(() => testBed.close());
+    onTestFinished(() => manager.close());
+    const cloud = new ScaledCloud(manager);
+    const first = await engineOn(
+      testBed,
+      manager,
+      cloud.clients,
+      ({ when, script, key }) =>
+        when === 'before' && script === 'finish-step' && key?.replace(/^\d+ /, '') === step,
+    );
+    const second = await engineOn(testBed, manager, cloud.clients);
+    const id = await begin(second, { remove: 'hv1' }, { job: 'scale-osism' });
+    await Promise.race([first.died, workUntil(first, id, hasEnded)]);
+    await first.died;
+
+    expect(await workUntil(second, id, hasEnded)).toMatchObject({ state: 'succeeded' });
+    expect(cloud.calls).toEqual(['cordon hv1', 'migrate a']);
+    expect(manager.told).toEqual([...new Set(manager.told)]);
+  },
+);

@@ -30,7 +30,7 @@ describe('a play that `osism` no longer waits for', () => {
     const id = await begin(engine);
     const ended = workUntil(engine, id, hasEnded);
     const log = () => engine.engine.logs.read(id, 0, 1_000_000).text.toString();
-    await eventually('it to be followed', async () => log().includes('the play continues'));
+    await eventually('it to be followed', async () => log().includes('the play has no result yet'));
     expect(manager.told).toEqual(ALL.slice(0, 2));
     expect(log()).toContain('| INFO     | Task 00000002-');
     expect(log()).not.toContain(String.raw`\u001b`);

@@ -2,12 +2,17 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import type { Host } from '../../src/features/fleet/cloud.ts';
+import { hypervisor, server } from '../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
+import { FakeCloud } from '../support/fake-cloud.ts';
 import { OsismManager } from '../support/osism-manager.ts';
 import { ALL, begin, engineOn, hasEnded, workUntil } from './support/osism-upgrade.ts';
 
 const KIM = { by: 'kim', why: 'looked at it' };
 const NO_OSISM: Host = { run: async () => ({ exit: 127, stdout: '', stderr: 'sh: osism: not found\n' }) };
+const ADVISORY =
+  '<pre><span>nova_api_tag</span><span>:</span> <span>&quot;2025.1&quot;</span>  <span># or &quot;2024.2&quot;</span><br></pre>';
+const page = (status: number, body: string): Partial<Clients> => ({ http: async () => ({ status, body }) });
 
 let testBed: TestBed;
 beforeAll(async () => {
@@ -62,6 +67,7 @@ it('reports its commands, who notices them and the manual steps, and changes not
       'now     osism-ansible 9.5.0',
       'now     kolla-ansible 9.5.0 (2024.2)',
       'before  set manager_version',
+      'mail    customers will notice this but get no mail: see the option customers',
     ],
   });
   expect(manager.told).toEqual([]);
@@ -115,6 +121,10 @@ it('replaces the containers of a few services once all images are pulled', async
 it.each([
   [{ from: 'swift' }, {}, 'swift is an unknown command; known: inventory, keystone, nova, cleanup'],
   [{ from: 'nvoa' }, {}, 'nvoa is an unknown command, did you mean `nova`?'],
+  [{ services: ['nvoa'] }, {}, 'there is no role nvoa (did you mean nova?)'],
+  [{ advisory: 'OSSA-2026-002' }, page(200, ADVISORY), 'the fix needs `nova_api_tag: "2024.2"`'],
+  [{ advisory: 'OSSA-2026-002' }, page(200, 'No fix yet.'), 'does not say which image tags'],
+  [{ advisory: 'OSSA-2026-999' }, page(404, ''), 'security/ossa-2026-999/ returned 404'],
   [{ limit: 'compute' }, {}, '`limit` goes with `services`'],
   [{}, { host: () => NO_OSISM }, '`osism` does not answer on manager1 (exit 127): sh: osism: not found'],
 ])('does not start with %j', async (options, clients, why) => {
@@ -122,4 +132,58 @@ it.each([
 
   expect([state, error]).toEqual(['failed', expect.stringContaining(why)]);
   expect(manager.told).toEqual([]);
+});
+
+it('installs the fix from an advisory once its tag has reached the manager', async () => {
+  const engine = await engineOn(testBed, manager, page(200, ADVISORY));
+  const id = await begin(engine, { advisory: 'OSSA-2026-022', syncConfiguration: true });
+  expect((await workUntil(engine, id, hasEnded)).error).toContain('nova_api_tag');
+
+  manager.configure('kolla/images.yml', 'nova_api_tag: "2024.2"\n');
+  await engine.engine.control.resume(id, KIM);
+
+  expect(await workUntil(engine, id, hasEnded)).toMatchObject({ state: 'succeeded' });
+  expect(manager.told).toEqual([
+    'apply configuration',
+    'apply -a pull nova',
+    'apply -a refresh-containers nova',
+  ]);
+});
+
+async function mailsTo(address: string) {
+  await (await engineOn(testBed, manager)).engine.sendMails();
+  return testBed.sent.filter(({ to }) => to.includes(address));
+}
+
+it('notifies customers, and starts nothing during the notice period', async () => {
+  const engine = await engineOn(testBed, manager);
+  const id = await begin(engine, { services: ['nova'], customers: { to: ['users@example.org'] } });
+
+  const { waiting } = await workUntil(engine, id, ({ state }) => state === 'waiting');
+
+  expect(waiting?.for).toContain('the start announced to customers');
+  expect(await mailsTo('users@example.org')).toMatchObject([
+    { text: expect.stringContaining('- requests that depend on nova may fail') },
+  ]);
+  expect(manager.told).toEqual([]);
+});
+
+it('writes to each owner once before and once after the work', async () => {
+  const cloud = new FakeCloud(
+    [hypervisor('hv1')],
+    [server('a', 'hv1'), server('b', 'hv1'), server('c', 'hv1', { userId: 'gone' })],
+  );
+  cloud.users.set('alice', 'alice@example.org');
+
+  const { notes } = await play(
+    { services: ['nova'], customers: { owners: true }, noticeHours: 0 },
+    { cloud },
+  );
+
+  const subjects = (await mailsTo('alice@example.org')).map(({ subject }) => subject).toSorted();
+  expect(subjects).toEqual([
+    expect.stringContaining('Cloud maintenance from'),
+    'Cloud maintenance is complete',
+  ]);
+  expect(notes[0]?.why).toMatch(/^1 mail queued.*no owner is known for 1 server$/);
 });

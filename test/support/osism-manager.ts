@@ -1,11 +1,12 @@
 /**
- * An OSISM manager: a real sshd with programs `osism` and `docker` that print what the real ones print. Plays
+ * An OSISM manager: a real sshd with programs `osism` and `docker` that print recorded output of the real ones. Plays
  * do nothing except record that they were started.
  */
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { sshHosts } from '../../src/clients/ssh.ts';
 import type { Host } from '../../src/features/fleet/cloud.ts';
+import { REPOSITORY } from '../../src/features/updates/osism-survey.ts';
 import { type Sshd, startSshd } from './sshd.ts';
 
 /** A play that is no file in `plays` succeeds while `osism apply` waits for it. */
@@ -19,16 +20,13 @@ type Play =
   /** Its worker is restarted meanwhile. */
   | 'is lost';
 
+const RECORDINGS = join(import.meta.dirname, 'osism-recordings');
+
 const OSISM = `#!/bin/sh
-# As its loguru writes, whose colours are on without a terminal, too.
-say() {
-  case $1 in WARNING) colour=33 ;; ERROR) colour=31 ;; *) colour= ;; esac
-  level="\${colour:+\\033[\${colour}m}\\033[1m"
-  printf "\\033[32m2026-08-22 02:10:01\\033[0m | $level%-8s\\033[0m | $level%s\\033[0m\\n" "$1" "$2" >&2
-}
-record() {
-  printf '{"timestamp": "2026-08-22T02:10:02.000000Z", "request_id": "%s", "role": "%s", "result": "%s"}\\n' "$task" "$role" "$1" >>history
-}
+recorded() { sed -n "\${2:-1,\\$}p" "${RECORDINGS}/$1.txt"; }
+# A recording, or some of its lines, for the current task.
+replay() { recorded "$@" | sed -E "s/[0-9a-f]{8}-[0-9a-f-]{27}/$task/; s/nova/$role/"; }
+record() { replay history | sed "s/success/$1/" >>history; }
 # What Ansible prints, to its end.
 play() {
   while [ -e "held/$role" ]; do sleep 0.05; done
@@ -47,22 +45,33 @@ cd "$HOME/state" || exit 70
 case "$1 $2" in
 'get versions')
   cat versions; exit ;;
+'get hosts')
+  if [ "$4" = compute ]; then recorded hosts; else recorded hosts | grep -v hv1; fi
+  exit ;;
 'get tasks')
-  rule='+--------------+--------------------------------------+-----------------------+----------+----------------------------+---'
-  printf '%s\\n| Worker       | ID                                   | Name                  | Status   | Start time                 | Arguments\\n%s\\n' "$rule" "$rule"
-  for id in $(ls running); do
-    echo "| celery@kolla | $id | osism.tasks.kolla.run | ACTIVE   | 2026-08-22 02:10:01.500000 | $(cat "running/$id") |"
-  done
-  echo "$rule"
+  tasks=$(ls running)
+  [ -n "$tasks" ] || { recorded tasks-none; exit; }
+  recorded tasks 1,3
+  for task in $tasks; do replay tasks 4 | sed "s/[[].*]/$(cat "running/$task")/"; done
+  recorded tasks 5
   exit ;;
 'lock status')
-  [ -e lock ] || { say INFO 'Tasks are UNLOCKED'; exit; }
-  say INFO 'Tasks are LOCKED by dragon at 2026-08-22T00:00:00'
-  say INFO 'Reason: db maintenance'
+  if [ -e lock ]; then recorded locked; else recorded unlocked; fi >&2
   exit ;;
+'apply ')
+  [ ! -e lock ] || { recorded apply-locked >&2; exit 1; }
+  recorded roles 1 >&2
+  recorded roles '2,$'; exit ;;
 'wait --output')
-  say INFO "Task $3 is in state SUCCESS"
+  task=$3
+  replay wait 1 >&2
   cat "printed/$3"; exit ;;
+'set vault')
+  cat >vault ;;
+'migrate rabbitmq3to4')
+  # Older releases do not have the command.
+  [ -e queues ] || exit 2
+  [ "$3" != check ] || { recorded "rabbitmq-$(cat queues)" >&2; exit; } ;;
 esac
 echo "$*" >>told
 [ "$1" = apply ] || exit 0
@@ -74,11 +83,7 @@ while [ "\${1#-}" != "$1" ]; do
 done
 role=$1 how=$(cat "plays/$1" 2>/dev/null)
 task=$(printf '%08d-0000-4000-8000-000000000000' "$(wc -l <told)")
-say WARNING "Ansible facts in Redis are stale for 1 host(s) (older than 43200 seconds). Run 'osism sync facts' to update facts."
-say WARNING "  Host 'compute-0': facts are 86411 seconds old"
-say INFO "Prepare task for execution of $role."
-say INFO "Task $task ($role) was prepared for execution."
-say INFO "It takes a moment until task $task ($role) has been started and output is visible here."
+replay apply 1,4 >&2
 case $how in
 ''|fails)
   record started
@@ -92,23 +97,12 @@ case $how in
 'is lost')
   record started ;;
 esac
-say INFO "There has been no output from the task $task for 300 second(s)."
-say INFO 'The task timeout of 300 second(s) can be adjusted using the --timeout parameter.'
-say INFO "Task $task is still running in background. Check ARA for further logs. "
-say INFO "Use this command to continue waiting for this task: osism wait --output --live --delay 2 $task"
+replay apply 5,8 >&2
 exit 1
 `;
 
 const DOCKER = `#!/bin/sh
 cd "$HOME/state" && [ "$1 $2 $3 $4" = 'exec osismclient grep -F' ] && grep -F "$5" history
-`;
-
-const VERSIONS = `+---------------+-----------------+------------------+
-| Module        | OSISM version   | Module release   |
-|---------------+-----------------+------------------|
-| osism-ansible | 9.5.0           |                  |
-| kolla-ansible | 9.5.0           | 2024.2           |
-+---------------+-----------------+------------------+
 `;
 
 export class OsismManager {
@@ -128,7 +122,8 @@ export class OsismManager {
       writeFileSync(join(sshd.dir, 'bin', name), program);
       chmodSync(join(sshd.dir, 'bin', name), 0o755);
     }
-    this.#keep('versions', VERSIONS);
+    this.#keep('versions', readFileSync(join(RECORDINGS, 'versions.txt'), 'utf8'));
+    this.configure('kolla/images.yml', '---\n');
     this.#keep('history', '');
     const hosts = sshHosts({
       user: sshd.user,
@@ -137,7 +132,8 @@ export class OsismManager {
       port: sshd.port,
       addresses: { manager1: '127.0.0.1' },
     });
-    this.host = hosts.host('manager1');
+    const moved = (word: string) => word.replaceAll(REPOSITORY, join(sshd.dir, 'configuration'));
+    this.host = { run: (argv, options) => hosts.host('manager1').run(argv.map(moved), options) };
     this.#hang = () => hosts.close();
   }
 
@@ -145,6 +141,13 @@ export class OsismManager {
   get told(): readonly string[] {
     const path = join(this.sshd.dir, 'state/told');
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
+  }
+
+  /** Writes a file under `environments/` in the configuration repository; a script is made executable. */
+  configure(file: string, text: string): void {
+    const path = join(this.sshd.dir, 'configuration/environments', file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
   }
 
   /** How the play of a role goes from now on; well, if left out. */

@@ -71,12 +71,22 @@ export function playsOf(role: string, tasks: string): readonly string[] {
 
 /** Lines such as `kolla-ansible 9.5.0 (2024.2)`, from `osism get versions manager`. */
 export function versionsIn(table: string): readonly string[] {
-  return table
-    .split('\n')
-    .filter((line) => line.startsWith('| '))
-    .slice(1)
-    .map((line) => {
-      const [, module, version, release] = line.split('|').map((cell) => cell.trim());
-      return `${module} ${version}${release ? ` (${release})` : ''}`;
-    });
+  return rowsIn(table).map(
+    ([module, version, release]) => `${module} ${version}${release ? ` (${release})` : ''}`,
+  );
+}
+
+/** The first column of a table: the roles of `osism apply`, the hosts of `osism get hosts`. */
+export function namesIn(table: string): readonly string[] {
+  return rowsIn(table).map(([name = '']) => name);
+}
+
+function rowsIn(table: string): readonly (readonly string[])[] {
+  const [, ...rows] = table.split('\n').filter((line) => line.startsWith('| '));
+  return rows.map((row) =>
+    row
+      .split('|')
+      .slice(1)
+      .map((cell) => cell.trim()),
+  );
 }

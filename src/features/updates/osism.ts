@@ -4,11 +4,12 @@
  * The site defines the order in a file. A security fix only replaces the containers of a few services.
  */
 import { z } from 'zod';
-import { formatCount, formatList } from '../../common/format.ts';
+import { formatCount } from '../../common/format.ts';
 import { asTyped } from '../../common/shell-quote.ts';
+import { type FixedTag, roleOf } from './osism-fix.ts';
 
 const Words = z.string().min(1).max(500);
-const Name = z.string().regex(/^[A-Za-z0-9][\w.-]{0,60}$/);
+export const Name = z.string().regex(/^[A-Za-z0-9][\w.-]{0,60}$/);
 
 /** Actions of OSISM on the containers of a service; `deploy` by default. */
 const ACTIONS = [
@@ -23,15 +24,29 @@ const ACTIONS = [
   'upgrade',
 ] as const;
 
+const Condition = z.enum(['offered', 'traefik', 'netbox', 'rabbitmq-migration']);
+
+/** Services that customers do not use. */
+const INTERNAL = new Set(['common', 'grafana', 'opensearch', 'prometheus']);
+
 /** Plays that ask for confirmation, which nobody could give. */
-const ASKING = new Set(['ceph-rolling_update', 'cleanup-container-images', 'cleanup-docker-images']);
+const ASKING = new Set([
+  'ceph-rolling_update',
+  'cleanup-container-images',
+  'cleanup-docker',
+  'cleanup-docker-images',
+]);
 const MEANT = 'ireallymeanit=yes';
 
 /** Roles that are not allowed, and why. */
 const REFUSED: readonly (readonly [RegExp, string])[] = [
   [
-    /^(?:reboot|upgrade-packages)$/,
+    /^(?:reboot|halt|upgrade-packages)$/,
     'ignores running servers: the job reboot-hypervisors moves them away first',
+  ],
+  [
+    /^(?:kolla-(?:purge|destroy)|purge-rabbitmq|remove-deploy-user)$/,
+    'destroys data or access, so it is not run unattended',
   ],
   [
     /^(?:nutshell$|collection-|cloudpod-)/,
@@ -56,17 +71,24 @@ const CommandSchema = z
     name: Name.optional(),
     /** Who notices it, and how; left out if nobody does. */
     felt: Words.optional(),
+    /** The command is left out unless this holds. */
+    when: Condition.optional(),
+    /** Run it as the owner of the configuration repository. */
+    operatorUser: z.boolean().optional(),
   })
-  .superRefine(({ apply, run, name, action, environment, arguments: more }, ctx) => {
+  .superRefine(({ apply, run, name, action, environment, when, arguments: more }, ctx) => {
     if ((apply === undefined) === (run === undefined) || (run === undefined) !== (name === undefined))
       ctx.addIssue('is either `apply`, a role, or `run`, a program with its arguments, and its `name`');
     if (run !== undefined && (action ?? environment ?? more[0]) !== undefined)
       ctx.addIssue('`action`, `environment` and `arguments` belong to `apply`');
+    if (run !== undefined && when === 'offered') ctx.addIssue('`when: offered` belongs to `apply`');
   });
 
 export const OsismSequenceSchema = z.strictObject({
   /** Manual steps that have to be done first. */
   before: z.array(Words).default([]),
+  /** Pull the images of all upgraded roles before the first upgrade. */
+  pullFirst: z.boolean().default(false),
   commands: z.array(CommandSchema).min(1).max(500),
 });
 export type OsismSequence = z.output<typeof OsismSequenceSchema>;
@@ -84,41 +106,62 @@ export type OsismCommand = {
   readonly argv: readonly string[];
   /** Absent if it is not a play of OSISM. */
   readonly role?: string;
-  readonly felt?: string;
+  readonly environment?: string | undefined;
+  readonly felt?: string | undefined;
+  readonly when?: z.output<typeof Condition> | undefined;
+  readonly operatorUser?: boolean | undefined;
+  /** Tags that `images.yml` must have set. */
+  readonly fixes?: readonly FixedTag[];
+  /** This command and all later ones are compared with the manager again first. */
+  readonly surveyFirst?: true;
+};
+
+export type OsismPlan = {
+  readonly manager: string;
+  readonly commands: readonly OsismCommand[];
+  /** Lines for the dry run. */
+  readonly notes: readonly string[];
 };
 
 /** The whole upgrade. */
-export function commandsOf({ commands }: OsismSequence): readonly OsismCommand[] {
-  return commands.map(commandOf);
+export function commandsOf({ commands, pullFirst }: OsismSequence): readonly OsismCommand[] {
+  const upgrades = commands.filter(({ action }) => pullFirst && action === 'upgrade');
+  const pulls = upgrades.map((upgrade) => ({ ...upgrade, action: 'pull' as const, felt: undefined }));
+  return commands
+    .flatMap((command) => (command === upgrades[0] ? [...pulls, command] : command))
+    .map(commandOf);
 }
 
 /** Only replaces the containers of these services. All images are pulled before the first container is replaced. */
-export function commandsOfFix(services: readonly string[], limit?: string): readonly OsismCommand[] {
-  const where = limit === undefined ? [] : ['-l', limit];
+export function commandsOfFix(
+  services: readonly string[],
+  limit: string | undefined,
+  fixes: readonly FixedTag[],
+): readonly OsismCommand[] {
+  const where = limit === undefined ? [] : ['-l', forWorker(limit)];
   return [
-    ...services.map((apply) => commandOf({ apply, action: 'pull', arguments: where })),
-    ...services.map((apply) =>
-      commandOf({
-        apply,
-        action: 'refresh-containers',
-        arguments: where,
-        felt: `users of ${apply}: its API may be unavailable for seconds`,
-      }),
-    ),
+    ...services.map((apply) => ({
+      ...commandOf({ apply, action: 'pull', arguments: where }),
+      fixes: fixes.filter(({ image }) => roleOf(image) === apply),
+    })),
+    ...services.map((apply) => {
+      const felt = INTERNAL.has(apply)
+        ? `operators: the containers of ${apply} restart`
+        : `customers: requests that depend on ${apply} may fail for a few seconds`;
+      return commandOf({ apply, action: 'refresh-containers', arguments: where, felt });
+    }),
   ];
 }
 
-function commandOf({
-  apply,
-  action,
-  environment,
-  arguments: more,
-  run,
-  name,
-  felt,
-}: z.output<typeof CommandSchema>): OsismCommand {
-  const noticed = felt === undefined ? {} : { felt };
-  if (apply === undefined) return { name: name!, argv: run!, ...noticed };
+/** OSISM's workers pass arguments through a shell unquoted, where `compute:&rack1` would mean all of `compute`. */
+function forWorker(limit: string): string {
+  return /^(['"]).*\1$/.test(limit) ? limit : asTyped([limit]);
+}
+
+export function commandOf(command: z.input<typeof CommandSchema>): OsismCommand {
+  const { apply, action, arguments: more = [], run, name, ...rest } = command;
+  const { environment } = rest;
+  if (apply === undefined) return { name: name!, argv: run!, ...rest };
   const isAnswered = !ASKING.has(apply) || more.includes(MEANT);
   // Arguments after the role go to Ansible, where -e and -a mean something else.
   const argv = [
@@ -130,26 +173,11 @@ function commandOf({
     ...more,
     ...(isAnswered ? [] : ['-e', MEANT]),
   ];
-  return { name: action === undefined ? apply : `${action} ${apply}`, argv, role: apply, ...noticed };
-}
-
-/** The container tags that the services get from `images.yml` of the site. A fix that is missing there is not installed. */
-export function formatTags(images: string, services: readonly string[]): readonly string[] {
-  const tags = [...images.matchAll(/^(\w+)_tag:\s*["']?([^\s"'#]+)/gm)];
-  return services.map((service) => {
-    const own = tags.filter(([, image]) => `${image}_`.startsWith(`${service.replaceAll('-', '_')}_`));
-    return own.length === 0
-      ? `${service}: images.yml sets no tag, so it gets the containers of the release`
-      : `${service}: images.yml sets ${formatList(own.map(([, image, tag]) => `${image} ${tag}`))}`;
-  });
+  return { name: action === undefined ? apply : `${action} ${apply}`, argv, role: apply, ...rest };
 }
 
 /** The preview of an upgrade: its commands in order, and `notes`. */
-export function describeUpgrade(
-  manager: string,
-  commands: readonly OsismCommand[],
-  notes: readonly string[],
-) {
+export function describeUpgrade({ manager, commands, notes }: OsismPlan) {
   const felt = commands.filter(({ felt }) => felt !== undefined).length;
   return {
     headline: `${formatCount(commands.length, 'command')} on ${manager}, of which people notice ${felt === 0 ? 'none' : felt}.`,

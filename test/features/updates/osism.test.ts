@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { issuesOf, zodMessage } from '../../../src/common/validation-messages.ts';
-import { commandsOf, formatTags, OsismSequenceSchema } from '../../../src/features/updates/osism.ts';
+import { commandsOf, commandsOfFix, OsismSequenceSchema } from '../../../src/features/updates/osism.ts';
 
 describe('a command of the sequence', () => {
   const argvOf = (command: object) =>
@@ -29,6 +29,8 @@ describe('a command of the sequence', () => {
     [{ apply: 'nova', run: ['true'], name: 'x' }, 'is either `apply`'],
     [{ run: ['true'], name: 'x', action: 'pull' }, 'belong to `apply`'],
     [{ apply: 'reboot' }, 'the job reboot-hypervisors moves them away first'],
+    [{ apply: 'halt' }, 'ignores running servers'],
+    [{ apply: 'kolla-purge' }, 'destroys data'],
     [{ apply: 'nutshell' }, 'name its roles one by one'],
     [{ apply: 'collection-openstack' }, 'name its roles one by one'],
     [{ apply: '-a' }, 'does not match'],
@@ -38,14 +40,10 @@ describe('a command of the sequence', () => {
   });
 });
 
-it('shows the container tags that a fix installs, and services without a tag', () => {
-  const images = `
-nova_compute_tag: "fix-1"  # until the next release
-nova_compute_image: registry.example/nova-compute
-novnc_tag: other
-`;
-  expect(formatTags(images, ['nova', 'cinder'])).toEqual([
-    'nova: images.yml sets nova_compute fix-1',
-    'cinder: images.yml sets no tag, so it gets the containers of the release',
-  ]);
+it.each([
+  ['compute', 'compute'],
+  ['compute:&rack1', "'compute:&rack1'"],
+  ["'compute:&rack1'", "'compute:&rack1'"],
+])('passes the limit %s to the shell of the worker as %s', (limit, passed) => {
+  expect(commandsOfFix(['nova'], limit, []).map(({ argv }) => argv.at(-1))).toEqual([passed, passed]);
 });

@@ -1,4 +1,5 @@
 /** Runs `upgrade-osism` on a small cloud, with the OSISM manager of a test. */
+import scaleOsism from '../../../jobs/scale-osism.ts';
 import upgradeOsism from '../../../jobs/upgrade-osism.ts';
 import type { Clients } from '../../../src/context.ts';
 import { isOver, type RunRecord } from '../../../src/engine/runs.ts';
@@ -37,16 +38,19 @@ export function engineOn(
     osism: { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse(SEQUENCE) },
     ...more,
   });
-  return testBed.engine<Clients>({ 'upgrade-osism': upgradeOsism }, { clients, deathAt });
+  return testBed.engine<Clients>(
+    { 'upgrade-osism': upgradeOsism, 'scale-osism': scaleOsism },
+    { clients, deathAt },
+  );
 }
 
 export function begin(
   { engine }: TestEngine<Clients>,
   options: object = {},
-  { acting }: { readonly acting: boolean } = { acting: true },
+  { acting = true, job = 'upgrade-osism' } = {},
 ): Promise<string> {
   return engine.create({
-    job: 'upgrade-osism',
+    job,
     options: { pollSeconds: 0.05, ...options },
     trigger: { kind: 'cli', by: 'kim' },
     acting,

@@ -77,7 +77,15 @@ export async function openEdpmCloud(api: ApiServer, sshd: Sshd) {
   }
 
   async function start(job: string, options: readonly string[]) {
-    const { id } = await site.json<RunRecord>('run', job, '--go', ...options.flatMap((one) => ['-o', one]));
+    const { out, err } = await site.nightshift(
+      '--json',
+      'run',
+      job,
+      '--go',
+      ...options.flatMap((one) => ['-o', one]),
+    );
+    const { id } = JSON.parse(out) as Partial<RunRecord>;
+    if (id === undefined) throw new Error(`${job} was not started: ${out}${err}`);
     return {
       waitsFor: (words: string) =>
         until(id, `its wait for ${words}`, ({ waiting }) => waiting?.for.includes(words) === true),

@@ -1,5 +1,5 @@
 /**
- * Finds out how a play of OSISM really ended. `osism apply` reports a failure when nothing is printed for five minutes or
+ * The real result of an OSISM play. `osism apply` reports a failure when nothing is printed for five minutes or
  * its own container is replaced, although the play continues.
  */
 
@@ -27,7 +27,7 @@ export function playResult(manager: Host): Judge {
     if (state === 'success') return { ...seen, state: 'ended', exit: 0 };
     if (state === 'runs') {
       missed = 0;
-      log.info(`\`osism\` has stopped waiting, but the play continues (${task})`);
+      log.info(`\`osism\` has stopped waiting, but the play has no result yet (${task})`);
       return undefined;
     }
     if (state === 'gone') {

@@ -1,23 +1,36 @@
 /**
- * Runs a command on the OSISM manager: inside the window, while OSISM is not locked, and while no other run works on the
+ * One command on the OSISM manager, and the wait for its turn: inside the window, while OSISM is not locked, and while no other run works on the
  * hypervisors.
  */
 
+import { z } from 'zod';
 import { formatList } from '../../../common/format.ts';
-import { type WindowSettings, waitForWindow, whyOutside } from '../../../common/steps/maintenance-window.ts';
+import { waitForWindow, whyOutside } from '../../../common/steps/maintenance-window.ts';
 import { type RemoteCommand, runRemotely } from '../../../common/steps/remote-command.ts';
 import type { Context } from '../../../context.ts';
 import type { OsismCommand } from '../osism.ts';
 import { lockIn, playsOf } from '../osism-output.ts';
 import { playResult } from './osism-play-result.ts';
 
-interface OsismSettings extends WindowSettings {
-  /** Expected length of a command, to check whether the window is long enough. */
-  readonly commandMinutes: number;
-  /** After this time a person has to look at the command. */
-  readonly commandWithinHours: number;
-  readonly pollSeconds: number;
-}
+/** Options of every job that runs commands on the manager. */
+export const osismSettings = {
+  commandMinutes: z
+    .number()
+    .positive()
+    .default(60)
+    .describe('Expected length of a command; a command that would not end within the window is not started'),
+  commandWithinHours: z
+    .number()
+    .positive()
+    .default(12)
+    .describe('A command that takes longer needs a person to look at it'),
+  pollSeconds: z.number().positive().default(30).describe('Polling interval for the manager'),
+  outsideWindow: z
+    .boolean()
+    .default(false)
+    .describe('Act even if the configured maintenance window is closed'),
+};
+export type OsismSettings = z.output<z.ZodObject<typeof osismSettings>>;
 
 type Ctx = Context<OsismSettings>;
 
@@ -27,20 +40,19 @@ const LOCKED_WITHIN_MS = 7 * 86_400_000;
 
 /**
  * Resolves once the command has succeeded. Permanent error if it fails, because later commands must not start then; a
- * resumed run tries it again. Holds the lease `fleet` from then on, until the run ends or has to wait. `key` is the key
- * of the step.
+ * resumed run tries it again. Call `awaitTurn` first. `key` is the key of the step.
  */
 export async function runOsismCommand(
   ctx: Ctx,
   key: string,
   manager: string,
-  { argv, role }: OsismCommand,
+  { argv, role, whyNot }: OsismCommand & Required<Pick<RemoteCommand, 'whyNot'>>,
 ): Promise<void> {
   const { commandWithinHours, pollSeconds } = ctx.options;
-  await awaitTurn(ctx, key, manager);
   await runRemotely(ctx, key, {
     host: manager,
     argv,
+    whyNot,
     withinMinutes: commandWithinHours * 60,
     pollMs: pollSeconds * 1000,
     ...(role !== undefined && {
@@ -76,8 +88,8 @@ function runningPlay(ctx: Ctx, manager: string, role: string): NonNullable<Remot
   };
 }
 
-/** Releases the lease `fleet` while it waits. Checks the window again afterwards, because it may have closed. */
-async function awaitTurn(ctx: Ctx, key: string, manager: string): Promise<void> {
+/** Takes the lease `fleet`, but releases it while it waits. Checks the window again afterwards, because it may have closed. */
+export async function awaitTurn(ctx: Ctx, key: string, manager: string): Promise<void> {
   const needMs = ctx.options.commandMinutes * 60_000;
   for (let n = 1; ; n += 1) {
     await ctx.lease(FLEET, 'upgrades the services of the cloud');

@@ -1,0 +1,189 @@
+/** Addition or removal of a compute node in a cloud that OSISM manages. A node is stopped only when nothing is left on it. */
+import { z } from 'zod';
+import { whyNotArmed } from '../src/common/dry-run.ts';
+import { PermanentError } from '../src/common/errors.ts';
+import { formatCount } from '../src/common/format.ts';
+import { type Context, defineJob, type StepScope } from '../src/context.ts';
+import type { Hypervisor } from '../src/features/fleet/cloud.ts';
+import { subjectOf } from '../src/features/hosts/steps/cordon.ts';
+import {
+  drainForRemoval,
+  whyNotRemovable,
+  whyNotVacant,
+} from '../src/features/reboot/steps/drain-for-removal.ts';
+import {
+  describeUpgrade,
+  Name,
+  type OsismCommand,
+  type OsismPlan,
+  Role,
+} from '../src/features/updates/osism.ts';
+import {
+  COMPUTE_ROLES,
+  commandsToAdd,
+  commandsToRemove,
+  isSameHost,
+  REFRESH,
+  SYNC_INVENTORY,
+} from '../src/features/updates/osism-nodes.ts';
+import { checkPlan, runPlan } from '../src/features/updates/steps/osism-plan.ts';
+import { awaitTurn, osismSettings } from '../src/features/updates/steps/run-osism-command.ts';
+import { ManagerQuery, osismOf } from '../src/features/updates/steps/survey-osism.ts';
+
+const Options = z
+  .strictObject({
+    add: Name.optional().describe('The compute node to add, by its name in the inventory'),
+    remove: Name.optional().describe(
+      'The compute node to drain and remove; with neither option, the inventory is only rolled out',
+    ),
+    roles: z
+      .array(Role)
+      .default(COMPUTE_ROLES)
+      .describe('add: the roles to deploy after the bootstrap, in order'),
+    firstUser: Name.default('osism').describe(
+      'add: the account on the new node with which the operator user is created',
+    ),
+    ...osismSettings,
+  })
+  .refine(({ add, remove }) => add === undefined || remove === undefined, {
+    path: ['remove'],
+    error: 'cannot be combined with `add`',
+  });
+
+type Ctx = Context<z.output<typeof Options>>;
+
+const REGISTERS_WITHIN_MS = 30 * 60_000;
+
+export default defineJob({
+  summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
+  options: Options,
+
+  async run(ctx) {
+    const { add, remove } = ctx.options;
+    if (remove !== undefined) return removeNode(ctx, remove);
+    const notArmed = whyNotArmed(ctx.armed, []);
+    if (ctx.acting && notArmed !== undefined)
+      throw new PermanentError(`this changes every host, for which the job is ${notArmed}`);
+    return add === undefined ? rollOutInventory(ctx) : addNode(ctx, add);
+  },
+});
+
+async function addNode(ctx: Ctx, node: string): Promise<void> {
+  const { firstUser, roles, pollSeconds } = ctx.options;
+  const plan = await ctx.step('plan', { effect: 'read' }, async (scope) => {
+    if ((await hypervisorsNamed(ctx, node)).length > 0)
+      throw new PermanentError(`${node} is already a hypervisor`);
+    const missing = await whyNotCompute(ctx, node, scope);
+    const notes =
+      missing === undefined ? [] : [`before  ${missing}; commit and push it, and the run fetches it`];
+    return planOf(ctx, commandsToAdd(node, firstUser, roles), notes, scope);
+  });
+  ctx.report(describeUpgrade(plan));
+  if (!ctx.acting) return;
+  // Ansible would also accept the name of a group.
+  await runPlan(ctx, plan, async ({ role }, scope) =>
+    role === 'operator' ? whyNotCompute(ctx, node, scope) : undefined,
+  );
+  const wait = {
+    why: `Nova to report ${node} as up`,
+    withinMs: REGISTERS_WITHIN_MS,
+    everyMs: pollSeconds * 1000,
+  };
+  await ctx.waitUntil(
+    'registered',
+    wait,
+    async () => (await hypervisorsNamed(ctx, node)).find(({ up }) => up)?.name,
+  );
+  ctx.report({ headline: `${node} is added, and Nova reports it as up.` });
+}
+
+async function removeNode(ctx: Ctx, node: string): Promise<void> {
+  const { name, ...plan } = await ctx.step('plan', { effect: 'read' }, (scope) =>
+    planRemoval(ctx, node, scope),
+  );
+  ctx.report(describeUpgrade(plan));
+  if (!ctx.acting) return;
+  await awaitTurn(ctx, 'the drain', plan.manager);
+  await drainForRemoval(ctx, name);
+  await runPlan(ctx, plan, async ({ role }) => (role === undefined ? undefined : whyNotVacant(ctx, name)));
+  await ctx.step('confirm removal', { effect: 'idempotent' }, async () => {
+    if ((await hypervisorsNamed(ctx, node)).length > 0)
+      throw new PermanentError(
+        `Nova still lists ${name}; see \`openstack compute service list\`, and whether nova-compute is running there`,
+      );
+    await ctx.handback.clear(subjectOf(name));
+  });
+  ctx.report({
+    headline: `${node} is removed from Nova, and its compute and network services are stopped.`,
+    lines: [
+      'Remove it from the inventory, or the next upgrade deploys it again. Commit, push, then: nightshift run scale-osism --go',
+    ],
+  });
+}
+
+async function planRemoval(
+  ctx: Ctx,
+  node: string,
+  scope: StepScope,
+): Promise<OsismPlan & { readonly name: string }> {
+  const [hypervisor, other] = await hypervisorsNamed(ctx, node);
+  if (hypervisor === undefined || other !== undefined)
+    throw new PermanentError(
+      `Nova has ${other ? 'more than one' : 'no'} hypervisor named ${node}; see \`openstack hypervisor list\``,
+    );
+  const { name } = hypervisor;
+  const why = (await queryOf(ctx, scope).hosts('control,network')).includes(node)
+    ? 'it is also a control or network node'
+    : ((await whyNotCompute(ctx, node, scope)) ?? (await whyNotRemovable(ctx, name, scope)));
+  if (why !== undefined) throw new PermanentError(`${node} cannot be removed: ${why}`);
+  const { cloud } = ctx;
+  const [service, agents, { servers }] = await Promise.all([
+    cloud.service(name),
+    cloud.agents(name),
+    cloud.occupancy(name),
+  ]);
+  const commands = commandsToRemove(
+    node,
+    service.id,
+    agents.map(({ binary }) => binary),
+  );
+  const drain = `first   disable ${name} and live-migrate ${formatCount(servers.length, 'server')}; whether they fit elsewhere is not checked`;
+  return { name, ...(await planOf(ctx, commands, servers.length > 0 ? [drain] : [], scope)) };
+}
+
+async function rollOutInventory(ctx: Ctx): Promise<void> {
+  const plan = await ctx.step('plan', { effect: 'read' }, (scope) =>
+    planOf(ctx, [...SYNC_INVENTORY, ...REFRESH], [], scope),
+  );
+  ctx.report(describeUpgrade(plan));
+  if (!ctx.acting) return;
+  await runPlan(ctx, plan);
+  ctx.report({ headline: 'The inventory is rolled out.' });
+}
+
+async function planOf(
+  ctx: Ctx,
+  commands: readonly OsismCommand[],
+  notes: readonly string[],
+  scope: StepScope,
+): Promise<OsismPlan> {
+  return checkPlan(
+    { manager: osismOf(ctx).manager, commands, notes },
+    await queryOf(ctx, scope).survey(commands),
+  );
+}
+
+async function whyNotCompute(ctx: Ctx, node: string, scope: StepScope): Promise<string | undefined> {
+  const hosts = await queryOf(ctx, scope).hosts('compute');
+  return hosts.includes(node)
+    ? undefined
+    : `the manager's inventory has no host ${node} in the group compute`;
+}
+
+async function hypervisorsNamed({ cloud }: Ctx, node: string): Promise<readonly Hypervisor[]> {
+  return (await cloud.fleet()).hypervisors.filter(({ name }) => isSameHost(name, node));
+}
+
+function queryOf(ctx: Ctx, { signal }: StepScope): ManagerQuery {
+  return new ManagerQuery(ctx, osismOf(ctx).manager, signal);
+}

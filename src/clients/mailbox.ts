@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ImapFlow, type ImapFlowError } from 'imapflow';
 import type { Mailbox, MailboxCursor, MailboxPage, MailboxWatcher, PageLimits } from '../common/mailbox.ts';
 import { quoteReply } from '../common/smtp-status.ts';
+import { secureContextOf } from './tls.ts';
 
 export interface MailboxSettings {
   /** Name in the configuration, for messages. */
@@ -11,10 +12,11 @@ export interface MailboxSettings {
   /** `imaps://host[:993]`, or `imap://host[:143]` with STARTTLS; never without TLS. */
   readonly url: string;
   readonly user: string;
-  readonly password: string;
+  /** A function is called before each login, so that a long `watch` survives a change of the password. */
+  readonly password: string | (() => Promise<string>);
   /** Default: INBOX. */
   readonly folder?: string;
-  /** CA certificates (PEM) to trust instead of the public ones. Certificates are always verified. */
+  /** CA certificates (PEM) to trust instead of the system's. Certificates are always verified. */
   readonly ca?: string;
   /** How often to poll in addition to IDLE, in ms. Default: 5 minutes. Must be less than 29 minutes, the limit for IDLE. */
   readonly pollMs?: number;
@@ -138,7 +140,7 @@ async function listen(client: ImapFlow, watcher: MailboxWatcher, pollMs: number)
   throw new Error('the connection was closed');
 }
 
-/** Connects and logs in. After a refused login, waits for the backoff before the next try. */
+/** Connects and logs in. After a refused login, waits for the backoff or a new password before the next try. */
 class Connection {
   readonly #settings: MailboxSettings;
   readonly #at: string;
@@ -146,6 +148,7 @@ class Connection {
   #refusals = 0;
   #notBefore = 0;
   #refusal = '';
+  #password = '';
 
   constructor(settings: MailboxSettings) {
     this.#settings = settings;
@@ -159,6 +162,10 @@ class Connection {
   }
 
   async open(signal: AbortSignal): Promise<ImapFlow> {
+    const { password } = this.#settings;
+    const current = typeof password === 'string' ? password : await password();
+    if (current !== this.#password) this.#notBefore = 0;
+    this.#password = current;
     signal.throwIfAborted();
     const waitMs = this.#notBefore - Date.now();
     if (waitMs > 0) {
@@ -206,7 +213,7 @@ class Connection {
   }
 
   #client(): ImapFlow {
-    const { url, user, password, ca } = this.#settings;
+    const { url, user, ca } = this.#settings;
     const { protocol, hostname, port } = new URL(url);
     const secure = protocol === 'imaps:';
     return new ImapFlow({
@@ -214,8 +221,8 @@ class Connection {
       port: Number(port || (secure ? 993 : 143)),
       secure,
       ...(!secure && { doSTARTTLS: true }),
-      auth: { user, pass: password },
-      tls: { ...(ca !== undefined && { ca }) },
+      auth: { user, pass: this.#password },
+      tls: ca === undefined ? { secureContext: secureContextOf({}) } : { ca },
       logger: false,
       disableAutoIdle: true,
       connectionTimeout: CONNECT_MS,

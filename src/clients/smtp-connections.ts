@@ -1,4 +1,10 @@
-/** Connection pool for an SMTP relay. */
+/**
+ * Connection pool for an SMTP relay that knows how far a mail got when its connection broke.
+ *
+ * nodemailer's pool (10.6) reports the same error whether the connection broke at EHLO, at RCPT or after the final dot.
+ * The outbox must tell these apart: it pauses all mail in the first case, retries freely in the second, and sends at most
+ * one more copy in the third.
+ */
 import { Readable } from 'node:stream';
 import type { NodemailerError as SmtpError } from 'nodemailer/lib/errors';
 import SMTPConnection, {
@@ -27,6 +33,8 @@ export interface PooledConnection {
    * `handedOver` then says whether the relay may have the mail.
    */
   send(envelope: Envelope, bytes: Buffer): Promise<readonly SmtpError[]>;
+  /** Connects and logs in without sending a mail. */
+  open(): Promise<void>;
   /** The whole mail was transmitted after DATA. */
   readonly handedOver: boolean;
   /** Connected, and logged in if a user is configured. */
@@ -135,6 +143,10 @@ class Connection implements PooledConnection {
     } finally {
       this.#mails += 1;
     }
+  }
+
+  open(): Promise<void> {
+    return Promise.race([this.#broken.promise, this.#begin()]);
   }
 
   async #begin(): Promise<void> {

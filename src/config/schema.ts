@@ -49,12 +49,12 @@ export function configSchema(site: Site) {
     windows: z.record(z.string(), WindowSchema).default({}),
     operators: operatorsSchema(site).prefault({}),
     heartbeat: heartbeatSchema(site).optional(),
-    redis: z.strictObject({ url: redisUrl(site) }).prefault({}),
+    redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
     jobsDir: path(site).optional(),
     mailTemplates: path(site).optional(),
     http: httpSchema(site).prefault({}),
-    clouds: CloudsSchema.default({}),
+    clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
@@ -108,13 +108,16 @@ const WindowSchema = z
     if (message !== undefined) ctx.addIssue({ code: 'custom', message });
   });
 
-const CloudsSchema = z.record(z.string(), z.strictObject({ cloud: Word })).superRefine((clouds, ctx) => {
-  if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
-  ctx.addIssue({
-    code: 'custom',
-    message: 'one of several clouds must be called `main`: the one that Nightshift manages',
+function cloudsSchema(site: Site) {
+  const cloud = z.strictObject({ cloud: Word, file: file(site).optional() });
+  return z.record(z.string(), cloud).superRefine((clouds, ctx) => {
+    if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
+    ctx.addIssue({
+      code: 'custom',
+      message: 'one of several clouds must be called `main`: the one that Nightshift manages',
+    });
   });
-});
+}
 
 const KeepSchema = z.strictObject({
   runsDays: Positive.default(90),
@@ -145,6 +148,7 @@ function operatorsSchema(site: Site) {
     mail: z.array(text(form.addressFault)).default([]),
     webhook: webUrl(site).optional(),
     webhookSecret: secret(site).optional(),
+    webhookCa: file(site).optional(),
   });
   return keys.superRefine(({ webhook, webhookSecret }, ctx) => {
     if (!webhookSecret || webhook) return;
@@ -160,6 +164,7 @@ function heartbeatSchema(site: Site) {
   const keys = z.strictObject({
     file: path(site).optional(),
     url: webUrl(site).optional(),
+    ca: file(site).optional(),
     everySeconds: Positive.default(60),
   });
   return keys.superRefine(({ file, url }, ctx) => {
@@ -168,9 +173,11 @@ function heartbeatSchema(site: Site) {
   });
 }
 
+export const Listen = text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460');
+
 function httpSchema(site: Site) {
   const keys = z.strictObject({
-    listen: text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460'),
+    listen: Listen,
     tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
     insecure: z.boolean().default(false),
     tokens: z
@@ -236,6 +243,15 @@ function kubernetesSchema(site: Site) {
 }
 
 /** Default: the environment variable `REDIS_URL`, as in other programs. */
+function redisSchema(site: Site) {
+  return z
+    .strictObject({ url: redisUrl(site), ca: file(site).optional() })
+    .superRefine(({ url, ca }, ctx) => {
+      if (ca === undefined || url?.reveal().startsWith('rediss:')) return;
+      ctx.addIssue({ code: 'custom', path: ['ca'], message: 'requires an encrypted url: rediss://…' });
+    });
+}
+
 function redisUrl(site: Site) {
   const url = secret(site, form.redisFault).refine((given) => form.isRedis(given.reveal()), {
     error: 'does not refer to a valid redis://… URL',

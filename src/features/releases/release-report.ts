@@ -1,27 +1,34 @@
 /** Views of known releases for people: the list of all, and the details of one. */
 
+import { z } from 'zod';
 import { formatInstant, formatList } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
+import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 import { asTyped } from '../../common/shell-quote.ts';
 import { formatBytes, formatDowntime, formatPlannedNotice, formatWorst, whatToDo } from './format-release.ts';
-import type { UpdatePlan } from './plan-format.ts';
+import { type UpdatePlan, UpdatePlanSchema } from './plan-format.ts';
 import { supersededBy } from './release-order.ts';
-import { type AnnouncementFacts, type ReleaseRecord, redactUrl, releaseKey } from './release-record.ts';
+import {
+  type AnnouncementFacts,
+  type ReleaseRecord,
+  ReleaseRecordSchema,
+  redactUrl,
+  releaseKey,
+} from './release-record.ts';
 import { disputedSums } from './release-state.ts';
 import { announcedAt, authorOf, combineOffers } from './statements.ts';
 import type { UpdateProgress } from './update-progress.ts';
 import { compareVersions } from './version.ts';
+import { lineOf } from './version-lines.ts';
 
 /** A release as shown by the CLI and the API, without secrets in its links. */
-export type ReleaseView = Omit<ReleaseRecord, 'announcements'> & {
-  /** ISO 8601 in UTC. */
-  readonly announcedAt: string;
-  readonly announcements: readonly AnnouncementFacts[];
-  /** The version that supersedes it. */
-  readonly supersededBy?: string;
-  /** What a person has to do about it. */
-  readonly toDo: string;
-};
+export const ReleaseViewSchema = ReleaseRecordSchema.extend({
+  announcedAt: Timestamp,
+  updatePlan: UpdatePlanSchema.optional(),
+  supersededBy: z.string().optional().describe('The version that replaced it'),
+  toDo: z.string(),
+}).meta({ id: 'Release' });
+export type ReleaseView = RecordOf<typeof ReleaseViewSchema>;
 
 /** Same structure as a note. */
 export interface ReleaseExplanation {
@@ -45,14 +52,14 @@ export function releaseViews(cases: readonly ReleaseRecord[]): readonly ReleaseV
     .toSorted((a, b) => a.product.localeCompare(b.product, 'en') || compareVersions(b.version, a.version));
 }
 
-/** Finds a release by `2.4.0`, `v2.4.0` or `AI Factory 2.4.0`; the first one if several products have this version. */
+/** Finds a release by `2.4.0`, `v2.4.0` or `AI Factory 2.4.0`; that of the platform if several lines have this version. */
 export function findRelease(name: string, cases: readonly ReleaseRecord[]): ReleaseRecord | undefined {
   const wanted = name
     .trim()
     .toLowerCase()
     .replace(/(?<=^|\s)v(?=\d)/, '');
   return cases
-    .toSorted((a, b) => a.product.localeCompare(b.product, 'en'))
+    .toSorted((a, b) => (lineOf(a)?.product ?? '').localeCompare(lineOf(b)?.product ?? '', 'en'))
     .find((one) => one.version.toLowerCase() === wanted || releaseKey(one).toLowerCase() === wanted);
 }
 

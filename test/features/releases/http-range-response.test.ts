@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { parseRetryAfter } from '../../../src/common/retry-after.ts';
 import { parseRangeResponse, strongEtag } from '../../../src/features/releases/http-range-response.ts';
-import { parseRetryAfter } from '../../../src/features/releases/retry-after.ts';
 
 const now = new Date('2026-11-24T10:00:00Z');
 
@@ -19,7 +19,7 @@ describe('Retry-After', () => {
     ['99999999999', undefined],
     ['soon', undefined],
     ['-5', undefined],
-    ['1.5', undefined],
+    ['1.5', 1500],
     ['2026', 2_026_000],
     ['', undefined],
     [undefined, undefined],
@@ -86,6 +86,16 @@ describe('a response to a range request', () => {
     const page = { status: 200, contentType: 'text/html; charset=utf-8' };
 
     expect(parseRangeResponse(page, part, now).kind).toBe('absent');
+  });
+
+  it.each([
+    ['bytes */99', 'shorter'],
+    ['bytes */101', 'refused'],
+    ['', 'refused'],
+  ])('416 with %j says "%s"', (contentRange, word) => {
+    expect(parseRangeResponse({ status: 416, contentRange }, part, now)).toMatchObject({
+      why: expect.stringContaining(word),
+    });
   });
 
   it('416 means complete only if the sizes are equal', () => {

@@ -7,7 +7,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { openMonitoring } from '../../../src/clients/monitoring-http.ts';
+import { openJsonApi } from '../../../src/clients/http/json-api.ts';
 import { eventually } from '../../support/engine.ts';
 import { isHere } from '../../support/monitoring.ts';
 import { freePort } from '../../support/sshd.ts';
@@ -86,7 +86,7 @@ export async function startApiServer(): Promise<ApiServer> {
   };
 
   const caFile = join(cwd, 'cert.pem');
-  const call = openMonitoring('Kubernetes', { url, token, ca: readFileSync(caFile, 'utf8') });
+  const call = openJsonApi('Kubernetes', { url, token, ca: readFileSync(caFile, 'utf8') });
   const request: ApiServer['request'] = (method, path, body) => {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     return call({ method, path, contentType, answer: z.any(), ...(body && { body }) });

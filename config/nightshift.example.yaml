@@ -239,7 +239,10 @@ jobs:
   upgrade-osism:                            # walks the upgrade of a cloud that OSISM manages, or replaces containers of a few services
     armed: false
     window: nightly
-    options: { commandMinutes: 60 }
+    options: { commandMinutes: 60, customers: { to: [announce@example.org] }, noticeHours: 24 }
+  scale-osism:                              # adds a compute node to that cloud, or drains and removes one
+    armed: false
+    window: nightly
   upgrade-backend-ai:                       # walks a Backend.AI cluster through its releases; everything stands still meanwhile
     armed: false
     window: nightly                         # must be as long as a major upgrade takes

@@ -108,8 +108,8 @@ it.each(['cordon hv1', 'migrate a off hv1', 'delete-service'])(
     );
     const second = await engineOn(testBed, manager, cloud.clients);
     const id = await begin(second, { remove: 'hv1' }, { job: 'scale-osism' });
-    await Promise.race([first.died, workUntil(first, id, hasEnded)]);
-    await first.died;
+    const end = await Promise.race([first.died.then(() => 'died'), workUntil(first, id, hasEnded)]);
+    expect(end).toBe('died');
 
     expect(await workUntil(second, id, hasEnded)).toMatchObject({ state: 'succeeded' });
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a']);

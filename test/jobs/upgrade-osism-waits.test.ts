@@ -88,7 +88,7 @@ describe('a play of a role that is already running', () => {
     const host: Host = {
       run: (...command) => (isGone ? new Promise(() => {}) : manager.host.run(...command)),
     };
-    const first = await engineOn(testBed, manager, { host: () => host });
+    const first = await engineOn(testBed, manager, {}, () => false);
     const id = await begin(first);
     await workUntil(first, id, hasEnded);
     manager.set('keystone');

@@ -45,8 +45,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
   beforeEach(async () => {
     cloud = await openEdpmCloud(api, sshd);
   });
-  afterEach(async () => {
-    await cloud.site.close();
+  afterEach(() => {
     expect(cloud.controllers.overlaps).toEqual(new Set());
   });
 

@@ -30,7 +30,7 @@ export function engineOn(
   testBed: TestBed,
   manager: OsismManager,
   more: Partial<Clients> = {},
-  deathAt: (point: DeathPoint) => boolean = () => false,
+  deathAt?: (point: DeathPoint) => boolean,
 ): Promise<TestEngine<Clients>> {
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
@@ -38,9 +38,11 @@ export function engineOn(
     osism: { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse(SEQUENCE) },
     ...more,
   });
+  // Steps over SSH take long enough for a busy machine to miss the renewals of a shorter lease.
+  const timings = { leaseMs: deathAt ? 2000 : 20_000, renewMs: 75, reconcileMs: 100, graceMs: 200 };
   return testBed.engine<Clients>(
     { 'upgrade-osism': upgradeOsism, 'scale-osism': scaleOsism },
-    { clients, deathAt },
+    { clients, timings, ...(deathAt && { deathAt }) },
   );
 }
 

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
+import { onTestFinished } from 'vitest';
 import { isOver, type RunRecord } from '../../../src/engine/runs.ts';
 import { KINDS } from '../../../src/features/updates/edpm.ts';
 import { eventually } from '../../support/engine.ts';
@@ -41,6 +42,7 @@ export async function openEdpmCloud(api: ApiServer, sshd: Sshd) {
   await install(controllers);
 
   const site = await openSite({ env: { TOKEN: token.trim() } });
+  onTestFinished(() => site.close());
   const addresses = Object.fromEntries(
     NODE_SETS.flatMap(({ nodes }) => nodes).map((node) => [node, '127.0.0.1']),
   );

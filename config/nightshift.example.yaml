@@ -244,7 +244,10 @@ jobs:
 #  upgrade-osism:                            # upgrades an OSISM cloud, or replaces the containers of some services
 #    armed: false
 #    window: nightly
-#    options: { commandMinutes: 60 }
+#    options: { commandMinutes: 60, customers: { to: [announce@example.org] }, noticeHours: 24 }
+#  scale-osism:                              # adds a compute node to that cloud, or drains and removes one
+#    armed: false
+#    window: nightly
 #  upgrade-backend-ai:                       # upgrades a Backend.AI cluster release by release; the cluster is down meanwhile
 #    armed: false
 #    window: nightly                         # must be as long as a major upgrade takes

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
+import { onTestFinished } from 'vitest';
 import { isOver, type RunRecord } from '../../../src/engine/runs.ts';
 import { KINDS } from '../../../src/features/updates/edpm.ts';
 import { eventually } from '../../support/engine.ts';
@@ -41,6 +42,7 @@ export async function openEdpmCloud(api: ApiServer, sshd: Sshd) {
   await install(controllers);
 
   const site = await openSite({ env: { TOKEN: token.trim() } });
+  onTestFinished(() => site.close());
   const addresses = Object.fromEntries(
     NODE_SETS.flatMap(({ nodes }) => nodes).map((node) => [node, '127.0.0.1']),
   );
@@ -77,7 +79,15 @@ export async function openEdpmCloud(api: ApiServer, sshd: Sshd) {
   }
 
   async function start(job: string, options: readonly string[]) {
-    const { id } = await site.json<RunRecord>('run', job, '--go', ...options.flatMap((one) => ['-o', one]));
+    const { out, err } = await site.nightshift(
+      '--json',
+      'run',
+      job,
+      '--go',
+      ...options.flatMap((one) => ['-o', one]),
+    );
+    const { id } = JSON.parse(out) as Partial<RunRecord>;
+    if (id === undefined) throw new Error(`${job} was not started: ${out}${err}`);
     return {
       waitsFor: (words: string) =>
         until(id, `its wait for ${words}`, ({ waiting }) => waiting?.for.includes(words) === true),

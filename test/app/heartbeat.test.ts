@@ -13,6 +13,9 @@ import { CLI, jobOf } from '../engine/support/jobs.ts';
 import { privatePid } from '../engine/support/redis-server.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 
+// On a busy machine, loading this at the first heartbeat takes so long that the daemon counts as stuck.
+await import('../../src/clients/webhook.ts');
+
 const JOBS = { try: jobOf(async () => {}) };
 const HOURLY: CronJob = {
   job: 'try',

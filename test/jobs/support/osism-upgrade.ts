@@ -1,4 +1,5 @@
 /** Runs `upgrade-osism` on a small cloud, with the OSISM manager of a test. */
+import scaleOsism from '../../../jobs/scale-osism.ts';
 import upgradeOsism from '../../../jobs/upgrade-osism.ts';
 import type { Clients } from '../../../src/context.ts';
 import { isOver, type RunRecord } from '../../../src/engine/runs.ts';
@@ -29,7 +30,7 @@ export function engineOn(
   testBed: TestBed,
   manager: OsismManager,
   more: Partial<Clients> = {},
-  deathAt: (point: DeathPoint) => boolean = () => false,
+  deathAt?: (point: DeathPoint) => boolean,
 ): Promise<TestEngine<Clients>> {
   const clients = clientsOver({
     cloud: new FakeCloud([], []),
@@ -37,16 +38,21 @@ export function engineOn(
     osism: { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse(SEQUENCE) },
     ...more,
   });
-  return testBed.engine<Clients>({ 'upgrade-osism': upgradeOsism }, { clients, deathAt });
+  // Steps over SSH take long enough for a busy machine to miss the renewals of a shorter lease.
+  const timings = { leaseMs: deathAt ? 2000 : 20_000, renewMs: 75, reconcileMs: 100, graceMs: 200 };
+  return testBed.engine<Clients>(
+    { 'upgrade-osism': upgradeOsism, 'scale-osism': scaleOsism },
+    { clients, timings, ...(deathAt && { deathAt }) },
+  );
 }
 
 export function begin(
   { engine }: TestEngine<Clients>,
   options: object = {},
-  { acting }: { readonly acting: boolean } = { acting: true },
+  { acting = true, job = 'upgrade-osism' } = {},
 ): Promise<string> {
   return engine.create({
-    job: 'upgrade-osism',
+    job,
     options: { pollSeconds: 0.05, ...options },
     trigger: { kind: 'cli', by: 'kim' },
     acting,

@@ -453,7 +453,11 @@ describe('packages that restart their own service', () => {
         return false;
       };
 
-      const { error } = await play(machines, { place, options: { ...OFFERED, before: [toOne] }, deathAt: repair });
+      const { error } = await play(machines, {
+        place,
+        options: { ...OFFERED, before: [toOne] },
+        deathAt: repair,
+      });
 
       expect(error).toBeUndefined();
       expect(machines.acts.slice(4)).toEqual(['restart ctl2']);

@@ -1,0 +1,42 @@
+/** `roll-services` on a real three-node etcd cluster under systemd. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CLUSTER_PROGRAMS } from '../support/machine.js';
+import { CONTAINERS, MEMBERS, oneByOne, startEtcd, takeEvents } from './support/clusters.ts';
+import { type JobDaemon, PLATFORM_MS, startJobDaemon } from './support/job-daemon.ts';
+import { bootMachines, CAN_BOOT_MACHINES, type Machines } from './support/machines.ts';
+
+const REPLACE_PROGRAM = 'cp /usr/bin/etcd /usr/bin/etcd.new; mv /usr/bin/etcd.new /usr/bin/etcd';
+
+describe.skipIf(!CAN_BOOT_MACHINES)('a real etcd cluster', { timeout: PLATFORM_MS }, () => {
+  let machines: Machines;
+  let daemon: JobDaemon;
+  beforeAll(async () => {
+    machines = await bootMachines(MEMBERS, CLUSTER_PROGRAMS);
+    await startEtcd(machines);
+    const clusters = { store: { kind: 'etcd', units: ['etcd'], members: MEMBERS } };
+    daemon = await startJobDaemon(machines, 'roll-services', { ...CONTAINERS, clusters });
+    takeEvents(machines);
+  }, PLATFORM_MS);
+  afterAll(async () => {
+    await daemon?.[Symbol.asyncDispose]();
+    await machines?.close();
+  });
+
+  it('is restarted after its program was replaced, the leader last', async () => {
+    const statuses = await machines.onAll(`${REPLACE_PROGRAM}; etcdctl endpoint status`);
+    const leader = MEMBERS[statuses.findIndex((status) => status.includes(', true,'))]!;
+
+    expect((await daemon.run('--go')).error).toBeUndefined();
+    expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS.filter((name) => name !== leader), leader));
+  });
+
+  it('is left alone while a member is cut off from the others, although its unit is active', async () => {
+    await machines.sh('ctl1', REPLACE_PROGRAM);
+    await machines.unplug('ctl2');
+
+    const { error } = await daemon.run('--go', '--option', 'backWithinMinutes=0.01');
+
+    expect(error).toMatch(/^nothing more is started: ctl1 \(.* ctl2 \(.*failed to commit proposal/);
+    expect(takeEvents(machines)).toEqual([]);
+  });
+});

@@ -1,0 +1,136 @@
+/** `roll-services` on a real three-node Galera cluster, whose packages restart their own service. The tests build on each other. */
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import {
+  AQ,
+  BROKEN_MIRROR,
+  publishSnapshot,
+  SNAPSHOT_PROBE,
+  startAquilon,
+  UPDATE_PROBE,
+} from './support/aquilon.ts';
+import {
+  CONTAINERS,
+  GALERA_PROGRAMS,
+  MEMBERS,
+  oneByOne,
+  startGalera,
+  takeEvents,
+} from './support/clusters.ts';
+import { PLATFORM_MS, startJobDaemon } from './support/job-daemon.ts';
+import { bootMachines, CAN_BOOT_MACHINES, type Machines } from './support/machines.ts';
+
+describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM_MS }, () => {
+  let machines: Machines;
+  beforeAll(async () => {
+    machines = await bootMachines(MEMBERS, GALERA_PROGRAMS);
+    await startGalera(machines);
+    await startAquilon(machines, '20260101');
+    await machines.sh('ctl1', 'mariadb -e "CREATE DATABASE nova; CREATE TABLE nova.writes (id SERIAL)"');
+  }, PLATFORM_MS);
+  beforeEach(() => void takeEvents(machines));
+  afterAll(() => machines?.close());
+
+  const clusters = { database: { kind: 'galera', units: ['mariadb'], members: MEMBERS } };
+  const daemonWith = (options: object) =>
+    startJobDaemon(machines, 'roll-services', { ...CONTAINERS, clusters, ...options });
+  const offer = (...args: readonly string[]) => ({
+    before: [{ on: 'ctl1', run: [AQ, ...args] }],
+    updateProbe: UPDATE_PROBE,
+    snapshotProbe: SNAPSHOT_PROBE,
+  });
+  const installed = () => machines.onAll('cat /usr/share/mariadb-snapshot');
+  const guards = () => machines.onAll('systemctl show --value -p RefuseManualStop mariadb');
+
+  it('loses one member at a time if all get their packages at once, and the daemon is killed', async () => {
+    await publishSnapshot(machines, '20260201');
+    await using daemon = await daemonWith(offer('20260201', ...MEMBERS));
+
+    const id = await daemon.start('--go');
+    await daemon.until(id, () => machines.lines('events').includes('down ctl2'));
+    await daemon.crash();
+    await machines.sh('ctl1', 'mariadb -e "INSERT INTO nova.writes VALUES ()"');
+    const { error, report } = await daemon.until(id);
+
+    expect(error).toBeUndefined();
+    expect(report?.headline).toBe('Done, one at a time: ctl1 (restart), ctl2 (restart) and ctl3 (restart).');
+    expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS));
+    expect(await installed()).toEqual(MEMBERS.map(() => '20260201'));
+    expect(await guards()).toEqual(['no', 'no', 'no']);
+    expect(await machines.onAll('mariadb -NBe "SELECT COUNT(*) FROM nova.writes"')).toEqual(['1', '1', '1']);
+  });
+
+  it('moves to a snapshot one member at a time, restarted by its packages', async () => {
+    await publishSnapshot(machines, '20260301');
+    await using daemon = await daemonWith(offer('{{ snapshot }}', '{{ machine }}'));
+    const select = ['--option', 'snapshot=20260301'];
+    expect((await daemon.run(...select)).report?.lines).toEqual([
+      'snapshot  20260201  ctl1, ctl2 and ctl3 (wanted: 20260301)',
+    ]);
+
+    const { error, report } = await daemon.run('--go', ...select);
+
+    expect(error).toBeUndefined();
+    expect(report).toEqual({
+      headline: 'Done, one at a time: ctl1 (offer), ctl2 (offer) and ctl3 (offer).',
+      lines: ['snapshot  20260301  ctl1, ctl2 and ctl3'],
+    });
+    expect((await daemon.run('--go', ...select)).report?.headline).toBe('Nothing was done.');
+    expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS));
+    expect(await installed()).toEqual(MEMBERS.map(() => '20260301'));
+  });
+
+  it('goes on without a member whose mirror is broken, and its late packages restart nothing', async () => {
+    await publishSnapshot(machines, '20260401');
+    await machines.sh('ctl1', `touch ${BROKEN_MIRROR}`);
+    const options = {
+      ...offer('{{ snapshot }}', '{{ machine }}'),
+      snapshot: 20260401,
+      updateWithinMinutes: 0.5,
+    };
+    await using daemon = await daemonWith(options);
+
+    expect((await daemon.run('--go')).error).toMatch(
+      /^packages were not installed in time on ctl1 \([^)]*\)\./,
+    );
+    expect(await installed()).toEqual(['20260301', '20260401', '20260401']);
+    expect(takeEvents(machines)).toEqual(oneByOne('ctl2', 'ctl3'));
+
+    await machines.sh('ctl1', `rm ${BROKEN_MIRROR}; until ${UPDATE_PROBE} && ! pidof dpkg; do sleep 1; done`);
+    expect(takeEvents(machines)).toEqual([]);
+
+    expect((await daemon.run('--go')).report?.headline).toBe('Done, one at a time: ctl1 (restart).');
+    expect(await guards()).toEqual(['no', 'no', 'no']);
+  });
+
+  it('restarts a member whose next kernel cannot boot', async () => {
+    await machines.sh(
+      'ctl1',
+      'echo 99.0-new | tee /run/next-kernel /boot/vmlinuz-99.0-new; touch /lib/systemd/system/mariadb.service',
+    );
+    await using daemon = await daemonWith({ bootFiles: true });
+
+    const { report } = await daemon.run('--go');
+
+    expect(report?.headline).toBe('Done, one at a time: ctl1 (restart).');
+    expect(report?.lines).toEqual([expect.stringMatching(/^held {2}ctl1 {2}99\.0-new boots next.* lacks /)]);
+    expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
+  });
+
+  it('reboots that member once its kernel is accepted', async () => {
+    await using daemon = await daemonWith({});
+
+    expect((await daemon.run('--go')).report?.headline).toBe('Done, one at a time: ctl1 (reboot).');
+    expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
+  });
+
+  it('fails the run if it is down, and the operators get a mail', async () => {
+    await machines.onAll('systemctl mask --runtime mariadb; systemctl kill --signal=KILL mariadb');
+    await using daemon = await daemonWith({ backWithinMinutes: 0.05 });
+
+    const { state, error } = await daemon.run('--go');
+
+    expect(state).toBe('failed');
+    expect(error).toMatch(/^not all clusters are healthy: ctl1 \(database: mariadb is .*ctl2 .*ctl3 /);
+    expect(await daemon.mail('not all clusters are healthy')).toContain('To: ops@example.org');
+  });
+});

@@ -16,13 +16,17 @@ const VARIABLES = {
   update: ['edpm_update_exclude_packages', SERVICES, SYSTEM],
 } as const;
 
-export type ServiceType = keyof typeof VARIABLES;
-export type Exclusions = Readonly<Record<string, readonly string[]>>;
+export type EdpmServiceType = keyof typeof VARIABLES;
+export type PackageExclusions = Readonly<Record<string, readonly string[]>>;
 
 const Packages = z.array(z.string());
 
 /** Extra variables that exclude `added` and everything that the node set or one of its nodes excludes. */
-export function exclusionsFor(set: NodeSetInfo, type: ServiceType, added: readonly string[]): Exclusions {
+export function exclusionsFor(
+  set: NodeSetInfo,
+  type: EdpmServiceType,
+  added: readonly string[],
+): PackageExclusions {
   if (added.length === 0) return {};
   const own = valuesOf(set, type).flatMap(({ value }) => Packages.safeParse(value).data ?? []);
   const packages = [...new Set([...own, ...added])].toSorted();
@@ -30,7 +34,7 @@ export function exclusionsFor(set: NodeSetInfo, type: ServiceType, added: readon
 }
 
 /** Why nothing can be added to the exclusions of these node sets, such as a template that only Ansible can evaluate. */
-export function whyNotMergeable(sets: readonly NodeSetInfo[], type: ServiceType): string | undefined {
+export function whyNotMergeable(sets: readonly NodeSetInfo[], type: EdpmServiceType): string | undefined {
   for (const set of sets) {
     const other = valuesOf(set, type).find(({ value }) => !Packages.safeParse(value).success);
     if (other !== undefined)
@@ -39,7 +43,7 @@ export function whyNotMergeable(sets: readonly NodeSetInfo[], type: ServiceType)
   return undefined;
 }
 
-function valuesOf({ ansibleVars }: NodeSetInfo, type: ServiceType) {
+function valuesOf({ ansibleVars }: NodeSetInfo, type: EdpmServiceType) {
   return ansibleVars.flatMap((vars) =>
     VARIABLES[type].flatMap((variable) => (variable in vars ? [{ variable, value: vars[variable] }] : [])),
   );

@@ -2,7 +2,7 @@
 import { formatList } from '../../common/format.ts';
 import { type EdpmState, selectNodeSets } from './edpm.ts';
 import { strayOvnImage } from './edpm-blockers.ts';
-import { exclusionsFor, type ServiceType } from './edpm-exclusions.ts';
+import { type EdpmServiceType, exclusionsFor } from './edpm-exclusions.ts';
 import { type Choices, updateTypeOf } from './edpm-update.ts';
 
 const SCOPES = {
@@ -36,7 +36,7 @@ export function describeNewerVersion(
 /** What `excludePackages` amounts to on each node set. */
 export function describeExclusions(
   edpm: EdpmState,
-  type: ServiceType,
+  type: EdpmServiceType,
   { nodeSets = [], excludePackages = [] }: Choices,
 ): readonly string[] {
   return selectNodeSets(edpm, nodeSets).flatMap((set) => {

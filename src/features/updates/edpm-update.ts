@@ -10,7 +10,12 @@ import { formatList } from '../../common/format.ts';
 import { type EdpmState, type NodeSetInfo, oc, selectNodeSets, whyUnknownNodeSet } from './edpm.ts';
 import { ovnBlocker, servicesBlocker } from './edpm-blockers.ts';
 import { type Condition, type DeploymentInfo, formatOpen, isOver } from './edpm-deployments.ts';
-import { type Exclusions, exclusionsFor, type ServiceType, whyNotMergeable } from './edpm-exclusions.ts';
+import {
+  type EdpmServiceType,
+  exclusionsFor,
+  type PackageExclusions,
+  whyNotMergeable,
+} from './edpm-exclusions.ts';
 
 /** The services that are deployed to the nodes, as the operators know them. */
 export type Phase = 'ovn' | 'update-services' | 'update-system';
@@ -37,7 +42,7 @@ export type NextAction =
       /** Names of the services that do this phase on this site. */
       readonly services: readonly string[];
       readonly nodeSets: readonly string[];
-      readonly extraVars?: Exclusions;
+      readonly extraVars?: PackageExclusions;
       /** Numbers the deployments of a phase, from 1. The operators never retry a failed one. */
       readonly attempt: number;
     }
@@ -239,7 +244,7 @@ function setsFor(
     : selectNodeSets(edpm, nodeSets);
 }
 
-function typeOf(edpm: EdpmState, phase: Phase, choices: Choices): ServiceType {
+function typeOf(edpm: EdpmState, phase: Phase, choices: Choices): EdpmServiceType {
   return phase === 'update-services' ? updateTypeOf(edpm, choices) : phase;
 }
 
@@ -276,7 +281,7 @@ function oursOf({ deployments }: EdpmState, phase: Phase, version: string): read
 }
 
 /** A site may have its own service for a phase, which the operators recognize by its type. Empty if no service has that type. */
-function servicesOf({ types, nodeSets }: EdpmState, type: ServiceType): readonly string[] {
+function servicesOf({ types, nodeSets }: EdpmState, type: EdpmServiceType): readonly string[] {
   const used = new Set(nodeSets.flatMap(({ services }) => services));
   const named = Object.keys(types).filter((name) => types[name] === type);
   const own = named.filter((name) => (type === 'ovn' ? used.has(name) : name !== type));

@@ -52,6 +52,11 @@ export class RunLogs {
     this.#redact = redact;
   }
 
+  /** Whether `readMerged` needs Redis. */
+  get isShared(): boolean {
+    return this.#options.shared !== undefined;
+  }
+
   /** Never throws: a run is executed even if its log cannot be written. */
   open(job: string, run: string): RunLog {
     try {

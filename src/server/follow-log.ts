@@ -34,8 +34,8 @@ export async function* followLog(
     const state = await resultIfAvailable(ask(() => engine.runs.state(run)));
     let over = state !== undefined && isOver(state);
     for (;;) {
-      const start = at + pending.length;
-      const chunk = await resultIfAvailable(ask(() => engine.logs.readMerged(run, start, CHUNK_BYTES)));
+      const read = () => engine.logs.readMerged(run, at + pending.length, CHUNK_BYTES);
+      const chunk = await (engine.logs.isShared ? resultIfAvailable(ask(read)) : read());
       over &&= chunk !== undefined;
       if (chunk === undefined || chunk.text.length === 0 || signal.aborted) break;
       pending = Buffer.concat([pending, chunk.text]);

@@ -1,0 +1,162 @@
+/** The image, the systemd unit and the Debian package, upgraded from the first release to HEAD during a run. */
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { composeProject } from '../containers/support/compose.ts';
+import { outputOf, useContainerEngine } from '../containers/support/container-engine.ts';
+import { CHECKOUT, Deployment, PATIENTLY, sharedFolder } from '../containers/support/deployment.ts';
+
+const FIRST_RELEASE = '15c17ac';
+/** What the first release and HEAD log. */
+const READY = /nightshift (works|is ready)/;
+const DEBIAN = 'localhost/nightshift-debian:12';
+
+const engine = await useContainerEngine();
+const { docker } = engine;
+
+async function sourcesOf(commit: string): Promise<string> {
+  const dir = sharedFolder();
+  await outputOf('sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', CHECKOUT, commit, dir);
+  return dir;
+}
+
+/** A Debian 12 with systemd and Redis and without Node. Takes minutes, so it is kept in var/. */
+async function importDebian(): Promise<void> {
+  const archive = join(CHECKOUT, 'var/containers/debian.tar');
+  if (!existsSync(archive)) {
+    const root = join(sharedFolder(), 'debian');
+    const packages = 'systemd,systemd-sysv,dbus,sudo,adduser,redis-server,ca-certificates';
+    await outputOf(join(CHECKOUT, 'src/setup/apt-install'), 'debootstrap');
+    await outputOf('debootstrap', '--variant=minbase', `--include=${packages}`, 'bookworm', root);
+    mkdirSync(dirname(archive), { recursive: true });
+    await outputOf('tar', '-C', root, '--exclude=./var/cache/apt/*', '-cf', `${archive}.part`, '.');
+    renameSync(`${archive}.part`, archive);
+  }
+  await docker('import', archive, DEBIAN);
+}
+
+/** Boots Debian with the job of the deployment, and with folders of this machine at the given paths. */
+async function boot(deployment: Deployment, folders: Record<string, string>) {
+  await importDebian();
+  const volumes = [
+    ...deployment.jobMounts.map(({ source, target, mode }) => `${source}:${target}:${mode}`),
+    ...Object.entries({ ...folders, '/mnt/site': deployment.dir }).map(([path, dir]) => `${dir}:${path}:ro`),
+  ].map((volume) => `--volume=${volume}`);
+  const id = await docker(
+    'run',
+    '--detach',
+    '--systemd=always',
+    '--network=none',
+    ...volumes,
+    DEBIAN,
+    '/sbin/init',
+  );
+  const sh = (script: string) => docker('exec', id, 'sh', '-ec', script);
+  const unit = (property: string) => sh(`systemctl show --value --property=${property} nightshift`);
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === 'fail') process.stderr.write(await sh('journalctl --unit=nightshift'));
+    await docker('rm', '--force', '--time=0', id);
+  });
+  await expect.poll(() => sh('systemctl is-active multi-user.target'), PATIENTLY).toBe('active');
+
+  /** Starts the service and a run, and runs the script while that is in a step which must not be repeated. */
+  async function expectRunToSurvive(upgrade: string): Promise<void> {
+    await sh('cp /mnt/site/etc/nightshift.yaml /etc/nightshift/ && systemctl enable --now nightshift');
+    await expect.poll(() => sh('journalctl --unit=nightshift'), PATIENTLY).toMatch(READY);
+    const run = await deployment.startRun(
+      docker.bind(null, 'exec', id, 'sudo', '-u', 'nightshift', 'nightshift'),
+    );
+
+    const stopping = expect.poll(() => unit('ActiveState'), PATIENTLY).toBe('deactivating');
+    await Promise.all([sh(upgrade), stopping.then(() => deployment.release('slow'))]);
+
+    await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
+    await deployment.expectRunToFinish(docker.bind(null, 'exec', id, 'nightshift'), run);
+  }
+  return { sh, unit, expectRunToSurvive };
+}
+
+describe.skipIf(engine.missing)('a run is completed across an upgrade', { timeout: 1_800_000 }, () => {
+  it('of the image, one daemon of compose.yaml after the other', async () => {
+    const [earlier, current] = ['localhost/nightshift:earlier', 'localhost/nightshift:test'];
+    await docker('pull', 'valkey/valkey:9');
+    await docker('build', '--tag', earlier, await sourcesOf(FIRST_RELEASE));
+    await docker('build', '--tag', current, await sourcesOf('HEAD'));
+    const deployment = new Deployment();
+    deployment.configure({ stateDir: '/state' });
+    const { compose, up, logs, nightshiftOn } = await composeProject(engine, deployment);
+    await up(earlier, 'daemon-1');
+    await logs('daemon-1', 'nightshift works');
+    const run = await deployment.startRun(compose.bind(null, 'exec', '-T', 'daemon-1', 'src/nightshift.js'));
+
+    await up(current, 'daemon-2');
+    await logs('daemon-2', 'nightshift is ready');
+    await Promise.all([
+      up(current, 'daemon-1'),
+      logs('daemon-1', 'hands over').then(() => deployment.release('slow')),
+    ]);
+    await logs('daemon-1', 'nightshift is ready');
+
+    await deployment.expectRunToFinish(nightshiftOn('daemon-2'), run);
+  });
+
+  it('of a clone with the unit, which reloads, restarts after a crash and stops after a configuration error', async () => {
+    const [earlier, current] = [await sourcesOf(FIRST_RELEASE), await sourcesOf('HEAD')];
+    for (const dir of [earlier, current])
+      await outputOf('npm', 'ci', '--omit=dev', '--omit=optional', '--prefix', dir);
+    const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), {
+      '/mnt/earlier': earlier,
+      '/mnt/current': current,
+      '/usr/local/bin/node': process.execPath,
+    });
+    const install = (folder: string) => `
+      ln -sfn ${folder} /opt/nightshift
+      cp /opt/nightshift/config/deploy/nightshift.service /etc/systemd/system/
+      systemctl daemon-reload`;
+    await sh(`${install('/mnt/earlier')}
+      ln -s /opt/nightshift/src/nightshift.js /usr/local/bin/nightshift
+      ln -s /opt/nightshift/node_modules /app/
+      adduser --system --group --home /var/lib/nightshift nightshift
+      install -d -g nightshift -m 2750 /etc/nightshift`);
+
+    await expectRunToSurvive(
+      `systemctl stop nightshift; ${install('/mnt/current')}; systemctl start nightshift`,
+    );
+
+    await sh('systemctl kill --signal=KILL nightshift');
+    await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
+    const pid = await unit('MainPID');
+    await sh('systemctl reload nightshift');
+    await sh(`sed -i 's/dryRun/dryRn/' /etc/nightshift/nightshift.yaml`);
+    await expect(sh('systemctl reload nightshift')).rejects.toThrow('failed');
+    expect(await unit('MainPID')).toBe(pid);
+
+    await sh('systemctl restart nightshift');
+    await expect.poll(() => unit('ActiveState'), PATIENTLY).toBe('failed');
+    expect([await unit('ExecMainStatus'), await unit('NRestarts')]).toEqual(['78', '0']);
+  });
+
+  it('of the package, whose removal keeps the state', async () => {
+    const dir = sharedFolder();
+    const build = async (commit: string) =>
+      basename(await outputOf(join(CHECKOUT, 'config/deploy/build-deb'), dir, commit));
+    const [earlier, current] = [await build(FIRST_RELEASE), await build('HEAD')];
+    const { sh, unit, expectRunToSurvive } = await boot(new Deployment(), { '/mnt/packages': dir });
+    const install = (file: string) =>
+      `apt-get install --yes -o Dpkg::Options::=--force-unsafe-io /mnt/packages/${file}`;
+    await sh(`${install(earlier)}; ln -s /usr/lib/nightshift/node_modules /app/`);
+    expect(await unit('ActiveState')).toBe('inactive');
+
+    await expectRunToSurvive(install(current));
+
+    expect(await sh('dpkg --verify nightshift')).toBe('');
+    expect(await sh('cat /usr/share/bash-completion/completions/nightshift')).toContain('complete');
+    await sh('rm /etc/nightshift/nightshift.yaml; nightshift init; systemctl restart nightshift');
+    await expect.poll(() => sh('nightshift health'), PATIENTLY).toContain('is ready');
+
+    await sh(
+      'apt-get purge --yes nightshift; test ! -e /usr/lib/nightshift; test -d /var/lib/nightshift/redis',
+    );
+    expect(await unit('ActiveState')).toBe('inactive');
+  });
+});

@@ -34,7 +34,7 @@ NIGHTSHIFT_PORT_2=${await freePort()}
     /** Waits until the daemon has logged the text. */
     logs,
     /** Starts daemons with this image, replacing their containers if they have another. */
-    async up(image: string, ...names: string[]): Promise<void> {
+    up: async (image: string, ...names: string[]): Promise<void> => {
       writeFileSync(join(dir, '.env'), `${variables}NIGHTSHIFT_IMAGE=${image}\n`);
       await compose('up', '--detach', ...names);
     },

@@ -19,7 +19,7 @@ import { openTestServer, READ } from '../server/support/server.ts';
 import { openSite } from '../support/nightshift.ts';
 import {
   formatListing,
-  type Listing,
+  type InterfaceListing,
   listApi,
   listCommands,
   listOutputs,
@@ -30,7 +30,7 @@ import { load } from './next-release.ts';
 
 const FOLDER = join(import.meta.dirname, 'interfaces');
 
-async function listInterfaces(): Promise<Listing> {
+async function listInterfaces(): Promise<InterfaceListing> {
   const site = await openSite();
   onTestFinished(() => site.close());
   await load(

@@ -4,20 +4,20 @@ import { z } from 'zod';
 import { eventually } from '../support/engine.ts';
 
 /** The members of each interface: the flags of a command, the fields of a response, and so on. */
-export type Listing = ReadonlyMap<string, readonly string[]>;
+export type InterfaceListing = ReadonlyMap<string, readonly string[]>;
 
 type Entry = readonly [name: string, members: readonly string[]];
 type Schema = z.core.JSONSchema.JSONSchema;
 
 /** One line per interface: `name: member, member`. */
-export function formatListing(listing: Listing): string {
+export function formatListing(listing: InterfaceListing): string {
   return [...listing]
     .map(([name, members]) => `${name}: ${[...new Set(members)].join(', ') || '-'}\n`)
     .join('');
 }
 
 /** The interfaces and members of a formatted listing that `current` lacks. */
-export function missingFrom(current: Listing, released: string): string[] {
+export function missingFrom(current: InterfaceListing, released: string): string[] {
   return released
     .trimEnd()
     .split('\n')

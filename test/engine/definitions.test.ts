@@ -98,7 +98,7 @@ it.each([
   await lose();
   const { engine } = await testBed.engine(
     {},
-    { jobs: new Map([['say', stored('new')]]), revive, timings: { leaseMs: 300, renewMs: 75, declineMs: 0 } },
+    { jobs: new Map([['say', stored('new')]]), revive, timings: { renewMs: 75, declineMs: 0 } },
   );
 
   await eventually('parking', async () => (await engine.work(id)) === 'needs-decision');

@@ -29,7 +29,7 @@ describe('a mail in the outbox', () => {
   });
 
   async function sender(deliver: Deliver, hideMailMs = 60_000): Promise<Engine> {
-    const timings = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200, hideMailMs };
+    const timings = { renewMs: 75, reconcileMs: 100, graceMs: 200, hideMailMs };
     return (await testBed.engine({ mail: job }, { deliver, timings, refusals: REFUSALS })).engine;
   }
 
@@ -138,7 +138,7 @@ describe('a mail in the outbox', () => {
         await thawed.passed;
         return answer;
       };
-    const timings = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200, hideMailMs: 300 };
+    const timings = { renewMs: 75, reconcileMs: 100, graceMs: 200, hideMailMs: 300 };
     const deliver: Deliver = async ({ messageId }) => void sent.push(messageId);
     const { engine: frozen } = await testBed.engine({ mail: job }, { deliver, timings, around });
     const living = await sender(deliver, 300);

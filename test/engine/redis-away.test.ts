@@ -106,7 +106,7 @@ describe.concurrent('a run whose Redis goes away', () => {
     async (trouble) => {
       const server = await redisServer();
       try {
-        const did = await workThrough(server, trouble, { timings: {} });
+        const did = await workThrough(server, trouble, { timings: { leaseMs: LEASE_MS } });
 
         const three = trouble.at === 'in a step' && trouble.awayMs / 2 > LEASE_MS ? 2 : 1;
         expect(timesOf(did)).toEqual({ one: 1, two: 1, three, four: 1, five: 1 });

@@ -752,8 +752,7 @@ describe('a deadline that passes', () => {
         }, 300),
         block: jobOf((ctx) => ctx.step('work', { effect: 'read' }, () => busy.passed)),
       },
-      // With a lease that a busy machine does not lose.
-      { concurrency: 1, timings: { leaseMs: 6000, renewMs: 75, reconcileMs: 100, graceMs: 200 } },
+      { concurrency: 1 },
     );
     expect(await engine.work(await engine.create({ job: 'hold', ...CLI }))).toBe('waiting');
     const id = await engine.create({ job: 'want', ...CLI });

@@ -44,7 +44,7 @@ beforeEach(() => {
 const open = (deathAt?: (point: DeathPoint) => boolean) =>
   openProcess(testBed, JOBS, world, {
     place: `audit-${place}`,
-    ...(deathAt ? { leaseMs: 300, deathAt } : {}),
+    ...(deathAt ? { takeoverMs: 300, deathAt } : {}),
   });
 
 function create({ engine }: TestEngine<Clients>, options: Record<string, Json> = {}): Promise<string> {

@@ -57,7 +57,7 @@ async function night({ place: where, boundary, call }: Death) {
   cloud.faults.set('b', 'rolled back');
   cloud.mayBeOut = 3;
   const world = { cloud, handback: new Map<string, readonly string[]>(), armed: true };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   const boundaries: string[] = [];
   let begun = false;
   const deathAt = (point: DeathPoint): boolean => {

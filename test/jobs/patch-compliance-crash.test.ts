@@ -46,8 +46,8 @@ async function tell(place: string, boundary?: number) {
     boundaries.push(`${when} ${script} ${key ?? ''}`.trim());
     return boundaries.length - 1 === boundary;
   };
-  const first = await site.process(testBed, { deathAt, leaseMs: 1500 });
-  const second = await site.process(testBed, { leaseMs: 1500 });
+  const first = await site.process(testBed, { deathAt, takeoverMs: 1500 });
+  const second = await site.process(testBed, { takeoverMs: 1500 });
   await first.engine.create({
     job: 'patch-compliance',
     id: ID,
@@ -105,7 +105,7 @@ it('counts several polls of one run as one, so that a crash resolves no finding'
   site.feed = [];
   site.now = dayAfter(1);
   const dying = await site.process(testBed, {
-    leaseMs: 500,
+    takeoverMs: 500,
     deathAt: ({ script, when, key }) => script === 'finish-step' && when === 'after' && key === 'remember 1',
   });
   void look(dying, { id: ID });

@@ -76,7 +76,7 @@ async function night({ place, boundary, command, fault }: Death) {
   };
   const site1 = new Map([['ceph1', watched]]);
   const world = { cloud, handback, armed: true, site: site1, monitoring: { alertmanager } };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   const boundaries: string[] = [];
   let begun = false;
   const deathAt = (point: DeathPoint): boolean => {

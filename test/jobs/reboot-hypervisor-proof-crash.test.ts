@@ -45,7 +45,7 @@ afterAll(() => testBed.close());
 async function way(place: string, { boundary, call }: { boundary?: number; call?: string } = {}) {
   const cloud = new FakeCloud([hypervisor('hv1')]);
   const world = { cloud, handback: new Map<string, readonly string[]>(), armed: true };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   const boundaries: string[] = [];
   let begun = false;
   const deathAt = ({ script, when, key = '' }: DeathPoint): boolean => {

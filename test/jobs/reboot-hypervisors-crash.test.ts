@@ -62,7 +62,7 @@ async function night({ place, boundary, call, meanwhile, wishes, cancelled }: De
   cloud.hosts.get('hv3')!.kernel = '6.1.0-28';
   if (wishes) for (const kind of ['cold', 'stop']) cloud.add(server(kind, 'hv1', wish(kind)));
   const world = { cloud, handback: new Map<string, readonly string[]>(), armed: true };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   const boundaries: string[] = [];
   let begun = false;
   const deathAt = (point: DeathPoint): boolean => {

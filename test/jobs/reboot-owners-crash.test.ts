@@ -57,7 +57,7 @@ async function wait(place: string, answer: 'yes' | 'no', boundary?: number) {
     boundaries.push(`${when} ${script} ${key ?? ''}`.trim());
     return boundaries.length - 1 === boundary;
   };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   const first = await openProcess(testBed, REBOOT_JOBS, world, { ...home, deathAt });
   const second = await openProcess(testBed, REBOOT_JOBS, world, home);
   const trigger = { kind: 'cli', by: 'kim' } as const;

@@ -45,7 +45,7 @@ async function night(place: string, boundary = Number.POSITIVE_INFINITY) {
   cloud.mayBeOut = 2;
   cloud.hosts.get('room')!.kernel = '6.1.0-28';
   const world = { cloud, handback: new Map<string, readonly string[]>(), armed: true };
-  const home = { place, leaseMs: 1500 };
+  const home = { place, takeoverMs: 1500 };
   let [seen, begun] = [0, false];
   const deathAt = ({ script }: DeathPoint): boolean => {
     if (!begun || !BOUNDARIES.has(script)) return false;

@@ -111,7 +111,7 @@ it('ignores campaigns that acted or were started by a person', async () => {
 });
 
 it('records a night once, even if its process dies afterwards', async () => {
-  const options = { place: `shadow-${place}`, leaseMs: 300 };
+  const options = { place: `shadow-${place}`, takeoverMs: 300 };
   let begun = false;
   const first = await openProcess(testBed, JOBS, world, {
     ...options,

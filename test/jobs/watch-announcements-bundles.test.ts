@@ -80,7 +80,7 @@ const fetched = () => mirror.requests.filter(({ path }) => path === PATH).length
 async function open(place: string, deathAt?: (point: DeathPoint) => boolean) {
   const site = new WatchedSite(place);
   const living = async (how: { deathAt?: (point: DeathPoint) => boolean } = {}) =>
-    site.process(testBed, { leaseMs: 1500, clients: { bundles: store() }, ...how });
+    site.process(testBed, { takeoverMs: 1500, clients: { bundles: store() }, ...how });
   return { site, first: await living(deathAt && { deathAt }), second: await living() };
 }
 

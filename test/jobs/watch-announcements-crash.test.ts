@@ -61,8 +61,8 @@ async function watch(place: string, boundary?: number) {
     boundaries.push(`${when} ${script} ${key ?? ''}`.trim());
     return boundaries.length - 1 === boundary;
   };
-  const first = await site.process(testBed, { deathAt, leaseMs: 1500 });
-  const second = await site.process(testBed, { leaseMs: 1500 });
+  const first = await site.process(testBed, { deathAt, takeoverMs: 1500 });
+  const second = await site.process(testBed, { takeoverMs: 1500 });
   await first.engine.create({
     job: 'watch-announcements',
     id: ID,

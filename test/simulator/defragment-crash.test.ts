@@ -26,7 +26,7 @@ const BOUNDARIES = new Set([
   'park-run',
   'end-run',
 ]);
-const LEASE_MS = 1500;
+const TAKEOVER_MS = 1500;
 
 let testBed: TestBed;
 let whole: Awaited<ReturnType<typeof night>>;
@@ -60,7 +60,8 @@ async function night(place: string, dies: (boundary: string) => boolean = () => 
       }),
       prefix: `{${place}}`,
       stateDir: join(testBed.stateDir, place),
-      timings: { leaseMs: LEASE_MS, renewMs: LEASE_MS / 5, reconcileMs: 500, graceMs: 30_000 },
+      takeoverMs: TAKEOVER_MS,
+      timings: { renewMs: TAKEOVER_MS / 5, reconcileMs: 500, graceMs: 30_000 },
     };
     const first = await testBed.engine<Clients>(DEFRAGMENT_JOBS, { ...home, deathAt });
     const second = await testBed.engine<Clients>(DEFRAGMENT_JOBS, home);

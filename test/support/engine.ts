@@ -8,15 +8,16 @@ import { Engine, type EngineOptions } from '../../src/engine/engine.ts';
 import type { Job, Log } from '../../src/engine/job.ts';
 import type { OutgoingMail } from '../../src/engine/outbox.ts';
 import { openRedis, type RedisAccess } from '../../src/engine/redis.ts';
-import type { CallScript, ScriptName } from '../../src/engine/scripts.ts';
+import { type DeathPoint, simulateDeath } from './death.ts';
 
-/** Where a process dies: just before a script is sent, or just after it was executed. */
-export interface DeathPoint {
-  readonly when: 'before' | 'after';
-  readonly script: ScriptName;
-  /** The step's key, where the script has one. */
-  readonly key?: string;
-}
+export type { DeathPoint };
+
+type TestEngineOptions<Clients extends object> = Partial<EngineOptions<Clients>> & {
+  readonly clients?: Clients;
+  readonly deathAt?: (point: DeathPoint) => boolean;
+  /** Time from its death to the end of its leases; default 300. Ignored if `timings` has a `leaseMs`. */
+  readonly takeoverMs?: number;
+};
 
 export interface TestEngine<Clients extends object> {
   readonly engine: Engine<Clients>;
@@ -33,16 +34,13 @@ export interface TestBed {
   readonly logged: string[];
   engine<Clients extends object>(
     jobs: Record<string, Job<z.ZodType, Clients>>,
-    options?: Partial<EngineOptions<Clients>> & {
-      clients?: Clients;
-      deathAt?: (point: DeathPoint) => boolean;
-    },
+    options?: TestEngineOptions<Clients>,
   ): Promise<TestEngine<Clients>>;
   close(): Promise<void>;
 }
 
-/** Leases of 300 ms, so that takeovers are fast. */
-const QUICK = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200 };
+const LEASE_MS = 60_000;
+const QUICK = { renewMs: 75, reconcileMs: 100, graceMs: 200 };
 
 /**
  * A state directory with a private Redis in it, without an append-only file unless asked for; or, given
@@ -72,27 +70,13 @@ export async function openTestBed({
     logged,
     async engine<Clients extends object>(
       jobs: Record<string, Job<z.ZodType, Clients>>,
-      options: Partial<EngineOptions<Clients>> & {
-        clients?: Clients;
-        deathAt?: (point: DeathPoint) => boolean;
-      } = {},
+      options: TestEngineOptions<Clients> = {},
     ) {
-      const death = Promise.withResolvers<void>();
-      let dead = false;
-      const die = (): void => {
-        dead = true;
-        death.resolve();
-      };
-      const around =
-        (call: CallScript): CallScript =>
-        async (name, args, blob) => {
-          const point = { script: name, ...('key' in args ? { key: String(args.key) } : {}) };
-          if (!dead && options.deathAt?.({ when: 'before', ...point })) die();
-          if (dead) return never();
-          const answer = await call(name, args, blob);
-          if (!dead && options.deathAt?.({ when: 'after', ...point })) die();
-          return dead ? never() : answer;
-        };
+      const { timings = QUICK, takeoverMs = 300, prefix = '{nightshift}' } = options;
+      const death = simulateDeath({
+        at: options.deathAt,
+        takeoverMs: 'leaseMs' in timings ? undefined : takeoverMs,
+      });
       const connections: Redis[] = [];
       const connect = (): Redis => {
         const connection = redis.connect();
@@ -112,15 +96,16 @@ export async function openTestBed({
         },
         log,
         mailHost: 'nightshift.test',
-        timings: QUICK,
-        around,
         ...options,
+        timings: { leaseMs: LEASE_MS, ...timings },
+        around: (call) => death.around(options.around?.(call) ?? call),
       });
+      void death.endLeases(connections[0]!, prefix, engine.node);
       closings.push(async () => {
-        if (!dead) return engine.close();
+        if (!death.isDead()) return engine.close();
         for (const connection of connections) connection.disconnect();
       });
-      return { engine, died: death.promise, die };
+      return { engine, died: death.died, die: death.die };
     },
     async close() {
       await Promise.all(closings.map((close) => close()));
@@ -128,10 +113,6 @@ export async function openTestBed({
       rmSync(stateDir, { recursive: true, force: true });
     },
   };
-}
-
-function never<T>(): Promise<T> {
-  return new Promise<T>(() => {});
 }
 
 /** Waits until `look` returns a value. Fails after `withinMs` and says what it waited for. */

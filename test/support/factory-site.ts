@@ -48,7 +48,8 @@ export class FactorySite extends WatchedSite {
         mailHost: this.place,
         stateDir: join(this.#testBed.stateDir, this.place),
         clock: { now: () => this.now, realMs: () => 30 },
-        timings: { leaseMs: 1000, renewMs: 200, reconcileMs: 100, graceMs: 30_000 },
+        takeoverMs: 1000,
+        timings: { renewMs: 200, reconcileMs: 100, graceMs: 30_000 },
         ...(deathAt && { deathAt }),
       },
     );

@@ -42,7 +42,10 @@ export class PatchedSite {
     Object.assign(this.cloud.servers.get(server)!, { userId, projectId });
   }
 
-  process(testBed: TestBed, { deathAt, leaseMs = 6000, deliver }: Living = {}): Promise<TestEngine<Clients>> {
+  process(
+    testBed: TestBed,
+    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver }: Living = {},
+  ): Promise<TestEngine<Clients>> {
     const clients = clientsOver({
       cloud: this.cloud,
       host: (name) => this.cloud.host(name),
@@ -65,7 +68,8 @@ export class PatchedSite {
       stateDir: join(testBed.stateDir, this.place),
       refusals: REFUSALS,
       clock: { now: () => this.now, realMs: (ms) => ms },
-      timings: { leaseMs, renewMs: leaseMs / 5, reconcileMs: 1000, graceMs: 30_000 },
+      takeoverMs,
+      timings: { ...(leaseMs && { leaseMs }), renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
       ...(deathAt && { deathAt }),
       ...(deliver && { deliver }),
     });
@@ -74,6 +78,8 @@ export class PatchedSite {
 
 interface Living {
   readonly deathAt?: (point: DeathPoint) => boolean;
+  readonly takeoverMs?: number;
+  /** For a process that is really killed. */
   readonly leaseMs?: number;
   readonly deliver?: Deliver;
 }

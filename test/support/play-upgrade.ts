@@ -9,7 +9,7 @@ import { type DeathPoint, eventually, type TestBed } from './engine.ts';
 import { FakeCloud } from './fake-cloud.ts';
 
 const JOBS = { 'upgrade-backend-ai': upgradeBackendAi };
-const TIMINGS = { leaseMs: 1000, renewMs: 200, reconcileMs: 100, graceMs: 30_000 };
+const TIMINGS = { renewMs: 200, reconcileMs: 100, graceMs: 30_000 };
 /** Who waits looks again soon. */
 const CLOCK = { now: () => new Date(), realMs: (ms: number) => ms / 600 };
 const KIM = { by: 'kim', why: 'read it all' };
@@ -39,7 +39,7 @@ export async function playUpgrade(
     host: host ?? ((name) => cluster.host(name)),
     ...(window && { window }),
   });
-  const own = { clients, timings: deathAt ? TIMINGS : { ...TIMINGS, leaseMs: 60_000 }, clock: CLOCK };
+  const own = { clients, timings: TIMINGS, takeoverMs: 1000, clock: CLOCK };
   const first = await testBed.engine<Clients>(JOBS, { ...own, ...(deathAt && { deathAt }) });
   const { engine } = deathAt ? await testBed.engine<Clients>(JOBS, own) : first;
   const options = { components: cluster.components, backup, settleSeconds: 0, pollSeconds: 0.1 };

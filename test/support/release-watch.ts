@@ -142,9 +142,9 @@ export class WatchedSite {
     testBed: TestBed,
     {
       deathAt,
-      leaseMs = 6000,
+      takeoverMs = 6000,
       clients: own = {},
-    }: { deathAt?: (point: DeathPoint) => boolean; leaseMs?: number; clients?: Partial<Clients> } = {},
+    }: { deathAt?: (point: DeathPoint) => boolean; takeoverMs?: number; clients?: Partial<Clients> } = {},
   ): Promise<TestEngine<Clients>> {
     const clients = { ...(await this.clients()), ...own };
     return testBed.engine<Clients>(JOBS, {
@@ -157,7 +157,8 @@ export class WatchedSite {
         realMs: (ms) => ms,
         ...(this.isOverAtOnce && { timers: { ...REAL_TIMERS, after: () => AbortSignal.abort() } }),
       },
-      timings: { leaseMs, renewMs: leaseMs / 5, reconcileMs: 1000, graceMs: 30_000 },
+      takeoverMs,
+      timings: { renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
       ...(deathAt && { deathAt }),
     });
   }

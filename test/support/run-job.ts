@@ -32,9 +32,9 @@ export async function openProcess(
   world: World,
   {
     place = 'one',
-    leaseMs = 6000,
+    takeoverMs = 6000,
     deathAt,
-  }: { place?: string; leaseMs?: number; deathAt?: (point: DeathPoint) => boolean } = {},
+  }: { place?: string; takeoverMs?: number; deathAt?: (point: DeathPoint) => boolean } = {},
 ): Promise<TestEngine<Clients>> {
   const { cloud, handback, armed } = world;
   const clients = clientsOver({
@@ -52,7 +52,8 @@ export async function openProcess(
     prefix: `{${place}}`,
     mailHost: place,
     stateDir: join(testBed.stateDir, place),
-    timings: { leaseMs, renewMs: leaseMs / 5, reconcileMs: 1000, graceMs: 30_000 },
+    takeoverMs,
+    timings: { renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
     ...(deathAt === undefined ? {} : { deathAt }),
   });
 }

@@ -28,7 +28,7 @@ async function takenOver(
   text: string,
   { deathAt, clients }: { deathAt?: (point: DeathPoint) => boolean; clients?: Partial<Clients> } = {},
 ): Promise<{ engine: TestEngine<Clients>['engine']; id: string; ended: Promise<RunRecord> }> {
-  const home = { place, leaseMs: 1500, ...(clients && { clients }) };
+  const home = { place, takeoverMs: 1500, ...(clients && { clients }) };
   const first = await world.process({ job: text }, { ...home, ...(deathAt && { deathAt }) });
   const second = await world.process({ job: text }, home);
   const id = await first.engine.create({ job: 'job', options: {}, trigger: { kind: 'cli' }, acting: true });

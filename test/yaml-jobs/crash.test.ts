@@ -69,7 +69,7 @@ async function night({ place, boundary, later = JOB, clients = {} }: Death) {
     boundaries.push(`${point.when} ${point.script} ${point.key ?? ''}`.trim());
     return boundaries.length - 1 === boundary || boundaries.at(-1) === boundary;
   };
-  const home = { place, leaseMs: 1500, clients };
+  const home = { place, takeoverMs: 1500, clients };
   const first = await world.process({ 'restart-agents': JOB }, { ...home, deathAt });
   const second = await world.process(later === null ? {} : { 'restart-agents': later }, home);
   await first.engine.create({

@@ -14,7 +14,7 @@ import { thisMachine } from '../../support/this-machine.ts';
 
 const TRIGGER = { kind: 'cli', by: 'kim' } as const;
 const KIM = { by: 'kim', why: 'looked at it' };
-const LEASE_MS = 1000;
+const TAKEOVER_MS = 1000;
 
 let testBed: TestBed;
 beforeAll(async () => {
@@ -58,7 +58,8 @@ async function engineOf(deathAt?: (point: DeathPoint) => boolean) {
     { job },
     {
       clients: clientsOver({ cloud: new FakeCloud([], []), host: () => machine, operators: [] }),
-      timings: { leaseMs: LEASE_MS, renewMs: LEASE_MS / 5, reconcileMs: 100, graceMs: 30_000 },
+      takeoverMs: TAKEOVER_MS,
+      timings: { renewMs: TAKEOVER_MS / 5, reconcileMs: 100, graceMs: 30_000 },
       ...(deathAt && { deathAt }),
     },
   );

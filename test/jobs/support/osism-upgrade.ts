@@ -38,11 +38,9 @@ export function engineOn(
     osism: { manager: 'manager1', sequence: async () => OsismSequenceSchema.parse(SEQUENCE) },
     ...more,
   });
-  // Steps over SSH take long enough for a busy machine to miss the renewals of a shorter lease.
-  const timings = { leaseMs: deathAt ? 2000 : 20_000, renewMs: 75, reconcileMs: 100, graceMs: 200 };
   return testBed.engine<Clients>(
     { 'upgrade-osism': upgradeOsism, 'scale-osism': scaleOsism },
-    { clients, timings, ...(deathAt && { deathAt }) },
+    { clients, takeoverMs: 1000, ...(deathAt && { deathAt }) },
   );
 }
 

@@ -37,7 +37,7 @@ export interface World {
 
 interface ProcessOptions {
   readonly place?: string;
-  readonly leaseMs?: number;
+  readonly takeoverMs?: number;
   readonly deathAt?: (point: DeathPoint) => boolean;
   readonly clients?: Partial<Clients>;
 }
@@ -69,7 +69,7 @@ export async function openWorld(): Promise<World> {
 
   async function process(
     jobs: Readonly<Record<string, string>>,
-    { place = 'one', leaseMs = 6000, deathAt, clients }: ProcessOptions = {},
+    { place = 'one', takeoverMs = 6000, deathAt, clients }: ProcessOptions = {},
   ): Promise<TestEngine<Clients>> {
     const world: Clients = {
       cloud: new FakeCloud(HYPERVISORS),
@@ -95,7 +95,8 @@ export async function openWorld(): Promise<World> {
         prefix: `{${place}}`,
         mailHost: place,
         stateDir: join(testBed.stateDir, place),
-        timings: { leaseMs, renewMs: leaseMs / 5, reconcileMs: 1000, graceMs: 30_000 },
+        takeoverMs,
+        timings: { renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
         ...(deathAt === undefined ? {} : { deathAt }),
       },
     );

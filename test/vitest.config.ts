@@ -23,7 +23,7 @@ export default defineConfig({
     // Node runs the sources as it does in production. Vite would make each use of an import a call.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Tests wait more than they work: for leases, processes and answers.
-    maxWorkers: 3,
+    maxWorkers: 5,
     projects: [
       // What holds no state can share a process, which spares the loading of everything for each file.
       { extends: true, test: { name: 'rules', include: PURE, isolate: false } },

@@ -5,7 +5,7 @@ import { gunzip, gzip } from 'node:zlib';
 import { MisuseError } from './errors.ts';
 import type { Effect, Json } from './job.ts';
 
-export type StepState = 'begun' | 'done' | 'skipped' | 'failed' | 'unknown';
+type StepState = 'begun' | 'done' | 'skipped' | 'failed' | 'unknown';
 
 export interface StepRecord {
   /** Position in the journal: the order in which steps first began. */

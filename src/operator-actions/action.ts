@@ -56,7 +56,7 @@ export interface ActionOption {
 export function defineAction<Params, Body, Result extends z.ZodType>(
   action: OperatorAction<Params, Body, Result>,
 ): OperatorAction {
-  return action as OperatorAction;
+  return action;
 }
 
 /** A field that has the right form but cannot be used. */

@@ -157,7 +157,7 @@ describe('Mailman 3', () => {
     const mails = await Promise.all(samples(prefix).map((mail) => parse({ raw: Buffer.from(mail) })));
     return mails
       .flatMap((mail) => releasesIn(readAnnouncement(mail, channel)))
-      .map(({ subject: _, also: __, ...facts }) => facts);
+      .map((release) => ({ ...release, subject: '', also: [] }));
   }
 
   it.each(['[a-m][0-9]', 'digest-mime', 'digest-plain'])('changes no release in %s', async (prefix) => {

@@ -70,7 +70,7 @@ describe('an update', () => {
 
   it('says in a dry run which files a bundle lacks, before it is unpacked', async () => {
     const site = await siteWith('incomplete');
-    const { path } = site.machine.deliver('2.4.0').delivered;
+    const { path } = site.machine.deliver('2.4.0').delivered!;
     writeFileSync(path, tgz({ name: 'release/SHA256SUMS', body: '' }));
 
     const { report } = await site.foresee({ release: '2.4.0' });

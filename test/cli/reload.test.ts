@@ -92,7 +92,7 @@ it('applies nothing if a job is broken', async () => {
 });
 
 it('applies nothing if the new port is taken', async () => {
-  const other = await startSmtp();
+  const other = await startSmtp({ disabledCommands: ['STARTTLS'] });
   configure({ listen: other.port });
 
   const ended = await site.nightshift('reload').finally(() => other.close());

@@ -30,7 +30,7 @@ windows:
 #  # Also posts them as JSON { id, subject, text, run, at }, with the id as Idempotency-Key. The URL may contain a token.
 #  #webhook: env:OPERATORS_WEBHOOK           # or https://…, or http://… on this machine
 #  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
-#  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs, like every `ca` below
+#  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs
 
 # A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
 # work that is due. Alert when it stops. Default: none.
@@ -244,7 +244,10 @@ jobs:
 #  upgrade-osism:                            # upgrades an OSISM cloud, or replaces the containers of some services
 #    armed: false
 #    window: nightly
-#    options: { commandMinutes: 60 }
+#    options: { commandMinutes: 60, customers: { to: [announce@example.org] }, noticeHours: 24 }
+#  scale-osism:                              # adds a compute node to that cloud, or drains and removes one
+#    armed: false
+#    window: nightly
 #  upgrade-backend-ai:                       # upgrades a Backend.AI cluster release by release; the cluster is down meanwhile
 #    armed: false
 #    window: nightly                         # must be as long as a major upgrade takes

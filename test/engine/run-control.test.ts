@@ -752,8 +752,7 @@ describe('a deadline that passes', () => {
         }, 300),
         block: jobOf((ctx) => ctx.step('work', { effect: 'read' }, () => busy.passed)),
       },
-      // With a lease that a busy machine does not lose.
-      { concurrency: 1, timings: { leaseMs: 6000, renewMs: 75, reconcileMs: 100, graceMs: 200 } },
+      { concurrency: 1 },
     );
     expect(await engine.work(await engine.create({ job: 'hold', ...CLI }))).toBe('waiting');
     const id = await engine.create({ job: 'want', ...CLI });
@@ -976,7 +975,7 @@ describe('a hand-over', () => {
         under.open();
         await new Promise<void>(() => {});
       });
-    const timings = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 100 };
+    const timings = { renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 100 };
     const { engine: leaving } = await testBed.engine({ try: jobOf(run) }, { timings });
     const staying = await engineFor(run);
     const id = await create(leaving);

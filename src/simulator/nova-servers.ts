@@ -1,6 +1,15 @@
 /** Nova's servers API, including its incomplete lists while a cell is down. */
 import { type Fields, isFields, type Route, type ServiceResponse } from './http.ts';
-import { askCells, type Call, crashed, needAdmin, page, refused, type SignedIn } from './nova-call.ts';
+import {
+  askCells,
+  type Call,
+  crashed,
+  needAdmin,
+  needCells,
+  page,
+  refused,
+  type SignedIn,
+} from './nova-call.ts';
 import {
   briefServer,
   serverLinks,
@@ -99,6 +108,8 @@ async function show(world: World, call: Call, id: string): Promise<ServiceRespon
   const fault = world.state.faults.cells[cell];
   if (fault === 'silent') await world.sleep(world.state.pace.cellMs);
   if (fault !== undefined && call.minor < 69) throw crashed('nova.exception.NovaException');
+  // Nova looks for the image's properties in the cell, even if that is down.
+  if (call.minor >= 98) await needCells(world, [cell]);
   const row =
     fault === undefined ? wholeServer(world, call, server) : wholeUnknownServer(world, call, server);
   return { status: 200, body: { server: row } };

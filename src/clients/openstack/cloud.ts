@@ -17,7 +17,7 @@ import { listBookings, listProvidersOf } from './placement.ts';
 import { confirmResize, requestColdMigration, startServer, stopServer } from './server-actions.ts';
 import {
   listServersNamed,
-  readServerRow,
+  openServerReader,
   requestDeletion,
   requestLiveMigration,
   requestServer,
@@ -35,6 +35,7 @@ const LONGEST_REASON = 255;
  */
 export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpRequest): Cloud {
   const session = openSession(settings, exchange);
+  const readRow = openServerReader(session);
   const readAttachments = openAttachments(session);
 
   return {
@@ -53,7 +54,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     },
 
     async server(id) {
-      const row = await readServerRow(session, id);
+      const row = await readRow(id);
       return row && toServer(row, (await readAttachments([row])).get(id));
     },
 

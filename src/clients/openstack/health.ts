@@ -19,16 +19,14 @@ const Service = z.discriminatedUnion('status', [
 
 /** Throws a retryable OpenStackError while a cell is silent. */
 export async function readHealth(session: Session): Promise<Health> {
-  const [{ services }, errors, agents] = await Promise.all([
-    session(
-      { service: 'compute', method: 'GET', path: '/os-services', everyCell: true },
-      z.object({ services: z.array(Service) }),
-    ),
-    listErrorServers(session),
-    listAgents(session),
-  ]);
+  const { services } = await session(
+    { service: 'compute', method: 'GET', path: '/os-services', everyCell: true },
+    z.object({ services: z.array(Service) }),
+  );
+  // Before the list of servers, which hangs in 2026.1 while a cell is silent.
   const silent = silentHosts(services);
   if (silent.length > 0) throw silentCell(silent);
+  const [errors, agents] = await Promise.all([listErrorServers(session), listAgents(session)]);
   const known = services.filter((service) => service.status !== 'UNKNOWN');
   // Neutron's agents are not disabled with a host, so ignore those on hosts whose compute service is disabled.
   const out = new Set(known.filter(({ status }) => status === 'disabled').map(({ host }) => host));

@@ -52,7 +52,12 @@ async function readWithoutCell(
   silent: readonly string[],
 ): Promise<Found> {
   const [servers, allocations] = await Promise.all([
-    listUnknownServers(session),
+    listUnknownServers(session).catch((error: unknown) => {
+      // In 2026.1 this list hangs for as long as the cell is silent.
+      throw error instanceof OpenStackError && error.status === undefined && error.retryable
+        ? silentCell(silent)
+        : error;
+    }),
     readAllocations(session, hypervisor),
   ]);
   // Nova omits these rows if other servers fill its first page.

@@ -32,6 +32,7 @@ const Row = z
     /** By network. */
     addresses: z.record(z.string(), z.array(z.object({ addr: z.string() }))).default({}),
     created: z.string().default(''),
+    'OS-SRV-USG:launched_at': z.string().nullish(),
     updated: z.string().default(''),
     /** Only for servers in ERROR. */
     fault: z.object({ message: z.string().default('') }).optional(),
@@ -105,11 +106,32 @@ export async function listUnknownServers(session: Session): Promise<Server[]> {
   return servers.filter((row) => row.status === 'UNKNOWN').map((row) => toServer(row));
 }
 
-/** Undefined if the server does not exist. */
-export async function readServerRow(session: Session, id: string): Promise<ServerRow | undefined> {
-  const call: Call = { ...everyServer, path: `/servers/${id}`, query: {} };
-  const answer = await unlessGone(session(call, z.object({ server: Row })));
-  return answer?.server;
+/** Undefined if the server does not exist. Has the pinned zone and the image's properties only with `aboutServers`. */
+export async function readServerRow(
+  session: Session,
+  id: string,
+  { aboutServers = false } = {},
+): Promise<ServerRow | undefined> {
+  const call: Call = { ...everyServer, path: `/servers/${id}`, query: {}, aboutServers };
+  return (await unlessGone(session(call, z.object({ server: Row }))))?.server;
+}
+
+/**
+ * Reads complete rows of single servers. With 2.98, Nova fails or hangs on a server whose cell is down, so this asks
+ * with the older microversion first. What the newer one adds is cached: it changes only with a rebuild or an unshelve.
+ */
+export function openServerReader(session: Session): (id: string) => Promise<ServerRow | undefined> {
+  const cache = new Map<string, Pick<ServerRow, 'image' | 'pinned_availability_zone'>>();
+  return async (id) => {
+    const row = await readServerRow(session, id);
+    if (row === undefined || row.status === 'UNKNOWN') return row;
+    const key = JSON.stringify([id, row.image, row['OS-SRV-USG:launched_at']]);
+    if (cache.has(key)) return { ...row, ...cache.get(key) };
+    const full = await readServerRow(session, id, { aboutServers: true });
+    if (full !== undefined && full.status !== 'UNKNOWN')
+      cache.set(key, { image: full.image, pinned_availability_zone: full.pinned_availability_zone });
+    return full;
+  };
 }
 
 /** Servers of all projects with exactly this name. */

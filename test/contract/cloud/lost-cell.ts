@@ -28,7 +28,31 @@ export function lostCellContract(open: () => Bench): void {
     bench.hv.map((name) => ({ binary: 'nova-compute', host: bench.hostOf(name), status: 'UNKNOWN' }));
   const sorted = (rows: { host: string }[]) => rows.toSorted((a, b) => a.host.localeCompare(b.host));
 
-  it('that does not respond shows its servers as UNKNOWN in the list of all servers, and in no filtered list', async () => {
+  it('that does not respond never makes a hypervisor look empty', () =>
+    bench.side.newestMinor > 100 ? expectHangingLists() : expectUnknownRows());
+
+  /** In 2026.1, lists of servers wait for the cell without a timeout. */
+  async function expectHangingLists(): Promise<void> {
+    const impatient = openStackCloud({ ...bench.side.settings, timing: { retryForMs: 0, listMs: 20_000 } });
+    const giveBack = await bench.side.loseCell('silent');
+    try {
+      await Promise.all([
+        expect(impatient.server(id)).resolves.toMatchObject({ status: 'UNKNOWN', hypervisor: '' }),
+        expect(impatient.occupancy(hv[1])).rejects.toMatchObject({
+          retryable: true,
+          silentHosts: expect.arrayContaining([bench.hostOf(hv[1])]),
+        }),
+      ]);
+    } finally {
+      await giveBack();
+    }
+    await bench.until(async () =>
+      expect((await bench.cloud.occupancy(hv[1])).servers).toMatchObject([{ id }]),
+    );
+  }
+
+  /** Its servers are UNKNOWN in the list of all servers, and in no filtered list. */
+  async function expectUnknownRows(): Promise<void> {
     const before = await bench.cloud.occupancy(hv[1]);
     const giveBack = await bench.side.loseCell('silent');
     const host = bench.hostOf(hv[1]);
@@ -70,7 +94,7 @@ export function lostCellContract(open: () => Bench): void {
     await bench.until(async () =>
       expect((await bench.cloud.occupancy(hv[1])).servers).toEqual(before.servers),
     );
-  });
+  }
 
   it('that refuses connections makes most calls fail at once', async () => {
     const { id: service } = await bench.cloud.service(hv[1]);

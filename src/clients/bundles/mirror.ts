@@ -144,7 +144,7 @@ async function checkProxiedHost(host: string, settings: MirrorSettings): Promise
 }
 
 /** Throws `LinkRefused` if the host has a private address that is not configured for it. */
-async function allowedAddresses(
+export async function allowedAddresses(
   host: string,
   { addresses: known, resolve = resolveBySystem }: MirrorSettings,
 ): Promise<{ address: string; family: number }[]> {

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { allowedAddresses } from '../../../src/clients/bundles/mirror.ts';
 import { isPublicAddress } from '../../../src/clients/bundles/public-address.ts';
 
 describe('an address', () => {
@@ -72,3 +73,14 @@ describe('an address', () => {
     );
   });
 });
+
+it.each(['10.0.0.1', '169.254.169.254', 'fd00::1'])(
+  'refuses a host with %s beside a public address',
+  async (address) => {
+    const resolve = async () => ['198.41.0.4', address];
+
+    await expect(allowedAddresses('downloads.test', { hosts: [], resolve })).rejects.toThrow(
+      `has the address ${address}`,
+    );
+  },
+);

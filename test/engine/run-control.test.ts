@@ -42,6 +42,11 @@ async function inState(engine: Engine, id: string, state: string): Promise<void>
   await eventually(`${id} to be ${state}`, async () => (await stateOf(engine, id)) === state);
 }
 
+/** Lets the time limit of a run pass now. A short limit could pass too early on a busy machine. */
+async function passDeadline(id: string): Promise<void> {
+  await redis.hset(`{nightshift}:run:${id}`, 'deadline', Date.now());
+}
+
 /** A step that signals when it begins, and continues when allowed. */
 function held(begun: () => void, go: Promise<void>) {
   return async () => {
@@ -749,10 +754,10 @@ describe('a deadline that passes', () => {
           } finally {
             await ctx.step('put back', { effect: 'idempotent' }, async () => void did.push('put back'));
           }
-        }, 300),
+        }, 3_600_000),
         block: jobOf((ctx) => ctx.step('work', { effect: 'read' }, () => busy.passed)),
       },
-      { concurrency: 1 },
+      { concurrency: 1, timings: { reconcileMs: 100, graceMs: 2000 } },
     );
     expect(await engine.work(await engine.create({ job: 'hold', ...CLI }))).toBe('waiting');
     const id = await engine.create({ job: 'want', ...CLI });
@@ -760,10 +765,11 @@ describe('a deadline that passes', () => {
     const blocking = await engine.create({ job: 'block', ...CLI });
     await engine.start();
     await inState(engine, blocking, 'running');
+    await passDeadline(id);
 
     await eventually('the grace to be over', async () => {
       const expiredAt = await redis.hget(`{nightshift}:run:${id}`, 'expiredAt');
-      return expiredAt !== null && Date.now() - Number(expiredAt) > 600;
+      return expiredAt !== null && Date.now() - Number(expiredAt) > 2400;
     });
     expect(await stateOf(engine, id)).toBe('queued');
     busy.open();
@@ -783,12 +789,13 @@ describe('a deadline that passes', () => {
       } finally {
         await ctx.step('put back', { effect: 'idempotent' }, async () => void did.push('put back'));
       }
-    }, 300);
-    const { engine } = await testBed.engine({ hold, want });
+    }, 3_600_000);
+    const { engine } = await testBed.engine({ hold, want }, { timings: { reconcileMs: 100 } });
     expect(await engine.work(await engine.create({ job: 'hold', ...CLI }))).toBe('needs-decision');
     const id = await engine.create({ job: 'want', ...CLI });
     expect(await engine.work(id)).toBe('waiting');
 
+    await passDeadline(id);
     await engine.start();
 
     await inState(engine, id, 'failed');

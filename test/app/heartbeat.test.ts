@@ -99,7 +99,7 @@ describe('the heartbeat', () => {
   });
 
   it('stops while Redis does not respond, and logs that once', async () => {
-    const engine = await daemon();
+    const engine = await daemon({ timings: { leaseMs: 3000, reconcileMs: 100 } });
     await engine.start();
     await beats();
     process.kill(privatePid(testBed.stateDir), 'SIGSTOP');
@@ -112,7 +112,7 @@ describe('the heartbeat', () => {
     await beats();
 
     expect(said()).toEqual([
-      'warn the heartbeat failed {"why":"the open runs have not been checked for 1.3 s: Redis is down, or this daemon is stuck"}',
+      'warn the heartbeat failed {"why":"the open runs have not been checked for 4 s: Redis is down, or this daemon is stuck"}',
       'info the heartbeat works again {}',
     ]);
   });
@@ -136,12 +136,12 @@ describe('the heartbeat', () => {
     await engine.start();
     await beats();
     const redis = testBed.redis.connect();
-    await redis.zadd('{nightshift}:open', Date.now() - 120_000, run);
+    await redis.zadd('{nightshift}:open', Date.now() - 240_000, run);
     await eventually('it to stop', async () => said().length > 0);
     redis.disconnect();
 
     expect(said()).toEqual([
-      expect.stringContaining(`${run} has been waiting for a worker for 12`) as string,
+      expect.stringContaining(`${run} has been waiting for a worker for 24`) as string,
     ]);
   });
 

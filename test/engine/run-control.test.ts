@@ -608,14 +608,16 @@ describe('a deadline', () => {
       async (ctx) => {
         const options = { effect: 'idempotent', disruptive: true } as const;
         try {
-          await ctx.step('migrate', options, ({ revoked }) => until(revoked));
+          await ctx.step('migrate', options, ({ revoked }) =>
+            Promise.all([until(revoked), passDeadline(ctx.runId)]).then(() => {}),
+          );
         } finally {
           const next = ctx.step('next', options, async () => void did.push('next'));
           await next.catch((error: Error) => did.push(error.name));
           await ctx.step('put back', { effect: 'idempotent' }, async () => void did.push('put back'));
         }
       },
-      { timeoutMs: 150 },
+      { timeoutMs: 3_600_000 },
     );
     const id = await create(engine);
 
@@ -631,10 +633,11 @@ describe('a deadline', () => {
         under.open();
         await new Promise<void>(() => {});
       });
-    const owner = await engineFor(run, { timeoutMs: 100 });
+    const owner = await engineFor(run, { timeoutMs: 3_600_000 });
     const id = await create(owner);
     const working = owner.work(id);
     await under.passed;
+    await passDeadline(id);
     const other = await engineFor(run);
     await other.start();
 

@@ -12,9 +12,9 @@ export default defineJob({
   async run(ctx) {
     // Two runs that evaluate the same rows would overwrite each other's results.
     await ctx.lease('patch notices', 'evaluates servers and mails their owners');
-    const sights = createPollCache(ctx);
-    const evaluated = await evaluateServers(ctx, sights);
-    const notified = await notifyOwners(ctx, sights, evaluated);
+    const polls = createPollCache(ctx);
+    const evaluated = await evaluateServers(ctx, polls);
+    const notified = await notifyOwners(ctx, polls, evaluated);
     await reportCompliance(ctx, evaluated, notified);
     const { servers, open } = evaluated;
     return { servers, open, sent: notified.sent.length, held: notified.outlook.held };

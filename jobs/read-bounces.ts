@@ -35,7 +35,7 @@ export default defineJob({
     // What was learnt before the mailbox failed is still reported.
     const read = await tryStep(async () => bounces && readBounces(ctx, bounces, learnt));
     const lesson = mergeMarkingResults(lessons);
-    await tellOperators(ctx, lesson);
+    await notifyOperators(ctx, lesson);
     for (const { address, state, why, since } of lesson.marked)
       ctx.note({ subject: `address ${address}`, verdict: state, why, since });
     ctx.report(describeMarkingResult(lesson));
@@ -56,7 +56,7 @@ function bouncesOf(ctx: Ctx): BouncesToRead | undefined {
 }
 
 /** Mails operators once about each marked address, even if the run fails afterwards. */
-async function tellOperators(ctx: Ctx, { marked }: MarkingResult): Promise<void> {
+async function notifyOperators(ctx: Ctx, { marked }: MarkingResult): Promise<void> {
   if (marked.length === 0 || ctx.operators.length === 0) return;
   await ctx.step('tell operators', { effect: 'read' }, (scope) => {
     const when = { now: scope.now(), zone: ctx.zone ?? 'UTC' };

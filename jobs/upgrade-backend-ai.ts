@@ -5,7 +5,12 @@
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { defineJob } from '../src/context.ts';
-import { COMPONENTS, type Component, releaseOf, type Session } from '../src/features/updates/backend-ai.ts';
+import {
+  type BackendAiComponent,
+  COMPONENTS,
+  type ComputeSession,
+  releaseOf,
+} from '../src/features/updates/backend-ai.ts';
 import type { MigrationPlan } from '../src/features/updates/backend-ai-entries.ts';
 import type { PathForecast } from '../src/features/updates/backend-ai-forecast.ts';
 import { describeUpgrades } from '../src/features/updates/backend-ai-words.ts';
@@ -22,7 +27,7 @@ import { upgradeThroughReleases } from '../src/features/updates/steps/upgrade-th
 import { type Hop, planUpgradePath } from '../src/features/updates/upgrade-path.ts';
 
 const NonEmptyList = z.array(z.string().min(1)).min(1);
-const ComponentName = z.enum(Object.keys(COMPONENTS) as Component[]);
+const ComponentName = z.enum(Object.keys(COMPONENTS) as BackendAiComponent[]);
 /** It appears in reports and in the host's process list. */
 const HealthUrl = z
   .string()
@@ -110,7 +115,7 @@ const Options = z.strictObject({
 });
 
 type Inspection = {
-  readonly sessions: readonly Session[];
+  readonly sessions: readonly ComputeSession[];
   readonly wasFrozen: boolean;
   /** These two are absent in the journals of older releases of Nightshift. */
   readonly entries?: MigrationPlan;

@@ -74,7 +74,7 @@ const MIGRATION_LEFT =
   'RabbitMQ: `osism migrate rabbitmq3to4 list` shows the classic queues that are left. Once nothing uses them, remove them with its commands `delete` and `delete-exchanges`.';
 /** Table of the latest upgrade of each manager. */
 const UPGRADES = 'osism-upgrades';
-type Upgrade = { readonly run: string; readonly isDone: boolean };
+type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 
 export default defineJob({
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
@@ -102,7 +102,8 @@ export default defineJob({
       });
     const done = await withNotice(ctx, effects, () => runPlan(ctx, plan));
     const versions = await ctx.step('versions', { effect: 'read' }, async ({ signal, table }) => {
-      if (isUpgrade) table(UPGRADES).set(manager, { run: ctx.runId, isDone: true } satisfies Upgrade);
+      if (isUpgrade)
+        table(UPGRADES).set(manager, { run: ctx.runId, isDone: true } satisfies OsismUpgradeRecord);
       return (await new ManagerQuery(ctx, manager, signal).versions()).map((version) => `now     ${version}`);
     });
     ctx.report({
@@ -122,19 +123,19 @@ export default defineJob({
  */
 async function wasUpgradedMeanwhile(ctx: Ctx, manager: string): Promise<boolean> {
   const known = await ctx.step('last upgrade', { effect: 'read' }, async ({ table, hasEnded }) => {
-    const last = await table(UPGRADES).get<Upgrade>(manager);
+    const last = await table(UPGRADES).get<OsismUpgradeRecord>(manager);
     return last !== undefined && (await hasEnded(last.run)) ? last.run : null;
   });
   await ctx.lease(`upgrade of ${manager}`, 'upgrades the cloud');
   return ctx.step('last upgrade since', { effect: 'read' }, async ({ table, resumed }) => {
-    const last = await table(UPGRADES).get<Upgrade>(manager);
+    const last = await table(UPGRADES).get<OsismUpgradeRecord>(manager);
     const isOther = last !== undefined && last.run !== known;
     if (isOther && last.isDone) return true;
     if (isOther && !resumed)
       throw new PermanentError(
         `nothing was started: the upgrade that this run waited for stopped before its end; \`nightshift show ${last.run}\` says how to continue it`,
       );
-    table(UPGRADES).set(manager, { run: ctx.runId, isDone: false } satisfies Upgrade);
+    table(UPGRADES).set(manager, { run: ctx.runId, isDone: false } satisfies OsismUpgradeRecord);
     return false;
   });
 }

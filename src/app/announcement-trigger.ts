@@ -14,10 +14,10 @@ export interface AnnouncementTriggerOptions {
   /** Starts a run of that job. Idempotent per `after`, the id of the latest run: several daemons together start one. */
   readonly start: (why: { readonly source: string; readonly after: string }) => Promise<void>;
   readonly log: Log;
-  readonly pace?: Pace;
+  readonly pace?: TriggerTimings;
 }
 
-interface Pace {
+interface TriggerTimings {
   /** How long to wait for more mails before starting a run. */
   readonly gatherMs: number;
   /** How often to check whether an open run has ended. */
@@ -26,7 +26,7 @@ interface Pace {
   readonly pauseMs: number;
 }
 
-const PACE: Pace = { gatherMs: 300, lookMs: 2000, pauseMs: 30_000 };
+const PACE: TriggerTimings = { gatherMs: 300, lookMs: 2000, pauseMs: 30_000 };
 
 export interface AnnouncementTrigger {
   /** For the engine; the first execution starts watching. */

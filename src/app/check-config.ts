@@ -1,7 +1,7 @@
 /** Reads and validates the configuration together with all available jobs. */
 import { JobFilesError } from '../config/job-files.ts';
 import { type Config, type ConfigOptions, readConfig } from '../config/read-config.ts';
-import type { Site } from '../config/schema.ts';
+import type { SchemaContext } from '../config/schema.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 
 /** Reads and checks the configuration without starting anything. Throws `ConfigError` with all errors. */
@@ -25,7 +25,7 @@ function jobsByName(registry: Awaited<ReturnType<typeof ownJobs>>) {
 }
 
 /** All available jobs. Jobs of the site that cannot be loaded are included by name. */
-export async function availableJobs(jobsDir: string | undefined): Promise<Site['jobs']> {
+export async function availableJobs(jobsDir: string | undefined): Promise<SchemaContext['jobs']> {
   const ours = jobsByName(await ownJobs());
   try {
     return { ...ours, ...(jobsDir !== undefined && jobsByName(await siteJobs(jobsDir))) };

@@ -14,7 +14,7 @@ import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
 import type { Clients } from '../context.ts';
-import type { Deliver, OutgoingMail, Pace } from '../engine/outbox.ts';
+import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import type { PatchFeed } from '../features/patching/patch-feed.ts';
@@ -244,7 +244,7 @@ export function mailHostOf({ mail }: Config): string {
 }
 
 /** How fast mails may be sent. */
-export function mailPaceOf({ mail }: Config): Pace {
+export function mailPaceOf({ mail }: Config): MailRate {
   const perMinute = mail !== undefined && 'smtp' in mail ? mail.maxPerMinute : undefined;
   return { atOnce: mail?.connections ?? 1, ...(perMinute && { perMinute }) };
 }

@@ -4,7 +4,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, statSync, writeFileSync } 
 import { homedir, userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { readClouds } from '../clients/openstack/clouds-yaml.ts';
-import { Faults } from '../clients/openstack/faults.ts';
+import { SettingFaults } from '../clients/openstack/faults.ts';
 import { generateKeyPair } from '../clients/ssh-keygen.ts';
 import { messageOf } from '../common/errors.ts';
 import { formatList } from '../common/format.ts';
@@ -107,11 +107,11 @@ function localZone(): string {
 
 /** The cloud that the `openstack` client would use here. Never guesses between several. */
 function chooseCloud(wanted: string | undefined, service: Service): Starter['cloud'] {
-  const surroundings = service ? { env: {}, cwd: SYSTEM_STATE, home: SYSTEM_STATE } : cloudChoiceOf();
+  const environment = service ? { env: {}, cwd: SYSTEM_STATE, home: SYSTEM_STATE } : cloudChoiceOf();
   const named = wanted ?? (process.env.OS_CLOUD || undefined);
   if (named === undefined && !service && process.env.OS_AUTH_URL) return undefined;
-  const faults = new Faults();
-  const found = readClouds(surroundings, faults);
+  const faults = new SettingFaults();
+  const found = readClouds(environment, faults);
   if (faults.lines.length > 0) throw new UserError(faults.lines.join('\n'));
   if (found === undefined) {
     if (named === undefined) return undefined;

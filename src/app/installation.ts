@@ -21,7 +21,7 @@ import {
   type SourceCursor,
 } from '../features/releases/announcement-source.ts';
 import { startRun } from '../operator-actions/start-run.ts';
-import { restoreYamlJob } from '../yaml-jobs/runbook.ts';
+import { restoreYamlJob } from '../yaml-jobs/yaml-job.ts';
 import { startOnNewMail } from './announcement-trigger.ts';
 import { checkConfig } from './check-config.ts';
 import { mailHostOf, mailPaceOf, openClients, operatorsOf } from './clients.ts';

@@ -10,7 +10,7 @@ import { JobFilesError } from '../config/job-files.ts';
 import type { Clients } from '../context.ts';
 import { JobsNotLoaded, loadJobs, type RegisteredJob, type Registry } from '../engine/registry.ts';
 import { siteModuleUrl } from '../engine/site-modules.ts';
-import { readYamlJob } from '../yaml-jobs/runbook.ts';
+import { readYamlJob } from '../yaml-jobs/yaml-job.ts';
 
 const OURS = fileURLToPath(new URL('../../jobs/', import.meta.url));
 

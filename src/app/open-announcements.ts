@@ -17,8 +17,8 @@ import { signInOf } from './open-feed.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
-type Settings = NonNullable<Config['announcements']>;
-type SourceSettings = Settings['sources'][string];
+type AnnouncementSettings = NonNullable<Config['announcements']>;
+type SourceSettings = AnnouncementSettings['sources'][string];
 
 /** Dependencies on the installation. */
 export interface AnnouncementContext {
@@ -62,7 +62,7 @@ export function openAnnouncements(
 
 function announcementsOf(
   installation: AnnouncementContext,
-  settings: Settings,
+  settings: AnnouncementSettings,
   channel: () => Promise<Channel>,
 ): Announcements {
   const reading = once(async () => {
@@ -136,7 +136,7 @@ async function openSource(
 
 function bundlesOf(
   { config, onClose }: AnnouncementContext,
-  { bundles: { deliver } }: Settings,
+  { bundles: { deliver } }: AnnouncementSettings,
   channel: () => Promise<Channel>,
 ): Bundles {
   const opened = once(async () => {
@@ -172,13 +172,13 @@ export async function storeOf({ stateDir, announcements }: Config): Promise<Omit
   };
 }
 
-async function mirrorsOf({ addresses, ca }: Settings['mirrors']) {
+async function mirrorsOf({ addresses, ca }: AnnouncementSettings['mirrors']) {
   return { addresses, ...(ca !== undefined && { ca: await readFile(ca, 'utf8') }) };
 }
 
 /** Missing SSH settings are an error only on delivery, so bundles are still fetched and verified. */
 async function deliveryTo(
-  { host, dir }: NonNullable<Settings['bundles']['deliver']>,
+  { host, dir }: NonNullable<AnnouncementSettings['bundles']['deliver']>,
   { ssh }: Config,
 ): Promise<Delivery> {
   const { sftpDelivery } = await import('../clients/bundles/sftp-delivery.ts');
@@ -192,7 +192,7 @@ async function deliveryTo(
 
 function siteOf(
   { config: { timezone } }: AnnouncementContext,
-  { matrix = SHIPPED_MATRIX, inventory, bundles, mirrors, remind, preReleases }: Settings,
+  { matrix = SHIPPED_MATRIX, inventory, bundles, mirrors, remind, preReleases }: AnnouncementSettings,
   channel: () => Promise<Channel>,
 ): ReleaseSite {
   const every = parseRemind(remind);

@@ -7,7 +7,7 @@ import { type GlobalOptions, terminalFor } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { announcementForPrograms, renderAnnouncement } from './render-announcement.ts';
 
-interface ReadOptions {
+interface AnnouncementFlags {
   readonly channel?: string;
   readonly notes?: string;
   readonly dns?: string;
@@ -31,14 +31,14 @@ export function registerAnnouncementCommand(program: Command): void {
     .option('--notes <place>', 'release notes as a file, or a folder that mirrors their URL path')
     .option('--dns <file>', 'read DKIM keys from this JSON file ({ name: text }) instead of DNS')
     .option('--query', 'show links with their query string, which may contain a secret')
-    .action(async (file: string, options: ReadOptions, self: Command) => {
+    .action(async (file: string, options: AnnouncementFlags, self: Command) => {
       process.exitCode = await read(file, options, self.optsWithGlobals<GlobalOptions>());
     });
 }
 
 async function read(
   file: string,
-  { query, ...sources }: ReadOptions,
+  { query, ...sources }: AnnouncementFlags,
   common: GlobalOptions,
 ): Promise<number> {
   const { announcements } = await checkConfig(common.config);

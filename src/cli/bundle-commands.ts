@@ -26,7 +26,7 @@ interface EvidenceOptions {
   readonly key?: readonly string[];
 }
 
-interface FetchOptions extends EvidenceOptions {
+interface FetchFlags extends EvidenceOptions {
   readonly into?: string;
   readonly host?: readonly string[];
   readonly address?: string;
@@ -63,7 +63,7 @@ export function registerBundleCommands(program: Command): void {
       .option('--host <host>', 'allow this host in addition to those of the channel; repeatable', append)
       .option('--address <address>', 'connect to this address instead, for an internal mirror')
       .option('--ca <file>', 'trust these CA certificates in addition to the public ones'),
-  ).action(async (url: string, options: FetchOptions, self: Command) => {
+  ).action(async (url: string, options: FetchFlags, self: Command) => {
     process.exitCode = await fetchOne(url, options, self.optsWithGlobals<GlobalOptions>());
   });
   withEvidence(
@@ -108,7 +108,7 @@ function withEvidence(command: Command): Command {
 }
 
 /** What a command prints once its progress bar is gone, and its exit code. */
-interface Outcome {
+interface BundleOutput {
   readonly lines: readonly string[];
   readonly value: unknown;
   readonly code: number;
@@ -117,9 +117,9 @@ interface Outcome {
 type Task = (watch: {
   readonly progress: (done: number, total: number | undefined) => void;
   readonly signal: AbortSignal;
-}) => Promise<Outcome>;
+}) => Promise<BundleOutput>;
 
-async function fetchOne(url: string, options: FetchOptions, common: GlobalOptions): Promise<number> {
+async function fetchOne(url: string, options: FetchFlags, common: GlobalOptions): Promise<number> {
   const { key: keys = [], host: hosts = [], sha256, sums, channel, into, address, ca } = options;
   const request: BundleFetchRequest = { url, keys, hosts, sha256, sums, channel, into, address, ca };
   const config = await checkConfig(common.config);

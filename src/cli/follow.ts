@@ -19,7 +19,7 @@ export interface RunObserver {
   update(run: RunRecord, doing: readonly string[]): void;
 }
 
-export interface FollowOptions {
+export interface FollowRunOptions {
   readonly listener: RunObserver;
   /** First byte of the log to read; default: the whole log. */
   readonly from?: number;
@@ -32,7 +32,7 @@ export interface FollowOptions {
 export async function followRun(
   engine: Engine,
   id: string,
-  { listener, from = 0, until, signal }: FollowOptions,
+  { listener, from = 0, until, signal }: FollowRunOptions,
 ): Promise<RunRecord> {
   const decoder = new TextDecoder();
   let next = from;

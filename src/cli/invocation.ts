@@ -4,9 +4,9 @@ import { findConfigFile } from '../config/config-file.ts';
 
 /** ` -c FILE`, or nothing if the file is the one that is found anyway. */
 export function configFlag(path: string | undefined): string {
-  const surroundings = { env: process.env, cwd: process.cwd() };
-  const file = findConfigFile(path, surroundings);
-  return file === undefined || file === findConfigFile(undefined, surroundings)
+  const environment = { env: process.env, cwd: process.cwd() };
+  const file = findConfigFile(path, environment);
+  return file === undefined || file === findConfigFile(undefined, environment)
     ? ''
     : ` -c ${asTyped([file])}`;
 }

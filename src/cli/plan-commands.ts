@@ -13,13 +13,13 @@ import { interruptSignal } from './exit-handling.ts';
 import { renderCheck, renderPlan } from './render-plan.ts';
 
 /** Limits for the waves of a plan, in both commands. */
-interface Limits {
+interface LimitFlags {
   readonly maxMoves?: number;
   readonly parallel?: number;
   readonly perHypervisor?: number;
 }
 
-interface DefragmentOptions extends Limits {
+interface DefragmentFlags extends LimitFlags {
   readonly fleet: string;
   readonly seconds: number;
   readonly seed: number;
@@ -60,7 +60,7 @@ export function registerPlanCommands(program: Command): void {
       'max',
     )
     .option('--out <file>', 'write the plan to this file; compressed if it ends in .gz')
-    .action(async (options: DefragmentOptions, self: Command) => {
+    .action(async (options: DefragmentFlags, self: Command) => {
       process.exitCode = await defragment(options, self.optsWithGlobals<GlobalOptions>());
     });
   withLimits(
@@ -73,12 +73,12 @@ export function registerPlanCommands(program: Command): void {
       )
       .requiredOption('--fleet <file>', 'fleet file')
       .requiredOption('--plan <file>', 'plan file'),
-  ).action(async (options: Limits & { fleet: string; plan: string }, self: Command) => {
+  ).action(async (options: LimitFlags & { fleet: string; plan: string }, self: Command) => {
     process.exitCode = await check(options, self.optsWithGlobals<GlobalOptions>());
   });
 }
 
-function withLimits(command: Command, defaults: Omit<Limits, 'maxMoves'> = {}): Command {
+function withLimits(command: Command, defaults: Omit<LimitFlags, 'maxMoves'> = {}): Command {
   const { parallel, perHypervisor } = defaults;
   return command
     .option('--max-moves <n>', 'maximum number of migrations (default: no limit)', parseCount)
@@ -91,7 +91,7 @@ function withLimits(command: Command, defaults: Omit<Limits, 'maxMoves'> = {}): 
     );
 }
 
-async function defragment(options: DefragmentOptions, common: GlobalOptions): Promise<number> {
+async function defragment(options: DefragmentFlags, common: GlobalOptions): Promise<number> {
   const terminal = terminalFor(common);
   const fleet = await readFleet(options.fleet);
   const { wanted, seed, seconds, out } = options;
@@ -116,7 +116,7 @@ async function defragment(options: DefragmentOptions, common: GlobalOptions): Pr
 }
 
 async function check(
-  options: Limits & { readonly fleet: string; readonly plan: string },
+  options: LimitFlags & { readonly fleet: string; readonly plan: string },
   common: GlobalOptions,
 ): Promise<number> {
   const terminal = terminalFor(common);
@@ -134,7 +134,7 @@ async function readFleet(path: string): Promise<FleetFile> {
   return withoutResting(parseFleet(await readDataFile(path), path));
 }
 
-function limitsOf({ maxMoves = Infinity, parallel = Infinity, perHypervisor = Infinity }: Limits) {
+function limitsOf({ maxMoves = Infinity, parallel = Infinity, perHypervisor = Infinity }: LimitFlags) {
   return { maxMoves, parallel, outPerHypervisor: perHypervisor, inPerHypervisor: 2 * perHypervisor };
 }
 

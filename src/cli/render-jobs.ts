@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type Armed, formatArmed } from '../common/dry-run.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
-import type { Health } from '../engine/alerts.ts';
+import type { JobHealth } from '../engine/alerts.ts';
 import { formatFailing } from '../operator-actions/describe-runs.ts';
 import { renderFacts, type View } from './render-runs.ts';
 import { renderRows, truncate } from './table.ts';
@@ -13,7 +13,7 @@ export interface JobRow {
   readonly armed: Armed;
   readonly schedule?: string | undefined;
   readonly window?: string | undefined;
-  readonly health?: Health | undefined;
+  readonly health?: JobHealth | undefined;
 }
 
 /** An option of a job. */

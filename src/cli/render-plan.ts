@@ -3,7 +3,7 @@
 import { formatCount } from '../common/format.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 import type { DefragmentPlan } from '../features/defragment/defragment-plan.ts';
-import type { Limits } from '../features/defragment/move-order.ts';
+import type { ConcurrencyLimits } from '../features/defragment/move-order.ts';
 import type { PlanCheck, Violation } from '../features/defragment/plan-check.ts';
 import { describeDefragmentation } from '../features/defragment/plan-report.ts';
 import type { FleetFile } from '../features/fleet/fleet-file.ts';
@@ -17,7 +17,7 @@ const MAX_VIOLATIONS = 20;
 export function renderPlan(
   fleet: FleetFile,
   plan: DefragmentPlan,
-  { limits, width }: { readonly limits: Limits; readonly width: number },
+  { limits, width }: { readonly limits: ConcurrencyLimits; readonly width: number },
 ): string[] {
   const { headline, facts, emptied, held } = describeDefragmentation(fleet, plan, limits);
   const more = emptied.more === 0 ? [] : [`and ${emptied.more} more`];

@@ -46,7 +46,7 @@ export function registerReportCommands(program: Command): void {
       .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptions);
     for (const { name, value, about } of flags) command.option(`--${name} <${value}>`, about);
     command.action(
-      withInstallation((context: CommandContext, given: Given) => report(context, shortcut, given)),
+      withInstallation((context: CommandContext, given: ReportFlags) => report(context, shortcut, given)),
     );
   }
 }
@@ -56,10 +56,14 @@ function groupOf(program: Command, { words: [name], summary, description }: Shor
   return existing ?? program.command(name).summary(summary).description(description);
 }
 
-type Given = { readonly option?: RawOptions } & Readonly<Record<string, unknown>>;
+type ReportFlags = { readonly option?: RawOptions } & Readonly<Record<string, unknown>>;
 
 /** Like `run` without `--go`, but does not mention the dry run. */
-async function report(context: CommandContext, { job, flags }: Shortcut, given: Given): Promise<number> {
+async function report(
+  context: CommandContext,
+  { job, flags }: Shortcut,
+  given: ReportFlags,
+): Promise<number> {
   const { installation, engine } = context;
   const typed = Object.fromEntries(
     flags.flatMap(({ name }) => (typeof given[name] === 'string' ? [[name, [given[name]]]] : [])),

@@ -7,7 +7,10 @@ import { RefusedError } from '../engine/errors.ts';
 const MAX_MATCHES = 5;
 
 /** Finds a run by its id or any unambiguous prefix. */
-export async function findRun(engine: Pick<Engine, 'runs' | 'sayNone'>, prefix: string): Promise<string> {
+export async function findRun(
+  engine: Pick<Engine, 'runs' | 'describeMissingRun'>,
+  prefix: string,
+): Promise<string> {
   const { runs } = engine;
   const found = await runs.find(prefix);
   if (found !== undefined) return found;
@@ -17,7 +20,7 @@ export async function findRun(engine: Pick<Engine, 'runs' | 'sayNone'>, prefix: 
   throw new RefusedError(
     several.length > 1
       ? `several runs begin with ${prefix}: ${formatList(several, MAX_MATCHES)}`
-      : `${engine.sayNone(prefix)}; to list all runs: nightshift runs`,
+      : `${engine.describeMissingRun(prefix)}; to list all runs: nightshift runs`,
   );
 }
 

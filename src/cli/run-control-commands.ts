@@ -13,7 +13,7 @@ import { parseValue } from './job-options.ts';
 import { findRun } from './resolve-name.ts';
 
 /** Options of these commands; `step` and `happened` are mandatory for `decide`. */
-interface ControlOptions {
+interface ControlFlags {
   readonly reason: string;
   readonly step?: string;
   readonly happened?: 'yes' | 'no' | 'failed';
@@ -21,7 +21,7 @@ interface ControlOptions {
 }
 
 /** Changes the run and resolves with a sentence that says what was changed. */
-type ControlAction = (context: RedisContext, run: string, options: ControlOptions) => Promise<string>;
+type ControlAction = (context: RedisContext, run: string, options: ControlFlags) => Promise<string>;
 
 export function registerRunControlCommands(program: Command): void {
   addControlCommand(program, 'decide', decide)
@@ -67,7 +67,7 @@ function addControlCommand(program: Command, name: string, act: ControlAction): 
     .command(`${name} <run>`)
     .option('--reason <text>', 'recorded in the audit log', 'no reason given')
     .action(
-      withRedis('changes', async (context, prefix: string, options: ControlOptions) => {
+      withRedis('changes', async (context, prefix: string, options: ControlFlags) => {
         const { engine, terminal } = context;
         const run = await findRun(engine, prefix);
         const said = await act(context, run, options);

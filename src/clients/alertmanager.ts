@@ -25,14 +25,14 @@ const Silences = z.array(
     status: z.object({ state: z.enum(['active', 'pending', 'expired']) }),
   }),
 );
-type Silence = z.output<typeof Silences>[number];
+type ListedSilence = z.output<typeof Silences>[number];
 
 /** Sends no request before the first call. */
 export function openAlertmanager(settings: JsonApiSettings): Alertmanager {
   const request = openJsonApi('Alertmanager', settings);
 
   /** `createdBy` holds the mark, which neither people nor other runs use. */
-  async function unexpired(mark: string): Promise<Silence[]> {
+  async function unexpired(mark: string): Promise<ListedSilence[]> {
     const all = await request({ method: 'GET', path: '/api/v2/silences', answer: Silences });
     return all.filter(({ createdBy, status }) => createdBy === mark && status.state !== 'expired');
   }
@@ -95,14 +95,14 @@ export function openAlertmanager(settings: JsonApiSettings): Alertmanager {
   }
 }
 
-function toMatchers(matchers: Matchers): Silence['matchers'] {
+function toMatchers(matchers: Matchers): ListedSilence['matchers'] {
   return sorted(
     Object.entries(matchers).map(([name, value]) => ({ name, value, isRegex: true, isEqual: true })),
   );
 }
 
 /** Alertmanager does not keep the order of matchers. */
-function sorted(matchers: Silence['matchers']): Silence['matchers'] {
+function sorted(matchers: ListedSilence['matchers']): ListedSilence['matchers'] {
   return matchers
     .map(({ name, value, isRegex, isEqual }) => ({ name, value, isRegex, isEqual }))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -1,6 +1,6 @@
 /** Client for resources of a Kubernetes cluster. Implements the `Kubernetes` port. */
 import { z } from 'zod';
-import type { Kind, Kubernetes } from '../common/kubernetes.ts';
+import type { Kubernetes, ResourceKind } from '../common/kubernetes.ts';
 import { HttpError } from './http/error.ts';
 import { type JsonApiSettings, openJsonApi } from './http/json-api.ts';
 
@@ -13,7 +13,7 @@ const List = z.object({ items: z.array(z.unknown()) });
 /** Sends no request before the first call. */
 export function openKubernetes({ namespace, ...settings }: KubernetesSettings): Kubernetes {
   const request = openJsonApi('Kubernetes', settings);
-  const pathOf = ({ group, version, plural }: Kind): string =>
+  const pathOf = ({ group, version, plural }: ResourceKind): string =>
     `/apis/${group}/${version}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
 
   return {

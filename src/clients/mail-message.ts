@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import addressparser from 'nodemailer/lib/addressparser';
 import MailComposer from 'nodemailer/lib/mail-composer';
 
-export interface OutgoingMail {
+export interface MailMessage {
   /** With or without angle brackets. Identifies a mail that is delivered twice. */
   readonly messageId: string;
   /** Default: the sender of the transport. */
@@ -33,7 +33,7 @@ export interface MailTransport {
    *
    * @throws MailError
    */
-  send(mail: OutgoingMail, done?: readonly string[]): Promise<void>;
+  send(mail: MailMessage, done?: readonly string[]): Promise<void>;
   /** Connects to the relay and logs in, without sending. Absent if there is no relay. Errors have nodemailer's `code`. */
   verify?(): Promise<void>;
   /** Aborts mails that are being sent. */
@@ -98,7 +98,7 @@ const CONTROL = /\p{Cc}/u;
  * @throws MailError, not retryable, that lists all faults.
  */
 export async function composeMail(
-  mail: OutgoingMail,
+  mail: MailMessage,
   { from: sender, listId }: MailHeaders,
 ): Promise<ComposedMail> {
   const from = mail.from ?? sender;
@@ -136,7 +136,7 @@ function withCrLf(text: string): string {
   return text.replaceAll(/\r?\n/g, '\r\n');
 }
 
-function faultsOf(mail: OutgoingMail & { from: string }): string[] {
+function faultsOf(mail: MailMessage & { from: string }): string[] {
   const headers = Object.entries(mail.headers ?? {});
   return [
     ...(/^(<[^\s<>@]+@[^\s<>@]+>|[^\s<>@]+@[^\s<>@]+)$/.test(mail.messageId)

@@ -21,7 +21,7 @@ import {
 import { secureContextOf } from './tls.ts';
 
 export { mailFolder } from './mail-folder.ts';
-export type { MailTransport, OutgoingMail } from './mail-message.ts';
+export type { MailMessage, MailTransport } from './mail-message.ts';
 
 export interface SmtpSettings extends MailHeaders {
   /** `smtps://host[:465]`, or `smtp://host[:25]` with STARTTLS. Without user and password. */

@@ -52,7 +52,7 @@ class MailboxError extends Error {
 
 /** @throws MailboxError if the settings are invalid. */
 export function imapMailbox(settings: MailboxSettings): Mailbox {
-  const connection = new Connection(settings);
+  const connection = new ImapConnection(settings);
   const { folder = 'INBOX', pollMs = POLL_MS, pauses = PAUSES } = settings;
 
   /** Opens the folder, runs `work`, and turns all errors into `MailboxError`. */
@@ -141,7 +141,7 @@ async function listen(client: ImapFlow, watcher: MailboxWatcher, pollMs: number)
 }
 
 /** Connects and logs in. After a refused login, waits for the backoff or a new password before the next try. */
-class Connection {
+class ImapConnection {
   readonly #settings: MailboxSettings;
   readonly #at: string;
   readonly #login: Backoff;

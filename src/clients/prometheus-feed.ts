@@ -5,7 +5,13 @@ import { quoteValue } from '../common/validation-messages.ts';
 import type { PatchFeed, Poll, ReportedHost } from '../features/patching/patch-feed.ts';
 import { HttpError } from './http/error.ts';
 import { type CallApi, type JsonApiSettings, openJsonApi } from './http/json-api.ts';
-import { type Machine, type MachineLabels, MOST_UPDATES, machinesOf, Series } from './prometheus-machines.ts';
+import {
+  type MachineLabels,
+  MOST_UPDATES,
+  machinesOf,
+  type ScrapedMachine,
+  Series,
+} from './prometheus-machines.ts';
 
 export interface PrometheusFeedSettings extends JsonApiSettings, MachineLabels {
   /** Selects the machines among the targets: label → regular expression for the whole value. */
@@ -92,9 +98,9 @@ async function askAll(
 }
 
 /** Splits the machines that are up into those with metrics (`hosts`) and those without (`silent`). */
-function splitByMetrics(machines: readonly Machine[], takenAt: string) {
+function splitByMetrics(machines: readonly ScrapedMachine[], takenAt: string) {
   const up = machines.filter(({ isUp }) => isUp);
-  const hasMetrics = ({ updates, rebootRequired }: Machine) =>
+  const hasMetrics = ({ updates, rebootRequired }: ScrapedMachine) =>
     updates.size > 0 || rebootRequired !== undefined;
   const hosts = up.filter(hasMetrics).map(
     ({ host, updates, rebootRequired }): ReportedHost => ({
@@ -128,7 +134,7 @@ function assertNotEmpty(
   throw new HttpError(why, { retryable: false });
 }
 
-function formatSilent(silent: readonly Machine[]): string[] {
+function formatSilent(silent: readonly ScrapedMachine[]): string[] {
   if (silent.length === 0) return [];
   const names = silent.map(({ host }) =>
     quoteValue(host.hostname ?? host.serverId ?? host.addresses?.[0] ?? 'one'),

@@ -32,7 +32,7 @@ export const MOST_UPDATES = 100_000;
 const MOST_ORIGIN = 1000;
 
 /** One machine, which may have several targets. */
-export interface Machine {
+export interface ScrapedMachine {
   readonly host: Omit<ReportedHost, 'findings'>;
   isUp: boolean;
   /** By target, because each target reports all updates of the machine. */
@@ -44,9 +44,9 @@ export interface Machine {
 export function machinesOf(
   series: Readonly<Record<'up' | 'apt' | 'yum' | 'reboot', readonly Series[]>>,
   { labels, securityOrigins }: MachineLabels,
-): Machine[] {
-  const machines = new Map<string, Machine>();
-  const machineOf = ({ metric }: Series): Machine => {
+): ScrapedMachine[] {
+  const machines = new Map<string, ScrapedMachine>();
+  const machineOf = ({ metric }: Series): ScrapedMachine => {
     const host = identify(metric, labels);
     const key = (host.serverId ?? host.hostname ?? metric['instance'] ?? '').toLowerCase();
     const known = machines.get(key);

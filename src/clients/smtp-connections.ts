@@ -52,8 +52,8 @@ const MOST_MAILS = 100;
 /** Connection pool. Reuses idle connections before it opens new ones. */
 export class ConnectionPool {
   readonly #relay: Relay;
-  readonly #idle: Connection[] = [];
-  readonly #lent = new Set<Connection>();
+  readonly #idle: RelayConnection[] = [];
+  readonly #lent = new Set<RelayConnection>();
 
   constructor(relay: Relay) {
     this.#relay = relay;
@@ -62,7 +62,7 @@ export class ConnectionPool {
   /** An idle connection, or a new one, which connects at its first use. `fresh` closes all idle ones, which proved stale. */
   lend({ fresh = false }: { readonly fresh?: boolean } = {}): PooledConnection {
     if (fresh) for (const kept of this.#idle.splice(0)) kept.close();
-    const connection = this.#idle.pop() ?? new Connection(this.#relay, (one) => this.#settle(one));
+    const connection = this.#idle.pop() ?? new RelayConnection(this.#relay, (one) => this.#settle(one));
     connection.leaveIdle();
     this.#lent.add(connection);
     return connection;
@@ -74,7 +74,7 @@ export class ConnectionPool {
   }
 
   /** Adds a returned connection to the idle ones; removes a closed one. */
-  #settle(connection: Connection): void {
+  #settle(connection: RelayConnection): void {
     this.#lent.delete(connection);
     const at = this.#idle.indexOf(connection);
     if (connection.usable && at === -1) this.#idle.push(connection);
@@ -82,10 +82,10 @@ export class ConnectionPool {
   }
 }
 
-class Connection implements PooledConnection {
+class RelayConnection implements PooledConnection {
   readonly #relay: Relay;
   readonly #smtp: SMTPConnection;
-  readonly #settled: (connection: Connection) => void;
+  readonly #settled: (connection: RelayConnection) => void;
   readonly #broken = Promise.withResolvers<never>();
   #mails = 0;
   #open = false;
@@ -93,7 +93,7 @@ class Connection implements PooledConnection {
   #body: Readable | undefined;
   #idle: NodeJS.Timeout | undefined;
 
-  constructor(relay: Relay, settled: (connection: Connection) => void) {
+  constructor(relay: Relay, settled: (connection: RelayConnection) => void) {
     this.#relay = relay;
     this.#settled = settled;
     this.#smtp = new SMTPConnection(relay.options);

@@ -41,7 +41,7 @@ export class SshError extends Error {
 }
 
 /** How to log in, the same for every host. */
-export interface Login {
+export interface SshLogin {
   readonly key?: ParsedKey;
   /** Path of an ssh-agent's socket. */
   readonly agent?: string;
@@ -53,7 +53,7 @@ export interface Login {
   readonly keepaliveMs: number;
 }
 
-export interface Endpoint {
+export interface SshEndpoint {
   /** Name for messages. */
   readonly name: string;
   readonly user: string;
@@ -66,12 +66,12 @@ export interface Endpoint {
 }
 
 export interface SshRoute {
-  readonly jumps: readonly Endpoint[];
-  readonly to: Endpoint;
+  readonly jumps: readonly SshEndpoint[];
+  readonly to: SshEndpoint;
 }
 
-export interface Connection {
-  readonly to: Endpoint;
+export interface SshConnection {
+  readonly to: SshEndpoint;
   readonly client: Client;
   /** Why the connection was lost; undefined while it is open. */
   readonly lost: Error | undefined;
@@ -84,11 +84,11 @@ export interface Connection {
  * does not resolve) are permanent SshErrors. If `signal` aborts, throws its reason.
  */
 export async function connect(
-  login: Login,
+  login: SshLogin,
   { jumps, to }: SshRoute,
   signal: AbortSignal,
-): Promise<Connection> {
-  let via: Connection | undefined;
+): Promise<SshConnection> {
+  let via: SshConnection | undefined;
   try {
     for (const jump of jumps) via = await connectHop(login, jump, signal, via);
     return await connectHop(login, to, signal, via);
@@ -100,11 +100,11 @@ export async function connect(
 }
 
 async function connectHop(
-  login: Login,
-  to: Endpoint,
+  login: SshLogin,
+  to: SshEndpoint,
   signal: AbortSignal,
-  via?: Connection,
-): Promise<Connection> {
+  via?: SshConnection,
+): Promise<SshConnection> {
   const known = await readKnownHosts(login.knownHosts);
   const names = lookupNames([to.host, to.name], to.port);
   // Without noDelay, delayed ACKs slow the handshake down from 35 to 200 ms.
@@ -127,7 +127,7 @@ async function connectHop(
     seen.closed = true;
     ready.reject(whyLost());
   });
-  const connection: Connection = {
+  const connection: SshConnection = {
     to,
     client,
     get lost() {
@@ -189,7 +189,7 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
   }
 }
 
-function methodsOf({ key, agent }: Login, username: string): (PublicKeyAuthMethod | AgentAuthMethod)[] {
+function methodsOf({ key, agent }: SshLogin, username: string): (PublicKeyAuthMethod | AgentAuthMethod)[] {
   const methods: (PublicKeyAuthMethod | AgentAuthMethod)[] = [];
   if (key) methods.push({ type: 'publickey', username, key });
   if (agent) methods.push({ type: 'agent', username, agent });
@@ -197,7 +197,7 @@ function methodsOf({ key, agent }: Login, username: string): (PublicKeyAuthMetho
 }
 
 /** `hv01`, with address and port if they differ. */
-function nameOf({ name, host, port }: Endpoint): string {
+function nameOf({ name, host, port }: SshEndpoint): string {
   const place = port === 22 ? host : `${host}:${port}`;
   return name === host ? place : `${name} (${place})`;
 }
@@ -217,8 +217,8 @@ async function readKnownHosts(files: readonly string[]): Promise<KnownHost[]> {
 
 /** Opens a channel through `via`, to use as the socket to `to`. */
 async function forward(
-  via: Connection,
-  to: Endpoint,
+  via: SshConnection,
+  to: SshEndpoint,
   connectTimeoutMs: number,
   signal: AbortSignal,
 ): Promise<Duplex> {
@@ -246,7 +246,12 @@ async function forward(
 }
 
 /** Turns a connection error into an SshError that says what to fix. */
-function explained(error: unknown, to: Endpoint, login: Login, agentError: Error | undefined): SshError {
+function explained(
+  error: unknown,
+  to: SshEndpoint,
+  login: SshLogin,
+  agentError: Error | undefined,
+): SshError {
   const failed = (why: string, retryable: boolean, fault = `the host ${why}`) =>
     new SshError(`${nameOf(to)} ${why}`, { retryable, ...(!to.isJump && { fault }), cause: error });
   const level = error instanceof Error && 'level' in error ? error.level : undefined;

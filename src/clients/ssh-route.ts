@@ -1,6 +1,6 @@
 /** The address of a host and the jump hosts in front of it, in the notation of `ssh`. Pure functions. */
 import { isIPv6 } from 'node:net';
-import { type Endpoint, SshError, type SshRoute } from './ssh-connection.ts';
+import { type SshEndpoint, SshError, type SshRoute } from './ssh-connection.ts';
 
 export interface RouteSettings {
   readonly user: string;
@@ -28,7 +28,7 @@ export function routeTo(name: string, settings: RouteSettings): SshRoute {
 }
 
 /** @throws SshError for an invalid address */
-export function jumpsOf({ jump = 'none', user }: RouteSettings): Endpoint[] {
+export function jumpsOf({ jump = 'none', user }: RouteSettings): SshEndpoint[] {
   if (jump === 'none') return [];
   return jump.split(',').map((text) => ({ ...endpointOf(text.trim(), user, 22), isJump: true }));
 }
@@ -65,7 +65,7 @@ function shortName(name: string): string {
 }
 
 /** Parses `[ssh://][user@]host[:port]`. The user may contain `@`. An IPv6 address with a port must be in brackets. */
-function endpointOf(text: string, defaultUser: string, defaultPort: number): Endpoint {
+function endpointOf(text: string, defaultUser: string, defaultPort: number): SshEndpoint {
   const [, user = defaultUser, place = ''] = /^(?:ssh:\/\/)?(?:(\S+)@)?(\S+?)\/?$/.exec(text) ?? [];
   const [, bracketed, plain, written] = /^(?:\[([^\]]+)\]|([^:[\],/@]+))(?::(\d+))?$/.exec(place) ?? [];
   const host = isIPv6(place) ? place : (bracketed ?? plain);

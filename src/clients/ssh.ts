@@ -8,11 +8,11 @@ import { shellQuote } from '../common/shell-quote.ts';
 import { assertMayAct } from '../common/step-guard.ts';
 import type { CommandOptions, CommandResult, Host } from '../features/fleet/cloud.ts';
 import {
-  type Connection,
   connect,
-  type Endpoint,
-  type Login,
+  type SshConnection,
+  type SshEndpoint,
   SshError,
+  type SshLogin,
   type SshRoute,
   unlessAborted,
 } from './ssh-connection.ts';
@@ -79,8 +79,8 @@ export function sshHosts(settings: SshSettings): SshHosts {
     const { timeoutMs, signal, onLine } = options;
     const timeout = AbortSignal.timeout(timeoutMs);
     const stop = AbortSignal.any([timeout, closing.signal, ...(signal ? [signal] : [])]);
-    const command: Command = { argv, stop, ...(onLine && { onLine }) };
-    let connection: Connection | undefined;
+    const command: SshCommand = { argv, stop, ...(onLine && { onLine }) };
+    let connection: SshConnection | undefined;
     try {
       connection = await connect(login, route, stop);
       return await execute(connection, command);
@@ -103,13 +103,13 @@ export function sshHosts(settings: SshSettings): SshHosts {
   };
 }
 
-interface Command extends Pick<CommandOptions, 'onLine'> {
+interface SshCommand extends Pick<CommandOptions, 'onLine'> {
   readonly argv: readonly string[];
   readonly stop: AbortSignal;
 }
 
 /** If `stop` aborts, terminates the command and throws the reason. */
-async function execute(connection: Connection, { argv, stop, onLine }: Command): Promise<SshResult> {
+async function execute(connection: SshConnection, { argv, stop, onLine }: SshCommand): Promise<SshResult> {
   const channel = await begin(connection, argv, stop);
   const stdout = collect(channel, (line) => onLine?.('stdout', line));
   const stderr = collect(channel.stderr, (line) => onLine?.('stderr', line));
@@ -132,7 +132,7 @@ async function execute(connection: Connection, { argv, stop, onLine }: Command):
 }
 
 async function begin(
-  connection: Connection,
+  connection: SshConnection,
   argv: readonly string[],
   stop: AbortSignal,
 ): Promise<ClientChannel> {
@@ -174,7 +174,7 @@ function numberOf(signal: string): number {
   return constants.signals[signal as NodeJS.Signals] ?? 0;
 }
 
-function notSent(to: Endpoint, argv: readonly string[], why: string, cause: unknown): SshError {
+function notSent(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
   return new SshError(`${to.name}: \`${shown(argv)}\` was not sent: ${why}`, {
     retryable: true,
     why,
@@ -189,7 +189,7 @@ function shown(argv: readonly string[]): string {
 }
 
 /** Retryable, because "not retryable" would mean that nothing happened. */
-function outcomeUnknown(to: Endpoint, argv: readonly string[], why: string, cause: unknown): SshError {
+function outcomeUnknown(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
   return new SshError(
     `${to.name}: \`${shown(argv)}\` was sent, but its outcome is unknown: ${why}. It may still be running.`,
     { retryable: true, sent: true, why, cause },
@@ -197,7 +197,7 @@ function outcomeUnknown(to: Endpoint, argv: readonly string[], why: string, caus
 }
 
 /** Throws `SshError` if the settings have no login method, or an unreadable key. */
-export function loginOf(settings: SshSettings): Login {
+export function loginOf(settings: SshSettings): SshLogin {
   const { key, passphrase, agent, knownHosts, connectTimeoutMs = 20_000, keepaliveMs = 10_000 } = settings;
   if (key === undefined && agent === undefined) {
     throw new SshError('ssh has no login method: set a private key, an agent, or both', {

@@ -32,7 +32,7 @@ export interface CronTimes {
   readonly followsClock: boolean;
 }
 
-interface Field {
+interface CronField {
   readonly name: string;
   readonly min: number;
   readonly max: number;
@@ -40,7 +40,7 @@ interface Field {
   readonly words: readonly string[];
 }
 
-const FIELDS: readonly Field[] = [
+const FIELDS: readonly CronField[] = [
   { name: 'minute', min: 0, max: 59, words: [] },
   { name: 'hour', min: 0, max: 23, words: [] },
   { name: 'day of month', min: 1, max: 31, words: [] },
@@ -102,14 +102,14 @@ function readCron(expression: string): CronTimes | string {
 }
 
 /** The numbers of a field, or the error. */
-function readField(written: string, field: Field): number[] | string {
+function readField(written: string, field: CronField): number[] | string {
   const items = written.split(',').map((item) => readItem(item, field));
   const fault = items.find((item) => typeof item === 'string');
   return fault ?? [...new Set((items as number[][]).flat())].toSorted((a, b) => a - b);
 }
 
 /** One item of a list: `*`, a value or a range, optionally with a step. */
-function readItem(item: string, field: Field): number[] | string {
+function readItem(item: string, field: CronField): number[] | string {
   const { name, min, max, words } = field;
   const [, from = '', to, step] = /^([a-z0-9]+|\*)(?:-([a-z0-9]+))?(?:\/(\d+))?$/i.exec(item) ?? [];
   const limits = words.length === 0 ? `${min}–${max}` : `${min}–${max} or ${words[0]}–${words.at(-1)}`;
@@ -126,7 +126,7 @@ function readItem(item: string, field: Field): number[] | string {
   return Array.from({ length: Math.floor((last - first) / every) + 1 }, (_, i) => first + i * every);
 }
 
-function valueOf(text: string, { min, max, words }: Field): number | undefined {
+function valueOf(text: string, { min, max, words }: CronField): number | undefined {
   const word = words.indexOf(text.toLowerCase());
   const value = word >= 0 ? word + min : /^\d+$/.test(text) ? Number(text) : -1;
   return value >= min && value <= max ? value : undefined;

@@ -4,7 +4,7 @@
  * The API path of a kind of resource, as in `/apis/core.openstack.org/v1beta1/…/openstackversions`, and its
  * name.
  */
-export interface Kind {
+export interface ResourceKind {
   readonly group: string;
   readonly version: string;
   readonly plural: string;
@@ -19,11 +19,11 @@ export interface Resource {
 /** Works in the configured namespace. Throws errors with a `retryable` flag and the HTTP `status` of the API. */
 export interface Kubernetes {
   /** All resources of the kind, or those that a label selector matches: `app in (one,two)`. */
-  list(kind: Kind, labels?: string): Promise<readonly unknown[]>;
+  list(kind: ResourceKind, labels?: string): Promise<readonly unknown[]>;
   /** Creates it; false if one with that name exists, which is left unchanged. */
-  create(kind: Kind, resource: Resource): Promise<boolean>;
+  create(kind: ResourceKind, resource: Resource): Promise<boolean>;
   /** Merges `change` into it (RFC 7386). */
-  patch(kind: Kind, name: string, change: object): Promise<void>;
+  patch(kind: ResourceKind, name: string, change: object): Promise<void>;
 }
 
 /** Whether the API refused a request because the token lacks a permission. */

@@ -5,14 +5,14 @@
  */
 
 /** Unfolded but not decoded, by lower-case name; values in the order of the header. */
-export type Fields = ReadonlyMap<string, readonly string[]>;
+export type HeaderFields = ReadonlyMap<string, readonly string[]>;
 
 export interface MimePart {
   /** Header and body, unchanged. */
   readonly raw: string;
   readonly head: string;
   readonly body: string;
-  readonly fields: Fields;
+  readonly fields: HeaderFields;
   /** `text/plain`, in lower case. */
   readonly type: string;
   /** Empty if this is not a multipart. */
@@ -67,13 +67,13 @@ export function parameter(field: string, name: string): string | undefined {
 }
 
 /** The fields of a part, with their values read as UTF-8 (RFC 6532). */
-export function unicodeFields({ fields }: Pick<MimePart, 'fields'>): Fields {
+export function unicodeFields({ fields }: Pick<MimePart, 'fields'>): HeaderFields {
   const decode = (value: string) => Buffer.from(value, 'latin1').toString();
   return new Map([...fields].map(([name, values]) => [name, values.map(decode)]));
 }
 
 /** The first blocks of fields in a body such as `message/delivery-status`, where empty lines separate them. */
-export function fieldBlocks(part: MimePart, most: number): Fields[] {
+export function fieldBlocks(part: MimePart, most: number): HeaderFields[] {
   const blocks = decodedBody(part)
     .toString()
     .trim()
@@ -103,7 +103,7 @@ function splitHeader(raw: string): { head: string; body: string } {
   };
 }
 
-function fieldsOf(head: string): Fields {
+function fieldsOf(head: string): HeaderFields {
   const fields = new Map<string, string[]>();
   for (const line of head.replaceAll(/\r?\n(?=[ \t])/g, '').split(/\r?\n/, MOST_FIELDS)) {
     const at = line.indexOf(':');

@@ -9,14 +9,14 @@ const UNITS: Readonly<Record<string, number>> = { m: MINUTE_MS, h: 60 * MINUTE_M
 export const DEADLINE_FORMATS =
   '2026-11-27 (that day included), 2026-11-27T17:00, or a duration from now: 8h, 3d, 2w';
 
-export interface Clock {
+export interface LocalNow {
   readonly now: Date;
   /** The time zone of the person. */
   readonly zone: string;
 }
 
 /** Like `parseDeadline`, but the deadline must be in the future. Returns the error otherwise. */
-export function deadlineFrom(text: string, { now, zone }: Clock): Date | { readonly fault: string } {
+export function deadlineFrom(text: string, { now, zone }: LocalNow): Date | { readonly fault: string } {
   const end = parseDeadline(text, zone, now);
   if (end === undefined) return { fault: `"${text}" is not a valid time; write ${DEADLINE_FORMATS}` };
   return end > now ? end : { fault: `${formatInstant(end, zone)} is in the past` };

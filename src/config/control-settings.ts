@@ -8,7 +8,13 @@ import { type Fault, formatPath, issuesOf, zodMessage } from '../common/validati
 import type { Json } from '../engine/job.ts';
 import { basesOf } from './places.ts';
 import { ConfigError, formatState, readFirst, stateDirIn, valueIn } from './read-config.ts';
-import { configSchema, connectionSchema, optionsSchema, type Site, timezoneSchema } from './schema.ts';
+import {
+  configSchema,
+  connectionSchema,
+  optionsSchema,
+  type SchemaContext,
+  timezoneSchema,
+} from './schema.ts';
 import { locate, type ResolveContext } from './secret.ts';
 import { readSections } from './sections.ts';
 import { findState, formatIgnoredVariables, withDaemonRedis } from './state.ts';
@@ -106,7 +112,7 @@ async function parse<Output>(
 }
 
 /** Unknown keys that may be typos of keys that locate Redis. */
-function typosIn(data: unknown, site: Site): Fault[] {
+function typosIn(data: unknown, site: SchemaContext): Fault[] {
   const known = Object.keys(configSchema(site).shape);
   return Object.keys(typeof data === 'object' && data !== null ? data : {}).flatMap((key) => {
     const meant = known.includes(key) ? undefined : didYouMean(key, known);

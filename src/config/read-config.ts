@@ -7,9 +7,15 @@ import { type Fault, issuesOf, zodMessage } from '../common/validation-messages.
 import { findConfigFile } from './config-file.ts';
 import { formatFileFaults, JobFilesError } from './job-files.ts';
 import { type Bases, basesOf } from './places.ts';
-import { configSchema, jobSettingsSchema, type Site, STATE_DIR } from './schema.ts';
+import { configSchema, jobSettingsSchema, type SchemaContext, STATE_DIR } from './schema.ts';
 import { locate, type ResolveContext, Secret } from './secret.ts';
-import { findState, formatIgnoredVariables, type State, WrongUser, withDaemonRedis } from './state.ts';
+import {
+  findState,
+  formatIgnoredVariables,
+  type StateDirectory,
+  WrongUser,
+  withDaemonRedis,
+} from './state.ts';
 import { parseYaml, type YamlFile } from './yaml.ts';
 
 export type Config = z.output<ReturnType<typeof configSchema>> & {
@@ -29,9 +35,9 @@ export interface ConfigOptions extends Pick<ResolveContext, 'env'> {
   /** A file that must exist. Default: NIGHTSHIFT_CONFIG, else the first default location that exists. */
   readonly path?: string | undefined;
   /** The jobs that come with Nightshift; the file may set their options. */
-  readonly jobs: Site['jobs'];
+  readonly jobs: SchemaContext['jobs'];
   /** Loads the site's own jobs from `jobsDir`; rejects if they cannot be loaded. */
-  readonly siteJobs?: (folder: string) => Promise<Site['jobs']>;
+  readonly siteJobs?: (folder: string) => Promise<SchemaContext['jobs']>;
   /**
    * True for the daemon, which decides which Redis is used. Commands follow the last daemon with this configuration.
    */
@@ -66,7 +72,7 @@ export function readJobSettings(options: ConfigOptions): Promise<JobSettings> {
 }
 
 async function readWith<Settings extends { readonly mailTemplates?: string | undefined }>(
-  schemaOf: (site: Site) => z.ZodType<Settings>,
+  schemaOf: (site: SchemaContext) => z.ZodType<Settings>,
   options: ConfigOptions,
   { withState }: { readonly withState: boolean },
 ): Promise<Settings & Pick<Config, 'file' | 'notes' | 'stateBelongs'>> {
@@ -140,7 +146,7 @@ export function stateDirIn(data: unknown): string {
 }
 
 /** Notes that the state is where an earlier version put it, or that there are two state directories. */
-export function formatState({ path, isEarlier, rival }: State, { own }: Bases): string[] {
+export function formatState({ path, isEarlier, rival }: StateDirectory, { own }: Bases): string[] {
   if (rival !== undefined) return [formatRival(path, rival)];
   return isEarlier
     ? [
@@ -171,7 +177,7 @@ async function loadSiteJobs(
   data: unknown,
   context: ResolveContext,
   siteJobs: ConfigOptions['siteJobs'],
-): Promise<{ jobs: Site['jobs']; faults: Fault[] }> {
+): Promise<{ jobs: SchemaContext['jobs']; faults: Fault[] }> {
   const folder = valueIn(data, 'jobsDir');
   if (typeof folder !== 'string' || folder === '' || siteJobs === undefined) return { jobs: {}, faults: [] };
   try {

@@ -74,10 +74,12 @@ export function apiKeys(site: ResolveContext) {
   return { url: text(form.httpFault), ...signInKeys(site) };
 }
 
-type Given<Keys extends (site: ResolveContext) => z.ZodRawShape> = z.output<z.ZodObject<ReturnType<Keys>>>;
+type ParsedKeys<Keys extends (site: ResolveContext) => z.ZodRawShape> = z.output<
+  z.ZodObject<ReturnType<Keys>>
+>;
 
 export function signInFaults(
-  { token, user, password }: Given<typeof signInKeys>,
+  { token, user, password }: ParsedKeys<typeof signInKeys>,
   ctx: z.core.$RefinementCtx,
 ): void {
   const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
@@ -86,7 +88,7 @@ export function signInFaults(
 }
 
 /** Refuses to send credentials over an unencrypted connection. */
-export function apiFaults(given: Given<typeof apiKeys>, ctx: z.core.$RefinementCtx): void {
+export function apiFaults(given: ParsedKeys<typeof apiKeys>, ctx: z.core.$RefinementCtx): void {
   signInFaults(given, ctx);
   const { url, token, password } = given;
   if (!(token || password) || form.webFault(url) === undefined) return;
@@ -94,7 +96,7 @@ export function apiFaults(given: Given<typeof apiKeys>, ctx: z.core.$RefinementC
   ctx.addIssue({ code: 'custom', path: ['url'], message });
 }
 
-export function signInOf({ token, user, password, ca }: Given<typeof signInKeys>) {
+export function signInOf({ token, user, password, ca }: ParsedKeys<typeof signInKeys>) {
   return {
     ...(token && { token }),
     ...(user && password && { login: { user, password } }),

@@ -29,7 +29,7 @@ import type { ResolveContext } from './secret.ts';
  * What the schema depends on: jobs by name, names of windows and mailboxes, and the context in which secrets
  * and paths are resolved.
  */
-export interface Site extends ResolveContext {
+export interface SchemaContext extends ResolveContext {
   readonly jobs: Readonly<Record<string, { readonly options: z.ZodType }>>;
   readonly windows: readonly string[];
   /** Names of mailboxes. If absent, references to them are not checked. */
@@ -42,7 +42,7 @@ export interface Site extends ResolveContext {
 export const STATE_DIR = 'var/nightshift';
 
 /** Parse with `safeParseAsync`, because secrets are read during parsing. */
-export function configSchema(site: Site) {
+export function configSchema(site: SchemaContext) {
   return z.strictObject({
     dryRun: z.boolean().default(true),
     timezone: text(form.zoneFault).default('UTC'),
@@ -74,19 +74,19 @@ export function configSchema(site: Site) {
  * Settings for jobs, without those of the installation. Other keys are ignored, and their secrets are not
  * read.
  */
-export function jobSettingsSchema(site: Site) {
+export function jobSettingsSchema(site: SchemaContext) {
   return configSchema(site)
     .pick({ timezone: true, windows: true, jobsDir: true, mailTemplates: true, jobs: true })
     .strip();
 }
 
 /** Settings needed to reach Redis. Other keys are ignored, and their secrets are not read. */
-export function connectionSchema(site: Site) {
+export function connectionSchema(site: SchemaContext) {
   return configSchema(site).pick({ redis: true, stateDir: true }).strip();
 }
 
 /** The time zone in which times are shown. */
-export function timezoneSchema(site: Site) {
+export function timezoneSchema(site: SchemaContext) {
   return configSchema(site).pick({ timezone: true }).strip();
 }
 
@@ -108,7 +108,7 @@ const WindowSchema = z
     if (message !== undefined) ctx.addIssue({ code: 'custom', message });
   });
 
-function cloudsSchema(site: Site) {
+function cloudsSchema(site: SchemaContext) {
   const cloud = z.strictObject({ cloud: Word, file: file(site).optional() });
   return z.record(z.string(), cloud).superRefine((clouds, ctx) => {
     if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
@@ -143,7 +143,7 @@ const EngineSchema = z
     ctx.addIssue({ code: 'custom', path: ['renewMs'], message });
   });
 
-function operatorsSchema(site: Site) {
+function operatorsSchema(site: SchemaContext) {
   const keys = z.strictObject({
     mail: z.array(text(form.addressFault)).default([]),
     webhook: webUrl(site).optional(),
@@ -160,7 +160,7 @@ function operatorsSchema(site: Site) {
   });
 }
 
-function heartbeatSchema(site: Site) {
+function heartbeatSchema(site: SchemaContext) {
   const keys = z.strictObject({
     file: path(site).optional(),
     url: webUrl(site).optional(),
@@ -175,7 +175,7 @@ function heartbeatSchema(site: Site) {
 
 export const Listen = text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460');
 
-function httpSchema(site: Site) {
+function httpSchema(site: SchemaContext) {
   const keys = z.strictObject({
     listen: Listen,
     tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
@@ -202,7 +202,7 @@ function httpSchema(site: Site) {
   });
 }
 
-function sshSchema(site: Site) {
+function sshSchema(site: SchemaContext) {
   const keys = z.strictObject({
     user: Word,
     key: secret(site).optional(),
@@ -226,7 +226,7 @@ function sshSchema(site: Site) {
 }
 
 /** An HTTP API of the site's monitoring. */
-function monitoringSchema(site: Site) {
+function monitoringSchema(site: SchemaContext) {
   return z
     .strictObject(apiKeys(site))
     .superRefine(apiFaults)
@@ -234,7 +234,7 @@ function monitoringSchema(site: Site) {
 }
 
 /** The API of the Kubernetes cluster that runs the control plane of the cloud. */
-function kubernetesSchema(site: Site) {
+function kubernetesSchema(site: SchemaContext) {
   const { url, token, ca } = apiKeys(site);
   return z
     .strictObject({ url, token, ca, namespace: Word.default('openstack') })
@@ -243,7 +243,7 @@ function kubernetesSchema(site: Site) {
 }
 
 /** Default: the environment variable `REDIS_URL`, as in other programs. */
-function redisSchema(site: Site) {
+function redisSchema(site: SchemaContext) {
   return z
     .strictObject({ url: redisUrl(site), ca: file(site).optional() })
     .superRefine(({ url, ca }, ctx) => {
@@ -252,7 +252,7 @@ function redisSchema(site: Site) {
     });
 }
 
-function redisUrl(site: Site) {
+function redisUrl(site: SchemaContext) {
   const url = secret(site, form.redisFault).refine((given) => form.isRedis(given.reveal()), {
     error: 'does not refer to a valid redis://… URL',
   });
@@ -291,7 +291,10 @@ export interface JobConfig {
 }
 
 /** An entry for every existing job, including those that the file does not mention. */
-function jobsSchema({ jobs, windows }: Site): z.ZodType<Readonly<Record<string, JobConfig>>, object> {
+function jobsSchema({
+  jobs,
+  windows,
+}: SchemaContext): z.ZodType<Readonly<Record<string, JobConfig>>, object> {
   const windowFault = (name: string) =>
     windows.includes(name) ? undefined : didYouMeanMessage('window', name, windows);
   const entries = Object.entries(jobs).map(([name, { options }]) => [

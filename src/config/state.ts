@@ -20,15 +20,15 @@ import { type Bases, type ChosenState, chooseState, type StateFound } from './pl
 import type { ResolveContext } from './secret.ts';
 
 /** How the last daemon was started. */
-export interface Connection {
+export interface ConnectionRecord {
   /** Its configuration file; null if there is none. */
   readonly config: string | null;
   /** The URL of its Redis, which may contain a password; null for the private one in the state directory. */
   readonly redis: string | null;
 }
 
-export interface State extends ChosenState {
-  readonly connection?: Connection;
+export interface StateDirectory extends ChosenState {
+  readonly connection?: ConnectionRecord;
 }
 
 /** A path that only another user may read. */
@@ -57,7 +57,7 @@ const MARKS = ['redis-mark.json', 'redis'];
  * Finds the state directory that `stateDir: given` refers to. Throws `WrongUser` if this user may not read
  * it.
  */
-export function findState(given: string, bases: Bases, file: string | undefined): State {
+export function findState(given: string, bases: Bases, file: string | undefined): StateDirectory {
   const chosen = chooseState(given, bases, (path) => look(path, file));
   // The real path, because the name of a private Redis's socket may be derived from it.
   const path = existsSync(chosen.path) ? realpathSync(chosen.path) : chosen.path;
@@ -71,9 +71,9 @@ function look(path: string, file: string | undefined): StateFound {
   return MARKS.some((mark) => isThere(join(path, mark))) ? 'state' : 'nothing';
 }
 
-function readConnection(stateDir: string): Connection | undefined {
+function readConnection(stateDir: string): ConnectionRecord | undefined {
   try {
-    return JSON.parse(readFileSync(join(stateDir, CONNECTION), 'utf8')) as Connection;
+    return JSON.parse(readFileSync(join(stateDir, CONNECTION), 'utf8')) as ConnectionRecord;
   } catch (error) {
     if (isCode(error, 'EACCES')) throw new WrongUser(stateDir, ownerOf(stateDir));
     // A damaged file is ignored; the next daemon replaces it.
@@ -89,7 +89,7 @@ export function writeConnection(
   stateDir: string,
   { file, redis }: { readonly file: string | undefined; readonly redis: string | undefined },
 ): void {
-  const connection: Connection = { config: realName(file), redis: redis ?? null };
+  const connection: ConnectionRecord = { config: realName(file), redis: redis ?? null };
   const next = join(stateDir, `${CONNECTION}.${process.pid}`);
   writeFileSync(next, `${JSON.stringify(connection)}\n`, { mode: 0o600 });
   renameSync(next, join(stateDir, CONNECTION));
@@ -116,7 +116,7 @@ export function linkState(stateDir: string, belongs: string): boolean {
 export function withDaemonRedis(
   env: ResolveContext['env'],
   url: unknown,
-  connection: Connection | undefined,
+  connection: ConnectionRecord | undefined,
 ): ResolveContext['env'] {
   const name =
     url === undefined ? 'REDIS_URL' : /^env:\s*(.+)$/.exec(typeof url === 'string' ? url : '')?.[1]?.trim();
@@ -129,7 +129,7 @@ export function withDaemonRedis(
 export function formatIgnoredVariables(
   env: ResolveContext['env'],
   asDaemon: ResolveContext['env'],
-  { path }: Pick<State, 'path'>,
+  { path }: Pick<StateDirectory, 'path'>,
 ): string[] {
   return Object.keys(asDaemon)
     .filter((name) => env[name] !== undefined && env[name] !== asDaemon[name])

@@ -9,7 +9,7 @@ import { ensurePrivateRedis } from '../engine/private-redis.ts';
 import { type OpenServer, openServer } from '../server/server.ts';
 import { openSimulator, type Simulator } from '../simulator/simulator.ts';
 import { type DemoClock, demoClock } from './clock.ts';
-import { cloudFile, type Folder, type Night, stateDir } from './folder.ts';
+import { cloudFile, type DemoSettings, type Folder, stateDir } from './folder.ts';
 import { PATCHES_AT, PATCHES_FILE, type SiteJobs, siteFiles } from './site.ts';
 
 export interface DemoEnvironment {
@@ -30,7 +30,7 @@ const PORT_STEP = 10;
 /** `now`: simulated time at which to start, in ms since 1970. The clock stands still until `setPace` is called. */
 export async function openDemo(
   folder: Folder,
-  night: Night,
+  night: DemoSettings,
   { now, siteJobs, program }: { program: string; now: number; siteJobs: SiteJobs },
 ): Promise<DemoEnvironment> {
   const began = performance.now();

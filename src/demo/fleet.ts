@@ -2,7 +2,7 @@
 
 import { HANDLERS } from '../simulator/event-handlers.ts';
 import { seedWorld } from '../simulator/seed.ts';
-import type { Hypervisor, Server, State } from '../simulator/state.ts';
+import type { SimulatedHypervisor, SimulatedServer, SimulatorState } from '../simulator/state.ts';
 import type { World } from '../simulator/world.ts';
 
 export interface FleetOptions {
@@ -23,7 +23,7 @@ const SHARE_TO_REBOOT = 7 / 12;
  * A cloud with a bit of everything: empty hypervisors, some to drain, one whose servers cannot move, and one that
  * somebody else has disabled. The same options always give the same cloud.
  */
-export function seedFleet(options: FleetOptions): State {
+export function seedFleet(options: FleetOptions): SimulatorState {
   const { state } = seedWorld({ ...options, pace: PACE }, HANDLERS);
   const hosts = Object.values(state.hypervisors);
   const newest =
@@ -37,7 +37,10 @@ export function seedFleet(options: FleetOptions): State {
   return state;
 }
 
-function mostInteresting(state: State, hosts: readonly Hypervisor[]): Hypervisor[] {
+function mostInteresting(
+  state: SimulatorState,
+  hosts: readonly SimulatedHypervisor[],
+): SimulatedHypervisor[] {
   const disabled = hosts.filter((each) => each.disabled);
   const pinned = hosts.filter((each) => each.stock.gpus > 0 && running(state, each.host).length > 1);
   const others = hosts
@@ -58,7 +61,7 @@ export interface NightChanges {
   readonly stopped: number;
 }
 
-export function countChanges(before: State, after: State): NightChanges {
+export function countChanges(before: SimulatorState, after: SimulatorState): NightChanges {
   const booted = Object.values(after.hypervisors).filter(({ boots }) => boots > 0);
   const moved = after.migrations.filter(
     ({ kind, status }) => kind === 'live-migration' && status === 'completed',
@@ -77,11 +80,11 @@ function mostAtOnce(spans: readonly (readonly [from: number, to: number])[]): nu
   return Math.max(0, ...spans.map(([from]) => spans.filter(([a, b]) => a <= from && from < b).length));
 }
 
-function running({ servers }: State, host: string): Server[] {
+function running({ servers }: SimulatorState, host: string): SimulatedServer[] {
   return Object.values(servers).filter((server) => server.host === host && isRunning(server));
 }
 
-function isRunning(server: Server | undefined): boolean {
+function isRunning(server: SimulatedServer | undefined): boolean {
   return server?.domain?.running === true;
 }
 

@@ -20,7 +20,7 @@ import { loadState, saveState } from '../simulator/persistence.ts';
 import { type FleetOptions, seedFleet } from './fleet.ts';
 
 /** Parameters of a night, stored so that it can be continued. */
-export interface Night {
+export interface DemoSettings {
   readonly fleet: FleetOptions;
   readonly timesFaster: number;
 }
@@ -83,11 +83,11 @@ export function stateDir(folder: Folder): string {
 }
 
 /** The interrupted night in this folder, if any, with its simulated time in ms since 1970. */
-export function findInterruptedNight(folder: Folder): { night: Night; now: number } | undefined {
+export function findInterruptedNight(folder: Folder): { night: DemoSettings; now: number } | undefined {
   if (existsSync(folder.at(OVER))) return undefined;
   const stored = loadState(cloudFile(folder));
   if (stored === undefined) return undefined;
-  return { night: JSON.parse(readFileSync(folder.at(NIGHT), 'utf8')) as Night, now: stored.state.at };
+  return { night: JSON.parse(readFileSync(folder.at(NIGHT), 'utf8')) as DemoSettings, now: stored.state.at };
 }
 
 /**
@@ -98,13 +98,13 @@ export async function beginNight(
   folder: Folder,
   { pace, ...fleet }: Omit<DemoOptions, 'fresh' | 'jobs'>,
   at: number,
-): Promise<Night | false> {
+): Promise<DemoSettings | false> {
   if (!(await leavePrivateRedis({ stateDir: stateDir(folder) }))) return false;
   // The cloud is deleted first, because a folder without it counts as empty.
   rmSync(cloudFile(folder), { force: true });
   for (const file of readdirSync(folder.at('.')))
     if (file !== LOCK) rmSync(folder.at(file), { recursive: true, force: true });
-  const night: Night = { fleet: { ...fleet, at }, timesFaster: pace };
+  const night: DemoSettings = { fleet: { ...fleet, at }, timesFaster: pace };
   writeFileSync(folder.at(NIGHT), `${JSON.stringify(night)}\n`);
   saveState(cloudFile(folder), { state: seedFleet(night.fleet), keys: makeSshKeys() });
   return night;

@@ -17,19 +17,19 @@ import { type DemoEnvironment, openDemo, version } from './environment.ts';
 import { countChanges, seedFleet, sizeOf } from './fleet.ts';
 import {
   beginNight,
+  type DemoSettings,
   endNight,
   type Folder,
   findInterruptedNight,
   folderOf,
   lock,
-  type Night,
 } from './folder.ts';
 import { forecastNext } from './forecast.ts';
 import { layOutSuggestions } from './lay-out.ts';
 import { screenOn } from './screen.ts';
 import { EXAMPLE_JOBS, NIGHT_AT, readSiteJobs, TOKEN } from './site.ts';
 import { errorsIn, formatIntroduction, formatOutcome, formatTime, suggestionsFor } from './summary.ts';
-import { type Ending, Watch } from './watch.ts';
+import { type DemoEnd, DemoWatcher } from './watch.ts';
 
 const MAX_DEMOS = 20;
 /** The terminal and npm may both forward the same Ctrl-C. */
@@ -50,9 +50,9 @@ async function main(): Promise<number> {
   try {
     announce(environment, folder, night, resumedAt);
     const before = seedFleet(night.fleet);
-    const deeds = () => countChanges(before, environment.simulator.world.state);
-    const watch = new Watch(environment, screen, () => {
-      const { rebooted, migrated, stopped } = deeds();
+    const changes = () => countChanges(before, environment.simulator.world.state);
+    const watch = new DemoWatcher(environment, screen, () => {
+      const { rebooted, migrated, stopped } = changes();
       const done = `${rebooted} rebooted, ${migrated} servers live-migrated, ${stopped} stopped`;
       return `${environment.clock.now().toISOString().slice(11, 16)}  ${done}`;
     });
@@ -63,7 +63,7 @@ async function main(): Promise<number> {
 
     const tookMs = (environment.clock.now().getTime() - night.fleet.at) / night.timesFaster;
     const mails = countMails(folder);
-    printLines(['', ...formatOutcome({ ...ending, deeds: deeds(), mails, tookMs })]);
+    printLines(['', ...formatOutcome({ ...ending, changes: changes(), mails, tookMs })]);
     printNextSteps(environment, folder, ending);
     // At normal speed, because the next simulated night would otherwise begin within half an hour.
     if (screen.interactive) environment.clock.setPace(1);
@@ -84,10 +84,11 @@ async function main(): Promise<number> {
 }
 
 /** Continues or begins a night in the first folder that no other demo is using. */
-async function chooseNight({
-  fresh,
-  ...options
-}: Omit<DemoOptions, 'jobs'>): Promise<{ folder: Folder; night: Night; resumedAt: number | undefined }> {
+async function chooseNight({ fresh, ...options }: Omit<DemoOptions, 'jobs'>): Promise<{
+  folder: Folder;
+  night: DemoSettings;
+  resumedAt: number | undefined;
+}> {
   for (let number = 1; number <= MAX_DEMOS; number += 1) {
     const folder = folderOf(number, process.env);
     if (lock(folder)) {
@@ -103,7 +104,7 @@ async function chooseNight({
 function announce(
   environment: DemoEnvironment,
   folder: Folder,
-  night: Night,
+  night: DemoSettings,
   resumedAt: number | undefined,
 ): void {
   const { simulator, server, installation, redisMs } = environment;
@@ -146,11 +147,11 @@ async function printForecast(
 function printNextSteps(
   environment: DemoEnvironment,
   folder: Folder,
-  { runs }: Extract<Ending, { runs: unknown }>,
+  { runs }: Extract<DemoEnd, { runs: unknown }>,
 ): void {
   const apiUrl = screen.interactive ? { apiUrl: environment.server.url } : {};
   const hasExamples = environment.installation.config.jobsDir === EXAMPLE_JOBS;
-  const sights = suggestionsFor({
+  const suggestions = suggestionsFor({
     runs,
     program,
     folder: folder.name,
@@ -159,13 +160,13 @@ function printNextSteps(
     token: TOKEN,
     ...apiUrl,
   });
-  screen.say(layOutSuggestions(sights, screen.width));
+  screen.say(layOutSuggestions(suggestions, screen.width));
   printLines(['Times of runs are real, times of steps are simulated.']);
   if (screen.interactive)
     printLines(['', 'The daemon keeps running so that you can look around; Ctrl-C stops it.']);
 }
 
-function interrupted({ clock }: DemoEnvironment, stop: Stop): number {
+function interrupted({ clock }: DemoEnvironment, stop: StopSignal): number {
   screen.show([]);
   printLines([`Stopped at ${formatTime(clock.now())} simulated time; ${demoCommand} continues from there.`]);
   return screen.interactive ? 0 : 128 + constants.signals[stop.by];
@@ -181,15 +182,15 @@ function countMails(folder: Folder): number {
   return existsSync(mail) ? readdirSync(mail).filter((file) => file.endsWith('.eml')).length : 0;
 }
 
-interface Stop {
+interface StopSignal {
   readonly signal: AbortSignal;
   by: NodeJS.Signals;
 }
 
 /** Aborts on the first signal; the second one exits immediately. */
-function handleSignals(): Stop {
+function handleSignals(): StopSignal {
   const controller = new AbortController();
-  const stop: Stop = { signal: controller.signal, by: 'SIGTERM' };
+  const stop: StopSignal = { signal: controller.signal, by: 'SIGTERM' };
   let at = 0;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => {

@@ -10,7 +10,7 @@ import { renderProgress } from '../operator-actions/format-log.ts';
 import { type RunTree, runTreesOf } from './run-trees.ts';
 
 /** A line with a time column. */
-export interface Line {
+export interface TimelineEntry {
   /** `22:41`, in UTC. */
   readonly time: string;
   readonly text: string;
@@ -27,7 +27,7 @@ export interface PrintedLines {
 
 export const NOTHING_PRINTED: PrintedLines = { keys: new Set() };
 
-interface KeyedLine extends Line {
+interface KeyedLine extends TimelineEntry {
   readonly key: string;
 }
 
@@ -35,10 +35,10 @@ interface KeyedLine extends Line {
 export function newLines(
   printed: PrintedLines,
   runs: readonly RunRecord[],
-): { lines: Line[]; told: PrintedLines } {
+): { lines: TimelineEntry[]; told: PrintedLines } {
   const keys = new Set(printed.keys);
   let { speaker } = printed;
-  const lines: Line[] = [];
+  const lines: TimelineEntry[] = [];
   for (const runTree of runTreesOf(runs)) {
     for (const { key, time, text, hang } of linesOf(runTree)) {
       if (keys.has(key)) continue;
@@ -176,7 +176,7 @@ function shorten(key: string): string {
 }
 
 /** Wraps a line to `width`, with its time in the first column. */
-export function wrapLine({ time, text, hang }: Line, width: number): string[] {
+export function wrapLine({ time, text, hang }: TimelineEntry, width: number): string[] {
   const rows = wrap(text, { width: width - INDENT.length, hang });
   return rows.map((row, i) => `${(i === 0 ? time : '').padEnd(INDENT.length)}${row}`);
 }

@@ -5,7 +5,7 @@ import { runTreesOf } from './run-trees.ts';
 /** A run that has waited this long will not continue tonight. */
 const SETTLED_AFTER_MS = 10_000;
 
-export interface Moment {
+export interface DemoStatus {
   /** Frozen by a person, who will thaw it later. */
   readonly isFrozen: boolean;
   /** Monotonic time. */
@@ -13,7 +13,7 @@ export interface Moment {
 }
 
 /** Returns a function to be called repeatedly with the current runs; true once the night is over. */
-export function createEndDetector(): (runs: readonly RunRecord[], now: Moment) => boolean {
+export function createEndDetector(): (runs: readonly RunRecord[], now: DemoStatus) => boolean {
   let previous = '';
   let since = 0;
   return (runs, { isFrozen, atMs }) => {

@@ -61,9 +61,9 @@ function formatPace(pace: number): string {
   return `a simulated minute takes ${seconds === 1 ? 'a second' : `${Number(seconds.toPrecision(2))} s`}`;
 }
 
-export interface Outcome {
+export interface DemoOutcome {
   readonly runs: readonly RunRecord[];
-  readonly deeds: NightChanges;
+  readonly changes: NightChanges;
   readonly mails: number;
   /** Real duration of the night, without interruptions. */
   readonly tookMs: number;
@@ -81,8 +81,8 @@ export function errorsIn(runs: readonly RunRecord[]): number {
   return failures.reduce((sum, each) => sum + each, 0);
 }
 
-export function formatOutcome({ runs, deeds, mails, tookMs, leftOut }: Outcome): string[] {
-  const { rebooted, awayAtOnce, migrated, stopped } = deeds;
+export function formatOutcome({ runs, changes, mails, tookMs, leftOut }: DemoOutcome): string[] {
+  const { rebooted, awayAtOnce, migrated, stopped } = changes;
   const manner = rebooted > 1 ? (awayAtOnce === 1 ? ' one at a time' : ` up to ${awayAtOnce} at a time`) : '';
   const headlines = runTreesOf(runs).flatMap(({ root: { report, trigger } }) =>
     // Runs started by hand are not part of the night.
@@ -139,7 +139,7 @@ export function suggestionsFor({
   const run = runs.findLast(({ parent }) => parent === undefined);
   const unfinished = runs.flatMap(({ notes }) => notes).filter(({ verdict }) => verdict !== 'done');
   const example = unfinished.find(({ verdict }) => verdict === 'waits') ?? unfinished[0];
-  const sights: (readonly [string, string] | undefined)[] = [
+  const suggestions: (readonly [string, string] | undefined)[] = [
     ['what happened', `${nightshift} runs`],
     run && ['step by step', `${nightshift} show ${run.id}`],
     example && [
@@ -154,11 +154,11 @@ export function suggestionsFor({
     apiUrl === undefined || run === undefined ? undefined : ['a dry run', `${nightshift} run ${run.job}`],
   ];
   if (apiUrl !== undefined && hasExamples)
-    sights.push(
+    suggestions.push(
       ['a TypeScript job', `${nightshift} run list-kernels`],
       ['a YAML job', `${nightshift} run restart-nova-compute --go --follow`],
     );
-  return sights.filter((sight) => sight !== undefined);
+  return suggestions.filter((suggestion) => suggestion !== undefined);
 }
 
 /** `23:05 UTC`. */

@@ -18,11 +18,11 @@ import { createEndDetector } from './settling.ts';
 const POLL_MS = 200;
 const MAX_RUNS = 100;
 
-export type Ending =
+export type DemoEnd =
   | { readonly how: 'over' | 'needs a decision'; readonly runs: RunRecord[]; readonly leftOut: string[] }
   | { readonly how: 'interrupted' };
 
-export class Watch {
+export class DemoWatcher {
   readonly #environment: DemoEnvironment;
   readonly #screen: Screen;
   readonly #footer: () => string;
@@ -37,7 +37,7 @@ export class Watch {
   }
 
   /** Resolves when every scheduled job has run and no run is active, or when `stop` aborts. */
-  async night(stop: AbortSignal): Promise<Ending> {
+  async night(stop: AbortSignal): Promise<DemoEnd> {
     const { engine, config } = this.#environment.installation;
     const due = Object.entries(config.jobs).flatMap(([job, { schedule }]) => (schedule ? [job] : []));
     for (;;) {

@@ -1,6 +1,14 @@
 /** Mails that alert operators to job failures, recoveries, missed schedules and long waits. */
 import { formatCount, formatDuration, formatInstant } from '../common/format.ts';
-import type { Alert, Failing, Missed, Recovered, Undecided, Unscheduled, Waiting } from '../engine/alerts.ts';
+import type {
+  Alert,
+  FailureAlert,
+  Missed,
+  Recovered,
+  Undecided,
+  Unscheduled,
+  WaitingAlert,
+} from '../engine/alerts.ts';
 import type { Mail } from '../engine/job.ts';
 
 export interface AlertRecipients {
@@ -44,7 +52,7 @@ function contentOf(alert: Alert, at: FormatTime): MailContent {
   );
 }
 
-function formatFailing(alert: Failing, at: FormatTime): MailContent {
+function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
   const { kind, job, run, state, since, failures, why = 'no reason was given' } = alert;
   const outcome = state === 'quarantined' ? 'was quarantined after repeated crashes' : 'failed';
   const more =
@@ -66,7 +74,7 @@ function formatFailing(alert: Failing, at: FormatTime): MailContent {
 }
 
 /** Only a run that stopped at a failed step can be resumed. */
-function retryCommand({ job, run, state, failedStep }: Failing): string[] {
+function retryCommand({ job, run, state, failedStep }: FailureAlert): string[] {
   if (failedStep === undefined && state !== 'quarantined') {
     return [`  retry   nightshift run ${job}    once it is repaired; with its options, and --go to act`];
   }
@@ -114,7 +122,10 @@ function formatUnscheduled({ job, why }: Unscheduled): MailContent {
   };
 }
 
-function formatWaiting({ run, state, why, since, promised, at: now }: Waiting, at: FormatTime): MailContent {
+function formatWaiting(
+  { run, state, why, since, promised, at: now }: WaitingAlert,
+  at: FormatTime,
+): MailContent {
   const overdue = promised === undefined ? [] : [`It should have ended by ${at(promised)}.`];
   return {
     subject: `${run} waits${state === 'waiting' ? '' : ' for you'} since ${at(since)}`,

@@ -14,7 +14,7 @@ import { compileTemplate, type RenderTemplate } from './fast-liquid.ts';
 import { EXAMPLES } from './mail-examples.ts';
 
 const KINDS = ['txt', 'html'] as const;
-type Kind = (typeof KINDS)[number];
+type TemplateKind = (typeof KINDS)[number];
 
 const MAX_DATES = 10_000;
 
@@ -103,7 +103,7 @@ export function openTemplates(texts: TemplateTexts, zone: string): Templates {
   return {
     write(name, facts) {
       const rendered = plain(facts);
-      const filled = <T>(kind: Kind, read: (text: string) => T): T => {
+      const filled = <T>(kind: TemplateKind, read: (text: string) => T): T => {
         try {
           return read(fill(name, kind, rendered));
         } catch (error) {
@@ -128,7 +128,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
     renderLimit: 2000,
     memoryLimit: 1_000_000,
   };
-  const engines: Record<Kind, Liquid> = {
+  const engines: Record<TemplateKind, Liquid> = {
     txt: new Liquid(common),
     html: new Liquid({ ...common, outputEscape: 'escape' }),
   };
@@ -141,7 +141,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
   const compiled = new Map<string, RenderTemplate>();
   return {
     /** `facts` are `plain`. */
-    fill: (name: MailTemplateName, kind: Kind, facts: TemplateData[MailTemplateName]): string => {
+    fill: (name: MailTemplateName, kind: TemplateKind, facts: TemplateData[MailTemplateName]): string => {
       const key = `${name}.${kind}`;
       const render = compiled.get(key) ?? compileTemplate(engines[kind], texts[key] ?? '');
       compiled.set(key, render);

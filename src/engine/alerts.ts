@@ -8,7 +8,7 @@ import { messageIdOf, threadOf, toOutboxItems } from './outbox.ts';
 import type { CallScript } from './scripts.ts';
 
 /** An alert for operators. Times are ms since the epoch. */
-export type Alert = Failing | Recovered | Missed | Unscheduled | Waiting | Undecided;
+export type Alert = FailureAlert | Recovered | Missed | Unscheduled | WaitingAlert | Undecided;
 
 interface Raised {
   readonly job: string;
@@ -17,7 +17,7 @@ interface Raised {
 }
 
 /** A job has begun to fail, or is still failing. */
-export interface Failing extends Raised {
+export interface FailureAlert extends Raised {
   readonly kind: 'failing' | 'reminder';
   /** The run that failed last. */
   readonly run: string;
@@ -54,7 +54,7 @@ export interface Unscheduled extends Raised {
 }
 
 /** A run has been waiting for a long time; one alert per wait. */
-export interface Waiting extends Raised {
+export interface WaitingAlert extends Raised {
   readonly kind: 'waiting';
   readonly run: string;
   readonly state: 'waiting' | 'needs-decision';
@@ -110,7 +110,7 @@ export async function postAlerts({ redis, prefix, call, mailHost, alertMail }: A
 }
 
 /** Health of a job, according to its last relevant run. Times are ISO 8601 in UTC. */
-export type Health =
+export type JobHealth =
   /** `since` is absent if it never failed. */
   | { readonly state: 'ok'; readonly since?: string }
   | {
@@ -127,14 +127,14 @@ export async function readHealth(
   redis: Redis,
   prefix: string,
   jobs: Iterable<string>,
-): Promise<ReadonlyMap<string, Health>> {
+): Promise<ReadonlyMap<string, JobHealth>> {
   const known = await Promise.all(
     [...jobs].map(async (job) => [job, healthOf(await redis.hgetall(`${prefix}:alert:${job}`))] as const),
   );
   return new Map(known);
 }
 
-function healthOf({ state, since, failures, run = '', error = '' }: Record<string, string>): Health {
+function healthOf({ state, since, failures, run = '', error = '' }: Record<string, string>): JobHealth {
   if (state === undefined) return { state: 'ok' };
   const from = new Date(Number(since)).toISOString();
   if (state !== 'failing') return { state: 'ok', since: from };

@@ -13,7 +13,7 @@ import { pack, type StepRecord } from './journal.ts';
 import { type Lease, withCheck } from './lease.ts';
 import type { RunLog } from './run-log.ts';
 import type { ScriptName, ScriptResult } from './scripts.ts';
-import { type Scope, scopeOf } from './step-scope.ts';
+import { type AttemptScope, scopeOf } from './step-scope.ts';
 import type { TableWrite } from './tables.ts';
 
 export const RETRY: Retry = { tries: 5, firstMs: 1000, maxMs: 60_000 };
@@ -63,12 +63,12 @@ export interface Attempt<T> {
   tries: number;
 }
 
-type Ending = Pick<StepRecord, 'state' | 'value' | 'blob' | 'why'>;
+type AttemptEnd = Pick<StepRecord, 'state' | 'value' | 'blob' | 'why'>;
 
 export class Attempts {
   readonly #deps: StepDependencies;
   /** Running tries, which a cancel, halt or handover can reach. */
-  readonly #underWay = new Map<Scope, StepOptions<never>>();
+  readonly #underWay = new Map<AttemptScope, StepOptions<never>>();
   /**
    * Controllers of every try so far, so that anything a finished try left running also stops when the run
    * leaves.
@@ -180,7 +180,7 @@ export class Attempts {
    * Calls the function once, within its time limit and the lease. Does not wait for a function that ignores
    * `signal`.
    */
-  async act<T>(attempt: Attempt<T>, scope: Scope): Promise<{ value: T } | { error: unknown }> {
+  async act<T>(attempt: Attempt<T>, scope: AttemptScope): Promise<{ value: T } | { error: unknown }> {
     // Redis may have been down since the last step. Nothing has run since, so it is safe to renew the lease.
     if (this.#deps.lease.isOver) await this.#deps.lease.held();
     const { options, fn, key } = attempt;
@@ -213,12 +213,12 @@ export class Attempts {
   }
 
   /** Journals the result of a step, with the table writes and mails of its last try. */
-  async done<T>(attempt: Attempt<T>, value: T, scope?: Scope): Promise<T> {
+  async done<T>(attempt: Attempt<T>, value: T, scope?: AttemptScope): Promise<T> {
     const packing = pack(value);
     this.#deps.clock.standStill?.(packing);
     const packed = await packing;
     const skipped = scope?.skippedWhy;
-    const ending: Ending = {
+    const ending: AttemptEnd = {
       state: skipped === undefined ? 'done' : 'skipped',
       ...packed.fields,
       ...(skipped === undefined ? {} : { why: skipped }),
@@ -234,7 +234,7 @@ export class Attempts {
   /** Journals how a step ended, and in the same script its table writes and mails. */
   async finish<T>(
     attempt: Attempt<T>,
-    ending: Ending,
+    ending: AttemptEnd,
     {
       writes = [],
       mails = [],
@@ -281,7 +281,7 @@ export class Attempts {
   }
 
   /** Creates the scope of one try. */
-  scope<T>(attempt: Attempt<T>): Scope {
+  scope<T>(attempt: Attempt<T>): AttemptScope {
     const stop = new AbortController();
     if (this.#gone.signal.aborted) stop.abort(this.#gone.signal.reason);
     this.#stops.push(stop);
@@ -305,13 +305,13 @@ function overdueAfterMs<T>(options: StepOptions<T>): number {
   return timeoutMs + maxMs + (verify === undefined ? 0 : tries * (verifyTimeoutMs + maxMs));
 }
 
-function whyOf({ why }: Ending): { why?: string } {
+function whyOf({ why }: AttemptEnd): { why?: string } {
   return why === undefined ? {} : { why };
 }
 
 export const HANDED_OVER = { state: 'queued', why: 'its next owner' } as const;
 
-function recordOf<T>(attempt: Attempt<T>, ending: Ending & Pick<StepRecord, 'endedAt'>): StepRecord {
+function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
   const { n, tries, inputs, options, startedAt } = attempt;
   return {
     n,

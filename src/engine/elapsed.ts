@@ -16,7 +16,7 @@ interface Clocks {
   upMs(): number;
 }
 
-export type Moment = { readonly [Clock in keyof Clocks]: number };
+export type ClockReading = { readonly [Clock in keyof Clocks]: number };
 
 const MACHINE: Clocks = {
   steadyMs: () => performance.now(),
@@ -24,12 +24,12 @@ const MACHINE: Clocks = {
   upMs: () => uptime() * 1000,
 };
 
-export function momentNow(clocks = MACHINE): Moment {
+export function momentNow(clocks = MACHINE): ClockReading {
   return { steadyMs: clocks.steadyMs(), wallMs: clocks.wallMs(), upMs: clocks.upMs() };
 }
 
 /** Ms elapsed since then, exact enough to tell whether `mostMs` has been reached. */
-export function passedMs(since: Moment, mostMs: number, clocks = MACHINE): number {
+export function passedMs(since: ClockReading, mostMs: number, clocks = MACHINE): number {
   const steadyMs = clocks.steadyMs() - since.steadyMs;
   // If the wall clock is far ahead, it was set or the machine slept. Reading the uptime costs more than the
   // other two.

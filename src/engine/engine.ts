@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
-import { type FormatAlert, type Health, readHealth } from './alerts.ts';
+import { type FormatAlert, type JobHealth, readHealth } from './alerts.ts';
 import { type Clock, REAL_CLOCK, redisNow } from './clock.ts';
 import { type HeldSchedules, heldSchedules } from './clock-guard.ts';
 import { type NewRun, RunFactory } from './create-run.ts';
@@ -17,7 +17,7 @@ import type { Revive } from './definition.ts';
 import { Housekeeping } from './housekeeping.ts';
 import type { IdempotentRequest } from './idempotency-key.ts';
 import type { ChildEnd, Log, Mail, Question } from './job.ts';
-import type { Deliver, Pace } from './outbox.ts';
+import type { Deliver, MailRate } from './outbox.ts';
 import type { PeriodicTask } from './periodic-tasks.ts';
 import type { RedisAccess } from './redis.ts';
 import { type Access, RedisTrust } from './redis-trust.ts';
@@ -77,7 +77,7 @@ export interface EngineOptions<Clients extends object> {
   readonly clientsFor: (run: { job: string; acting: boolean; log: Log }) => Promise<Clients>;
   readonly deliver: Deliver;
   /** How fast mails are sent. Default: one at a time. */
-  readonly mailPace?: Pace;
+  readonly mailPace?: MailRate;
   /** The table that records refused recipients. Default: not recorded. */
   readonly refusals?: string;
   readonly log: Log;
@@ -359,7 +359,7 @@ export class Engine<Clients extends object = object> {
   }
 
   /** Whether each job is succeeding or failing. */
-  async health(): Promise<ReadonlyMap<string, Health>> {
+  async health(): Promise<ReadonlyMap<string, JobHealth>> {
     return readHealth(this.#redis, this.#prefix, this.jobs.keys());
   }
 
@@ -434,7 +434,7 @@ export class Engine<Clients extends object = object> {
   }
 
   /** A sentence saying that there is no run with this id, or that it has been deleted if the id is old enough. */
-  sayNone(id: string): string {
+  describeMissingRun(id: string): string {
     const days = this.#keep.runsDays;
     const isPast = (timeFromRunId(id)?.getTime() ?? Infinity) < this.#clock.now().getTime() - days * DAY_MS;
     const message = `there is no run ${id}`;

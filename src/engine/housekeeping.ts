@@ -10,7 +10,7 @@ import { ClockGuard, NOTEWORTHY_MS } from './clock-guard.ts';
 import type { Cron } from './cron.ts';
 import type { Log } from './job.ts';
 import { Liveness } from './liveness.ts';
-import { type Deliver, type Pace, sendDue } from './outbox.ts';
+import { type Deliver, type MailRate, sendDue } from './outbox.ts';
 import { type HousekeepingTask, type PeriodicTask, PeriodicTasks } from './periodic-tasks.ts';
 import type { RedisTrust } from './redis-trust.ts';
 import type { Retention } from './retention.ts';
@@ -48,7 +48,7 @@ export interface HousekeepingOptions {
   readonly mailHost: string;
   readonly alertMail: FormatAlert;
   readonly deliver: Deliver;
-  readonly pace: Pace;
+  readonly pace: MailRate;
   /** See `EngineOptions`. */
   readonly refusals: string | undefined;
   readonly log: Log;

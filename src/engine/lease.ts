@@ -3,7 +3,7 @@
  * sent, so it expires here before it expires in Redis.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Moment, momentNow, passedMs } from './elapsed.ts';
+import { type ClockReading, momentNow, passedMs } from './elapsed.ts';
 
 export interface LeaseOptions {
   readonly leaseMs: number;
@@ -16,14 +16,14 @@ export interface LeaseOptions {
 
 export class Lease {
   readonly #options: LeaseOptions;
-  #since: Moment;
+  #since: ClockReading;
   #renewing: Promise<boolean> | undefined;
   #ticking: NodeJS.Timeout | undefined;
   #ending: NodeJS.Timeout | undefined;
   #givenUp = false;
 
   /** `since`: when it was requested. */
-  constructor(options: LeaseOptions, since: Moment) {
+  constructor(options: LeaseOptions, since: ClockReading) {
     this.#options = options;
     this.#since = since;
   }

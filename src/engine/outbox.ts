@@ -17,12 +17,12 @@ export interface OutgoingMail extends Omit<Mail, 'id' | 'thread'> {
 /**
  * Delivers a mail to all of its recipients except those in `done`, who received it or were permanently
  * refused at an earlier try. May be called twice with the same mail, identical to the byte. Throws unless all
- * of them have it: with `retryable` if another try may succeed, and with any details of a `Failure`.
+ * of them have it: with `retryable` if another try may succeed, and with any details of a `DeliveryFailure`.
  */
 export type Deliver = (mail: OutgoingMail, done: readonly string[]) => Promise<void>;
 
 /** Details that the error of a delivery may contain. */
-interface Failure {
+interface DeliveryFailure {
   /** `unknown`: it is not known whether the server accepted it. */
   readonly outcome?: string;
   /** Affects all mails, such as a server that is down: sending pauses, and this try does not count. */
@@ -34,7 +34,7 @@ interface Failure {
 }
 
 /** How fast mails are sent; does not apply to channels. */
-export interface Pace {
+export interface MailRate {
   /** Maximum per minute, across all processes. Default: unlimited. */
   readonly perMinute?: number;
   /** Maximum number sent concurrently by this process. */
@@ -47,7 +47,7 @@ export interface Outbox {
   readonly log: Log;
   /** How long a mail that is being sent is hidden from other senders. */
   readonly hideMs: number;
-  readonly pace: Pace;
+  readonly pace: MailRate;
   /** The table that records refused recipients. Default: not recorded. */
   readonly refusals?: string | undefined;
 }
@@ -56,7 +56,7 @@ export interface Outbox {
  * A row of that table. Its key is the address in lower case, so only the latest refusal of a recipient is
  * kept.
  */
-interface Refusal {
+interface RelayRefusal {
   readonly address: string;
   readonly reply: string;
   /** ISO 8601 in UTC. */
@@ -185,7 +185,7 @@ interface QueueRef {
  * Sends what is due in one queue: one after another if there is little, with more concurrent senders if there
  * is more.
  */
-async function sendQueue(outbox: Outbox, way: QueueRef, pace: Pace): Promise<number> {
+async function sendQueue(outbox: Outbox, way: QueueRef, pace: MailRate): Promise<number> {
   const counts: number[] = [];
   let failed: { readonly error: unknown } | undefined;
   const senders = new Set<Promise<void>>();
@@ -223,7 +223,7 @@ interface TakenMail {
 async function sendBatches(
   outbox: Outbox,
   way: QueueRef,
-  { pace, begin }: { readonly pace: Pace; readonly begin: () => void },
+  { pace, begin }: { readonly pace: MailRate; readonly begin: () => void },
 ): Promise<number> {
   let sent = 0;
   for (;;) {
@@ -261,7 +261,7 @@ async function sendBatches(
 async function take(
   { call, hideMs }: Outbox,
   way: QueueRef,
-  { perMinute, atOnce }: Pace,
+  { perMinute, atOnce }: MailRate,
 ): Promise<readonly TakenMail[]> {
   const limits = { most: BATCH, lines: atOnce, ...(perMinute !== undefined && { perMinute }) };
   const { verdict, rest } = await call('take-mail', { ...way, ...limits, hideMs });
@@ -313,7 +313,7 @@ interface Settlement {
   readonly mostClosedMs?: number;
   /** JSON list of recipients that need no further try. */
   readonly done?: string;
-  /** JSON of a `Refusal` by address, and the table that they are written to. */
+  /** JSON of a `RelayRefusal` by address, and the table that they are written to. */
   readonly refused?: Readonly<Record<string, string>>;
   readonly refusals?: string;
 }
@@ -324,7 +324,7 @@ interface Settlement {
  */
 function afterFailure(error: unknown, tries: number, unknowns: number): Settlement {
   const why = messageOf(error);
-  const { outcome, forAll } = error as Failure;
+  const { outcome, forAll } = error as DeliveryFailure;
   const unknown = outcome === 'unknown';
   if (forAll === true && !unknown)
     return {
@@ -350,12 +350,12 @@ function recipientResults(
     refusals,
   }: { readonly id: string; readonly done: readonly string[] } & Pick<Outbox, 'refusals'>,
 ): Pick<Settlement, 'done' | 'refused' | 'refusals'> {
-  const { taken = [], refused = [] } = error as Failure;
+  const { taken = [], refused = [] } = error as DeliveryFailure;
   if (taken.length + refused.length === 0) return {};
   const finished = JSON.stringify([...done, ...taken, ...refused.map(({ address }) => address)]);
   if (refused.length === 0 || refusals === undefined) return { done: finished };
   const at = new Date().toISOString();
-  const rows = refused.map((one): Refusal => ({ ...one, at, mail: id }));
+  const rows = refused.map((one): RelayRefusal => ({ ...one, at, mail: id }));
   return {
     done: finished,
     refused: Object.fromEntries(rows.map((row) => [row.address.toLowerCase(), JSON.stringify(row)])),

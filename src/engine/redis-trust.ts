@@ -23,7 +23,7 @@ import type { Redis } from 'ioredis';
 import { DATA_FORMAT, formatRefusal } from './data-format.ts';
 import { RefusedError } from './errors.ts';
 
-interface Mark {
+interface RedisMark {
   readonly epoch: string;
   readonly seq: number;
 }
@@ -132,7 +132,7 @@ export class RedisTrust {
       const saved = this.#saved();
       if (saved?.epoch === this.#epoch && saved.seq >= this.#seq) return;
       const next = `${this.#file}.${process.pid}`;
-      writeFileSync(next, JSON.stringify({ epoch: this.#epoch, seq: this.#seq } satisfies Mark), {
+      writeFileSync(next, JSON.stringify({ epoch: this.#epoch, seq: this.#seq } satisfies RedisMark), {
         mode: 0o600,
       });
       renameSync(next, this.#file);
@@ -140,7 +140,7 @@ export class RedisTrust {
   }
 
   /** The saved mark; undefined if it is missing or damaged, because this process knows better. */
-  #saved(): Mark | undefined {
+  #saved(): RedisMark | undefined {
     try {
       return this.#load();
     } catch {
@@ -161,9 +161,9 @@ export class RedisTrust {
     }, SAVE_EVERY_MS).unref();
   }
 
-  #load(): Mark | undefined {
+  #load(): RedisMark | undefined {
     try {
-      return JSON.parse(readFileSync(this.#file, 'utf8')) as Mark;
+      return JSON.parse(readFileSync(this.#file, 'utf8')) as RedisMark;
     } catch (error) {
       if (isCode(error, 'ENOENT')) return undefined;
       if (!(error instanceof SyntaxError)) throw error;

@@ -33,7 +33,7 @@ export interface Decision extends Actor {
 }
 
 /** One row of a table; without a value it is deleted. */
-export interface Row {
+export interface TableRow {
   readonly table: string;
   readonly key: string;
   readonly value?: Json;
@@ -222,7 +222,7 @@ export class RunControl {
    * Writes one row of a table, or deletes it if `value` is absent. Steps see the change when they next read
    * the table. Safe to repeat; audited once.
    */
-  async setRow({ table, key, value }: Row, { by, why }: Actor): Promise<void> {
+  async setRow({ table, key, value }: TableRow, { by, why }: Actor): Promise<void> {
     const text = value === undefined ? {} : { value: JSON.stringify(value) };
     await this.#options.call('set-row', { table, row: key, by, why, ...text });
   }

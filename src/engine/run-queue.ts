@@ -7,7 +7,7 @@ import type { ConnectionOptions, Queue, Worker } from 'bullmq';
 
 export interface RunQueueOptions {
   /** Opens a connection that this class closes: BullMQ does not close connections that it was given. */
-  readonly connect: () => Connection;
+  readonly connect: () => QueueConnection;
   /** Prefix of BullMQ's keys; its hash tag keeps them in one slot. */
   readonly prefix: string;
   /** Number of runs that this process executes concurrently. */
@@ -19,7 +19,7 @@ export interface RunQueueOptions {
   readonly onError: (error: Error) => void;
 }
 
-type Connection = ConnectionOptions & { disconnect(): void };
+type QueueConnection = ConnectionOptions & { disconnect(): void };
 
 const QUEUE = 'runs';
 
@@ -32,7 +32,7 @@ const POLL_EVERY_S = 1;
 /** BullMQ is loaded on first use, so processes that only read do not pay for it. */
 export class RunQueue {
   readonly #options: RunQueueOptions;
-  readonly #connections: Connection[] = [];
+  readonly #connections: QueueConnection[] = [];
   #queue: Promise<Queue> | undefined;
   #worker: Worker | undefined;
 
@@ -40,14 +40,14 @@ export class RunQueue {
     this.#options = options;
   }
 
-  /** `visit` identifies the notification: one that is still pending is not sent twice. */
-  async notify(run: string, visit: string): Promise<void> {
+  /** `delivery` identifies the notification: one that is still pending is not sent twice. */
+  async notify(run: string, delivery: string): Promise<void> {
     this.#queue ??= this.#openQueue();
     const queue = await this.#queue;
     await queue.add(
       'ring',
       { run },
-      { jobId: `${run}.${visit}`, removeOnComplete: true, removeOnFail: true },
+      { jobId: `${run}.${delivery}`, removeOnComplete: true, removeOnFail: true },
     );
   }
 
@@ -90,7 +90,7 @@ export class RunQueue {
     return queue;
   }
 
-  #connect(): Connection {
+  #connect(): QueueConnection {
     const connection = this.#options.connect();
     this.#connections.push(connection);
     return connection;

@@ -54,7 +54,7 @@ export interface ScriptResult {
 /** Calls a script with named arguments and an optional binary `blob`. */
 export type CallScript = (name: ScriptName, args: object, blob?: Buffer) => Promise<ScriptResult>;
 
-type Script = (prefix: string, args: string, blob?: Buffer) => Promise<unknown[]>;
+type LuaScript = (prefix: string, args: string, blob?: Buffer) => Promise<unknown[]>;
 
 /** Errors of a Redis that is temporarily unavailable; it has written nothing. Redis 6.2 wraps them. */
 const TEMPORARY_ERROR =
@@ -70,8 +70,8 @@ const UNPAIRED_SURROGATE = '\\ud';
  */
 export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): CallScript {
   const prelude = readFileSync(new URL('prelude.lua', FOLDER), 'utf8');
-  const commands = redis as unknown as Record<string, Script>;
-  const scripts = new Map<string, Script>();
+  const commands = redis as unknown as Record<string, LuaScript>;
+  const scripts = new Map<string, LuaScript>();
   for (const file of readdirSync(FOLDER)) {
     const name = file.replace(/\.lua$/, '');
     if (name === 'prelude') continue;

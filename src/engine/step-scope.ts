@@ -5,7 +5,7 @@ import { messageIdOf, type OutboxItem, toOutboxItems } from './outbox.ts';
 import { type TableWrite, tableIn } from './tables.ts';
 import { openComputeThread } from './worker-thread.ts';
 
-export interface Scope extends StepScope {
+export interface AttemptScope extends StepScope {
   readonly stop: AbortController;
   readonly revoke: AbortController;
   readonly writes: TableWrite[];
@@ -20,13 +20,13 @@ export interface Scope extends StepScope {
 export function scopeOf<T>(
   { key, tries, startedAt }: Attempt<T>,
   deps: StepDependencies,
-  given: Pick<Scope, 'stop' | 'signal' | 'timers' | 'cancelled'>,
-): Scope {
+  given: Pick<AttemptScope, 'stop' | 'signal' | 'timers' | 'cancelled'>,
+): AttemptScope {
   const { redis, prefix, mailHost, runLog, runId, resumes, clock } = deps;
   const revoke = new AbortController();
   const writes: TableWrite[] = [];
   const mails: OutboxItem[] = [];
-  const scope: Scope = {
+  const scope: AttemptScope = {
     ...given,
     revoke,
     writes,

@@ -21,7 +21,7 @@ import { describeConflict, type ReplayCheck, type StepConflict } from './replay-
 const DRY_RUN_TRIES = 2;
 
 /** The results of `#happened` that still need a decision. */
-type Outcome<T> = Exclude<Verdict<T>, { happened: 'failed' }>;
+type StepOutcome<T> = Exclude<Verdict<T>, { happened: 'failed' }>;
 
 export class Steps {
   readonly #deps: StepDependencies;
@@ -201,7 +201,7 @@ export class Steps {
    * Determines whether the effect happened. Repeatable effects count as not happened; for the others `verify`
    * is called. The evidence begins with what is already `known`.
    */
-  async #happened<T>(attempt: Attempt<T>, known: string): Promise<Outcome<T>> {
+  async #happened<T>(attempt: Attempt<T>, known: string): Promise<StepOutcome<T>> {
     const { effect, verify, retry: wanted, verifyTimeoutMs = STEP_TIMEOUT_MS } = attempt.options;
     if (effect === 'read' || (effect === 'idempotent' && verify === undefined)) return { happened: 'no' };
     if (verify === undefined) return { happened: 'unclear', evidence: known };

@@ -13,9 +13,9 @@ const EVERY_MS = 60_000;
 /** Checks at least this often, even if an event should wake the run. */
 const AT_LEAST_EVERY_MS = 3_600_000;
 
-export type Look<T> = (scope: StepScope) => Promise<T | undefined>;
+export type WaitCondition<T> = (scope: StepScope) => Promise<T | undefined>;
 
-interface Waiting<T> extends Wait {
+interface PendingWait<T> extends Wait {
   /** The result when the time runs out; if absent, the step fails. */
   readonly otherwise?: () => T;
   readonly mails?: readonly OutboxItem[];
@@ -39,7 +39,7 @@ export class Waits {
   }
 
   /** See `EngineContext.waitUntil`. Throws `Blocked` while `look` returns nothing. */
-  until<T extends Json>(key: string, wait: Waiting<T>, look: Look<T>): Promise<T> {
+  until<T extends Json>(key: string, wait: PendingWait<T>, look: WaitCondition<T>): Promise<T> {
     return this.#deps.steps.run<T>(key, { effect: 'read' }, async (scope) => {
       const found = await this.#check(look, scope);
       return found ?? this.#parkOrTimeOut(wait, scope);
@@ -57,7 +57,7 @@ export class Waits {
   approval(key: string, question: Question): Promise<Answered> {
     const { runId, mailHost, askApproval, answerTo } = this.#deps;
     const mail = askApproval(key, question);
-    const wait: Waiting<Answered> = {
+    const wait: PendingWait<Answered> = {
       why: `an answer to "${question.question}"`,
       withinMs: question.withinMs,
       everyMs: AT_LEAST_EVERY_MS,
@@ -77,7 +77,7 @@ export class Waits {
 
   /** Parks until the run `child` has ended, which wakes this one. */
   end(key: string, child: string, endOf: (run: string) => Promise<ChildEnd | undefined>): Promise<ChildEnd> {
-    const wait: Waiting<ChildEnd> = {
+    const wait: PendingWait<ChildEnd> = {
       why: `${child} to end`,
       withinMs: Number.POSITIVE_INFINITY,
       everyMs: AT_LEAST_EVERY_MS,
@@ -86,7 +86,7 @@ export class Waits {
     return this.until(`end of ${key}`, wait, () => endOf(child));
   }
 
-  async #check<T>(look: Look<T>, scope: StepScope): Promise<T | undefined> {
+  async #check<T>(look: WaitCondition<T>, scope: StepScope): Promise<T | undefined> {
     try {
       return await look(scope);
     } catch (error) {
@@ -97,7 +97,7 @@ export class Waits {
     }
   }
 
-  #parkOrTimeOut<T>(wait: Waiting<T>, { since }: StepScope): T {
+  #parkOrTimeOut<T>(wait: PendingWait<T>, { since }: StepScope): T {
     const { withinMs, everyMs = EVERY_MS, otherwise, mails, throughCancel } = wait;
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;

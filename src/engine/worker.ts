@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
 import type { Clock } from './clock.ts';
 import { type Continuation, continuationOf, type Revive } from './definition.ts';
-import { type Moment, momentNow } from './elapsed.ts';
+import { type ClockReading, momentNow } from './elapsed.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
 import { type AcquiredRun, type ChildRun, Execution, type Outcome } from './execution.ts';
 import type { Answered, ChildEnd, Json, Log, Mail, Question, Trigger } from './job.ts';
@@ -159,7 +159,7 @@ export class Worker<Clients extends object> {
   async #execute(
     run: AcquiredRun,
     continuation: Continuation<Clients>,
-    acquiredAt: Moment,
+    acquiredAt: ClockReading,
   ): Promise<Outcome> {
     const {
       call,
@@ -232,7 +232,7 @@ export class Worker<Clients extends object> {
   }
 
   /** Creates the lease of a run. Each renewal also reports cancel, halt, deadline and loss of the run. */
-  #leaseOf(run: AcquiredRun, acquiredAt: Moment, executionOf: () => Execution<Clients>): Lease {
+  #leaseOf(run: AcquiredRun, acquiredAt: ClockReading, executionOf: () => Execution<Clients>): Lease {
     const { call, timings, log } = this.#options;
     const renew = async (): Promise<boolean> => {
       const execution = executionOf();

@@ -7,7 +7,7 @@ import { readingFault } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 import type { Config } from '../config/read-config.ts';
 import { ArchiveRefused } from '../features/releases/archive-refused.ts';
-import type { AbsentBundle, ObtainedBundle, Progress } from '../features/releases/bundle.ts';
+import type { AbsentBundle, ObtainedBundle, OnProgress } from '../features/releases/bundle.ts';
 import { fileNameOf, versionInName } from '../features/releases/bundle-name.ts';
 import type { Channel } from '../features/releases/channel.ts';
 import type { BundleVerdict } from '../features/releases/verify-bundle.ts';
@@ -40,7 +40,7 @@ export interface VerifiedBundle extends BundleVerdict {
   readonly bytes: number;
 }
 
-export interface UnpackResult {
+export interface UnpackReport {
   readonly file: string;
   readonly into: string;
   readonly state: 'unpacked' | 'refused';
@@ -53,7 +53,7 @@ export interface UnpackResult {
 }
 
 interface ProgressOptions {
-  readonly progress: Progress;
+  readonly progress: OnProgress;
   readonly signal: AbortSignal;
 }
 
@@ -93,7 +93,7 @@ export async function unpackBundleFile(
   file: string,
   into: string,
   { progress, signal }: ProgressOptions,
-): Promise<UnpackResult> {
+): Promise<UnpackReport> {
   const { unpackBundle } = await import('../clients/bundles/unpack.ts');
   await stat(file).catch((error: unknown) => {
     throw unreadable(file, error);

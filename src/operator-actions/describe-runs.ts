@@ -6,12 +6,12 @@
 import { formatCount, formatDuration, formatInstant } from '../common/format.ts';
 import { shellQuote } from '../common/shell-quote.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
-import type { Health } from '../engine/alerts.ts';
+import type { JobHealth } from '../engine/alerts.ts';
 import type { Sheet, Trigger } from '../engine/job.ts';
 import type { Mode } from '../engine/run-control.ts';
 import type { RunRecord, RunSummary, StepView } from '../engine/runs.ts';
 
-export type Failing = Extract<Health, { state: 'failing' }>;
+export type FailingJob = Extract<JobHealth, { state: 'failing' }>;
 
 /** `cron`, `kim (cli)`. */
 function formatTrigger({ kind, by }: Trigger): string {
@@ -157,6 +157,6 @@ export function formatMode({ mode, why, since }: Mode, zone: string): string {
 }
 
 /** Since when a job has been failing, and the latest error. */
-export function formatFailing({ since, failures, run, error }: Failing, zone: string): string {
+export function formatFailing({ since, failures, run, error }: FailingJob, zone: string): string {
   return `since ${formatInstant(new Date(since), zone)}, ${formatCount(failures, 'run')}; the last is ${run}: ${error}`;
 }

@@ -3,7 +3,7 @@
 import { formatDuration, formatInstant } from '../common/format.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 
-interface Line {
+interface ParsedLogLine {
   readonly time: string;
   readonly level: string;
   readonly message: string;
@@ -48,9 +48,9 @@ export function renderLogLine(json: string, zone = 'UTC'): string {
     .join('  ');
 }
 
-function parseLine(json: string): (Line & Record<string, unknown>) | undefined {
+function parseLine(json: string): (ParsedLogLine & Record<string, unknown>) | undefined {
   try {
-    const line = JSON.parse(json) as Line & Record<string, unknown>;
+    const line = JSON.parse(json) as ParsedLogLine & Record<string, unknown>;
     return Number.isNaN(Date.parse(line.time)) ? undefined : line;
   } catch {
     return undefined;

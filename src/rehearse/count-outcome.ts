@@ -1,8 +1,8 @@
 /** Counts what has happened in a simulated cloud since its rehearsal started. */
-import type { Headroom } from '../features/defragment/forecast.ts';
+import type { LowestHeadroom } from '../features/defragment/forecast.ts';
 import type { LoggedEvent } from '../simulator/log.ts';
 import { capacityOf } from '../simulator/scheduler.ts';
-import type { Hypervisor } from '../simulator/state.ts';
+import type { SimulatedHypervisor } from '../simulator/state.ts';
 import type { World } from '../simulator/world.ts';
 
 export interface OutcomeCounts {
@@ -11,7 +11,7 @@ export interface OutcomeCounts {
   readonly rebooted: number;
   /** Running servers that stopped because their hypervisor went down. */
   readonly died: number;
-  readonly headroom: Headroom | undefined;
+  readonly headroom: LowestHeadroom | undefined;
   /** When the last rebooted hypervisor was enabled again, in ms since the epoch. */
   readonly lastBackAt: number | undefined;
   /** Number of events that advance a campaign: reboots, moves, first attempts, and departures that it waited for. */
@@ -23,7 +23,7 @@ export function countOutcome(world: World): () => OutcomeCounts {
   const tally = { moves: 0, movedMb: 0, rebooted: 0, died: 0, changes: 0 };
   const booted = new Set<string>();
   const tried = new Set<string>();
-  let headroom: Headroom | undefined;
+  let headroom: LowestHeadroom | undefined;
   let lastBackAt: number | undefined;
   let seen = world.log.length;
 
@@ -61,7 +61,7 @@ export function countOutcome(world: World): () => OutcomeCounts {
 }
 
 /** Free memory on hypervisors that accept servers now. */
-function headroomOf(world: World, at: number): Headroom {
+function headroomOf(world: World, at: number): LowestHeadroom {
   let [freeMb, wholeMb] = [0, 0];
   for (const hypervisor of Object.values(world.state.hypervisors)) {
     const { ramMb } = capacityOf(hypervisor);
@@ -75,7 +75,7 @@ function headroomOf(world: World, at: number): Headroom {
   };
 }
 
-function takesServers({ disabled, power }: Hypervisor): boolean {
+function takesServers({ disabled, power }: SimulatedHypervisor): boolean {
   return !disabled && power === 'on';
 }
 

@@ -3,7 +3,7 @@
 import { DAY_MS, instantOf, wallClockAt } from '../common/local-time.ts';
 import { byName } from '../common/names.ts';
 import type { RehearsalOutcome, Unfinished } from '../features/defragment/forecast.ts';
-import type { Hypervisor } from '../simulator/state.ts';
+import type { SimulatedHypervisor } from '../simulator/state.ts';
 import type { World } from '../simulator/world.ts';
 import { countOutcome, type OutcomeCounts } from './count-outcome.ts';
 import type { Environment } from './environment.ts';
@@ -70,7 +70,7 @@ export async function runCampaignOn(
   };
 }
 
-function inNeed({ state }: World): Hypervisor[] {
+function inNeed({ state }: World): SimulatedHypervisor[] {
   return Object.values(state.hypervisors).filter(({ boot, kernels }) => kernels.at(-1) !== boot.kernel);
 }
 

@@ -4,7 +4,7 @@ import type { Clients } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
 import { listBreakers, resetBreaker } from '../operator-actions/breakers.ts';
 import { decideAsOperator } from '../simulator/operator-answers.ts';
-import type { State } from '../simulator/state.ts';
+import type { SimulatorState } from '../simulator/state.ts';
 
 const OPERATOR = { by: 'rehearsal', why: 'looked at in the morning' };
 /** More than the number of runs that can be waiting for a decision. */
@@ -14,7 +14,7 @@ const MOST = 1000;
  * Decides about steps whose outcome is unknown by checking the simulated machines, and resets breakers. Disabled
  * hypervisors stay disabled, because repairs take days. Returns the number of actions.
  */
-export async function simulateOperator(engine: Engine<Clients>, state: State): Promise<number> {
+export async function simulateOperator(engine: Engine<Clients>, state: SimulatorState): Promise<number> {
   let actions = 0;
   const undecided = await engine.runs.list({ state: 'needs-decision', limit: MOST });
   for (const { id } of undecided) {

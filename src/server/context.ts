@@ -11,7 +11,7 @@ import type { z } from 'zod';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
-import type { Limits } from './limits.ts';
+import type { RequestLimits } from './limits.ts';
 import { PROBLEM_TYPE, ProblemBody } from './problem.ts';
 import type { QueryRedis } from './redis-timeout.ts';
 import type { Token } from './tokens.ts';
@@ -39,7 +39,7 @@ export interface ServerContext {
   readonly log: Log;
   /** Runs a query on Redis with a timeout. Requests must not use Redis in any other way. */
   readonly ask: QueryRedis;
-  readonly limits: Limits;
+  readonly limits: RequestLimits;
   /** Aborts when the server closes. */
   readonly closing: AbortSignal;
 }

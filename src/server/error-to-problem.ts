@@ -5,7 +5,7 @@ import { RedisDistrusted, RefusedError } from '../engine/errors.ts';
 import { IdempotencyKeyReused } from '../engine/idempotency-key.ts';
 import { InvalidField } from '../operator-actions/action.ts';
 import { faulty, Problem, type ProblemKind } from './problem.ts';
-import { RedisAway } from './redis-timeout.ts';
+import { RedisTimeout } from './redis-timeout.ts';
 
 export interface FailedRequest {
   readonly id: string;
@@ -37,12 +37,12 @@ export function toProblem(error: unknown, request: FailedRequest): Problem {
       `${error.message}. No jobs are started until an operator has checked this and runs: nightshift accept-redis`,
     );
   }
-  if (error instanceof RedisAway)
+  if (error instanceof RedisTimeout)
     return new Problem('unavailable', describeOutage(error, request), { headers: SOON });
   return fromFastify(error, request) ?? unexpected(request);
 }
 
-function describeOutage({ asked }: RedisAway, { readOnly }: FailedRequest): string {
+function describeOutage({ asked }: RedisTimeout, { readOnly }: FailedRequest): string {
   if (readOnly) return 'Redis does not respond, so there is no data to show; try again when it is back';
   if (!asked) return 'Redis does not respond, so nothing was done; try again when it is back';
   return (

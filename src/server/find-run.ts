@@ -16,5 +16,5 @@ export function isValidRunId(id: string): boolean {
 }
 
 export function runNotFound(engine: ServerContext['engine'], id: string): Problem {
-  return new Problem('not-found', engine.sayNone(id));
+  return new Problem('not-found', engine.describeMissingRun(id));
 }

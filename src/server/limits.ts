@@ -1,6 +1,6 @@
 /** Size, rate and time limits of the HTTP server. */
 
-export interface Limits {
+export interface RequestLimits {
   /** Maximum size of a request body. */
   readonly bodyBytes: number;
   readonly headerBytes: number;
@@ -24,7 +24,7 @@ export interface Limits {
   readonly shutdownMs: number;
 }
 
-export const LIMITS: Limits = {
+export const LIMITS: RequestLimits = {
   bodyBytes: 256 * 1024,
   headerBytes: 16 * 1024,
   requestMs: 10_000,

@@ -2,7 +2,7 @@
 import { createServer, type RequestListener, type Server, STATUS_CODES } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import type { Limits } from './limits.ts';
+import type { RequestLimits } from './limits.ts';
 import { PROBLEM_TYPE, Problem } from './problem.ts';
 
 export interface Certificate {
@@ -16,7 +16,7 @@ const MAX_HEADERS = 100;
 
 export function createHttpServer(
   handler: RequestListener,
-  limits: Limits,
+  limits: RequestLimits,
   certificate?: Certificate,
 ): Server {
   const options = {

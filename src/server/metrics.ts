@@ -1,7 +1,7 @@
 /** Prometheus metrics. Counts are collected per scrape for the whole installation; request times are of this process. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { z } from 'zod';
-import type { Health } from '../engine/alerts.ts';
+import type { JobHealth } from '../engine/alerts.ts';
 import type { Mode } from '../engine/run-control.ts';
 import type { RunState } from '../engine/runs.ts';
 import type { Stats } from '../engine/stats.ts';
@@ -9,7 +9,7 @@ import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 
 /** The metrics that come from Redis. */
-type RedisStats = Stats & Mode & { readonly health: ReadonlyMap<string, Health> };
+type RedisStats = Stats & Mode & { readonly health: ReadonlyMap<string, JobHealth> };
 
 const OPEN: readonly RunState[] = ['queued', 'running', 'waiting', 'needs-decision'];
 

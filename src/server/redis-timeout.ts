@@ -2,7 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 
 /** Redis did not respond in time. `asked`: the query may have reached Redis and may still take effect. */
-export class RedisAway extends Error {
+export class RedisTimeout extends Error {
   override readonly name = 'RedisAway';
   readonly retryable = true;
   readonly asked: boolean;
@@ -19,7 +19,7 @@ export interface AskOptions {
   readonly answerMs: number;
 }
 
-/** Runs a query on Redis. Throws `RedisAway` if Redis does not respond; the query may then still complete later. */
+/** Runs a query on Redis. Throws `RedisTimeout` if Redis does not respond; the query may then still complete later. */
 export type QueryRedis = <T>(query: () => Promise<T>) => Promise<T>;
 
 /**
@@ -38,13 +38,13 @@ export function withRedisTimeout({ probe, silenceMs, answerMs }: AskOptions): Qu
   }
 
   return async function ask(query) {
-    if (!(await isResponding())) throw new RedisAway(false);
+    if (!(await isResponding())) throw new RedisTimeout(false);
     const result = query().then((value) => ({ value }));
     const deadline = performance.now() + answerMs;
     for (;;) {
       const settled = await within(silenceMs, result);
       if (settled !== undefined) return settled.value;
-      if (performance.now() > deadline || !(await isResponding())) throw new RedisAway(true);
+      if (performance.now() > deadline || !(await isResponding())) throw new RedisTimeout(true);
     }
   };
 }
@@ -66,7 +66,7 @@ export async function resultIfAvailable<T>(result: Promise<T>): Promise<T | unde
   try {
     return await result;
   } catch (error) {
-    if (error instanceof RedisAway) return undefined;
+    if (error instanceof RedisTimeout) return undefined;
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 /** Schemas of requests, and of responses that are more than a record of the engine. They also give the OpenAPI document. */
 import { z } from 'zod';
 import { Timestamp } from '../common/record-type.ts';
-import type { Health } from '../engine/alerts.ts';
+import type { JobHealth } from '../engine/alerts.ts';
 import {
   AnyJson,
   HeldSchedulesSchema,
@@ -62,7 +62,7 @@ export const NewRunHeaders = z.looseObject({
     .describe('Requests with the same key and body within 24 hours start only one run'),
 });
 
-/** `Health` is a union, which clients see as one object. */
+/** `JobHealth` is a union, which clients see as one object. */
 const HealthSchema = z
   .object({
     state: z.enum(['ok', 'failing']),
@@ -70,7 +70,7 @@ const HealthSchema = z
     failures: z.int().optional().describe('Failed runs since then'),
     run: z.string().optional().describe('The latest failed run'),
     error: z.string().optional(),
-  } satisfies Record<keyof Extract<Health, { state: 'failing' }>, z.ZodType>)
+  } satisfies Record<keyof Extract<JobHealth, { state: 'failing' }>, z.ZodType>)
   .meta({ id: 'Health', description: 'Whether the latest relevant run of the job failed' });
 
 export const JobSchema = z

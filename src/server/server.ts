@@ -20,7 +20,7 @@ import { checkRequest } from './check-request.ts';
 import type { App, SchemaTypes, ServerContext } from './context.ts';
 import { createErrorHandler, registerNotFoundHandler } from './error-handler.ts';
 import { acceptOnlyJson } from './json-body.ts';
-import { LIMITS, type Limits } from './limits.ts';
+import { LIMITS, type RequestLimits } from './limits.ts';
 import { type Certificate, createHttpServer, refuseConnection } from './listener.ts';
 import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
@@ -37,7 +37,7 @@ export interface ServerOptions {
   readonly engine: Engine;
   readonly config: Config;
   readonly log: Log;
-  readonly limits?: Partial<Limits>;
+  readonly limits?: Partial<RequestLimits>;
   /** Called when everything else is ready, to free the port. */
   readonly beforeListen?: () => Promise<void>;
 }

@@ -1,19 +1,19 @@
 /** Resource providers below a hypervisor's own: devices, if Placement tracks them, and providers made by tests. */
 import { hasDevice } from './scheduler.ts';
-import type { ChildProvider, Hypervisor } from './state.ts';
+import type { ChildProvider, SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 /** Nova's default name for the resource class of a device. */
 const DEVICE_CLASS = 'CUSTOM_PCI_10DE_20B5';
 
 /** The tracked devices of a hypervisor, and providers created below it. */
-export function childrenOf(world: World, hypervisor: Hypervisor): readonly ChildProvider[] {
+export function childrenOf(world: World, hypervisor: SimulatedHypervisor): readonly ChildProvider[] {
   const made = (world.state.providers ?? []).filter(({ host }) => host === hypervisor.host);
   return [...(world.state.countsDevices ? devicesOf(world, hypervisor) : []), ...made];
 }
 
 /** One provider per device, as in Nova, assigned in the order of allocations. */
-function devicesOf(world: World, hypervisor: Hypervisor): ChildProvider[] {
+function devicesOf(world: World, hypervisor: SimulatedHypervisor): ChildProvider[] {
   const holders = world.bookings(hypervisor.host).filter(([consumer]) => holdsDevice(world, consumer));
   return Array.from({ length: hypervisor.stock.gpus }, (_, index) => {
     const holder = holders[index]?.[0];

@@ -2,26 +2,26 @@
 
 import { drawUuid } from './random.ts';
 import { chooseHost, sizesOf } from './scheduler.ts';
-import type { Event, Migration, Server } from './state.ts';
+import type { Event, SimulatedMigration, SimulatedServer } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
-export function beginColdMigration(world: World, server: Server, wanted: string | null): void {
+export function beginColdMigration(world: World, server: SimulatedServer, wanted: string | null): void {
   server.task = 'resize_prep';
   server.updatedAt = world.now;
   world.plan(step(world), 'cold begin', server.id, wanted ?? undefined);
 }
 
 /** The server's cold migration that waits for confirmation, if any. */
-export function unconfirmed(world: World, { id }: Server): Migration | undefined {
+export function unconfirmed(world: World, { id }: SimulatedServer): SimulatedMigration | undefined {
   return world.migrationsOf(id).findLast(({ kind, status }) => kind === 'migration' && status === 'finished');
 }
 
-export function confirm(world: World, migration: Migration): void {
+export function confirm(world: World, migration: SimulatedMigration): void {
   enter(world, migration, 'confirming');
   world.plan(5 * step(world), 'cold confirm', migration.uuid);
 }
 
-export function revert(world: World, server: Server, migration: Migration): void {
+export function revert(world: World, server: SimulatedServer, migration: SimulatedMigration): void {
   server.task = 'resize_reverting';
   enter(world, migration, 'reverting');
   world.plan(2 * step(world), 'cold revert', migration.uuid);
@@ -92,7 +92,7 @@ export const coldHandlers = {
 function begin(world: World, { of, with: wanted }: Event): void {
   const server = world.server(of);
   if (server === undefined || server.host === null) return;
-  const migration: Migration = {
+  const migration: SimulatedMigration = {
     number: world.nextNumber(),
     uuid: drawUuid(world.state),
     server: of,
@@ -130,19 +130,22 @@ function place(world: World, { of }: Event): void {
   world.plan(step(world), 'cold leave', of);
 }
 
-function both(world: World, uuid: string): { migration: Migration; server: Server | undefined } {
+function both(
+  world: World,
+  uuid: string,
+): { migration: SimulatedMigration; server: SimulatedServer | undefined } {
   const migration = world.migration(uuid);
   return { migration, server: world.server(migration.server) };
 }
 
-function settle(world: World, server: Server, vmState: Server['vmState']): void {
+function settle(world: World, server: SimulatedServer, vmState: SimulatedServer['vmState']): void {
   server.vmState = vmState;
   server.task = null;
   server.power = server.domain?.running === true ? 1 : 4;
   server.updatedAt = world.now;
 }
 
-function enter(world: World, migration: Migration, status: Migration['status']): void {
+function enter(world: World, migration: SimulatedMigration, status: SimulatedMigration['status']): void {
   migration.status = status;
   migration.updatedAt = world.now;
   world.changed();

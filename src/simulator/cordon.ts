@@ -2,14 +2,14 @@
 
 import { shouldFail } from './inject-failure.ts';
 import { newServer, settleOn } from './servers.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
 /** Default delay of an injected fault after the service is disabled. */
 const USUAL_SECONDS = 5;
 
 /** Without a reason, the existing one stays. */
-export function cordon(world: World, hypervisor: Hypervisor, reason: string | null): void {
+export function cordon(world: World, hypervisor: SimulatedHypervisor, reason: string | null): void {
   hypervisor.disabled = true;
   hypervisor.disabledReason = reason ?? hypervisor.disabledReason;
   const { name, host } = hypervisor;
@@ -22,7 +22,7 @@ export function cordon(world: World, hypervisor: Hypervisor, reason: string | nu
   world.plan((rule.seconds ?? USUAL_SECONDS) * 1000, `cordon ${what}`, host);
 }
 
-export function uncordon(world: World, hypervisor: Hypervisor): void {
+export function uncordon(world: World, hypervisor: SimulatedHypervisor): void {
   const was = hypervisor.disabled;
   hypervisor.disabled = false;
   hypervisor.disabledReason = null;

@@ -3,7 +3,7 @@
 /** The operation that a failure affects. */
 export type FaultyOperation = 'migration' | 'arrival' | 'reboot' | 'cordon';
 
-interface Failure {
+interface FailureMode {
   readonly on: FaultyOperation;
   /** Observable effect. */
   readonly means: string;
@@ -95,7 +95,7 @@ export const FAILURES = {
   'second service': { on: 'reboot', mode: 29, means: 'its compute service registers with a new id' },
   'no devices': { on: 'reboot', mode: 15, complaint: 5, means: 'its virtual functions and GPUs are missing' },
   'failed unit': { on: 'reboot', mode: 29, means: 'one of its systemd units has failed' },
-} as const satisfies Readonly<Record<string, Failure>>;
+} as const satisfies Readonly<Record<string, FailureMode>>;
 
 type FailureName = keyof typeof FAILURES;
 /** Failures that affect the given operation. */

@@ -24,7 +24,7 @@ export interface ApiFault {
   times?: number;
 }
 
-export interface Faults {
+export interface InjectedFaults {
   /** By server id. */
   readonly migrations: Record<string, MigrationFault>;
   /** By hypervisor name. */
@@ -38,7 +38,7 @@ export interface Faults {
   conductor: 'works' | 'hangs';
 }
 
-export function noFaults(): Faults {
+export function noFaults(): InjectedFaults {
   return { migrations: {}, reboots: {}, cells: {}, api: [], rules: [], conductor: 'works' };
 }
 

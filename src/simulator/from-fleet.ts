@@ -10,7 +10,17 @@ import { noFaults } from './faults.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
 import { drawHex, drawInt, drawUuid } from './random.ts';
 import { hasDevice, sizesOf } from './scheduler.ts';
-import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, Stock, User } from './state.ts';
+import type {
+  Aggregate,
+  Group,
+  Project,
+  SimulatedFlavor,
+  SimulatedHypervisor,
+  SimulatedInventory,
+  SimulatedServer,
+  SimulatorState,
+  User,
+} from './state.ts';
 import { PACE, type SimulatedTimings } from './timings.ts';
 import { type Handlers, World } from './world.ts';
 
@@ -34,8 +44,8 @@ const BY_PREFERENCE = /\b(?:wish|prefer)/;
 export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handlers: Handlers): World {
   const dice: RandomState = { chance: seed };
   const { projects, users } = peopleOf(dice, fleet);
-  const flavors = new Map<string, Flavor>();
-  const homes = new Map<string, Hypervisor>();
+  const flavors = new Map<string, SimulatedFlavor>();
+  const homes = new Map<string, SimulatedHypervisor>();
   const devices = devicesOf(fleet);
   const pcpuIndex = fleet.extraResources.indexOf(PCPU);
   const cloudPace = { ...PACE, mbPerSecond: fleet.migrationGbps * GIGABIT_MB, ...pace };
@@ -57,7 +67,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
   const lifetimes = lifetimesOf(agesOf(fleet, at));
   const ageOf = (each: FleetServer): number =>
     isPinned(each) ? drawLifeMs(dice, lifetimes) : drawInt(dice, 400 * DAY_MS);
-  const servers = fleet.servers.map((each, index): Server => {
+  const servers = fleet.servers.map((each, index): SimulatedServer => {
     const projectId = projectOf.get(each.project ?? NOBODY) ?? '';
     const group = groupOf.get(each.id);
     const createdAt =
@@ -84,7 +94,7 @@ export function worldOf(fleet: FleetFile, { seed, at, pace }: FleetSeed, handler
     };
   });
   const byName = new Map([...flavors.values()].map((flavor) => [flavor.name, flavor]));
-  const state: State = {
+  const state: SimulatorState = {
     at,
     chance: dice.chance,
     pace: cloudPace,
@@ -123,8 +133,8 @@ function hypervisorOf(
     at,
     pace,
     extra,
-  }: { index: number; at: number; pace: SimulatedTimings; extra: Pick<Stock, 'gpus' | 'pcpus'> },
-): Hypervisor {
+  }: { index: number; at: number; pace: SimulatedTimings; extra: Pick<SimulatedInventory, 'gpus' | 'pcpus'> },
+): SimulatedHypervisor {
   const { running, next } = each.kernel ?? { running: RUNNING, next: NEXT };
   const bootedAt = at - 30 * DAY_MS - drawInt(dice, 60 * DAY_MS);
   const { vcpus, ramMb, diskGb, cpuRatio, ramRatio, diskRatio } = each;
@@ -181,7 +191,7 @@ function isPinned(server: FleetServer): boolean {
 }
 
 /** Reuses a flavor with the same size and requirements, or adds one. */
-function flavorOf(flavors: Map<string, Flavor>, server: FleetServer, pcpus = 0): Flavor {
+function flavorOf(flavors: Map<string, SimulatedFlavor>, server: FleetServer, pcpus = 0): SimulatedFlavor {
   const { vcpus, ramMb, diskGb, requiredTraits, aggregate } = server;
   const device = isPinned(server) ? { 'pci_passthrough:alias': 'gpu:1' } : {};
   const traits = Object.fromEntries(requiredTraits.map((trait) => [`trait:${trait}`, 'required']));
@@ -196,18 +206,18 @@ function flavorOf(flavors: Map<string, Flavor>, server: FleetServer, pcpus = 0):
   const key = JSON.stringify(wants);
   const known = flavors.get(key);
   if (known !== undefined) return known;
-  const made: Flavor = { name: `f${flavors.size + 1}`, ...wants };
+  const made: SimulatedFlavor = { name: `f${flavors.size + 1}`, ...wants };
   flavors.set(key, made);
   return made;
 }
 
-function cpuPolicyOf(vcpus: number, pcpus: number): Flavor['extraSpecs'] {
+function cpuPolicyOf(vcpus: number, pcpus: number): SimulatedFlavor['extraSpecs'] {
   if (pcpus === 0) return {};
   if (vcpus === 0) return { 'hw:cpu_policy': 'dedicated' };
   return { 'hw:cpu_policy': 'mixed', 'hw:cpu_dedicated_mask': `0-${pcpus - 1}` };
 }
 
-function stateOf({ status, hypervisor }: FleetServer): Pick<Server, 'vmState' | 'power' | 'domain'> {
+function stateOf({ status, hypervisor }: FleetServer): Pick<SimulatedServer, 'vmState' | 'power' | 'domain'> {
   const stopped = { power: 4, domain: { host: hypervisor, running: false } } as const;
   switch (status) {
     case 'SHUTOFF':

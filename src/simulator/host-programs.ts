@@ -1,8 +1,14 @@
 /** Programs of the simulated hypervisors, each with the options that scripts use. */
-import { type Program, rejectArguments, type Session, type Streams, writeOut } from './program.ts';
+import {
+  rejectArguments,
+  type ShellProgram,
+  type ShellSession,
+  type ShellStreams,
+  writeOut,
+} from './program.ts';
 import { TEXT_PROGRAMS, unlines } from './text-programs.ts';
 
-export const PROGRAMS: Readonly<Record<string, Program>> = {
+export const PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   ...TEXT_PROGRAMS,
   ':': () => 0,
   '[': ({ machine, args }) => test(machine.files(), args.slice(0, -1)),
@@ -35,7 +41,7 @@ function since(at: number): string {
   return new Date(at).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-function unameOf(args: readonly string[], { kernel, name }: Session['machine']): string {
+function unameOf(args: readonly string[], { kernel, name }: ShellSession['machine']): string {
   const all = { s: 'Linux', n: name.split('.')[0] ?? '', r: kernel, m: 'x86_64' };
   const asked = args.join('').replaceAll('-', '') || 's';
   const shown = Object.entries(all).filter(([letter]) => asked.includes(letter) || asked === 'a');
@@ -43,13 +49,13 @@ function unameOf(args: readonly string[], { kernel, name }: Session['machine']):
 }
 
 /** Always reports the same free space. */
-function df({ args, streams }: Session): number {
+function df({ args, streams }: ShellSession): number {
   if (args[0] !== '-Pk' || args[1]?.startsWith('/boot') !== true) return rejectArguments(streams, 'df', args);
   const head = 'Filesystem     1024-blocks   Used Available Capacity Mounted on';
   return writeOut(streams, unlines([head, '/dev/sda2           499656 211468    251492      46% /boot']));
 }
 
-function ls({ args, machine, streams }: Session): number {
+function ls({ args, machine, streams }: ShellSession): number {
   const files = [...machine.files().keys()];
   let status = 0;
   for (const path of args.filter((arg) => !arg.startsWith('-'))) {
@@ -97,13 +103,13 @@ function test(files: ReadonlyMap<string, string>, args: readonly string[]): numb
   return operator in compared ? Number(!compared[operator]) : 2;
 }
 
-async function sleep({ args: [seconds = '0'], machine, signal }: Session): Promise<number> {
+async function sleep({ args: [seconds = '0'], machine, signal }: ShellSession): Promise<number> {
   await machine.sleep(Number(seconds) * 1000, signal);
   return 0;
 }
 
 /** libvirt shows users other than root only their own domains, and they have none. */
-function virsh({ args, user, machine, streams }: Session): number {
+function virsh({ args, user, machine, streams }: ShellSession): number {
   if (args[0] !== 'list') return rejectArguments(streams, 'virsh', args);
   const domains = user.id === 0 ? machine.domains() : [];
   const shown = domains.filter(({ running }) => running || args.includes('--all'));
@@ -115,7 +121,7 @@ function virsh({ args, user, machine, streams }: Session): number {
   return writeOut(streams, unlines([' Id   Name   State', '---', ...rows, '']));
 }
 
-function systemctl(session: Session): number {
+function systemctl(session: ShellSession): number {
   const { args, user, machine, streams } = session;
   const [verb = '', unit = ''] = args.filter((arg) => !arg.startsWith('-'));
   if (verb === 'reboot') return power(session);
@@ -142,7 +148,7 @@ function systemctl(session: Session): number {
   return 0;
 }
 
-function listFailed({ args, machine, streams }: Session): number {
+function listFailed({ args, machine, streams }: ShellSession): number {
   if (!args.includes('--state=failed') || !args.includes('--plain'))
     return rejectArguments(streams, 'systemctl', args);
   return writeOut(
@@ -151,12 +157,12 @@ function listFailed({ args, machine, streams }: Session): number {
   );
 }
 
-function power({ user, machine, streams }: Session): number {
+function power({ user, machine, streams }: ShellSession): number {
   if (user.id === 0 && machine.reboot()) return 0;
   return denied(streams, 'Failed to reboot system via logind');
 }
 
-function denied(streams: Streams, what: string): number {
+function denied(streams: ShellStreams, what: string): number {
   streams.err(`${what}: Access denied\n`);
   return 1;
 }

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import net from 'node:net';
 import ssh2, { type AuthContext, type Connection, type ServerChannel } from 'ssh2';
 import { machineOf } from './machine.ts';
-import type { Session } from './program.ts';
+import type { ShellSession } from './program.ts';
 import { runShell } from './shell.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 /** One key for all hosts, and one for the user. */
@@ -83,7 +83,7 @@ export async function openHosts(
   };
 }
 
-interface Hooks {
+interface SshHooks {
   readonly keys: SshKeys;
   readonly before: () => void;
   readonly after: () => void;
@@ -92,14 +92,14 @@ interface Hooks {
 /** Listens for one hypervisor while its machine is on; otherwise connections are refused. */
 class Listener {
   readonly #world: World;
-  readonly #hypervisor: Hypervisor;
-  readonly #hooks: Hooks;
+  readonly #hypervisor: SimulatedHypervisor;
+  readonly #hooks: SshHooks;
   readonly #sockets = new Set<net.Socket>();
   #server: net.Server | undefined;
   #ending = false;
   port = 0;
 
-  constructor(world: World, hypervisor: Hypervisor, hooks: Hooks) {
+  constructor(world: World, hypervisor: SimulatedHypervisor, hooks: SshHooks) {
     this.#world = world;
     this.#hypervisor = hypervisor;
     this.#hooks = hooks;
@@ -167,7 +167,7 @@ class Listener {
 
   async #execute(channel: ServerChannel, command: string, signal: AbortSignal): Promise<void> {
     const { before, after } = this.#hooks;
-    const session: Session = {
+    const session: ShellSession = {
       machine: machineOf(this.#world, this.#hypervisor),
       user: USER,
       streams: { in: '', out: (text) => channel.write(text), err: (text) => channel.stderr.write(text) },

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import type { ApiFault } from './faults.ts';
 import type { World } from './world.ts';
 
-export type Service = ApiFault['service'];
+export type SimulatedService = ApiFault['service'];
 
 export interface ServiceRequest {
   readonly method: string;
@@ -15,13 +15,13 @@ export interface ServiceRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly headers: http.IncomingHttpHeaders;
-  readonly body: Fields;
+  readonly body: JsonFields;
   /** Base URL of the service, for links. */
   readonly url: string;
 }
 
 /** A JSON object that is not validated. */
-export type Fields = Readonly<Record<string, unknown>>;
+export type JsonFields = Readonly<Record<string, unknown>>;
 
 export interface ServiceResponse {
   readonly status: number;
@@ -76,7 +76,7 @@ export type RequestHandler = (request: Request) => Promise<ServiceResponse | 'si
 /** Serves each service below its own name, and the event log at `/twin/log`. */
 export function createRequestHandler(
   world: World,
-  services: Readonly<Record<Service, ServiceHandler>>,
+  services: Readonly<Record<SimulatedService, ServiceHandler>>,
   { before, after }: { before: () => void; after: () => void },
 ): RequestHandler {
   return async ({ method, url, headers, body }) => {
@@ -116,7 +116,7 @@ function withHeaders(reply: ServiceResponse, headers: Readonly<Record<string, st
 
 /** Listens on `port` of the loopback interface. */
 export async function openHttp(
-  door: RequestHandler,
+  handle: RequestHandler,
   port: number,
 ): Promise<{ readonly url: string; close(): Promise<void> }> {
   const server = http.createServer((request, response) => void serve(request, response));
@@ -128,7 +128,7 @@ export async function openHttp(
     const body = await text(request).catch(() => undefined);
     if (body === undefined) return; // the client has disconnected
     const { method = '', headers } = request;
-    const reply = await door({ method, url: new URL(request.url ?? '/', url), headers, body });
+    const reply = await handle({ method, url: new URL(request.url ?? '/', url), headers, body });
     if (reply === 'silence') return;
     if (reply === 'reset') return void request.socket.resetAndDestroy();
     send(response, reply);
@@ -144,7 +144,7 @@ export async function openHttp(
   };
 }
 
-function isService(name: string | undefined): name is Service {
+function isService(name: string | undefined): name is SimulatedService {
   return name === 'identity' || name === 'compute' || name === 'placement' || name === 'network';
 }
 
@@ -159,7 +159,7 @@ function send(response: http.ServerResponse, { status, body, headers }: ServiceR
 }
 
 /** Anything but a JSON object counts as an empty one, which each handler rejects with its own message. */
-function parse(body: string): Fields {
+function parse(body: string): JsonFields {
   if (body === '') return {};
   try {
     const parsed: unknown = JSON.parse(body);
@@ -169,7 +169,7 @@ function parse(body: string): Fields {
   }
 }
 
-export function isFields(value: unknown): value is Fields {
+export function isFields(value: unknown): value is JsonFields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 

@@ -9,7 +9,7 @@ import { USER } from './hosts.ts';
 import type { RequestHandler } from './http.ts';
 import { machineOf } from './machine.ts';
 import { runShell } from './shell.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 /** An HTTP request of the OpenStack client. */
@@ -38,17 +38,17 @@ export interface InProcess {
   host(hypervisor: string): Host;
 }
 
-interface Hooks {
+interface RequestHooks {
   readonly before: () => void;
   readonly after: () => void;
 }
 
-export function openInProcess(world: World, door: RequestHandler, hooks: Hooks): InProcess {
+export function openInProcess(world: World, handle: RequestHandler, hooks: RequestHooks): InProcess {
   return {
-    authUrl: 'http://twin.invalid/identity/v3',
+    authUrl: 'http://simulator.invalid/identity/v3',
 
     async exchange({ method, url, headers, body = '', answerMs }) {
-      const reply = await door({ method, url, headers, body });
+      const reply = await handle({ method, url, headers, body });
       if (reply === 'reset') throw networkError('ECONNRESET', 'the connection was reset');
       if (reply === 'silence') {
         await world.sleep(answerMs);
@@ -70,14 +70,18 @@ export function openInProcess(world: World, door: RequestHandler, hooks: Hooks):
   };
 }
 
-interface Command {
+interface InProcessCommand {
   readonly argv: readonly string[];
   readonly options: CommandOptions;
-  readonly hooks: Hooks;
+  readonly hooks: RequestHooks;
 }
 
 /** Behaves like a command over SSH: refused while the machine is off, interrupted when it goes down. */
-async function run(world: World, name: string, { argv, options, hooks }: Command): Promise<CommandResult> {
+async function run(
+  world: World,
+  name: string,
+  { argv, options, hooks }: InProcessCommand,
+): Promise<CommandResult> {
   const { timeoutMs, signal, onLine } = options;
   hooks.before();
   signal?.throwIfAborted();
@@ -105,7 +109,7 @@ async function run(world: World, name: string, { argv, options, hooks }: Command
 
 async function execute(
   world: World,
-  hypervisor: Hypervisor,
+  hypervisor: SimulatedHypervisor,
   { argv, stop }: { argv: readonly string[]; stop: AbortSignal },
 ): Promise<CommandResult> {
   let stdout = '';
@@ -128,7 +132,7 @@ async function execute(
 /** Resolves with the reason when the command is interrupted: reboot, abort or timeout. */
 function interruptionOf(
   world: World,
-  hypervisor: Hypervisor,
+  hypervisor: SimulatedHypervisor,
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal | undefined },
 ): { readonly why: Promise<string>; forget(): void } {
   const { boots } = hypervisor;

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { FAILURES, type FailureOn, type FaultRule, type FaultyOperation } from './failures.ts';
 import { glob } from './patterns.ts';
-import type { Server } from './state.ts';
+import type { SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 interface Subject {
   readonly hypervisor: string;
-  readonly server?: Server;
+  readonly server?: SimulatedServer;
 }
 
 /** The first rule that applies to this operation. Each call counts as one operation. */

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import {
   dispatch,
   ErrorResponse,
-  type Fields,
   isFields,
+  type JsonFields,
   type Route,
   type ServiceHandler,
   type ServiceRequest,
@@ -13,7 +13,7 @@ import {
 import type { Project, User } from './state.ts';
 import type { World } from './world.ts';
 
-export interface Token {
+export interface KeystoneToken {
   readonly user: User;
   readonly project: Project;
   readonly expiresAt: number;
@@ -22,7 +22,7 @@ export interface Token {
 export interface Keystone {
   readonly answer: ServiceHandler;
   /** Authenticates a request to another service. Throws `Refusal` (401) if the token is unknown or expired. */
-  readonly check: (ask: ServiceRequest) => Token;
+  readonly check: (ask: ServiceRequest) => KeystoneToken;
 }
 
 const DOMAIN = { id: 'default', name: 'Default' };
@@ -31,7 +31,7 @@ const UNAUTHORIZED = 'The request you have made requires authentication.';
 
 /** Tokens are kept in memory only: a restart invalidates them. */
 export function openKeystone(world: World): Keystone {
-  const tokens = new Map<string, Token>();
+  const tokens = new Map<string, KeystoneToken>();
   const { users, projects } = world.state;
 
   const routes: readonly Route[] = [
@@ -54,7 +54,7 @@ export function openKeystone(world: World): Keystone {
     ['GET', /^\/v3\/role_assignments$/, listRoles],
   ];
 
-  function check({ headers }: ServiceRequest): Token {
+  function check({ headers }: ServiceRequest): KeystoneToken {
     const token = tokens.get(String(headers['x-auth-token']));
     if (token === undefined || token.expiresAt <= world.now) throw unauthorized();
     return token;
@@ -74,7 +74,7 @@ export function openKeystone(world: World): Keystone {
 
     // Not seeded: the number of logins must not influence the simulation.
     const id = `gAAAAA${randomBytes(32).toString('base64url')}`;
-    const token: Token = { user, project, expiresAt: world.now + world.state.pace.tokenMs };
+    const token: KeystoneToken = { user, project, expiresAt: world.now + world.state.pace.tokenMs };
     tokens.set(id, token);
     const body = {
       token: {
@@ -201,11 +201,11 @@ function showUser(user: User | undefined): object | undefined {
 }
 
 /** Matches by id, or by name in the only domain. */
-function isMeant(each: { readonly id: string; readonly name: string }, asked: Fields): boolean {
+function isMeant(each: { readonly id: string; readonly name: string }, asked: JsonFields): boolean {
   return asked['id'] === undefined ? each.name === asked['name'] : each.id === asked['id'];
 }
 
-function fieldsOf(fields: Fields, key: string): Fields {
+function fieldsOf(fields: JsonFields, key: string): JsonFields {
   const value = fields[key];
   return isFields(value) ? value : {};
 }

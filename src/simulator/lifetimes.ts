@@ -3,7 +3,7 @@
 import { draw, type RandomState } from '../common/random.ts';
 import { isUp } from './power.ts';
 import { newServer, purgeServer, settleOn } from './servers.ts';
-import type { Lifetimes, Server } from './state.ts';
+import type { Lifetimes, SimulatedServer } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
 const DAY_MS = 86_400_000;
@@ -26,7 +26,7 @@ export function lifetimesOf(agesDays: readonly number[]): Lifetimes {
 }
 
 /** Schedules the end of the server. */
-export function scheduleEnd(world: World, { id }: Server, lifetimes: Lifetimes): void {
+export function scheduleEnd(world: World, { id }: SimulatedServer, lifetimes: Lifetimes): void {
   world.plan(drawLifeMs(world.state, lifetimes), 'server ends', id);
 }
 

@@ -4,13 +4,13 @@ import { shouldFail } from './inject-failure.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
 import { chooseHost, hasDevice, sizesOf } from './scheduler.ts';
-import type { Event, Failure, Migration, Server } from './state.ts';
+import type { ActionFailure, Event, SimulatedMigration, SimulatedServer } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
-const IN_PROGRESS: readonly Migration['status'][] = ['accepted', 'queued', 'preparing', 'running'];
+const IN_PROGRESS: readonly SimulatedMigration['status'][] = ['accepted', 'queued', 'preparing', 'running'];
 
 /** Called when Nova has accepted the request; it may still fail. `wanted` is a service host. */
-export function beginLiveMigration(world: World, server: Server, wanted: string | null): void {
+export function beginLiveMigration(world: World, server: SimulatedServer, wanted: string | null): void {
   server.task = 'migrating';
   server.updatedAt = world.now;
   if (server.host !== null) {
@@ -21,7 +21,7 @@ export function beginLiveMigration(world: World, server: Server, wanted: string 
 }
 
 /** Aborts a migration that is queued, preparing or running. */
-export function abortLiveMigration(world: World, migration: Migration): void {
+export function abortLiveMigration(world: World, migration: SimulatedMigration): void {
   migration.aborting = true;
   world.forget(migration.uuid);
   world.changed();
@@ -29,7 +29,7 @@ export function abortLiveMigration(world: World, migration: Migration): void {
 }
 
 /** Pauses the guest until everything is copied. */
-export function forceCompletion(world: World, migration: Migration): void {
+export function forceCompletion(world: World, migration: SimulatedMigration): void {
   world.forget(migration.uuid);
   const kills = migration.fault === 'dies when forced';
   world.plan(step(world), kills ? 'live lose' : 'live arrive', migration.uuid);
@@ -37,7 +37,7 @@ export function forceCompletion(world: World, migration: Migration): void {
 
 export function progressOf(
   world: World,
-  { copy, status, fault }: Migration,
+  { copy, status, fault }: SimulatedMigration,
 ): { total: number; done: number; left: number } | undefined {
   // The first progress report comes after half a second.
   if (copy === null || status !== 'running' || world.now - copy.since < 500) return undefined;
@@ -101,7 +101,7 @@ function begin(world: World, { of, with: wanted }: Event): void {
   if (world.state.faults.conductor === 'hangs') return world.plan(step(world), 'live begin', of, wanted);
   const fault = faultOf(world, server, server.host);
   if (fault === 'vanish') return;
-  const migration: Migration = {
+  const migration: SimulatedMigration = {
     number: world.nextNumber(),
     uuid: drawUuid(world.state),
     server: of,
@@ -154,14 +154,18 @@ function place(world: World, { of }: Event): void {
   }
 }
 
-const NO_HOST: Failure = {
+const NO_HOST: ActionFailure = {
   event: 'conductor_live_migrate_instance',
   host: 'control',
   details: 'No valid host was found. There are not enough hosts available.',
 };
 
 /** Nova checks source and destination with each other, and tries another destination if the check fails. */
-function destinationFor(world: World, server: Server, migration: Migration): string | undefined {
+function destinationFor(
+  world: World,
+  server: SimulatedServer,
+  migration: SimulatedMigration,
+): string | undefined {
   const { fault, from, wanted } = migration;
   if (hasDevice(world.flavorOf(server)) || fault === 'no valid host') return undefined;
   if (fault === 'unsupported') {
@@ -190,7 +194,7 @@ const MOST_DESTINATIONS = 3;
 /** The error of the destination's check, if a fault rule applies. */
 function whyNotTo(
   world: World,
-  server: Server,
+  server: SimulatedServer,
   { from, to }: { from: string; to: string },
 ): string | undefined {
   const [source, destination] = [world.hypervisor(from), world.hypervisor(to)];
@@ -207,7 +211,7 @@ function whyNotTo(
   }
 }
 
-function refuseBetween({ failures, from }: Migration, to: string, why: string): void {
+function refuseBetween({ failures, from }: SimulatedMigration, to: string, why: string): void {
   const details = `Migration pre-check error: ${why}`;
   failures.push(
     { event: 'compute_check_can_live_migrate_source', host: from, details },
@@ -301,7 +305,7 @@ function lose(world: World, { of }: Event): void {
   end(world, migration, 'error');
 }
 
-function ended(world: World, { server, from, status, kind }: Migration): void {
+function ended(world: World, { server, from, status, kind }: SimulatedMigration): void {
   world.tell({ what: 'migration ended', server, from: world.nameOf(from), kind, status });
 }
 
@@ -309,7 +313,7 @@ function rollBack(world: World, { of, with: status }: Event): void {
   end(world, world.migration(of), status === 'cancelled' ? 'cancelled' : 'failed');
 }
 
-function end(world: World, migration: Migration, status: 'error' | 'failed' | 'cancelled'): void {
+function end(world: World, migration: SimulatedMigration, status: 'error' | 'failed' | 'cancelled'): void {
   giveBack(world, migration);
   enter(world, migration, status);
   const server = world.server(migration.server);
@@ -323,7 +327,7 @@ function end(world: World, migration: Migration, status: 'error' | 'failed' | 'c
 }
 
 /** Returns the allocation on the source to the server. */
-function giveBack(world: World, { uuid, server, from }: Migration): void {
+function giveBack(world: World, { uuid, server, from }: SimulatedMigration): void {
   const sizes = sizesFor(world, server);
   world.unbook(uuid);
   if (sizes !== undefined) world.book(server, { host: from, ...sizes });
@@ -336,7 +340,7 @@ function wakeNext(world: World, from: string): void {
   if (next !== undefined) world.plan(step(world), 'live prepare', next.uuid);
 }
 
-function enter(world: World, migration: Migration, status: Migration['status']): void {
+function enter(world: World, migration: SimulatedMigration, status: SimulatedMigration['status']): void {
   migration.status = status;
   migration.updatedAt = world.now;
   world.changed();
@@ -348,7 +352,7 @@ function sizesFor(world: World, id: string) {
 }
 
 /** Called once per migration. */
-function faultOf(world: World, server: Server, host: string): MigrationFault | undefined {
+function faultOf(world: World, server: SimulatedServer, host: string): MigrationFault | undefined {
   const { id, metadata } = server;
   const asked = world.state.faults.migrations[id] ?? faultInMetadata(metadata);
   if (asked !== undefined) return asked;

@@ -4,14 +4,24 @@
 export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'cordoned'; readonly hypervisor: string; readonly reason: string }
   | { readonly what: 'uncordoned'; readonly hypervisor: string }
-  | { readonly what: 'migration asked'; readonly server: string; readonly from: string; readonly kind: Kind }
-  | { readonly what: 'migration began'; readonly server: string; readonly from: string; readonly kind: Kind }
+  | {
+      readonly what: 'migration asked';
+      readonly server: string;
+      readonly from: string;
+      readonly kind: MigrationKind;
+    }
+  | {
+      readonly what: 'migration began';
+      readonly server: string;
+      readonly from: string;
+      readonly kind: MigrationKind;
+    }
   | { readonly what: 'moved'; readonly server: string; readonly from: string; readonly to: string }
   | {
       readonly what: 'migration ended';
       readonly server: string;
       readonly from: string;
-      readonly kind: Kind;
+      readonly kind: MigrationKind;
       readonly status: string;
     }
   | { readonly what: 'allocation left'; readonly consumer: string; readonly hypervisor: string }
@@ -26,7 +36,7 @@ export type LoggedEvent = { readonly at: number } & (
   | { readonly what: 'service up'; readonly hypervisor: string; readonly id: string }
 );
 
-type Kind = 'live-migration' | 'migration';
+type MigrationKind = 'live-migration' | 'migration';
 type WithoutTime<H> = H extends unknown ? Omit<H, 'at'> : never;
 /** An event that happens now. */
 export type NewLogEvent = WithoutTime<LoggedEvent>;

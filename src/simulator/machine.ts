@@ -2,10 +2,10 @@
 import { networkAgents, startNetworkAgent, stopNetworkAgent } from './network-agents.ts';
 import { domainName } from './nova-rows.ts';
 import { reboot, startAgent, stopAgent } from './power.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
-export interface Machine {
+export interface SimulatedMachine {
   readonly name: string;
   readonly kernel: string;
   readonly bootedAt: number;
@@ -26,7 +26,7 @@ export interface Machine {
   sleep(ms: number, signal: AbortSignal): Promise<void>;
 }
 
-export function machineOf(world: World, hypervisor: Hypervisor): Machine {
+export function machineOf(world: World, hypervisor: SimulatedHypervisor): SimulatedMachine {
   const networkAgent = (name: string) => networkAgents(hypervisor).find(({ binary }) => binary === name);
   const domains = () =>
     world.aboard(hypervisor.host).map((server) => ({
@@ -86,7 +86,7 @@ function runningOf(domains: readonly { readonly running: boolean }[]): number {
 }
 
 /** Sysfs entries of a network card with virtual functions, and of the GPUs. */
-function devicesOf({ boot, stock }: Hypervisor): (readonly [string, string])[] {
+function devicesOf({ boot, stock }: SimulatedHypervisor): (readonly [string, string])[] {
   const isWhole = boot.fault !== 'no devices';
   const gpus = Array.from({ length: isWhole ? stock.gpus : 0 }, (_, place) => `0000:${65 + place}:00.0`);
   const pci = (address: string, driver: string, id: string) =>
@@ -98,7 +98,7 @@ function devicesOf({ boot, stock }: Hypervisor): (readonly [string, string])[] {
   ];
 }
 
-function filesOf(hypervisor: Hypervisor, guests: number): ReadonlyMap<string, string> {
+function filesOf(hypervisor: SimulatedHypervisor, guests: number): ReadonlyMap<string, string> {
   const { name, boot, kernels, agent } = hypervisor;
   const processes = [
     'systemd',

@@ -9,7 +9,7 @@ import {
 } from './http.ts';
 import type { Keystone } from './keystone.ts';
 import { isAlive, networkAgents, reportedAt } from './network-agents.ts';
-import type { Hypervisor, NetworkAgent } from './state.ts';
+import type { SimulatedHypervisor, SimulatedNetworkAgent } from './state.ts';
 import type { World } from './world.ts';
 
 export function openNeutron(world: World, keystone: Keystone): ServiceHandler {
@@ -31,7 +31,7 @@ export function openNeutron(world: World, keystone: Keystone): ServiceHandler {
   return async (ask) => (await dispatch(routes, ask)) ?? notHere(keystone, ask);
 }
 
-function agentRow(world: World, hypervisor: Hypervisor, agent: NetworkAgent) {
+function agentRow(world: World, hypervisor: SimulatedHypervisor, agent: SimulatedNetworkAgent) {
   const { binary, kind } = agent;
   const { host } = hypervisor;
   return {

@@ -1,14 +1,14 @@
 /** Nova's server actions: migrate, confirm, stop, start, lock and reset state. */
 
 import { beginColdMigration, confirm, revert, unconfirmed } from './cold-migration.ts';
-import { type Fields, isFields, type Route, type ServiceResponse } from './http.ts';
+import { isFields, type JsonFields, type Route, type ServiceResponse } from './http.ts';
 import { beginLiveMigration } from './live-migration.ts';
-import { type Call, needAdmin, needCells, refused, type SignedIn } from './nova-call.ts';
+import { type NovaRequest, needAdmin, needCells, refused, type SignedIn } from './nova-call.ts';
 import { recordAction } from './nova-instance-actions.ts';
 import { needServer, reachServer } from './nova-servers.ts';
 import { hasTpm } from './scheduler.ts';
 import { startServer, stopServer } from './servers.ts';
-import type { Migration, Server } from './state.ts';
+import type { SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 export function actionRoutes(world: World, as: SignedIn): Route[] {
@@ -17,9 +17,9 @@ export function actionRoutes(world: World, as: SignedIn): Route[] {
 
 interface ActionRequest {
   readonly world: World;
-  readonly call: Call;
-  readonly server: Server;
-  readonly details: Fields;
+  readonly call: NovaRequest;
+  readonly server: SimulatedServer;
+  readonly details: JsonFields;
 }
 
 const ACTIONS: Readonly<Record<string, (request: ActionRequest) => ServiceResponse>> = {
@@ -61,7 +61,7 @@ const UNSUPPORTED = new Set([
   'rescue',
 ]);
 
-async function act(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function act(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   const [[name, details] = ['', null]] = Object.entries(call.body);
   if (name === '') throw refused(400, 'Malformed request body');
   const action = ACTIONS[name];
@@ -139,7 +139,7 @@ function needHost(world: World, host: unknown): void {
   }
 }
 
-function needResized(world: World, server: Server, action: string): Migration {
+function needResized(world: World, server: SimulatedServer, action: string): SimulatedMigration {
   needState(server, action, ['resized']);
   const migration = unconfirmed(world, server);
   if (migration === undefined) throw refused(400, 'Instance has not been resized.');
@@ -148,16 +148,16 @@ function needResized(world: World, server: Server, action: string): Migration {
 
 /** Throws a conflict if the server is in another state, or if a task is in progress. */
 function needState(
-  { id, vmState, task }: Server,
+  { id, vmState, task }: SimulatedServer,
   action: string,
-  states: readonly Server['vmState'][],
+  states: readonly SimulatedServer['vmState'][],
 ): void {
   const cannot = `Cannot '${action}' instance ${id} while it is in`;
   if (!states.includes(vmState)) throw refused(409, `${cannot} vm_state ${vmState}`);
   if (task !== null) throw refused(409, `${cannot} task_state ${task}`);
 }
 
-function setLock(world: World, server: Server, { locked }: { locked: boolean }): ServiceResponse {
+function setLock(world: World, server: SimulatedServer, { locked }: { locked: boolean }): ServiceResponse {
   server.locked = locked;
   world.changed();
   return { status: 202 };

@@ -1,17 +1,17 @@
 /** Common parts of Nova's API calls: authentication, microversions, errors, paging and cells that are down. */
 import { ErrorResponse, type Route, type ServiceRequest, type ServiceResponse } from './http.ts';
-import type { Token } from './keystone.ts';
+import type { KeystoneToken } from './keystone.ts';
 import type { World } from './world.ts';
 
-export interface Call extends ServiceRequest {
-  readonly token: Token;
+export interface NovaRequest extends ServiceRequest {
+  readonly token: KeystoneToken;
   /** Minor part of the microversion: 87 for 2.87. */
   readonly minor: number;
 }
 
 /** Wraps a handler for authenticated calls as a route handler. */
 export type SignedIn = (
-  answer: (call: Call, ...caught: string[]) => ServiceResponse | Promise<ServiceResponse>,
+  answer: (call: NovaRequest, ...caught: string[]) => ServiceResponse | Promise<ServiceResponse>,
 ) => Route[2];
 
 export const NEWEST_MINOR = 98;
@@ -52,7 +52,7 @@ export function crashed(exception: string): ErrorResponse {
 }
 
 /** Throws unless the user is an administrator; `policy` is the name of the rule. */
-export function needAdmin({ token }: Call, policy: string): void {
+export function needAdmin({ token }: NovaRequest, policy: string): void {
   if (token.user.role !== 'admin') {
     throw refused(403, `Policy doesn't allow os_compute_api:${policy} to be performed.`);
   }
@@ -89,7 +89,7 @@ export interface Paging<T> {
 
 /** One page of a list, with a link to the next page if there is one. */
 export function page<T>(
-  { query, path, url }: Call,
+  { query, path, url }: NovaRequest,
   { key, rows, markerOf, unknownMarker }: Paging<T>,
   { most, show }: { most: number; show: (row: T) => object },
 ): ServiceResponse {

@@ -1,6 +1,6 @@
 /** Nova's host aggregates, server groups and flavors. */
 import { isFields, type Route, type ServiceResponse } from './http.ts';
-import { type Call, needAdmin, needCells, novaTime, refused, type SignedIn } from './nova-call.ts';
+import { type NovaRequest, needAdmin, needCells, novaTime, refused, type SignedIn } from './nova-call.ts';
 import { drawUuid } from './random.ts';
 import type { Aggregate, Group } from './state.ts';
 import type { World } from './world.ts';
@@ -15,7 +15,7 @@ export function groupRoutes(world: World, as: SignedIn): Route[] {
   ];
 }
 
-function listAggregates(world: World, call: Call): ServiceResponse {
+function listAggregates(world: World, call: NovaRequest): ServiceResponse {
   needAdmin(call, 'os-aggregates:index');
   return { status: 200, body: { aggregates: world.state.aggregates.map(aggregateRow) } };
 }
@@ -36,7 +36,7 @@ function aggregateRow({ number, uuid, name, zone, hosts, createdAt }: Aggregate)
 }
 
 /** Paged by offset, without a link to the next page. Queries only the cells of members. */
-async function listGroups(world: World, call: Call): Promise<ServiceResponse> {
+async function listGroups(world: World, call: NovaRequest): Promise<ServiceResponse> {
   const { query, token } = call;
   const all = query.has('all_projects') && token.user.role === 'admin';
   const offset = Number(query.get('offset') ?? 0);
@@ -51,7 +51,7 @@ async function listGroups(world: World, call: Call): Promise<ServiceResponse> {
   return { status: 200, body: { server_groups: rows } };
 }
 
-function createGroup(world: World, { body, token }: Call): ServiceResponse {
+function createGroup(world: World, { body, token }: NovaRequest): ServiceResponse {
   const wish = isFields(body['server_group']) ? body['server_group'] : {};
   const { name, policy } = wish;
   const policies = ['anti-affinity', 'affinity', 'soft-anti-affinity', 'soft-affinity'] as const;
@@ -70,7 +70,7 @@ function createGroup(world: World, { body, token }: Call): ServiceResponse {
   return { status: 200, body: { server_group: groupRow(world, group) } };
 }
 
-function deleteGroup(world: World, { token }: Call, id: string): ServiceResponse {
+function deleteGroup(world: World, { token }: NovaRequest, id: string): ServiceResponse {
   const { groups } = world.state;
   const place = groups.findIndex((group) => group.id === id);
   const isTheirs = token.user.role === 'admin' || groups[place]?.projectId === token.project.id;

@@ -2,8 +2,8 @@
 import type { Route, ServiceResponse } from './http.ts';
 import {
   allCells,
-  type Call,
   crashed,
+  type NovaRequest,
   needAdmin,
   needCells,
   page,
@@ -12,7 +12,7 @@ import {
 } from './nova-call.ts';
 import { domainName } from './nova-rows.ts';
 import { answers, isUp } from './power.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 export function hypervisorRoutes(world: World, as: SignedIn): Route[] {
@@ -22,7 +22,7 @@ export function hypervisorRoutes(world: World, as: SignedIn): Route[] {
   ];
 }
 
-async function listHypervisors(world: World, call: Call): Promise<ServiceResponse> {
+async function listHypervisors(world: World, call: NovaRequest): Promise<ServiceResponse> {
   needAdmin(call, 'os-hypervisors:list-detail');
   await needCells(world, allCells(world));
   const isDetail = call.path.endsWith('/detail');
@@ -46,7 +46,7 @@ async function listHypervisors(world: World, call: Call): Promise<ServiceRespons
   );
 }
 
-async function showHypervisor(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function showHypervisor(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   needAdmin(call, 'os-hypervisors:show');
   await needCells(world, allCells(world));
   const hypervisor =
@@ -59,13 +59,17 @@ async function showHypervisor(world: World, call: Call, id: string): Promise<Ser
 }
 
 /** From 2.88 on, Nova queries the uptime of each service that it considers up. If one has just died, the call fails. */
-async function askUptimes(world: World, { minor }: Call, rows: readonly Hypervisor[]): Promise<void> {
+async function askUptimes(
+  world: World,
+  { minor }: NovaRequest,
+  rows: readonly SimulatedHypervisor[],
+): Promise<void> {
   if (minor < 88 || rows.every((row) => answers(row) || !isUp(world, row))) return;
   await world.sleep(world.state.pace.rpcMs);
   throw crashed('oslo_messaging.exceptions.MessagingTimeout');
 }
 
-function briefRow(world: World, { minor }: Call, hypervisor: Hypervisor): object {
+function briefRow(world: World, { minor }: NovaRequest, hypervisor: SimulatedHypervisor): object {
   const { name, id, number, disabled } = hypervisor;
   return {
     id: minor >= 53 ? id : number,
@@ -75,7 +79,7 @@ function briefRow(world: World, { minor }: Call, hypervisor: Hypervisor): object
   };
 }
 
-function wholeRow(world: World, call: Call, hypervisor: Hypervisor): object {
+function wholeRow(world: World, call: NovaRequest, hypervisor: SimulatedHypervisor): object {
   const { minor, query } = call;
   const { host, number, disabledReason, serviceId, boot } = hypervisor;
   const uptimeRow = { uptime: isUp(world, hypervisor) ? uptime(world.now - boot.at, world.now) : null };
@@ -93,7 +97,7 @@ function wholeRow(world: World, call: Call, hypervisor: Hypervisor): object {
 }
 
 /** Nova counts reserved memory as used. */
-function sizesRow(world: World, { host, stock }: Hypervisor): object {
+function sizesRow(world: World, { host, stock }: SimulatedHypervisor): object {
   const servers = world.listedOn(host);
   const used = { vcpus: 0, ramMb: stock.reservedRamMb, diskGb: 0 };
   for (const server of servers) {

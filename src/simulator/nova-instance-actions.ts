@@ -1,9 +1,9 @@
 /** Nova's instance actions: records of actions and migrations with their errors. */
 import type { Route, ServiceResponse } from './http.ts';
-import { type Call, novaTime, refused, type SignedIn } from './nova-call.ts';
+import { type NovaRequest, novaTime, refused, type SignedIn } from './nova-call.ts';
 import { reachServer } from './nova-servers.ts';
 import { drawUuid } from './random.ts';
-import type { Action, Migration, Server } from './state.ts';
+import type { InstanceAction, SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 export function instanceActionRoutes(world: World, as: SignedIn): Route[] {
@@ -18,7 +18,12 @@ export function instanceActionRoutes(world: World, as: SignedIn): Route[] {
 }
 
 /** Records an action on a server. Migrations have their own records. */
-export function recordAction(world: World, { token }: Call, { id }: Server, action: string): void {
+export function recordAction(
+  world: World,
+  { token }: NovaRequest,
+  { id }: SimulatedServer,
+  action: string,
+): void {
   const { state } = world;
   const [user, project] = [token.user.id, token.project.id];
   const request = `req-${drawUuid(state)}`;
@@ -26,7 +31,7 @@ export function recordAction(world: World, { token }: Call, { id }: Server, acti
 }
 
 /** Newest first. */
-async function listActions(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function listActions(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   await reachServer(world, call, id);
   const rows = [
     ...migrationsOf(world, id).map((migration) => ({
@@ -41,7 +46,7 @@ async function listActions(world: World, call: Call, id: string): Promise<Servic
 
 async function showAction(
   world: World,
-  call: Call,
+  call: NovaRequest,
   [id = '', request = '']: string[],
 ): Promise<ServiceResponse> {
   await reachServer(world, call, id);
@@ -64,7 +69,7 @@ async function showAction(
   return { status: 200, body: { instanceAction: { ...actionRow(call, migration), events } } };
 }
 
-function actionRow({ token }: Call, migration: Migration): object {
+function actionRow({ token }: NovaRequest, migration: SimulatedMigration): object {
   return {
     action: migration.kind === 'migration' ? 'migrate' : migration.kind,
     instance_uuid: migration.server,
@@ -77,7 +82,7 @@ function actionRow({ token }: Call, migration: Migration): object {
   };
 }
 
-function plainRow({ action, server, request, user, project, at }: Action): object {
+function plainRow({ action, server, request, user, project, at }: InstanceAction): object {
   return {
     action,
     instance_uuid: server,
@@ -90,14 +95,14 @@ function plainRow({ action, server, request, user, project, at }: Action): objec
   };
 }
 
-function actionsOf({ state }: World, id: string): Action[] {
+function actionsOf({ state }: World, id: string): InstanceAction[] {
   return (state.actions ?? []).filter(({ server }) => server === id).toReversed();
 }
 
-function requestOf({ uuid }: Migration): string {
+function requestOf({ uuid }: SimulatedMigration): string {
   return `req-${uuid}`;
 }
 
-function migrationsOf(world: World, id: string): Migration[] {
+function migrationsOf(world: World, id: string): SimulatedMigration[] {
   return world.migrationsOf(id).toReversed();
 }

@@ -1,10 +1,10 @@
 /** Nova's migrations API: lists, progress, abort and force-complete. */
 import type { Route, ServiceResponse } from './http.ts';
 import { abortLiveMigration, forceCompletion } from './live-migration.ts';
-import { askCells, type Call, crashed, needAdmin, page, refused, type SignedIn } from './nova-call.ts';
+import { askCells, crashed, type NovaRequest, needAdmin, page, refused, type SignedIn } from './nova-call.ts';
 import { migrationRow, progressRow } from './nova-rows.ts';
 import { reachServer } from './nova-servers.ts';
-import type { Migration, MigrationStatus, Server } from './state.ts';
+import type { MigrationStatus, SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 const IN_PROGRESS: readonly MigrationStatus[] = ['queued', 'preparing', 'running', 'post-migrating'];
@@ -28,7 +28,7 @@ export function migrationRoutes(world: World, as: SignedIn): Route[] {
 }
 
 /** Newest first, without migrations of deleted servers. */
-async function listMigrations(world: World, call: Call): Promise<ServiceResponse> {
+async function listMigrations(world: World, call: NovaRequest): Promise<ServiceResponse> {
   needAdmin(call, 'os-migrations:index');
   const { query } = call;
   const { down, refused: isRefused } = await askCells(world);
@@ -57,7 +57,7 @@ async function listMigrations(world: World, call: Call): Promise<ServiceResponse
   );
 }
 
-async function listInProgress(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function listInProgress(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   needAdmin(call, 'servers:migrations:index');
   await reachServer(world, call, id);
   const rows = ofServer(world, id).filter(isInProgress);
@@ -66,7 +66,7 @@ async function listInProgress(world: World, call: Call, id: string): Promise<Ser
 
 async function showInProgress(
   world: World,
-  call: Call,
+  call: NovaRequest,
   [id = '', number = '']: string[],
 ): Promise<ServiceResponse> {
   needAdmin(call, 'servers:migrations:show');
@@ -79,7 +79,11 @@ async function showInProgress(
   return { status: 200, body: { migration: progressRow(world, migration) } };
 }
 
-async function abort(world: World, call: Call, [id = '', number = '']: string[]): Promise<ServiceResponse> {
+async function abort(
+  world: World,
+  call: NovaRequest,
+  [id = '', number = '']: string[],
+): Promise<ServiceResponse> {
   needAdmin(call, 'servers:migrations:delete');
   const server = await reachServer(world, call, id);
   needMigrating(server, 'abort live migration');
@@ -89,7 +93,11 @@ async function abort(world: World, call: Call, [id = '', number = '']: string[])
   return { status: 202 };
 }
 
-async function force(world: World, call: Call, [id = '', number = '']: string[]): Promise<ServiceResponse> {
+async function force(
+  world: World,
+  call: NovaRequest,
+  [id = '', number = '']: string[],
+): Promise<ServiceResponse> {
   needAdmin(call, 'servers:migrations:force_complete');
   const server = await reachServer(world, call, id);
   needMigrating(server, 'force_complete');
@@ -99,18 +107,18 @@ async function force(world: World, call: Call, [id = '', number = '']: string[])
   return { status: 202 };
 }
 
-function needMigrating({ id, task }: Server, action: string): void {
+function needMigrating({ id, task }: SimulatedServer, action: string): void {
   if (task !== 'migrating') throw refused(409, `Instance ${id} is in an invalid state for '${action}'`);
 }
 
-function need(world: World, id: string, number: string): Migration {
+function need(world: World, id: string, number: string): SimulatedMigration {
   const migration = find(world, id, number);
   if (migration !== undefined) return migration;
   throw refused(404, `Migration ${number} not found for instance ${id}`);
 }
 
 function needStatus(
-  { number, server, status }: Migration,
+  { number, server, status }: SimulatedMigration,
   action: string,
   may: readonly MigrationStatus[],
 ): void {
@@ -119,14 +127,14 @@ function needStatus(
   throw refused(400, `${state} Cannot ${action} while the migration is in this state.`);
 }
 
-function ofServer(world: World, id: string): Migration[] {
+function ofServer(world: World, id: string): SimulatedMigration[] {
   return world.migrationsOf(id).filter(({ kind }) => kind === 'live-migration');
 }
 
-function find(world: World, id: string, number: string): Migration | undefined {
+function find(world: World, id: string, number: string): SimulatedMigration | undefined {
   return ofServer(world, id).find((migration) => migration.number === Number(number));
 }
 
-function isInProgress({ status }: Migration): boolean {
+function isInProgress({ status }: SimulatedMigration): boolean {
   return IN_PROGRESS.includes(status);
 }

@@ -1,13 +1,13 @@
 /** JSON representations of servers and migrations in Nova's API. */
 import { hash } from 'node:crypto';
 import { progressOf } from './live-migration.ts';
-import { type Call, novaTime, shortTime } from './nova-call.ts';
+import { type NovaRequest, novaTime, shortTime } from './nova-call.ts';
 import { isUp } from './power.ts';
-import type { Flavor, Migration, Server } from './state.ts';
+import type { SimulatedFlavor, SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 /** Nova's `status`, derived from vm_state and task_state. */
-export function statusOf({ vmState, task }: Server): string {
+export function statusOf({ vmState, task }: SimulatedServer): string {
   if (task === 'migrating') return 'MIGRATING';
   if (task?.startsWith('resize_')) return task === 'resize_reverting' ? 'REVERT_RESIZE' : 'RESIZE';
   return {
@@ -25,18 +25,18 @@ export function statusOf({ vmState, task }: Server): string {
   }[vmState];
 }
 
-export function serverLinks({ url }: Call, { id }: Server): object[] {
+export function serverLinks({ url }: NovaRequest, { id }: SimulatedServer): object[] {
   return [
     { rel: 'self', href: `${url}/v2.1/servers/${id}` },
     { rel: 'bookmark', href: `${url}/servers/${id}` },
   ];
 }
 
-export function briefServer(call: Call, server: Server): object {
+export function briefServer(call: NovaRequest, server: SimulatedServer): object {
   return { id: server.id, name: server.name, links: serverLinks(call, server) };
 }
 
-export function wholeServer(world: World, call: Call, server: Server): object {
+export function wholeServer(world: World, call: NovaRequest, server: SimulatedServer): object {
   const { host, projectId } = server;
   const hypervisor = host === null ? undefined : world.hypervisor(host);
   return {
@@ -78,19 +78,19 @@ export function wholeServer(world: World, call: Call, server: Server): object {
   };
 }
 
-function addressesOf({ addresses = [] }: Server): object {
+function addressesOf({ addresses = [] }: SimulatedServer): object {
   if (addresses.length === 0) return {};
   const ports = addresses.map((addr) => ({ addr, version: addr.includes(':') ? 6 : 4 }));
   return { internal: ports.map((port) => ({ ...port, 'OS-EXT-IPS:type': 'fixed' })) };
 }
 
-function noPlace({ updatedAt }: Server): object {
+function noPlace({ updatedAt }: SimulatedServer): object {
   const message = 'No valid host was found. There are not enough hosts available.';
   return { code: 500, created: shortTime(updatedAt), message };
 }
 
 /** What Nova returns for a server whose cell is down. */
-export function unknownServer(call: Call, server: Server): object {
+export function unknownServer(call: NovaRequest, server: SimulatedServer): object {
   return {
     id: server.id,
     status: 'UNKNOWN',
@@ -100,7 +100,7 @@ export function unknownServer(call: Call, server: Server): object {
   };
 }
 
-export function wholeUnknownServer(world: World, call: Call, server: Server): object {
+export function wholeUnknownServer(world: World, call: NovaRequest, server: SimulatedServer): object {
   return {
     ...unknownServer(call, server),
     image: image(world, call),
@@ -112,11 +112,11 @@ export function wholeUnknownServer(world: World, call: Call, server: Server): ob
   };
 }
 
-export function domainName({ number }: Server): string {
+export function domainName({ number }: SimulatedServer): string {
   return `instance-${number.toString(16).padStart(8, '0')}`;
 }
 
-function image({ state }: World, { url, minor }: Call): object {
+function image({ state }: World, { url, minor }: NovaRequest): object {
   return {
     id: state.image,
     ...(minor >= 98 && { properties: {} }),
@@ -124,7 +124,10 @@ function image({ state }: World, { url, minor }: Call): object {
   };
 }
 
-function flavorIn({ name, vcpus, ramMb, diskGb, extraSpecs }: Flavor, { minor, url }: Call): object {
+function flavorIn(
+  { name, vcpus, ramMb, diskGb, extraSpecs }: SimulatedFlavor,
+  { minor, url }: NovaRequest,
+): object {
   if (minor < 47) return { id: name, links: [{ rel: 'bookmark', href: `${url}/flavors/${name}` }] };
   return {
     vcpus,
@@ -137,14 +140,14 @@ function flavorIn({ name, vcpus, ramMb, diskGb, extraSpecs }: Flavor, { minor, u
   };
 }
 
-function percent(world: World, { id, task }: Server): number {
+function percent(world: World, { id, task }: SimulatedServer): number {
   const migration = task === 'migrating' && world.migrationsOf(id).at(-1);
   const progress = migration && progressOf(world, migration);
   return progress ? Math.floor((1 - progress.left / progress.total) * 100) : 0;
 }
 
 /** A row in the list of all migrations. */
-export function migrationRow(world: World, migration: Migration): object {
+export function migrationRow(world: World, migration: SimulatedMigration): object {
   return {
     ...endsOf(world, migration),
     id: migration.number,
@@ -160,7 +163,7 @@ export function migrationRow(world: World, migration: Migration): object {
 }
 
 /** A row in the list of a server's migrations in progress. */
-export function progressRow(world: World, migration: Migration): object {
+export function progressRow(world: World, migration: SimulatedMigration): object {
   const progress = progressOf(world, migration);
   return {
     ...endsOf(world, migration),
@@ -179,7 +182,7 @@ export function progressRow(world: World, migration: Migration): object {
   };
 }
 
-function endsOf(world: World, { from, to, sourceNodeKnown }: Migration): object {
+function endsOf(world: World, { from, to, sourceNodeKnown }: SimulatedMigration): object {
   return {
     source_compute: from,
     source_node: sourceNodeKnown ? world.hypervisor(from).name : null,

@@ -1,9 +1,9 @@
 /** Nova's servers API, including its incomplete lists while a cell is down. */
-import { type Fields, isFields, type Route, type ServiceResponse } from './http.ts';
+import { isFields, type JsonFields, type Route, type ServiceResponse } from './http.ts';
 import {
   askCells,
-  type Call,
   crashed,
+  type NovaRequest,
   needAdmin,
   needCells,
   page,
@@ -19,7 +19,7 @@ import {
   wholeUnknownServer,
 } from './nova-rows.ts';
 import { createServer, deleteServer } from './servers.ts';
-import type { Server } from './state.ts';
+import type { SimulatedServer } from './state.ts';
 import { byNewest, type World } from './world.ts';
 
 /** Supported filters. Others are rejected, although Nova ignores unknown ones. */
@@ -39,7 +39,7 @@ export function serverRoutes(world: World, as: SignedIn): Route[] {
   ];
 }
 
-async function listServers(world: World, call: Call): Promise<ServiceResponse> {
+async function listServers(world: World, call: NovaRequest): Promise<ServiceResponse> {
   const { query, minor, path, token } = call;
   const unknown = [...query.keys()].find((key) => !FILTERS.has(key));
   if (unknown !== undefined) throw refused(501, `The simulated cloud does not know the filter ${unknown}.`);
@@ -54,7 +54,7 @@ async function listServers(world: World, call: Call): Promise<ServiceResponse> {
   // Nova's lists omit soft-deleted servers, but the hypervisor API shows them.
   const there = everyone.filter(({ vmState }) => vmState !== 'soft-delete');
   const mine = all ? there : there.filter((server) => server.projectId === token.project.id);
-  const isSeen = (server: Server) => down.size === 0 || !down.has(world.cellOf(server) ?? '');
+  const isSeen = (server: SimulatedServer) => down.size === 0 || !down.has(world.cellOf(server) ?? '');
   const isPlain = down.size === 0 && [...query.keys()].every((key) => !ROW_FILTERS.has(key));
   const rows = isPlain ? mine : mine.filter((server) => isSeen(server) && passes(query, server));
   // A filter, a limit or a marker hides the servers of silent cells.
@@ -81,7 +81,7 @@ async function listServers(world: World, call: Call): Promise<ServiceResponse> {
   );
 }
 
-function passes(query: URLSearchParams, server: Server): boolean {
+function passes(query: URLSearchParams, server: SimulatedServer): boolean {
   const host = query.get('host');
   const project = query.get('project_id');
   const name = query.get('name');
@@ -95,14 +95,14 @@ function passes(query: URLSearchParams, server: Server): boolean {
 }
 
 /** The server, if the user may see it; otherwise throws 404. */
-export function needServer(world: World, { token }: Call, id: string): Server {
+export function needServer(world: World, { token }: NovaRequest, id: string): SimulatedServer {
   const server = world.server(id);
   const isTheirs = token.user.role === 'admin' || server?.projectId === token.project.id;
   if (server === undefined || !isTheirs) throw refused(404, `Instance ${id} could not be found.`);
   return server;
 }
 
-async function show(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function show(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   const server = needServer(world, call, id);
   const cell = world.cellOf(server) ?? '';
   const fault = world.state.faults.cells[cell];
@@ -116,7 +116,7 @@ async function show(world: World, call: Call, id: string): Promise<ServiceRespon
 }
 
 /** For actions: Nova first reads the server from its cell, which may be down. */
-export async function reachServer(world: World, call: Call, id: string): Promise<Server> {
+export async function reachServer(world: World, call: NovaRequest, id: string): Promise<SimulatedServer> {
   const server = needServer(world, call, id);
   const fault = world.state.faults.cells[world.cellOf(server) ?? ''];
   if (fault === 'silent') await world.sleep(world.state.pace.cellMs);
@@ -124,7 +124,7 @@ export async function reachServer(world: World, call: Call, id: string): Promise
   return server;
 }
 
-function create(world: World, { body, token, url }: Call): ServiceResponse {
+function create(world: World, { body, token, url }: NovaRequest): ServiceResponse {
   const wish = fieldsIn(body, 'server');
   const name = text(wish, 'name');
   const flavor = text(wish, 'flavorRef') ?? '';
@@ -158,19 +158,19 @@ function create(world: World, { body, token, url }: Call): ServiceResponse {
   };
 }
 
-async function remove(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function remove(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   deleteServer(world, await reachServer(world, call, id));
   return { status: 204 };
 }
 
 /** Always empty, because the simulated cloud has no Manila. */
-async function listShares(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function listShares(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   if (call.minor < 97) throw refused(404, 'The resource could not be found.');
   await reachServer(world, call, id);
   return { status: 200, body: { shares: [] } };
 }
 
-async function setMetadata(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function setMetadata(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   const server = await reachServer(world, call, id);
   for (const [key, value] of Object.entries(fieldsIn(call.body, 'metadata')))
     server.metadata[key] = String(value);
@@ -178,7 +178,7 @@ async function setMetadata(world: World, call: Call, id: string): Promise<Servic
   return { status: 200, body: { metadata: server.metadata } };
 }
 
-async function setTags(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function setTags(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   const server = await reachServer(world, call, id);
   const { tags } = call.body;
   if (!Array.isArray(tags))
@@ -188,13 +188,13 @@ async function setTags(world: World, call: Call, id: string): Promise<ServiceRes
   return { status: 200, body: { tags: server.tags } };
 }
 
-function fieldsIn(fields: Fields, key: string): Fields {
+function fieldsIn(fields: JsonFields, key: string): JsonFields {
   const value = fields[key];
   if (isFields(value)) return value;
   throw refused(400, `Invalid input for field/attribute ${key}. '${key}' is a required property`);
 }
 
-function text(fields: Fields, key: string): string | undefined {
+function text(fields: JsonFields, key: string): string | undefined {
   const value = fields[key];
   return typeof value === 'string' ? value : undefined;
 }

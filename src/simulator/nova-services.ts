@@ -1,10 +1,10 @@
 /** Nova's compute services API and availability zones. */
 import { cordon, uncordon } from './cordon.ts';
-import type { Fields, Route, ServiceResponse } from './http.ts';
+import type { JsonFields, Route, ServiceResponse } from './http.ts';
 import {
   allCells,
   askCells,
-  type Call,
+  type NovaRequest,
   needAdmin,
   needCells,
   novaTime,
@@ -12,7 +12,7 @@ import {
   type SignedIn,
 } from './nova-call.ts';
 import { heardAt, isUp } from './power.ts';
-import type { Hypervisor } from './state.ts';
+import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 export function serviceRoutes(world: World, as: SignedIn): Route[] {
@@ -23,7 +23,7 @@ export function serviceRoutes(world: World, as: SignedIn): Route[] {
   ];
 }
 
-async function listServices(world: World, call: Call): Promise<ServiceResponse> {
+async function listServices(world: World, call: NovaRequest): Promise<ServiceResponse> {
   needAdmin(call, 'os-services:list');
   const { down } = await askCells(world);
   const host = call.query.get('host');
@@ -40,7 +40,7 @@ async function listServices(world: World, call: Call): Promise<ServiceResponse> 
   return { status: 200, body: { services } };
 }
 
-function serviceRow(world: World, { minor }: Call, hypervisor: Hypervisor): object {
+function serviceRow(world: World, { minor }: NovaRequest, hypervisor: SimulatedHypervisor): object {
   const { host, serviceId, number, disabled, disabledReason, forcedDown } = hypervisor;
   return {
     binary: 'nova-compute',
@@ -55,7 +55,7 @@ function serviceRow(world: World, { minor }: Call, hypervisor: Hypervisor): obje
   };
 }
 
-async function listZones(world: World, call: Call): Promise<ServiceResponse> {
+async function listZones(world: World, call: NovaRequest): Promise<ServiceResponse> {
   needAdmin(call, 'os-availability-zone:detail');
   const { down } = await askCells(world);
   const seen = Object.values(world.state.hypervisors).filter(({ cell }) => !down.has(cell));
@@ -80,11 +80,11 @@ async function listZones(world: World, call: Call): Promise<ServiceResponse> {
 }
 
 /** Nova uses the same timestamp for heartbeats and for changes of the record. */
-function changedOrHeard(world: World, hypervisor: Hypervisor): string {
+function changedOrHeard(world: World, hypervisor: SimulatedHypervisor): string {
   return novaTime(Math.max(heardAt(world, hypervisor), hypervisor.changedAt));
 }
 
-async function changeService(world: World, call: Call, id: string): Promise<ServiceResponse> {
+async function changeService(world: World, call: NovaRequest, id: string): Promise<ServiceResponse> {
   needAdmin(call, 'os-services:update');
   if (!/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(id)) throw refused(400, `Invalid uuid ${id}`);
   const { status, disabled_reason: reason, forced_down: forced } = checked(call.body);
@@ -100,7 +100,7 @@ async function changeService(world: World, call: Call, id: string): Promise<Serv
   return { status: 200, body: { service: serviceRow(world, call, hypervisor) } };
 }
 
-function checked(body: Fields): Fields {
+function checked(body: JsonFields): JsonFields {
   const { status, disabled_reason: reason, forced_down: forced } = body;
   const invalid = (field: string, value: unknown, why: string) =>
     refused(

@@ -1,5 +1,5 @@
 /** Decides steps with an unknown outcome as an operator would who checks the simulated machine. */
-import type { State } from './state.ts';
+import type { SimulatorState } from './state.ts';
 
 export interface OperatorDecision {
   readonly happened: 'yes' | 'no';
@@ -7,7 +7,10 @@ export interface OperatorDecision {
 }
 
 /** Undefined if the console of the machine does not show the outcome. */
-export function decideAsOperator(step: string, { hypervisors }: State): OperatorDecision | undefined {
+export function decideAsOperator(
+  step: string,
+  { hypervisors }: SimulatorState,
+): OperatorDecision | undefined {
   const [verb, name] = step.split(' ');
   const hypervisor = Object.values(hypervisors).find((each) => each.name === name);
   if (verb !== 'reboot' || hypervisor === undefined) return undefined;

@@ -2,10 +2,10 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { SshKeys } from './hosts.ts';
-import type { State } from './state.ts';
+import type { SimulatorState } from './state.ts';
 
 export interface SavedSimulation {
-  readonly state: State;
+  readonly state: SimulatorState;
   readonly keys: SshKeys;
 }
 

@@ -3,14 +3,14 @@ import { childrenOf } from './child-providers.ts';
 import {
   dispatch,
   ErrorResponse,
-  type Fields,
+  type JsonFields,
   type Route,
   type ServiceHandler,
   type ServiceRequest,
   type ServiceResponse,
 } from './http.ts';
 import type { Keystone } from './keystone.ts';
-import type { Allocation, ChildProvider, ChildStock, Hypervisor } from './state.ts';
+import type { Allocation, ChildProvider, ChildStock, SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
 
 const NEWEST_MINOR = 39;
@@ -39,7 +39,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     ['PUT', /^\/(?:resource_classes|traits)\/CUSTOM_[A-Z0-9_]+$/, () => ({ status: 201 })],
   ];
 
-  function need(id: string): Hypervisor | ChildProvider {
+  function need(id: string): SimulatedHypervisor | ChildProvider {
     const found = world.findProvider(id) ?? children().find((child) => child.id === id);
     if (found === undefined) throw notFound(` No resource provider with uuid ${id} found  `);
     return found;
@@ -58,7 +58,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     return Object.values(world.state.hypervisors).flatMap((each) => childrenOf(world, each));
   }
 
-  function rowOf(provider: Hypervisor | ChildProvider): object {
+  function rowOf(provider: SimulatedHypervisor | ChildProvider): object {
     return providerRow(provider, isChild(provider) ? world.hypervisor(provider.host).id : undefined);
   }
 
@@ -73,7 +73,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     return ok({ resource_providers: rows.map(rowOf) });
   }
 
-  function makeProvider({ name, uuid, parent_provider_uuid: parent }: Fields): ServiceResponse {
+  function makeProvider({ name, uuid, parent_provider_uuid: parent }: JsonFields): ServiceResponse {
     const root = world.findProvider(String(parent));
     if (root === undefined) throw notFound(` No resource provider with uuid ${String(parent)} found  `);
     const made: ChildProvider = {
@@ -94,7 +94,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     return { status: 204 };
   }
 
-  function setStock(child: ChildProvider, { inventories }: Fields): ServiceResponse {
+  function setStock(child: ChildProvider, { inventories }: JsonFields): ServiceResponse {
     const stocks = Object.entries(inventories as Record<string, Partial<ChildStock>>);
     child.inventories = Object.fromEntries(
       stocks.map(([name, stock]) => [name, { total: 0, reserved: 0, allocation_ratio: 1, ...stock }]),
@@ -102,19 +102,19 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     return ok({ resource_provider_generation: 1, inventories: child.inventories });
   }
 
-  function setTraits(child: ChildProvider, { traits }: Fields): ServiceResponse {
+  function setTraits(child: ChildProvider, { traits }: JsonFields): ServiceResponse {
     child.traits = traits as string[];
     return ok({ resource_provider_generation: 1, traits: child.traits });
   }
 
   /** Only for child providers: nova-compute manages the allocations on hypervisors. */
-  function book(consumer: string, { allocations }: Fields): ServiceResponse {
+  function book(consumer: string, { allocations }: JsonFields): ServiceResponse {
     for (const [id, { resources }] of Object.entries(allocations as Record<string, Booked>))
       needChild(id).allocations[consumer] = resources;
     return { status: 204 };
   }
 
-  function inventories(provider: Hypervisor | ChildProvider): ServiceResponse {
+  function inventories(provider: SimulatedHypervisor | ChildProvider): ServiceResponse {
     if (isChild(provider)) return ok({ resource_provider_generation: 1, inventories: provider.inventories });
     const { stock } = provider;
     const row = (total: number, ratio: number, reserved: number) => ({
@@ -136,7 +136,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     });
   }
 
-  function usages(provider: Hypervisor | ChildProvider): ServiceResponse {
+  function usages(provider: SimulatedHypervisor | ChildProvider): ServiceResponse {
     if (isChild(provider)) return ok({ resource_provider_generation: 1, usages: sumOf(provider) });
     const { host, stock } = provider;
     const { vcpus, pcpus = 0, ramMb, diskGb } = world.used(host);
@@ -144,18 +144,18 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     return ok({ resource_provider_generation: 1, usages: sums });
   }
 
-  function traits(hypervisor: Hypervisor | ChildProvider): ServiceResponse {
+  function traits(hypervisor: SimulatedHypervisor | ChildProvider): ServiceResponse {
     if (isChild(hypervisor)) return ok({ resource_provider_generation: 1, traits: hypervisor.traits });
     const disabled = hypervisor.disabled ? ['COMPUTE_STATUS_DISABLED'] : [];
     return ok({ resource_provider_generation: 1, traits: [...hypervisor.traits, ...disabled] });
   }
 
-  function aggregates({ host }: Hypervisor | ChildProvider): ServiceResponse {
+  function aggregates({ host }: SimulatedHypervisor | ChildProvider): ServiceResponse {
     const mine = world.state.aggregates.filter(({ hosts }) => hosts.includes(host));
     return ok({ resource_provider_generation: 1, aggregates: mine.map(({ uuid }) => uuid) });
   }
 
-  function allocationsOn(provider: Hypervisor | ChildProvider): ServiceResponse {
+  function allocationsOn(provider: SimulatedHypervisor | ChildProvider): ServiceResponse {
     if (isChild(provider)) {
       const booked = Object.entries(provider.allocations).map(
         ([consumer, resources]) => [consumer, { resources, consumer_generation: 1 }] as const,
@@ -229,7 +229,7 @@ interface Booked {
   readonly resources: Readonly<Record<string, number>>;
 }
 
-function isChild(provider: Hypervisor | ChildProvider): provider is ChildProvider {
+function isChild(provider: SimulatedHypervisor | ChildProvider): provider is ChildProvider {
   return 'inventories' in provider;
 }
 
@@ -240,7 +240,7 @@ function sumOf({ allocations }: ChildProvider): Record<string, number> {
   return sums;
 }
 
-function providerRow({ id, name }: Pick<Hypervisor, 'id' | 'name'>, parent?: string): object {
+function providerRow({ id, name }: Pick<SimulatedHypervisor, 'id' | 'name'>, parent?: string): object {
   const self = `/resource_providers/${id}`;
   const links = ['inventories', 'usages', 'aggregates', 'traits', 'allocations'].map((rel) => ({
     rel,

@@ -3,11 +3,11 @@ import type { RebootFault } from './faults.ts';
 import { shouldFail } from './inject-failure.ts';
 import { networkAgents, startNetworkAgent, stopNetworkAgent } from './network-agents.ts';
 import { drawUuid } from './random.ts';
-import type { Event, Hypervisor, Migration } from './state.ts';
+import type { Event, SimulatedHypervisor, SimulatedMigration } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
 /** Time of the latest heartbeat. The first one comes one interval after the service has started. */
-export function heardAt(world: World, { agent }: Hypervisor): number {
+export function heardAt(world: World, { agent }: SimulatedHypervisor): number {
   if (agent.since === null) return agent.heardAt;
   const { heartbeatMs } = world.state.pace;
   const beats = Math.floor((world.now - agent.since) / heartbeatMs);
@@ -15,22 +15,22 @@ export function heardAt(world: World, { agent }: Hypervisor): number {
 }
 
 /** The state according to Nova, which lags behind. */
-export function isUp(world: World, hypervisor: Hypervisor): boolean {
+export function isUp(world: World, hypervisor: SimulatedHypervisor): boolean {
   return !hypervisor.forcedDown && world.now - heardAt(world, hypervisor) <= world.state.pace.downAfterMs;
 }
 
 /** Whether the compute service responds to Nova's calls. */
-export function answers({ agent }: Hypervisor): boolean {
+export function answers({ agent }: SimulatedHypervisor): boolean {
   return agent.since !== null;
 }
 
 /** Has the effect of a crash or `systemctl stop`; guests keep running. */
-export function stopAgent(world: World, hypervisor: Hypervisor): void {
+export function stopAgent(world: World, hypervisor: SimulatedHypervisor): void {
   hypervisor.agent = { since: null, heardAt: heardAt(world, hypervisor) };
   world.changed();
 }
 
-export function startAgent(world: World, hypervisor: Hypervisor): void {
+export function startAgent(world: World, hypervisor: SimulatedHypervisor): void {
   if (hypervisor.agent.since !== null || hypervisor.power === 'off') return;
   hypervisor.agent = { since: world.now, heardAt: hypervisor.agent.heardAt };
   world.tell({ what: 'service up', hypervisor: hypervisor.name, id: hypervisor.serviceId });
@@ -38,7 +38,7 @@ export function startAgent(world: World, hypervisor: Hypervisor): void {
 }
 
 /** Returns false if the machine refuses. Has no effect while the machine is already going down. */
-export function reboot(world: World, hypervisor: Hypervisor): boolean {
+export function reboot(world: World, hypervisor: SimulatedHypervisor): boolean {
   if (hypervisor.power !== 'on') return true;
   const { name } = hypervisor;
   hypervisor.rebootFault = shouldFail(world, 'reboot', { hypervisor: name })?.what;
@@ -51,7 +51,7 @@ export function reboot(world: World, hypervisor: Hypervisor): boolean {
   return true;
 }
 
-function faultOf(world: World, { name, rebootFault }: Hypervisor): RebootFault | undefined {
+function faultOf(world: World, { name, rebootFault }: SimulatedHypervisor): RebootFault | undefined {
   return world.state.faults.reboots[name] ?? rebootFault;
 }
 
@@ -97,7 +97,7 @@ function boot(world: World, { of: host }: Event): void {
   world.plan(world.state.pace.agentMs, 'host agent', host);
 }
 
-function startAll(world: World, hypervisor: Hypervisor): void {
+function startAll(world: World, hypervisor: SimulatedHypervisor): void {
   const fault = faultOf(world, hypervisor);
   if (fault !== 'no service') startAgent(world, hypervisor);
   const agents = networkAgents(hypervisor);
@@ -119,7 +119,7 @@ function look(world: World, { of: host }: Event): void {
   }
 }
 
-function liveMigrations({ state }: World): Migration[] {
+function liveMigrations({ state }: World): SimulatedMigration[] {
   return state.migrations.filter(
     ({ kind, status }) =>
       kind === 'live-migration' && ['accepted', 'queued', 'preparing', 'running'].includes(status),

@@ -1,16 +1,16 @@
 /** Interface of programs on a simulated hypervisor. */
-import type { Machine } from './machine.ts';
+import type { SimulatedMachine } from './machine.ts';
 
-export interface Streams {
+export interface ShellStreams {
   readonly in: string;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
 }
 
-export interface Session {
-  readonly machine: Machine;
+export interface ShellSession {
+  readonly machine: SimulatedMachine;
   readonly user: { readonly name: string; readonly id: number };
-  readonly streams: Streams;
+  readonly streams: ShellStreams;
   /** `$0`, `$1` … */
   readonly args: readonly string[];
   /** Interrupts the program immediately. */
@@ -18,15 +18,15 @@ export interface Session {
 }
 
 /** Returns the exit status. */
-export type Program = (session: Session) => number | Promise<number>;
+export type ShellProgram = (session: ShellSession) => number | Promise<number>;
 
-export function writeOut(streams: Streams, text: string): number {
+export function writeOut(streams: ShellStreams, text: string): number {
   if (text !== '') streams.out(text);
   return 0;
 }
 
 /** Reports unsupported options as an error instead of guessing the output. */
-export function rejectArguments(streams: Streams, program: string, args: readonly string[]): number {
+export function rejectArguments(streams: ShellStreams, program: string, args: readonly string[]): number {
   streams.err(`${program}: ${args.join(' ')}: not supported by the simulated host\n`);
   return 2;
 }

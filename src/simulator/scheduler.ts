@@ -1,27 +1,27 @@
 /** Simplified Nova scheduler: chooses the host for a server. */
 import { dedicated } from '../features/fleet/resources.ts';
 import { isUp } from './power.ts';
-import type { Allocation, Flavor, Hypervisor, Server } from './state.ts';
+import type { Allocation, SimulatedFlavor, SimulatedHypervisor, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 export type Sizes = Omit<Allocation, 'host'>;
 
-export function sizesOf({ vcpus, ramMb, diskGb, cpus }: Flavor): Sizes {
+export function sizesOf({ vcpus, ramMb, diskGb, cpus }: SimulatedFlavor): Sizes {
   return { vcpus, ramMb, diskGb, ...cpus };
 }
 
 /** Whether the flavor requests a PCI device, which prevents live migration. */
-export function hasDevice({ extraSpecs }: Flavor): boolean {
+export function hasDevice({ extraSpecs }: SimulatedFlavor): boolean {
   return extraSpecs['pci_passthrough:alias'] !== undefined;
 }
 
 /** Whether the flavor requests a vTPM, for which Nova refuses live migration. */
-export function hasTpm({ extraSpecs }: Flavor): boolean {
+export function hasTpm({ extraSpecs }: SimulatedFlavor): boolean {
   return extraSpecs['hw:tpm_version'] !== undefined;
 }
 
 /** Placement's floor((total - reserved) × allocation ratio). */
-export function capacityOf({ stock }: Pick<Hypervisor, 'stock'>): Sizes {
+export function capacityOf({ stock }: Pick<SimulatedHypervisor, 'stock'>): Sizes {
   const { vcpus, ramMb, diskGb, cpuRatio, ramRatio = 1, diskRatio = 1 } = stock;
   const { reservedVcpus = 0, reservedRamMb, reservedDiskGb = 0 } = stock;
   return {
@@ -38,7 +38,7 @@ export function capacityOf({ stock }: Pick<Hypervisor, 'stock'>): Sizes {
  */
 export function chooseHost(
   world: World,
-  server: Server,
+  server: SimulatedServer,
   { wanted, except }: { readonly wanted: string | null; readonly except?: ReadonlySet<string> },
 ): string | undefined {
   const asked = wanted === null ? Object.values(world.state.hypervisors) : [world.hypervisor(wanted)];
@@ -52,7 +52,7 @@ export function chooseHost(
   return best?.host;
 }
 
-function admits(world: World, hypervisor: Hypervisor, server: Server): boolean {
+function admits(world: World, hypervisor: SimulatedHypervisor, server: SimulatedServer): boolean {
   const { host, disabled, cell } = hypervisor;
   if (disabled || !isUp(world, hypervisor) || host === server.host) return false;
   if (server.host !== null && cell !== world.cellOf(server)) return false;
@@ -67,7 +67,7 @@ function admits(world: World, hypervisor: Hypervisor, server: Server): boolean {
   );
 }
 
-function fits(world: World, hypervisor: Hypervisor, flavor: Flavor): boolean {
+function fits(world: World, hypervisor: SimulatedHypervisor, flavor: SimulatedFlavor): boolean {
   const capacity = capacityOf(hypervisor);
   const used = world.used(hypervisor.host);
   const size = sizesOf(flavor);
@@ -76,20 +76,20 @@ function fits(world: World, hypervisor: Hypervisor, flavor: Flavor): boolean {
   );
 }
 
-function hasTraits({ traits }: Hypervisor, { extraSpecs }: Flavor): boolean {
+function hasTraits({ traits }: SimulatedHypervisor, { extraSpecs }: SimulatedFlavor): boolean {
   return Object.entries(extraSpecs).every(
     ([key, value]) => value !== 'required' || !key.startsWith('trait:') || traits.includes(key.slice(6)),
   );
 }
 
 /** The host is in the required aggregate, and in no other isolated one. */
-function aggregatesAdmit(world: World, host: string, { aggregate }: Flavor): boolean {
+function aggregatesAdmit(world: World, host: string, { aggregate }: SimulatedFlavor): boolean {
   const isolated = world.isolatedOf(host);
   if (aggregate === undefined) return isolated.length === 0;
   return isolated.every((name) => name === aggregate) && world.isIn(host, aggregate);
 }
 
-function hasFreeDevice(world: World, { host, stock }: Hypervisor, flavor: Flavor): boolean {
+function hasFreeDevice(world: World, { host, stock }: SimulatedHypervisor, flavor: SimulatedFlavor): boolean {
   if (!hasDevice(flavor)) return true;
   if (stock.gpus === 0) return false;
   const booked = world.bookings(host).map(([consumer]) => world.server(consumer));
@@ -98,11 +98,12 @@ function hasFreeDevice(world: World, { host, stock }: Hypervisor, flavor: Flavor
 }
 
 /** Checks hard policies only. A migrating member counts on both hosts. */
-function groupAdmits(world: World, host: string, server: Server): boolean {
+function groupAdmits(world: World, host: string, server: SimulatedServer): boolean {
   const group = world.findGroup(server.group);
   if (group === undefined || group.policy.startsWith('soft-')) return true;
   const others = world.membersOf(group.id).filter((other) => other.id !== server.id && other.host !== null);
-  const isThere = (other: Server) => other.host === host || world.state.allocations[other.id]?.host === host;
+  const isThere = (other: SimulatedServer) =>
+    other.host === host || world.state.allocations[other.id]?.host === host;
   if (group.policy === 'anti-affinity') return others.filter(isThere).length < (group.maxPerHost ?? 1);
   return others.every(isThere);
 }

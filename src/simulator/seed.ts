@@ -6,7 +6,17 @@ import { agentsOf } from './network-agents.ts';
 import { drawHex, drawInt, drawUuid, pick } from './random.ts';
 import { chooseHost, hasDevice } from './scheduler.ts';
 import { newServer, settleOn } from './servers.ts';
-import type { Aggregate, Flavor, Group, Hypervisor, Project, Server, State, Stock, User } from './state.ts';
+import type {
+  Aggregate,
+  Group,
+  Project,
+  SimulatedFlavor,
+  SimulatedHypervisor,
+  SimulatedInventory,
+  SimulatedServer,
+  SimulatorState,
+  User,
+} from './state.ts';
 import { PACE, type SimulatedTimings } from './timings.ts';
 import type { Handlers } from './world.ts';
 import { World } from './world.ts';
@@ -30,7 +40,7 @@ const OLD_KERNEL = '6.1.0-18-amd64';
 const NEW_KERNEL = '6.1.0-28-amd64';
 const DAY_MS = 86_400_000;
 
-const STOCK: Stock = {
+const STOCK: SimulatedInventory = {
   vcpus: 32,
   ramMb: 131_072,
   diskGb: 2000,
@@ -41,7 +51,7 @@ const STOCK: Stock = {
 
 const TRAITS = ['COMPUTE_NODE', 'COMPUTE_DEVICE_TAGGING', 'COMPUTE_IMAGE_TYPE_RAW', 'HW_CPU_X86_AVX2'];
 
-const FLAVORS: readonly Flavor[] = [
+const FLAVORS: readonly SimulatedFlavor[] = [
   { name: 'm1.tiny', vcpus: 1, ramMb: 512, diskGb: 1, extraSpecs: {} },
   { name: 'm1.small', vcpus: 1, ramMb: 2048, diskGb: 10, extraSpecs: {} },
   { name: 'm1.medium', vcpus: 2, ramMb: 4096, diskGb: 20, extraSpecs: {} },
@@ -100,7 +110,7 @@ export function seedWorld(seed: Seed, handlers: Handlers): World {
     hypervisor(dice, seed, index, pace),
   );
   const { projects, users } = people(dice);
-  const state: State = {
+  const state: SimulatorState = {
     at: seed.at,
     chance: 0,
     pace,
@@ -131,7 +141,7 @@ function hypervisor(
   { domain, hypervisors, at, cells = 1 }: Seed,
   index: number,
   pace: SimulatedTimings,
-): Hypervisor {
+): SimulatedHypervisor {
   const host = `hv${String(index + 1).padStart(Math.max(2, String(hypervisors).length), '0')}`;
   const isGpu = index >= hypervisors - gpuHosts(hypervisors);
   const bootedAt = at - 30 * DAY_MS - drawInt(dice, 60 * DAY_MS);
@@ -191,7 +201,7 @@ function people(dice: RandomState): { projects: Project[]; users: User[] } {
   };
 }
 
-function aggregates(dice: RandomState, hypervisors: readonly Hypervisor[], at: number): Aggregate[] {
+function aggregates(dice: RandomState, hypervisors: readonly SimulatedHypervisor[], at: number): Aggregate[] {
   const half = Math.ceil(hypervisors.length / 2);
   const hosts = hypervisors.map(({ host }) => host);
   const gpus = hypervisors.filter(({ stock }) => stock.gpus > 0).map(({ host }) => host);
@@ -262,7 +272,7 @@ function group(world: World, owner: User, name: string): Group {
 }
 
 /** Prefers a random hypervisor, else asks the scheduler. One in ten servers is stopped. */
-function place(world: World, server: Server, hosts: readonly Hypervisor[]): void {
+function place(world: World, server: SimulatedServer, hosts: readonly SimulatedHypervisor[]): void {
   const wants = hasDevice(world.flavorOf(server)) ? hosts.filter(({ stock }) => stock.gpus > 0) : hosts;
   const first = wants[drawInt(world.state, wants.length)];
   const host =

@@ -3,17 +3,17 @@ import { abandonMigrations } from './live-migration.ts';
 import { answers } from './power.ts';
 import { drawUuid } from './random.ts';
 import { chooseHost, sizesOf } from './scheduler.ts';
-import type { Event, Server } from './state.ts';
+import type { Event, SimulatedServer } from './state.ts';
 import type { Handlers, World } from './world.ts';
 
-export type NewServer = Pick<
-  Server,
+export type SimulatedServerSpec = Pick<
+  SimulatedServer,
   'name' | 'projectId' | 'userId' | 'flavor' | 'metadata' | 'zone' | 'group' | 'dirtyRatio' | 'localDisk'
 >;
 
 /** Creates a server that is not scheduled yet. */
-export function newServer(world: World, wish: NewServer): Server {
-  const server: Server = {
+export function newServer(world: World, wish: SimulatedServerSpec): SimulatedServer {
+  const server: SimulatedServer = {
     ...wish,
     id: drawUuid(world.state),
     number: world.nextNumber(),
@@ -32,7 +32,7 @@ export function newServer(world: World, wish: NewServer): Server {
 }
 
 /** Starts the server on the host. */
-export function settleOn(world: World, server: Server, host: string): void {
+export function settleOn(world: World, server: SimulatedServer, host: string): void {
   world.list(server, host);
   world.run(server, { host, running: true });
   server.vmState = 'active';
@@ -42,24 +42,28 @@ export function settleOn(world: World, server: Server, host: string): void {
   world.book(server.id, { host, ...sizesOf(world.flavorOf(server)) });
 }
 
-export function createServer(world: World, wish: NewServer, wanted: string | null): Server {
+export function createServer(
+  world: World,
+  wish: SimulatedServerSpec,
+  wanted: string | null,
+): SimulatedServer {
   const server = newServer(world, wish);
   world.plan(4 * world.state.pace.stepMs, 'server built', server.id, wanted ?? undefined);
   return server;
 }
 
-export function stopServer(world: World, server: Server): void {
+export function stopServer(world: World, server: SimulatedServer): void {
   server.task = 'powering-off';
   world.plan(2 * world.state.pace.stepMs, 'server stopped', server.id);
 }
 
-export function startServer(world: World, server: Server): void {
+export function startServer(world: World, server: SimulatedServer): void {
   server.task = 'powering-on';
   world.plan(2 * world.state.pace.stepMs, 'server started', server.id);
 }
 
 /** With the metadata `lab:delete=soft`, deletes like a Nova with `reclaim_instance_interval`. */
-export function deleteServer(world: World, server: Server): void {
+export function deleteServer(world: World, server: SimulatedServer): void {
   const isSoft = server.metadata['lab:delete'] === 'soft';
   server.task = isSoft ? 'soft-deleting' : 'deleting';
   world.plan(2 * world.state.pace.stepMs, isSoft ? 'server soft-deleted' : 'server deleted', server.id);
@@ -99,14 +103,14 @@ export function purgeServer(world: World, id: string): void {
 }
 
 /** Requests to a compute service stay in a queue while it is down. */
-function onceItsHostAnswers(world: World, { what, of }: Event, act: (server: Server) => void): void {
+function onceItsHostAnswers(world: World, { what, of }: Event, act: (server: SimulatedServer) => void): void {
   const server = world.server(of);
   if (server?.host == null) return;
   if (answers(world.hypervisor(server.host))) act(server);
   else world.plan(1000, what, of);
 }
 
-function setRunning(world: World, server: Server, running: boolean): void {
+function setRunning(world: World, server: SimulatedServer, running: boolean): void {
   if (server.host !== null) {
     const what = running ? 'guest started' : 'guest stopped';
     world.tell({ what, server: server.id, hypervisor: world.nameOf(server.host) });

@@ -1,13 +1,13 @@
 /** Parser for the subset of the POSIX shell language that scripts for hypervisors use. */
 
-type Part =
+type WordPart =
   | { readonly text: string; readonly quoted: boolean }
   /** `$name`, `$1`, `$?` … */
   | { readonly variable: string; readonly quoted: boolean }
   /** `$(…)` */
-  | { readonly script: Script; readonly quoted: boolean };
+  | { readonly script: ShellScript; readonly quoted: boolean };
 
-export type Word = readonly Part[];
+export type Word = readonly WordPart[];
 
 export interface Redirect {
   readonly fd: 0 | 1 | 2;
@@ -15,7 +15,7 @@ export interface Redirect {
   readonly to: { readonly file: Word } | { readonly fd: 1 | 2 };
 }
 
-export type Command =
+export type ShellCommand =
   | {
       readonly kind: 'simple';
       readonly assigns: readonly { readonly name: string; readonly value: Word }[];
@@ -24,29 +24,38 @@ export type Command =
     }
   | {
       readonly kind: 'if';
-      readonly branches: readonly { readonly when: Script; readonly run: Script }[];
-      readonly otherwise: Script;
+      readonly branches: readonly { readonly when: ShellScript; readonly run: ShellScript }[];
+      readonly otherwise: ShellScript;
       readonly redirects: readonly Redirect[];
     }
-  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[]; readonly body: Script }
+  | {
+      readonly kind: 'for';
+      readonly name: string;
+      readonly words: readonly Word[];
+      readonly body: ShellScript;
+    }
   /** `group`: in braces; `apart`: in parentheses, a subshell. */
-  | { readonly kind: 'group' | 'apart'; readonly script: Script; readonly redirects: readonly Redirect[] };
+  | {
+      readonly kind: 'group' | 'apart';
+      readonly script: ShellScript;
+      readonly redirects: readonly Redirect[];
+    };
 
 export interface Pipeline {
   readonly negated: boolean;
-  readonly commands: readonly Command[];
+  readonly commands: readonly ShellCommand[];
   /** The operator before it, which determines whether it runs. */
   readonly after: ';' | '&&' | '||';
 }
 
-export type Script = readonly Pipeline[];
+export type ShellScript = readonly Pipeline[];
 
 /** The script is invalid or uses unsupported syntax. */
 export class SyntaxFault extends Error {
   override readonly name = 'SyntaxFault';
 }
 
-export function parseScript(text: string): Script {
+export function parseScript(text: string): ShellScript {
   const parser = new Parser(text);
   const script = parser.script();
   if (!parser.atEnd) throw new SyntaxFault(`unexpected "${parser.rest(10)}"`);
@@ -73,7 +82,7 @@ class Parser {
   }
 
   /** Parses up to the end, a closing parenthesis or a reserved word. */
-  script(): Script {
+  script(): ShellScript {
     const script: Pipeline[] = [];
     let after: Pipeline['after'] = ';';
     for (;;) {
@@ -99,7 +108,7 @@ class Parser {
     return { negated, commands, after };
   }
 
-  #command(): Command {
+  #command(): ShellCommand {
     this.#blanks();
     if (this.#word('if')) return this.#if();
     if (this.#word('for')) return this.#for();
@@ -110,14 +119,14 @@ class Parser {
     return this.#simple();
   }
 
-  #group(kind: 'group' | 'apart', end: string): Command {
+  #group(kind: 'group' | 'apart', end: string): ShellCommand {
     const script = this.script();
     this.#need(end);
     return { kind, script, redirects: this.#redirects() };
   }
 
-  #if(): Command {
-    const branches: { when: Script; run: Script }[] = [];
+  #if(): ShellCommand {
+    const branches: { when: ShellScript; run: ShellScript }[] = [];
     do {
       const when = this.script();
       this.#need('then');
@@ -128,7 +137,7 @@ class Parser {
     return { kind: 'if', branches, otherwise, redirects: this.#redirects() };
   }
 
-  #for(): Command {
+  #for(): ShellCommand {
     this.#blanks();
     const name = this.#take(/[A-Za-z_]\w*/y);
     this.#blanks();
@@ -142,7 +151,7 @@ class Parser {
     return { kind: 'for', name, words, body };
   }
 
-  #simple(): Command {
+  #simple(): ShellCommand {
     const assigns: { name: string; value: Word }[] = [];
     const words: Word[] = [];
     const redirects: Redirect[] = [];
@@ -200,7 +209,7 @@ class Parser {
   }
 
   #readWord(): Word | undefined {
-    const parts: Part[] = [];
+    const parts: WordPart[] = [];
     for (;;) {
       const plain = this.#take(/[^\s;&|<>()'"\\$`]+/y);
       if (plain !== undefined) parts.push({ text: plain, quoted: false });
@@ -212,7 +221,7 @@ class Parser {
     }
   }
 
-  #special(): Part[] | undefined {
+  #special(): WordPart[] | undefined {
     const escaped = this.#take(/\\[^\n]/y);
     if (escaped !== undefined) return [{ text: escaped.slice(1), quoted: true }];
     const single = this.#take(/'[^']*'/y);
@@ -223,8 +232,8 @@ class Parser {
     return undefined;
   }
 
-  #quoted(): Part[] {
-    const parts: Part[] = [{ text: '', quoted: true }];
+  #quoted(): WordPart[] {
+    const parts: WordPart[] = [{ text: '', quoted: true }];
     while (this.#take(/"/y) === undefined) {
       const plain = this.#take(/(?:[^"\\$`]|\\[^"\\$`\n])+/y);
       const escaped = plain ?? this.#take(/\\["\\$`]/y)?.slice(1);
@@ -236,7 +245,7 @@ class Parser {
     return parts;
   }
 
-  #dollar({ quoted }: { quoted: boolean }): Part {
+  #dollar({ quoted }: { quoted: boolean }): WordPart {
     if (this.#sees(/\$\(\(/y)) throw new SyntaxFault('unknown here: $((');
     if (this.#take(/\$\(/y) !== undefined) {
       const script = this.script();

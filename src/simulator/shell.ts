@@ -6,18 +6,18 @@
  */
 import { PROGRAMS } from './host-programs.ts';
 import { glob, literal } from './patterns.ts';
-import type { Program, Session, Streams } from './program.ts';
+import type { ShellProgram, ShellSession, ShellStreams } from './program.ts';
 import {
-  type Command,
   type Pipeline,
   parseScript,
   type Redirect,
-  type Script,
+  type ShellCommand,
+  type ShellScript,
   SyntaxFault,
   type Word,
 } from './shell-syntax.ts';
 
-interface Scope extends Session {
+interface ShellScope extends ShellSession {
   readonly shell: {
     readonly variables: Map<string, string>;
     /** `$?` */
@@ -35,7 +35,7 @@ class Exit extends Error {
 }
 
 /** Returns the script's exit status; 2 for a syntax error or unsupported syntax. */
-export async function runShell(session: Session, text: string): Promise<number> {
+export async function runShell(session: ShellSession, text: string): Promise<number> {
   try {
     const script = parseScript(text);
     return await runApart({ ...session, shell: { variables: new Map(), status: 0 } }, script);
@@ -47,7 +47,7 @@ export async function runShell(session: Session, text: string): Promise<number> 
 }
 
 /** Runs the script in a subshell, with its own variables and `exit`. */
-async function runApart(scope: Scope, script: Script): Promise<number> {
+async function runApart(scope: ShellScope, script: ShellScript): Promise<number> {
   try {
     return await runScript({ ...scope, shell: copyOf(scope.shell) }, script);
   } catch (error) {
@@ -56,11 +56,11 @@ async function runApart(scope: Scope, script: Script): Promise<number> {
   }
 }
 
-function copyOf({ variables, status }: Scope['shell']): Scope['shell'] {
+function copyOf({ variables, status }: ShellScope['shell']): ShellScope['shell'] {
   return { variables: new Map(variables), status };
 }
 
-async function runScript(scope: Scope, script: Script): Promise<number> {
+async function runScript(scope: ShellScope, script: ShellScript): Promise<number> {
   const { shell, signal } = scope;
   for (const pipeline of script) {
     signal.throwIfAborted();
@@ -71,7 +71,7 @@ async function runScript(scope: Scope, script: Script): Promise<number> {
   return shell.status;
 }
 
-async function runPipeline(scope: Scope, { commands, negated }: Pipeline): Promise<number> {
+async function runPipeline(scope: ShellScope, { commands, negated }: Pipeline): Promise<number> {
   const last = commands.length - 1;
   let input = scope.streams.in;
   let status = 0;
@@ -91,7 +91,7 @@ async function runPipeline(scope: Scope, { commands, negated }: Pipeline): Promi
   return negated ? Number(status === 0) : status;
 }
 
-async function runCommand(scope: Scope, command: Command): Promise<number> {
+async function runCommand(scope: ShellScope, command: ShellCommand): Promise<number> {
   if (command.kind === 'for') {
     for (const value of await expandAll(scope, command.words)) {
       scope.shell.variables.set(command.name, value);
@@ -119,8 +119,8 @@ async function runCommand(scope: Scope, command: Command): Promise<number> {
 }
 
 async function runSimple(
-  scope: Scope,
-  { words, assigns }: Extract<Command, { kind: 'simple' }>,
+  scope: ShellScope,
+  { words, assigns }: Extract<ShellCommand, { kind: 'simple' }>,
 ): Promise<number> {
   const before = scope.shell.status;
   const [name, ...args] = await expandAll(scope, words);
@@ -139,10 +139,10 @@ async function runSimple(
 }
 
 /** Includes `sudo`, `sh` and `command`, which run other programs. */
-async function runProgram(session: Session, argv: readonly string[]): Promise<number> {
+async function runProgram(session: ShellSession, argv: readonly string[]): Promise<number> {
   const [name = '', ...args] = argv;
   const { streams } = session;
-  const program: Program | undefined = PROGRAMS[name.replace(/^(?:\/usr)?\/s?bin\//, '')];
+  const program: ShellProgram | undefined = PROGRAMS[name.replace(/^(?:\/usr)?\/s?bin\//, '')];
   switch (name) {
     case 'sh':
     case '/bin/sh': {
@@ -165,7 +165,7 @@ async function runProgram(session: Session, argv: readonly string[]): Promise<nu
   return program({ ...session, args });
 }
 
-function whichProgram({ streams }: Session, names: readonly string[]): number {
+function whichProgram({ streams }: ShellSession, names: readonly string[]): number {
   const found = names.filter(
     (name) => name in PROGRAMS || ['sh', 'sudo', 'exit', 'exec', 'command'].includes(name),
   );
@@ -173,8 +173,11 @@ function whichProgram({ streams }: Session, names: readonly string[]): number {
   return found.length > 0 ? 0 : 127;
 }
 
-async function redirected(scope: Scope, redirects: readonly Redirect[]): Promise<Streams | undefined> {
-  const streams: { -readonly [Key in keyof Streams]: Streams[Key] } = { ...scope.streams };
+async function redirected(
+  scope: ShellScope,
+  redirects: readonly Redirect[],
+): Promise<ShellStreams | undefined> {
+  const streams: { -readonly [Key in keyof ShellStreams]: ShellStreams[Key] } = { ...scope.streams };
   for (const { fd, to } of redirects) {
     if ('fd' in to) {
       if (fd === 1) streams.out = to.fd === 1 ? streams.out : streams.err;
@@ -199,27 +202,27 @@ async function redirected(scope: Scope, redirects: readonly Redirect[]): Promise
   return streams;
 }
 
-async function expandAll(scope: Scope, words: readonly Word[]): Promise<string[]> {
+async function expandAll(scope: ShellScope, words: readonly Word[]): Promise<string[]> {
   const fields: string[] = [];
   for (const word of words) fields.push(...(await expand(scope, word, { split: true })));
   return fields;
 }
 
 /** A field under construction: its text, and the file name pattern that it may be. */
-interface Field {
+interface ExpandedWord {
   text: string;
   pattern: string;
   isPattern: boolean;
 }
 
 /** Expands a word to fields: unquoted parts are split at blanks and subject to globbing. */
-async function expand(scope: Scope, word: Word, { split }: { split: boolean }): Promise<string[]> {
-  const fields: Field[] = [];
+async function expand(scope: ShellScope, word: Word, { split }: { split: boolean }): Promise<string[]> {
+  const fields: ExpandedWord[] = [];
   let open = false;
   const add = (text: string, { quoted }: { quoted: boolean }) => {
     if (!open) fields.push({ text: '', pattern: '', isPattern: false });
     open = true;
-    const field = fields.at(-1) as Field;
+    const field = fields.at(-1) as ExpandedWord;
     field.text += text;
     field.pattern += quoted ? literal(text) : glob(text);
     field.isPattern ||= !quoted && /[*?[]/.test(text);
@@ -250,20 +253,20 @@ async function expand(scope: Scope, word: Word, { split }: { split: boolean }): 
   return fields.flatMap((field) => (split && field.isPattern ? filesLike(scope, field) : [field.text]));
 }
 
-function filesLike({ machine }: Scope, { text, pattern }: Field): string[] {
+function filesLike({ machine }: ShellScope, { text, pattern }: ExpandedWord): string[] {
   const fits = new RegExp(`^${pattern}$`);
   const found = [...machine.files().keys()].filter((file) => fits.test(file)).toSorted();
   return found.length === 0 ? [text] : found;
 }
 
-function valueOf({ shell, args }: Scope, name: string): string {
+function valueOf({ shell, args }: ShellScope, name: string): string {
   if (name === '?') return String(shell.status);
   if (name === '#') return String(Math.max(0, args.length - 1));
   if (/^\d$/.test(name)) return args[Number(name)] ?? '';
   return shell.variables.get(name) ?? '';
 }
 
-async function outputOf(scope: Scope, script: Script): Promise<string> {
+async function outputOf(scope: ShellScope, script: ShellScript): Promise<string> {
   let output = '';
   const streams = { ...scope.streams, out: (text: string) => void (output += text) };
   scope.shell.status = await runApart({ ...scope, streams }, script);

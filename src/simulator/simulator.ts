@@ -1,7 +1,7 @@
 /** Simulated cloud: Keystone, Nova, Placement and Neutron over HTTP, and hypervisors over SSH. */
 import type { FleetFile } from '../features/fleet/fleet-file.ts';
 import { HANDLERS } from './event-handlers.ts';
-import type { Faults } from './faults.ts';
+import type { InjectedFaults } from './faults.ts';
 import { type FleetSeed, worldOf } from './from-fleet.ts';
 import { type Hosts, makeSshKeys, openHosts, type SshAccess } from './hosts.ts';
 import { createRequestHandler, openHttp, type RequestHandler } from './http.ts';
@@ -35,7 +35,7 @@ export interface Simulator {
   /** Access to the same cloud and hosts without a network. */
   readonly inProcess: InProcess;
   /** Injected faults; may be changed at any time. */
-  readonly faults: Faults;
+  readonly faults: InjectedFaults;
   /** Closes all connections immediately. */
   close(): Promise<void>;
 }
@@ -63,8 +63,8 @@ export async function openSimulator({
   const after = stateSaver(world, keepIn, keys);
   const hooks = { before, after };
 
-  const door = openServices(world, hooks);
-  const http = await openHttp(door, port);
+  const handle = openServices(world, hooks);
+  const http = await openHttp(handle, port);
   hosts = await openHosts(world, keys, hooks);
   const ticking = setInterval(() => {
     before();
@@ -78,7 +78,7 @@ export async function openSimulator({
     env: environment(authUrl),
     ssh: hosts.face,
     world,
-    inProcess: openInProcess(world, door, hooks),
+    inProcess: openInProcess(world, handle, hooks),
     faults: world.state.faults,
     async close() {
       clearInterval(ticking);

@@ -1,29 +1,29 @@
 /** State of a simulated cloud as plain data, so that it can be saved, compared and continued. */
-import type { Faults, MigrationFault, RebootFault } from './faults.ts';
+import type { InjectedFaults, MigrationFault, RebootFault } from './faults.ts';
 import type { SimulatedTimings } from './timings.ts';
 
 /** Times are ms since the epoch in simulated time. */
-export interface State {
+export interface SimulatorState {
   /** Current time: all events up to it have been processed. */
   at: number;
   /** State of the random number generator. */
   chance: number;
   readonly pace: SimulatedTimings;
-  readonly faults: Faults;
+  readonly faults: InjectedFaults;
   /** Lifetimes of servers with a device; unlimited if absent. */
   readonly lifetimes?: Lifetimes;
   /** By service host. */
-  readonly hypervisors: Record<string, Hypervisor>;
+  readonly hypervisors: Record<string, SimulatedHypervisor>;
   /** By id, without deleted ones. */
-  readonly servers: Record<string, Server>;
-  readonly migrations: Migration[];
+  readonly servers: Record<string, SimulatedServer>;
+  readonly migrations: SimulatedMigration[];
   /** Actions on servers, oldest first. Absent in state files of older versions. */
-  readonly actions?: Action[];
+  readonly actions?: InstanceAction[];
   /** Placement's allocations by consumer: a server's id, or a migration's uuid. */
   readonly allocations: Record<string, Allocation>;
   readonly aggregates: readonly Aggregate[];
   readonly groups: Group[];
-  readonly flavors: readonly Flavor[];
+  readonly flavors: readonly SimulatedFlavor[];
   readonly projects: readonly Project[];
   readonly users: readonly User[];
   /** Whether Placement tracks PCI devices, which is optional in Nova. */
@@ -47,7 +47,7 @@ export interface Lifetimes {
   readonly spread: number;
 }
 
-export interface Hypervisor {
+export interface SimulatedHypervisor {
   /** Hypervisor hostname. */
   readonly name: string;
   /** Host name of its compute service. */
@@ -59,16 +59,16 @@ export interface Hypervisor {
   readonly number: number;
   /** The Nova cell that it belongs to. */
   readonly cell: string;
-  readonly stock: Stock;
+  readonly stock: SimulatedInventory;
   readonly traits: readonly string[];
   disabled: boolean;
   disabledReason: string | null;
   forcedDown: boolean;
   /** Time of the latest change to the service record. */
   changedAt: number;
-  agent: Agent;
+  agent: AgentHeartbeat;
   /** Absent in state files of older versions. */
-  readonly networkAgents?: readonly NetworkAgent[];
+  readonly networkAgents?: readonly SimulatedNetworkAgent[];
   /** `going down`: a reboot was requested, but the machine still responds. */
   power: 'on' | 'going down' | 'off';
   boot: {
@@ -104,7 +104,7 @@ export interface ChildStock {
   readonly allocation_ratio: number;
 }
 
-export interface Stock {
+export interface SimulatedInventory {
   readonly vcpus: number;
   /** Dedicated CPUs; none by default. */
   readonly pcpus?: number;
@@ -121,7 +121,7 @@ export interface Stock {
 }
 
 /** Process of the compute service. */
-interface Agent {
+interface AgentHeartbeat {
   /** Start time; null while it is not running. */
   since: number | null;
   /** Latest heartbeat before `since`. */
@@ -129,7 +129,7 @@ interface Agent {
 }
 
 /** Process of a Neutron agent. */
-export interface NetworkAgent {
+export interface SimulatedNetworkAgent {
   /** Neutron's agent type. */
   readonly kind: string;
   /** Also the name of its systemd unit. */
@@ -153,7 +153,7 @@ type VmState =
   | 'soft-delete'
   | 'error';
 
-export interface Server {
+export interface SimulatedServer {
   readonly id: string;
   /** Determines the name of its domain, such as `instance-0000001f`. */
   readonly number: number;
@@ -204,7 +204,7 @@ export type MigrationStatus =
   | 'reverting'
   | 'reverted';
 
-export interface Migration {
+export interface SimulatedMigration {
   readonly number: number;
   readonly uuid: string;
   readonly server: string;
@@ -228,11 +228,11 @@ export interface Migration {
   /** An abort was requested. */
   aborting: boolean;
   /** Errors as recorded by Nova, innermost first. */
-  readonly failures: Failure[];
+  readonly failures: ActionFailure[];
 }
 
 /** Record of an action on a server, except migrations: their request id is derived from the migration's uuid. */
-export interface Action {
+export interface InstanceAction {
   readonly server: string;
   /** Nova's name of the action. */
   readonly action: string;
@@ -242,7 +242,7 @@ export interface Action {
   readonly at: number;
 }
 
-export interface Failure {
+export interface ActionFailure {
   /** Nova's name of the failed operation. */
   readonly event: string;
   /** Service host; `control` is the host of the conductor. */
@@ -279,7 +279,7 @@ export interface Group {
   readonly userId: string;
 }
 
-export interface Flavor {
+export interface SimulatedFlavor {
   readonly name: string;
   readonly vcpus: number;
   readonly ramMb: number;

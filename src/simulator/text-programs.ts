@@ -1,8 +1,8 @@
 /** Text-processing programs of the simulated hypervisors. */
 import { basic, literal } from './patterns.ts';
-import { type Program, rejectArguments, type Session, writeOut } from './program.ts';
+import { rejectArguments, type ShellProgram, type ShellSession, writeOut } from './program.ts';
 
-export const TEXT_PROGRAMS: Readonly<Record<string, Program>> = {
+export const TEXT_PROGRAMS: Readonly<Record<string, ShellProgram>> = {
   cat,
   echo: ({ args, streams }) =>
     writeOut(streams, args[0] === '-n' ? args.slice(1).join(' ') : `${args.join(' ')}\n`),
@@ -32,7 +32,7 @@ function count(args: readonly string[]): number {
   return Number(/\d+/.exec(args.join(' '))?.[0] ?? 10);
 }
 
-function cat({ args, machine, streams }: Session): number {
+function cat({ args, machine, streams }: ShellSession): number {
   if (args.length === 0) return writeOut(streams, streams.in);
   const files = machine.files();
   let status = 0;
@@ -47,7 +47,7 @@ function cat({ args, machine, streams }: Session): number {
   return status;
 }
 
-function printf({ args: [format = '', ...values], streams }: Session): number {
+function printf({ args: [format = '', ...values], streams }: ShellSession): number {
   const escapes: Record<string, string> = { '\\n': '\n', '\\t': '\t', '\\\\': '\\' };
   const plain = format.replaceAll(/\\[nt\\]/g, (escape) => escapes[escape] ?? escape);
   const left = [...values];
@@ -59,7 +59,7 @@ function printf({ args: [format = '', ...values], streams }: Session): number {
 }
 
 /** Reads files only with `-sH`, which prefixes lines with the file name and ignores missing files. */
-function grep({ args, machine, streams }: Session): number {
+function grep({ args, machine, streams }: ShellSession): number {
   const flags = args.filter((arg) => /^-[vcEqFisH]+$/.test(arg)).join('');
   const [pattern = '', ...rest] = args.filter((arg) => !/^-[vcEqFisH]+$/.test(arg));
   if (flags.includes('s') && flags.includes('H')) {
@@ -83,7 +83,7 @@ function grep({ args, machine, streams }: Session): number {
 }
 
 /** `sed -n 's/…/…/p'` and `sed 's/…/…/'`. */
-function sed({ args, streams }: Session): number {
+function sed({ args, streams }: ShellSession): number {
   const quiet = args[0] === '-n';
   const [, pattern, by, flags = ''] =
     /^s\/((?:\\.|[^/\\])*)\/((?:\\.|[^/\\])*)\/([gp]*)$/.exec(args.at(-1) ?? '') ?? [];
@@ -102,7 +102,7 @@ function sed({ args, streams }: Session): number {
   return 0;
 }
 
-function sort({ args, machine, streams }: Session): number {
+function sort({ args, machine, streams }: ShellSession): number {
   const flags = args.filter((arg) => arg.startsWith('-')).join('');
   if (/[^-Vunr]/.test(flags)) return rejectArguments(streams, 'sort', args);
   const files = args.filter((arg) => !arg.startsWith('-'));
@@ -121,7 +121,7 @@ function sort({ args, machine, streams }: Session): number {
 }
 
 /** `tr FROM TO` and `tr -d SET`, character by character. */
-function tr({ args, streams }: Session): number {
+function tr({ args, streams }: ShellSession): number {
   const plain = (set = '') => set.replaceAll('\\n', '\n').replaceAll('\\t', '\t').split('');
   if (args.length !== 2) return rejectArguments(streams, 'tr', args);
   const [from, to] = args[0] === '-d' ? [plain(args[1]), []] : [plain(args[0]), plain(args[1])];

@@ -5,7 +5,7 @@ import { PCPU } from '../features/fleet/resources.ts';
 import { statusOf } from './nova-rows.ts';
 import { isUp } from './power.ts';
 import { hasDevice, hasTpm, sizesOf } from './scheduler.ts';
-import type { Hypervisor, Server } from './state.ts';
+import type { SimulatedHypervisor, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
 const GIGABIT_MB = 125;
@@ -39,7 +39,7 @@ export function fleetOf(world: World, name: string): FleetFile {
   };
 }
 
-function hypervisorIn(world: World, hypervisor: Hypervisor, extraOf: ExtraOf): FleetHypervisor {
+function hypervisorIn(world: World, hypervisor: SimulatedHypervisor, extraOf: ExtraOf): FleetHypervisor {
   const { name, host, cell, traits, disabled, disabledReason, boot, kernels } = hypervisor;
   const { gpus: _, pcpus, ...stock } = hypervisor.stock;
   const others = world.state.aggregates.filter(({ zone, hosts }) => zone === null && hosts.includes(host));
@@ -63,7 +63,7 @@ function hypervisorIn(world: World, hypervisor: Hypervisor, extraOf: ExtraOf): F
   };
 }
 
-function serverIn(world: World, server: Server, extraOf: ExtraOf): FleetServer {
+function serverIn(world: World, server: SimulatedServer, extraOf: ExtraOf): FleetServer {
   const { id, host, zone, locked, projectId, createdAt, dirtyRatio = 0, localDisk = false } = server;
   const flavor = world.flavorOf(server);
   const { aggregate, extraSpecs } = flavor;

@@ -4,18 +4,18 @@ import type {
   Allocation,
   Event,
   EventName,
-  Flavor,
   Group,
-  Hypervisor,
-  Migration,
-  Server,
-  State,
+  SimulatedFlavor,
+  SimulatedHypervisor,
+  SimulatedMigration,
+  SimulatedServer,
+  SimulatorState,
 } from './state.ts';
 
 type Handler = (world: World, event: Event) => void;
 export type Handlers = Readonly<Record<EventName, Handler>>;
 
-type Sum = { vcpus: number; pcpus?: number; ramMb: number; diskGb: number };
+type ResourceTotals = { vcpus: number; pcpus?: number; ramMb: number; diskGb: number };
 
 interface Waiter {
   readonly until: () => boolean;
@@ -29,31 +29,31 @@ interface Waiter {
  * give the same result.
  */
 export class World {
-  readonly state: State;
+  readonly state: SimulatorState;
   /** Events since this process started; earlier ones are not saved. */
   readonly log: LoggedEvent[] = [];
   /** Incremented with every change. */
   version = 0;
   readonly #handlers: Handlers;
-  readonly #byName: ReadonlyMap<string, Hypervisor>;
-  readonly #byId: ReadonlyMap<string, Hypervisor>;
-  readonly #flavors: ReadonlyMap<string, Flavor>;
+  readonly #byName: ReadonlyMap<string, SimulatedHypervisor>;
+  readonly #byId: ReadonlyMap<string, SimulatedHypervisor>;
+  readonly #flavors: ReadonlyMap<string, SimulatedFlavor>;
   /** Consumers with an allocation by host, and their total. */
-  readonly #booked = new Map<string, { readonly consumers: Set<string>; readonly sum: Sum }>();
+  readonly #booked = new Map<string, { readonly consumers: Set<string>; readonly sum: ResourceTotals }>();
   /** Servers by host according to Nova. `#aboard`: by the host that their domain is really on. */
-  readonly #listed = new Map<string, Set<Server>>();
-  readonly #aboard = new Map<string, Set<Server>>();
-  readonly #migrations = new Map<string, Migration>();
-  readonly #migrationsOf = new Map<string, Migration[]>();
+  readonly #listed = new Map<string, Set<SimulatedServer>>();
+  readonly #aboard = new Map<string, Set<SimulatedServer>>();
+  readonly #migrations = new Map<string, SimulatedMigration>();
+  readonly #migrationsOf = new Map<string, SimulatedMigration[]>();
   readonly #zones = new Map<string, string>();
   /** Names of isolated aggregates, by host. */
   readonly #isolated = new Map<string, string[]>();
-  readonly #members = new Map<string, Set<Server>>();
-  #newestFirst: readonly Server[] | undefined;
+  readonly #members = new Map<string, Set<SimulatedServer>>();
+  #newestFirst: readonly SimulatedServer[] | undefined;
   readonly #waiters = new Set<Waiter>();
   readonly #watchers = new Set<() => void>();
 
-  constructor(state: State, handlers: Handlers) {
+  constructor(state: SimulatorState, handlers: Handlers) {
     this.state = state;
     this.#handlers = handlers;
     const hypervisors = Object.values(state.hypervisors);
@@ -171,32 +171,32 @@ export class World {
   }
 
   /** By service host. Throws if there is none. */
-  hypervisor(host: string): Hypervisor {
+  hypervisor(host: string): SimulatedHypervisor {
     return found(this.state.hypervisors[host], `hypervisor on host ${host}`);
   }
 
   /** By hypervisor hostname. Throws if there is none. */
-  named(name: string): Hypervisor {
+  named(name: string): SimulatedHypervisor {
     return found(this.#byName.get(name), `hypervisor ${name}`);
   }
 
   /** By id, which is also the id of its resource provider. */
-  findProvider(id: string): Hypervisor | undefined {
+  findProvider(id: string): SimulatedHypervisor | undefined {
     return this.#byId.get(id);
   }
 
-  server(id: string): Server | undefined {
+  server(id: string): SimulatedServer | undefined {
     return this.state.servers[id];
   }
 
   /** All servers in the order of Nova's lists. */
-  newestFirst(): readonly Server[] {
+  newestFirst(): readonly SimulatedServer[] {
     this.#newestFirst ??= Object.values(this.state.servers).toSorted(byNewest);
     return this.#newestFirst;
   }
 
   /** Adds a server that is on no host yet. */
-  add(server: Server): void {
+  add(server: SimulatedServer): void {
     this.state.servers[server.id] = server;
     entry(this.#members, server.group)?.add(server);
     this.#newestFirst = undefined;
@@ -204,7 +204,7 @@ export class World {
   }
 
   /** Deletes a server and its allocation. */
-  remove({ id }: Pick<Server, 'id'>): void {
+  remove({ id }: Pick<SimulatedServer, 'id'>): void {
     const server = this.state.servers[id];
     if (server === undefined) return;
     this.unbook(id);
@@ -217,56 +217,56 @@ export class World {
   }
 
   /** Changes the host of the server in Nova's records. */
-  list(server: Server, host: string): void {
+  list(server: SimulatedServer, host: string): void {
     entry(this.#listed, server.host)?.delete(server);
     server.host = host;
     entry(this.#listed, host)?.add(server);
   }
 
   /** Changes the host that the server's domain is really on. */
-  run(server: Server, domain: { host: string; running: boolean }): void {
+  run(server: SimulatedServer, domain: { host: string; running: boolean }): void {
     entry(this.#aboard, server.domain?.host)?.delete(server);
     server.domain = domain;
     entry(this.#aboard, domain.host)?.add(server);
   }
 
   /** Servers on the host according to Nova, oldest first. */
-  listedOn(host: string): Server[] {
+  listedOn(host: string): SimulatedServer[] {
     return byAge(this.#listed.get(host));
   }
 
   /** Servers whose domains are on the host, running or not. */
-  aboard(host: string): Server[] {
+  aboard(host: string): SimulatedServer[] {
     return byAge(this.#aboard.get(host));
   }
 
-  migration(uuid: string): Migration {
+  migration(uuid: string): SimulatedMigration {
     return found(this.#migrations.get(uuid), `migration ${uuid}`);
   }
 
   /** Migrations of a server, oldest first. */
-  migrationsOf(server: string): readonly Migration[] {
+  migrationsOf(server: string): readonly SimulatedMigration[] {
     return this.#migrationsOf.get(server) ?? [];
   }
 
-  begin(migration: Migration): void {
+  begin(migration: SimulatedMigration): void {
     this.state.migrations.push(migration);
     this.#index(migration);
     this.changed();
   }
 
-  #index(migration: Migration): void {
+  #index(migration: SimulatedMigration): void {
     this.#migrations.set(migration.uuid, migration);
     const those = this.#migrationsOf.get(migration.server);
     if (those === undefined) this.#migrationsOf.set(migration.server, [migration]);
     else those.push(migration);
   }
 
-  findFlavor(name: string): Flavor | undefined {
+  findFlavor(name: string): SimulatedFlavor | undefined {
     return this.#flavors.get(name);
   }
 
-  flavorOf({ flavor }: Pick<Server, 'flavor'>): Flavor {
+  flavorOf({ flavor }: Pick<SimulatedServer, 'flavor'>): SimulatedFlavor {
     return found(this.#flavors.get(flavor), `flavor ${flavor}`);
   }
 
@@ -304,7 +304,7 @@ export class World {
   }
 
   /** Total of all allocations on the host. */
-  used(host: string): Readonly<Sum> {
+  used(host: string): Readonly<ResourceTotals> {
     return found(this.#booked.get(host), `hypervisor on host ${host}`).sum;
   }
 
@@ -313,12 +313,12 @@ export class World {
   }
 
   /** The servers of a group, oldest first. */
-  membersOf(group: string): Server[] {
+  membersOf(group: string): SimulatedServer[] {
     return byAge(this.#members.get(group));
   }
 
   /** Moves the server to the group, adding the group if it is new. */
-  join(server: Server, group: Group): void {
+  join(server: SimulatedServer, group: Group): void {
     if (this.findGroup(group.id) === undefined) this.state.groups.push(group);
     entry(this.#members, server.group)?.delete(server);
     entry(this.#members, group.id)?.add(Object.assign(server, { group: group.id }));
@@ -339,7 +339,7 @@ export class World {
   }
 
   /** The cell of a server; undefined until it is scheduled. */
-  cellOf({ host }: Pick<Server, 'host'>): string | undefined {
+  cellOf({ host }: Pick<SimulatedServer, 'host'>): string | undefined {
     return host === null ? undefined : this.state.hypervisors[host]?.cell;
   }
 
@@ -359,12 +359,12 @@ function entry<T>(sets: Map<string, Set<T>>, key: string | null | undefined): Se
 }
 
 /** Order of Nova's lists: by creation time, then id, both descending. */
-export function byNewest(a: Server, b: Server): number {
+export function byNewest(a: SimulatedServer, b: SimulatedServer): number {
   return b.createdAt - a.createdAt || (a.id < b.id ? 1 : -1);
 }
 
 /** In the order of creation. */
-function byAge(servers: ReadonlySet<Server> | undefined): Server[] {
+function byAge(servers: ReadonlySet<SimulatedServer> | undefined): SimulatedServer[] {
   return [...(servers ?? [])].toSorted((a, b) => a.number - b.number);
 }
 

@@ -23,7 +23,7 @@ import type { CommandResult } from '../features/fleet/cloud.ts';
 import { type CommandRequest, logOutput, runCommand } from './run-command.ts';
 
 /** How the command ended, as far as that can be known. */
-export type Outcome =
+export type CommandOutcome =
   | Exclude<CommandEnd, { state: 'late' | 'unable' }>
   /** `runs`: it could not be killed; `unseen`: the host does not respond; `plain`: the host has no `flock` to tell. */
   | { readonly state: 'runs' | 'unseen' | 'plain' };
@@ -40,7 +40,7 @@ export class ActingCommand {
   readonly #order: CommandRequest;
   readonly #tag: string;
   /** Outcome of the latest attempt, if this process has seen it. */
-  #outcome: Outcome | undefined;
+  #outcome: CommandOutcome | undefined;
 
   constructor(ctx: Context<unknown>, order: CommandRequest) {
     this.#ctx = ctx;
@@ -81,13 +81,13 @@ export class ActingCommand {
    * Finds out how the command ended; follows it to its end if it is still running. `seen` is true if this process already
    * knew the outcome and has reported it.
    */
-  async findOutcome(scope: StepScope): Promise<{ readonly outcome: Outcome; readonly seen: boolean }> {
+  async findOutcome(scope: StepScope): Promise<{ readonly outcome: CommandOutcome; readonly seen: boolean }> {
     if (this.#outcome !== undefined) return { outcome: this.#outcome, seen: true };
     this.#outcome = await this.#find(scope);
     return { outcome: this.#outcome, seen: false };
   }
 
-  async #find(scope: StepScope): Promise<Outcome> {
+  async #find(scope: StepScope): Promise<CommandOutcome> {
     const { signal, timers, since, now, log } = scope;
     const { host, timeoutMs } = this.#order;
     const detached = this.#detached(scope);
@@ -126,7 +126,7 @@ export class ActingCommand {
   async #follow(
     scope: StepScope,
     { untilMs, begin = false }: { readonly untilMs: number; readonly begin?: boolean },
-  ): Promise<Outcome | Extract<CommandEnd, { state: 'unable' }>> {
+  ): Promise<CommandOutcome | Extract<CommandEnd, { state: 'unable' }>> {
     const { signal, revoked, log } = scope;
     const detached = this.#detached(scope);
     const onLine = logOutput(log);
@@ -158,7 +158,7 @@ export class ActingCommand {
   }
 
   /** Describes the outcome, and how a person can find out more. */
-  describe(outcome: Outcome, scope: StepScope): { readonly what: string; readonly how: string } {
+  describe(outcome: CommandOutcome, scope: StepScope): { readonly what: string; readonly how: string } {
     const { host, argv, timeoutMs } = this.#order;
     const { zone = 'UTC' } = this.#ctx;
     const what = `${formatCommandOn({ host, argv })}, started ${formatInstant(scope.since, zone)},`;

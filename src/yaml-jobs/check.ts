@@ -22,7 +22,7 @@ const TEMPLATE_KEYS = new Set([
   'zone',
 ]);
 
-interface Names {
+interface KnownNames {
   /** The valid options, and the names of all. */
   readonly options: Readonly<Record<string, Option>>;
   readonly declared: readonly string[];
@@ -30,7 +30,7 @@ interface Names {
 }
 
 /** Unknown names in templates, and templates where none are allowed. */
-export function templateFaults(parts: Parts, { options, declared, hasTargets }: Names): Fault[] {
+export function templateFaults(parts: Parts, { options, declared, hasTargets }: KnownNames): Fault[] {
   const known = [
     ...declared.map((name) => `options.${name}`),
     'run.id',

@@ -1,14 +1,14 @@
 /** Types of a parsed YAML job. */
 
 import type { Option } from './options.ts';
-import type { Action, StepType } from './step-type.ts';
+import type { StepAction, StepType } from './step-type.ts';
 import type { Targets } from './targets.ts';
 
 /** A step of a job. */
-export interface Step {
+export interface YamlStep {
   /** Its name, or one generated from its type and position; unique in the job. */
   readonly label: string;
-  readonly action: Action;
+  readonly action: StepAction;
   /** Whether it runs once per target; otherwise once per run. */
   readonly each: boolean;
   /** The hypervisor on which its commands run, if not the target; a template. */
@@ -23,9 +23,9 @@ export interface Definition {
   readonly options: Readonly<Record<string, Option>>;
   readonly targets?: Targets;
   readonly timeoutMs?: number;
-  readonly steps: readonly Step[];
-  readonly onError: readonly Step[];
-  readonly finally: readonly Step[];
+  readonly steps: readonly YamlStep[];
+  readonly onError: readonly YamlStep[];
+  readonly finally: readonly YamlStep[];
 }
 
 export const STEP_LISTS = ['steps', 'onError', 'finally'] as const;
@@ -35,7 +35,7 @@ export type StepList = (typeof STEP_LISTS)[number];
 export interface PositionedStep {
   readonly list: StepList;
   readonly index: number;
-  readonly step: Step;
+  readonly step: YamlStep;
   readonly kind: StepType;
 }
 

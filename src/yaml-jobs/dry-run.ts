@@ -3,9 +3,9 @@
 import { formatCount } from '../common/format.ts';
 import { tryStep } from '../common/steps/try-step.ts';
 import type { Context } from '../context.ts';
-import type { Definition, Step } from './definition.ts';
+import type { Definition, YamlStep } from './definition.ts';
 import { type StepEnvironment, whyNotNeeded } from './run-step.ts';
-import { type Chosen, formatWhere, type Target } from './targets.ts';
+import { formatWhere, type Target, type TargetSelection } from './targets.ts';
 import { fillKnown, type Values } from './template.ts';
 
 interface Planned {
@@ -20,7 +20,7 @@ const AT_ONCE = 8;
 
 export async function dryRun(
   ctx: Context<unknown>,
-  { definition, chosen, values }: { definition: Definition; chosen: Chosen; values: Values },
+  { definition, chosen, values }: { definition: Definition; chosen: TargetSelection; values: Values },
 ): Promise<void> {
   const around = { ctx, job: definition.name, values, isCleanup: false, report: () => ({ headline: '' }) };
   const planned: Planned[] = [];
@@ -48,7 +48,7 @@ export async function dryRun(
 }
 
 /** The steps that a target needs. Steps that cannot be checked count as skipped, with the reason. */
-async function plan(steps: readonly Step[], around: StepEnvironment, target: Target): Promise<Planned> {
+async function plan(steps: readonly YamlStep[], around: StepEnvironment, target: Target): Promise<Planned> {
   const values = new Map([...around.values, ['target.name', target.name], ['target.zone', target.zone]]);
   const needed: string[] = [];
   const skipped: string[] = [];
@@ -63,7 +63,7 @@ async function plan(steps: readonly Step[], around: StepEnvironment, target: Tar
 
 function headlineOf(
   { targets }: Definition,
-  { planned, chosen, values }: { planned: readonly Planned[]; chosen: Chosen; values: Values },
+  { planned, chosen, values }: { planned: readonly Planned[]; chosen: TargetSelection; values: Values },
 ): string {
   if (targets === undefined) return 'The job has no targets; its steps run once.';
   const total = planned.length + chosen.held.length;
@@ -78,7 +78,7 @@ function headlineOf(
   return `${formatCount(total, 'hypervisor')} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets.where, values)}: ${said.join(', ')}, ${targets.batch} at a time.`;
 }
 
-function listOf(title: string, steps: readonly Step[], values: Values): string[] {
+function listOf(title: string, steps: readonly YamlStep[], values: Values): string[] {
   return steps.map(({ label, action, each, on }) => {
     const where = each ? 'on each' : 'once';
     const there = on === undefined ? '' : ` (on ${fillKnown(on, values)})`;

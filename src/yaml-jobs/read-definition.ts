@@ -14,8 +14,8 @@ import {
   type Parts,
   type PositionedStep,
   STEP_LISTS,
-  type Step,
   type StepList,
+  type YamlStep,
 } from './definition.ts';
 import { OPTION_TYPES, type Option, OUTSIDE_WINDOW, optionFault } from './options.ts';
 import { Duration } from './schemas.ts';
@@ -153,7 +153,7 @@ function readStep(
   const { name, on, onError } = data as { name?: string; on?: string; onError?: string };
   const action = kind.read(data as never);
   const usesTarget = (action.needsHost || kindName === 'wait' || kind.alone === true) && on === undefined;
-  const step: Step = {
+  const step: YamlStep = {
     label: name ?? `${PREFIX[list]}${kindName}-${index + 1}`,
     action,
     each: hasTargets && (usesTarget || namesIn(raw).some((used) => used.startsWith('target.'))),

@@ -8,13 +8,13 @@ import { isCancelled } from '../common/steps/try-step.ts';
 import { whyNotNow } from '../common/window.ts';
 import type { Context } from '../context.ts';
 import type { Json } from '../engine/job.ts';
-import type { Definition, Step } from './definition.ts';
+import type { Definition, YamlStep } from './definition.ts';
 import { dryRun } from './dry-run.ts';
 import { runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
 import { runOnTarget, type TargetResult } from './run-target.ts';
 import { isFailure } from './step-type.ts';
 import { formatTargetReport, type TargetResults } from './target-results.ts';
-import { type Chosen, chooseTargets, formatWhere, type Target } from './targets.ts';
+import { chooseTargets, formatWhere, type Target, type TargetSelection } from './targets.ts';
 import type { Values } from './template.ts';
 
 type Ctx = Context<Readonly<Record<string, unknown>>>;
@@ -30,7 +30,7 @@ export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<void
 class JobExecution {
   readonly #ctx: Ctx;
   readonly #definition: Definition;
-  readonly #chosen: Chosen;
+  readonly #chosen: TargetSelection;
   readonly #around: StepEnvironment;
   readonly #ends: TargetResult[];
   readonly #remarks: string[] = [];
@@ -38,7 +38,7 @@ class JobExecution {
 
   constructor(
     ctx: Ctx,
-    { definition, chosen, values }: { definition: Definition; chosen: Chosen; values: Values },
+    { definition, chosen, values }: { definition: Definition; chosen: TargetSelection; values: Values },
   ) {
     this.#ctx = ctx;
     this.#definition = definition;
@@ -97,7 +97,7 @@ class JobExecution {
   }
 
   /** Runs steps that are not per target. Resolves with the reason if a person has refused one. */
-  async #once(steps: readonly Step[]): Promise<string | undefined> {
+  async #once(steps: readonly YamlStep[]): Promise<string | undefined> {
     for (const step of steps) {
       const end = await runStep(step, this.#around, (words) => void this.#remarks.push(words));
       if (end.verdict === 'held') return end.why;
@@ -171,7 +171,7 @@ class JobExecution {
   async #cleanUp(error: unknown): Promise<string[]> {
     const { onError, finally: last } = this.#definition;
     const cleanup: StepEnvironment = { ...this.#around, isCleanup: true };
-    const once = (steps: readonly Step[]) => steps.filter(({ each }) => !each);
+    const once = (steps: readonly YamlStep[]) => steps.filter(({ each }) => !each);
     const failed = error !== undefined && !isCancelled(error);
     return [
       ...(failed ? await runCleanupSteps(once(onError), cleanup) : []),
@@ -189,12 +189,12 @@ class JobExecution {
   }
 }
 
-async function choose(ctx: Ctx, { targets }: Definition, values: Values): Promise<Chosen> {
+async function choose(ctx: Ctx, { targets }: Definition, values: Values): Promise<TargetSelection> {
   if (targets === undefined) return { order: [], held: [] };
   const { where } = targets;
   // A dry run of an unarmed job still shows all targets.
   const armed = ctx.acting || ctx.armed !== false ? ctx.armed : true;
-  return ctx.step<Chosen>('targets', { effect: 'read' }, async () =>
+  return ctx.step<TargetSelection>('targets', { effect: 'read' }, async () =>
     chooseTargets((await ctx.cloud.fleet()).hypervisors, { where, armed, values }),
   );
 }

@@ -1,7 +1,7 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
 import { messageOf } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
-import type { Step } from './definition.ts';
+import type { YamlStep } from './definition.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { isFailure, type StepContext, type StepEnd } from './step-type.ts';
 import type { Target } from './targets.ts';
@@ -11,16 +11,16 @@ import { fillString } from './template.ts';
 export type StepEnvironment = Omit<StepContext, 'key' | 'host'> & { readonly target?: Target };
 
 /** The step's key in the journal: `restart-agents hv07`. */
-function keyOf({ label }: Step, target: Target | undefined): string {
+function keyOf({ label }: YamlStep, target: Target | undefined): string {
   return target === undefined ? label : `${label} ${target.name}`;
 }
 
-function hostOf({ on }: Step, { target, values }: StepEnvironment): string | undefined {
+function hostOf({ on }: YamlStep, { target, values }: StepEnvironment): string | undefined {
   return on === undefined ? target?.name : fillString(on, values);
 }
 
 /** Why the step can be skipped; undefined if it is needed. A journal step of its own, so a failed check starts nothing. */
-export async function whyNotNeeded(step: Step, around: StepEnvironment): Promise<string | undefined> {
+export async function whyNotNeeded(step: YamlStep, around: StepEnvironment): Promise<string | undefined> {
   const { unless } = step.action;
   const host = hostOf(step, around);
   if (unless === undefined || host === undefined) return undefined;
@@ -40,7 +40,7 @@ export async function whyNotNeeded(step: Step, around: StepEnvironment): Promise
 
 /** Throws if the step fails, unless its `onError` is `continue`: then calls `remark` with the failure. */
 export async function runStep(
-  step: Step,
+  step: YamlStep,
   around: StepEnvironment,
   remark: (words: string) => void,
 ): Promise<StepEnd> {
@@ -77,7 +77,10 @@ async function withoutLease<T>(around: StepEnvironment, work: () => Promise<T>):
 }
 
 /** Runs every cleanup step, even if earlier ones fail. Resolves with descriptions of the failures. */
-export async function runCleanupSteps(steps: readonly Step[], around: StepEnvironment): Promise<string[]> {
+export async function runCleanupSteps(
+  steps: readonly YamlStep[],
+  around: StepEnvironment,
+): Promise<string[]> {
   const failed: string[] = [];
   for (const step of steps) {
     try {

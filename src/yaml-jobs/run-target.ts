@@ -1,7 +1,7 @@
 /** Runs the steps of a single target, then its cleanup. */
 import { messageOf } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
-import type { Definition, Step } from './definition.ts';
+import type { Definition, YamlStep } from './definition.ts';
 import { leaseOf, runCleanupSteps, runStep, type StepEnvironment, takeLease } from './run-step.ts';
 import { isFailure } from './step-type.ts';
 import type { TargetEnd } from './target-results.ts';
@@ -41,7 +41,7 @@ export async function runOnTarget(
 }
 
 async function runSteps(
-  steps: readonly Step[],
+  steps: readonly YamlStep[],
   around: StepEnvironment & { target: Target },
 ): Promise<TargetResult> {
   const { name } = around.target;
@@ -64,11 +64,11 @@ async function runSteps(
   return { name, verdict, why: reasons.length === 0 ? 'all steps succeeded' : reasons.join('; ') };
 }
 
-function ofTarget(steps: readonly Step[]): Step[] {
+function ofTarget(steps: readonly YamlStep[]): YamlStep[] {
   return steps.filter(({ each }) => each);
 }
 
 /** Whether the step may change its target: waits and read-only steps do not. */
-function changes({ action: { effect } }: Step): boolean {
+function changes({ action: { effect } }: YamlStep): boolean {
   return effect !== undefined && effect !== 'read';
 }

@@ -10,11 +10,11 @@ import { Duration, type ExpectedText, Text } from './schemas.ts';
 import {
   DONE,
   EffectWord,
-  Failure,
   FallibleStepKeys,
   type StepContext,
   type StepEnd,
   stepType,
+  YamlStepFailure,
 } from './step-type.ts';
 import { fill, fillString } from './template.ts';
 
@@ -145,7 +145,8 @@ function callOf({ method, url, headers, body }: Http['http'], { values }: StepCo
     ]),
   );
   const filledUrl = fillString(url, encoded);
-  if (DOTS.test(filledUrl)) throw new Failure(`nothing was sent: ${filledUrl} would lead to another path`);
+  if (DOTS.test(filledUrl))
+    throw new YamlStepFailure(`nothing was sent: ${filledUrl} would lead to another path`);
   const filled = body === undefined ? undefined : fill(body, values);
   const isText = typeof filled === 'string';
   return {

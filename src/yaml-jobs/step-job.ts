@@ -1,7 +1,7 @@
 /** Step type `job`: starts a run of another job and waits for its end. */
 import { z } from 'zod';
 import type { Json } from '../engine/job.ts';
-import { DONE, Failure, FallibleStepKeys, stepType } from './step-type.ts';
+import { DONE, FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
 import { fill } from './template.ts';
 
 const Step = z.strictObject({
@@ -23,7 +23,7 @@ export const job = stepType({
     async work({ ctx, key, values }) {
       const { id, state, error } = await ctx.call(key, name, fill(options as Json, values));
       if (state !== 'succeeded')
-        throw new Failure(`${id} has ${state}${error === undefined ? '' : `: ${error}`}`);
+        throw new YamlStepFailure(`${id} has ${state}${error === undefined ? '' : `: ${error}`}`);
       return DONE;
     },
   }),

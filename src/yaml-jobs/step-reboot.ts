@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { rebootHypervisor } from '../features/reboot/steps/reboot-hypervisor.ts';
 import { rebootSettings } from '../features/reboot/steps/reboot-options.ts';
-import { Failure, FallibleStepKeys, stepType } from './step-type.ts';
+import { FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
 
 const Step = z.strictObject({
   reboot: z.strictObject({ ...rebootSettings, wait: z.boolean().default(false) }),
@@ -21,7 +21,7 @@ export const reboot = stepType({
       const { error, verdict, why } = await rebootHypervisor({ ...ctx, options: reboot }, host);
       if (error !== undefined) throw error;
       if (verdict === 'done' || verdict === 'skipped' || verdict === 'held') return { verdict, why };
-      throw new Failure(why);
+      throw new YamlStepFailure(why);
     },
   }),
 });

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { isRetryable, messageOf, PermanentError } from '../common/errors.ts';
 import { KEPT_DAYS } from '../common/steps/detached-script.ts';
 import type { Effect, StepScope, Verdict } from '../engine/job.ts';
-import { ActingCommand, type Outcome } from './acting-command.ts';
+import { ActingCommand, type CommandOutcome } from './acting-command.ts';
 import { mismatch } from './expectation.ts';
 import { formatCommand, runCommand, runProbe, wordsOf } from './run-command.ts';
 import { Command, Expectation } from './schemas.ts';
@@ -112,6 +112,6 @@ async function findOutcome(
   return { happened: 'unclear', evidence: shown + evidence, ...(neverBegun && { begun: false }) };
 }
 
-function isDoubtful({ state }: Outcome): boolean {
+function isDoubtful({ state }: CommandOutcome): boolean {
   return state === 'plain' || state === 'unseen' || state === 'runs';
 }

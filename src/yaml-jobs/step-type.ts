@@ -30,7 +30,7 @@ export type StepEnd = { readonly verdict: 'done' | 'skipped' | 'held'; readonly 
 export const DONE: StepEnd = { verdict: 'done', why: '' };
 
 /** A parsed step. */
-export interface Action {
+export interface StepAction {
   /** What it does, as text for a dry run; may contain templates. */
   readonly says: string;
   /** What repeating it would do; undefined if it cannot be repeated by accident. */
@@ -54,7 +54,7 @@ export interface StepType {
   /** May run on only one hypervisor at a time, and only once in a job. */
   readonly alone?: true;
   /** `step` is the output of `schema`. */
-  readonly read: (step: never) => Action;
+  readonly read: (step: never) => StepAction;
 }
 
 /** Returns its argument; exists only to infer the parameter type of `read` from `schema`. */
@@ -62,19 +62,19 @@ export function stepType<Schema extends z.ZodType>(kind: {
   readonly schema: Schema;
   readonly whyNotInCleanup?: string;
   readonly alone?: true;
-  read(step: z.output<Schema>): Action;
+  read(step: z.output<Schema>): StepAction;
 }): StepType {
   return kind;
 }
 
 /** A failure outside of an engine step, such as a failed child run. */
-export class Failure extends PermanentError {
+export class YamlStepFailure extends PermanentError {
   override readonly name = 'Failure';
 }
 
 /** Whether the error ends only the work on one target, not the run. */
 export function isFailure(error: unknown): error is Error {
-  return error instanceof Failure || (error instanceof Error && error.name === 'StepFailed');
+  return error instanceof YamlStepFailure || (error instanceof Error && error.name === 'StepFailed');
 }
 
 /** Such as `restart-agents`. Used in ids and on command lines without quoting. */

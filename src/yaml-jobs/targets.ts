@@ -35,7 +35,7 @@ export type Targets = z.output<typeof Targets>;
 export type Target = { readonly name: string; readonly zone: string };
 
 /** The hypervisors that match the filter: `order` is processed, `held` is not. */
-export type Chosen = {
+export type TargetSelection = {
   readonly order: readonly Target[];
   readonly held: readonly { readonly name: string; readonly why: string }[];
 };
@@ -48,7 +48,7 @@ export function chooseTargets(
     armed,
     values,
   }: { readonly where: Targets['where']; readonly armed: Armed; readonly values: Values },
-): Chosen {
+): TargetSelection {
   const matching = hypervisors
     .filter((hypervisor) => fits(hypervisor, where, values))
     .toSorted((a, b) => byName(a.name, b.name));

@@ -77,12 +77,12 @@ announcements:
   const found = await Promise.all(
     others.map(async (source) => {
       const { items } = await source.read(undefined, LIMITS);
-      const judged = await Promise.all(items.map((item) => announcements!.judge(item)));
+      const evaluated = await Promise.all(items.map((item) => announcements!.judge(item)));
       return [
         source.name,
         source.kind,
         source.watch !== undefined,
-        ...judged.map(({ kind, version }) => `${kind} ${version}`),
+        ...evaluated.map(({ kind, version }) => `${kind} ${version}`),
       ];
     }),
   );

@@ -2,14 +2,14 @@
  * Benchmark of a campaign's overhead on top of the time that the cloud needs, with 200 simulated hypervisors in virtual
  * time, and of the start time of a large simulated cloud.
  *
- *   node test/bench/campaign.ts [--json] [--only twin | line | waves] [--hypervisors 200] [--servers 2000] [--large]
+ *   node test/bench/campaign.ts [--json] [--only simulator | line | waves] [--hypervisors 200] [--servers 2000] [--large]
  *
  * `--large` adds a cloud of 10,000 hypervisors. Exit codes: 0 all targets are met, 1 one is missed.
  */
 import { parseArgs } from 'node:util';
 import { measureCampaign } from './campaign-night.ts';
 import { type Figure, machineWith, renderMeasured } from './figures.ts';
-import { measureTwin } from './twin-size.ts';
+import { measureSimulator } from './simulator-size.ts';
 
 const { values } = parseArgs({
   options: {
@@ -23,7 +23,7 @@ const { values } = parseArgs({
 const size = { hypervisors: Number(values.hypervisors), servers: Number(values.servers) };
 
 const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
-  simulator: () => measureTwin(values),
+  simulator: () => measureSimulator(values),
   line: () => measureCampaign('one at a time', size, {}),
   waves: () => {
     const parallelEmpty = { atOnce: 20, perZone: 20, perRack: 20 };

@@ -1,5 +1,5 @@
 /** Lower bounds on the time that any tool needs to reboot the given hypervisors; the largest applies. */
-import type { State } from '../../src/simulator/state.ts';
+import type { SimulatorState } from '../../src/simulator/state.ts';
 import type { Visit } from './campaign-night.ts';
 
 /** Number of concurrent live migrations that the network can carry. */
@@ -16,7 +16,7 @@ export interface Bound {
  * Network: the number of concurrent migrations is limited. Machine: the guests of one hypervisor leave one after the
  * other, then it reboots.
  */
-export function fleetBound(before: State, visits: readonly Visit[]): Bound {
+export function fleetBound(before: SimulatorState, visits: readonly Visit[]): Bound {
   const bounds: Bound[] = [
     ...(['vcpus', 'ramMb', 'diskGb'] as const).map((what) => ({ seconds: slack(what), by: `room: ${what}` })),
     { seconds: sum(visits.flatMap(msOfMoves)) / PARALLEL / 1000, by: 'network' },

@@ -7,18 +7,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Connection } from '../../src/app/connections/check.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 import { makeCertificate, reply, type Smtp, startSmtp } from '../support/smtp.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../config');
-let cloud: TestTwin;
+let cloud: TestSimulator;
 let relay: Smtp;
 let site: Site;
 
 const read = (file: string) => readFileSync(join(site.dir, file), 'utf8');
 
 beforeAll(async () => {
-  cloud = await openTestTwin({ hypervisors: 3 });
+  cloud = await openTestSimulator({ hypervisors: 3 });
   const { ca, ...certificate } = makeCertificate();
   relay = await startSmtp({
     ...certificate,

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
-let simulator: TestTwin;
+let simulator: TestSimulator;
 let site: Site;
 beforeAll(async () => {
-  simulator = await openTestTwin({ hypervisors: 8, servers: 40 });
+  simulator = await openTestSimulator({ hypervisors: 8, servers: 40 });
   site = await openSite({ env: simulator.simulator.env });
 });
 afterAll(async () => {
@@ -19,7 +19,7 @@ it('audit prints findings, without a note about dry runs', async () => {
 
   expect(err).toBe('');
   expect(out).toMatch(/^3 findings on 8 hypervisors with 40 servers: 3 new\.\n/);
-  expect(out).toContain('  hv08.twin.example  disabled by somebody else: "disk swap, ask Kim"  [new]\n');
+  expect(out).toContain('  hv08.site.example  disabled by somebody else: "disk swap, ask Kim"  [new]\n');
   expect(exit).toBe(0);
 });
 

@@ -99,9 +99,9 @@ describe('judgeHostKey', () => {
   ])('$title: $verdict', ({ lines, port, verdict }) => {
     const known = parseKnownHosts(lines.join('\n'), 'known_hosts');
 
-    const judged = verifyHostKey(known, lookupNames(['10.0.0.7', 'hv01'], port), ours);
+    const evaluated = verifyHostKey(known, lookupNames(['10.0.0.7', 'hv01'], port), ours);
 
-    expect(judged.verdict).toBe(verdict);
+    expect(evaluated.verdict).toBe(verdict);
   });
 
   it('treats a hashed entry like a plain one, for any host and port', () => {

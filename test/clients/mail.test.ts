@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import type { SMTPServerOptions } from 'smtp-server';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
+  type MailMessage,
   type MailTransport,
   mailFolder,
-  type OutgoingMail,
   type SmtpSettings,
   smtpTransport,
 } from '../../src/clients/mail.ts';
@@ -21,7 +21,7 @@ beforeAll(() => {
   certificate = makeCertificate();
 });
 
-const mail: OutgoingMail = {
+const mail: MailMessage = {
   messageId: 'reboot-hypervisors~20261124T224100Z.report@nightshift.example.org',
   to: ['Ann <ann@example.org>', 'bob@example.org'],
   subject: '2 hypervisors rebooted – alles gut',

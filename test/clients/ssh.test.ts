@@ -115,12 +115,12 @@ describe('a command', () => {
 });
 
 describe('a command with an unknown outcome', () => {
-  const outOfSight = { name: 'SshError', retryable: true, sent: true };
+  const outcomeUnknown = { name: 'SshError', retryable: true, sent: true };
 
   it('fails after its timeout', async () => {
     const failed = shell('sleep 60', { timeoutMs: 1500 });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await expect(failed).rejects.toThrow(
       /hv01: `sh -c sleep 60` was sent, .* timed out after 1\.5 s.* may still be running/,
     );
@@ -131,7 +131,7 @@ describe('a command with an unknown outcome', () => {
 
     const failed = shell('echo begun; sleep 60', { signal: off.signal, onLine: () => off.abort() });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await expect(failed).rejects.toThrow('it was aborted');
   });
 
@@ -142,13 +142,13 @@ describe('a command with an unknown outcome', () => {
       .host('hv01')
       .run(['sh', '-c', 'echo begun; sleep 60'], { timeoutMs: 60_000, onLine: () => hosts.close() });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
   });
 
   it('fails when the server dies', async () => {
     const failed = shell('echo begun; sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await expect(failed).rejects.toThrow('the connection broke');
   });
 
@@ -168,7 +168,7 @@ describe('a command with an unknown outcome', () => {
       .host('hv01')
       .run(['true'], { timeoutMs: 10_000 });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
   });
 
   it('fails when the server stops responding', async () => {
@@ -179,7 +179,10 @@ describe('a command with an unknown outcome', () => {
       onLine: () => sshd.signalSessions('SIGSTOP'),
     });
 
-    await expect(failed).rejects.toMatchObject({ ...outOfSight, cause: { message: 'Keepalive timeout' } });
+    await expect(failed).rejects.toMatchObject({
+      ...outcomeUnknown,
+      cause: { message: 'Keepalive timeout' },
+    });
     sshd.signalSessions('SIGKILL');
   });
 
@@ -191,7 +194,7 @@ describe('a command with an unknown outcome', () => {
       timeoutMs: 1500,
     });
 
-    await expect(failed).rejects.toMatchObject(outOfSight);
+    await expect(failed).rejects.toMatchObject(outcomeUnknown);
     await vi.waitFor(() => expect(existsSync(flag)).toBe(true), 10_000);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { countChanges, seedFleet } from '../../src/demo/fleet.ts';
-import type { State } from '../../src/simulator/state.ts';
+import type { SimulatorState } from '../../src/simulator/state.ts';
 
 const AT = Date.UTC(2026, 10, 24, 22, 29);
 const defaultFleet = () => seedFleet({ seed: 7, hypervisors: 24, servers: 310, at: AT });
@@ -43,7 +43,7 @@ describe('the changes of a night', () => {
     /** Seconds after the start. */
     readonly backAt: number;
   }
-  function after(...reboots: readonly Reboot[]): State {
+  function after(...reboots: readonly Reboot[]): SimulatorState {
     const state = defaultFleet();
     for (const { host, backAt } of reboots) {
       const hypervisor = state.hypervisors[host]!;
@@ -91,12 +91,16 @@ describe('the changes of a night', () => {
       (typeof running)[0],
     ];
     for (const status of ['completed', 'completed', 'failed'] as const)
-      state.migrations.push({ server: moved.id, kind: 'live-migration', status } as State['migrations'][0]);
+      state.migrations.push({
+        server: moved.id,
+        kind: 'live-migration',
+        status,
+      } as SimulatorState['migrations'][0]);
     state.migrations.push({
       server: stopped.id,
       kind: 'live-migration',
       status: 'failed',
-    } as State['migrations'][0]);
+    } as SimulatorState['migrations'][0]);
     stopped.domain!.running = false;
     delete state.servers[deleted.id];
 

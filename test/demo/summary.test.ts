@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { errorsIn, formatOutcome, type Outcome, suggestionsFor } from '../../src/demo/summary.ts';
+import { type DemoOutcome, errorsIn, formatOutcome, suggestionsFor } from '../../src/demo/summary.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';
 
 const ID = 'reboot-hypervisors~20261124T223000Z';
@@ -28,16 +28,16 @@ function failedStep(state: 'failed' | 'unknown') {
   return { key: state, state, effect: 'once', tries: 1, startedAt: '' } as const;
 }
 
-const NIGHT: Outcome = {
+const NIGHT: DemoOutcome = {
   runs: [run()],
-  deeds: { rebooted: 12, awayAtOnce: 1, migrated: 111, stopped: 0 },
+  changes: { rebooted: 12, awayAtOnce: 1, migrated: 111, stopped: 0 },
   mails: 1,
   tookMs: 62_300,
   leftOut: [],
 };
 
 describe('the outcome of a night', () => {
-  it.each<{ what: string; about: Partial<Outcome>; lines: string[] }>([
+  it.each<{ what: string; about: Partial<DemoOutcome>; lines: string[] }>([
     {
       what: 'a good night',
       about: {},
@@ -48,7 +48,7 @@ describe('the outcome of a night', () => {
     },
     {
       what: 'a night with two hypervisors down at once and one stopped server',
-      about: { deeds: { rebooted: 2, awayAtOnce: 2, migrated: 1, stopped: 1 }, mails: 0 },
+      about: { changes: { rebooted: 2, awayAtOnce: 2, migrated: 1, stopped: 1 }, mails: 0 },
       lines: [
         'Done in 62 s. 14 needed a reboot: 12 done, 2 held.',
         '2 hypervisors rebooted up to 2 at a time, 1 server live-migrated, 1 stopped, 0 errors. 0 mails.',
@@ -58,7 +58,7 @@ describe('the outcome of a night', () => {
       what: 'a night whose run was missed',
       about: {
         runs: [],
-        deeds: { rebooted: 0, awayAtOnce: 0, migrated: 0, stopped: 0 },
+        changes: { rebooted: 0, awayAtOnce: 0, migrated: 0, stopped: 0 },
         mails: 0,
         leftOut: ['reboot-hypervisors of 22:30: missed'],
       },
@@ -98,7 +98,7 @@ describe('the suggestions', () => {
     { subject: 'hypervisor hv03', verdict: 'done', why: '' },
     { subject: 'hypervisor hv11', verdict: 'held', why: '' },
   ];
-  const sights = {
+  const polls = {
     runs: [run({ notes })],
     program: 'npx nightshift',
     folder: 'var/demo',
@@ -107,7 +107,7 @@ describe('the suggestions', () => {
   };
 
   it('explain the first hypervisor that was not done', () => {
-    expect(suggestionsFor(sights)).toEqual([
+    expect(suggestionsFor(polls)).toEqual([
       ['what happened', 'npx nightshift --config var/demo/nightshift.yaml runs'],
       ['step by step', `npx nightshift --config var/demo/nightshift.yaml show ${ID}`],
       ['why hv11 held', 'npx nightshift --config var/demo/nightshift.yaml why hypervisor hv11'],
@@ -122,17 +122,17 @@ describe('the suggestions', () => {
       run({ id: `${ID}~hv03`, parent: ID }),
     ];
 
-    expect(suggestionsFor({ ...sights, runs })[1]?.[1]).toMatch(new RegExp(`show ${ID}$`));
+    expect(suggestionsFor({ ...polls, runs })[1]?.[1]).toMatch(new RegExp(`show ${ID}$`));
   });
 
   it('unset REDIS_URL if it points to another Redis', () => {
-    const [first] = suggestionsFor({ ...sights, otherRedis: true });
+    const [first] = suggestionsFor({ ...polls, otherRedis: true });
 
     expect(first?.[1]).toBe('env -u REDIS_URL npx nightshift --config var/demo/nightshift.yaml runs');
   });
 
   it('include the API while the daemon is running', () => {
-    const labels = suggestionsFor({ ...sights, apiUrl: 'http://127.0.0.1:7460' }).map(([label]) => label);
+    const labels = suggestionsFor({ ...polls, apiUrl: 'http://127.0.0.1:7460' }).map(([label]) => label);
 
     expect(labels.slice(4)).toEqual(['in a browser', 'the api', 'a dry run']);
   });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { alertMail } from '../../src/emails/alert-mail.ts';
-import type { Alert, Failing } from '../../src/engine/alerts.ts';
+import type { Alert, FailureAlert } from '../../src/engine/alerts.ts';
 
 const READERS = { operators: ['ops@example.org'], zone: 'Europe/London' };
 const RUN = 'reboot-hypervisors~20261124T223000Z';
 const at = (time: string): number => new Date(`2026-11-${time}Z`).getTime();
 
-const FAILING: Failing = {
+const FAILING: FailureAlert = {
   kind: 'failing',
   job: 'reboot-hypervisors',
   run: RUN,

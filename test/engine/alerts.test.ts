@@ -50,7 +50,7 @@ afterEach(async () => {
 
 type Options = Partial<EngineOptions<object>> & { deathAt?: (point: DeathPoint) => boolean };
 
-async function teller(options: Options = {}): Promise<TestEngine<object>> {
+async function alertingEngine(options: Options = {}): Promise<TestEngine<object>> {
   return testBed.engine(JOBS, { alertMail: tell, ...options });
 }
 
@@ -76,7 +76,7 @@ async function age(key: string, field: string, ms: number): Promise<void> {
 
 describe('a job that fails', () => {
   it('is told once, and once when it works again, however many of its runs failed', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
 
     const runs = [];
     for (const how of ['succeeded', 'failed', 'failed', 'succeeded', 'succeeded'] as const) {
@@ -95,7 +95,7 @@ describe('a job that fails', () => {
   });
 
   it('shows how it does', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     expect((await engine.health()).get('try')).toEqual({ state: 'ok' });
 
     await have(engine, 'failed');
@@ -115,7 +115,7 @@ describe('a job that fails', () => {
   });
 
   it('is told again after a day, two, four, and then once a week, and not meanwhile', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     await have(engine, 'failed');
     const days = [];
     for (let day = 1; day <= 30; day += 1) {
@@ -129,7 +129,7 @@ describe('a job that fails', () => {
   });
 
   it('is told again after it worked', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     for (const how of ['failed', 'succeeded', 'failed', 'succeeded'] as const) await have(engine, how);
     await engine.sendMails();
 
@@ -138,7 +138,7 @@ describe('a job that fails', () => {
   });
 
   it('works again when the run that failed is resumed and succeeds', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     let fails = true;
     const steps = jobOf(async (ctx) => {
       await ctx.step('look', { effect: 'read', retry: { tries: 1 } }, async () => {
@@ -165,8 +165,10 @@ describe('a job that fails', () => {
     ['before', 'settle-alert'],
     ['after', 'settle-alert'],
   ] as const)('is told once although the process dies just %s it sends "%s"', async (when, script) => {
-    const dying = await teller({ deathAt: (point) => point.when === when && point.script === script });
-    const living = await teller();
+    const dying = await alertingEngine({
+      deathAt: (point) => point.when === when && point.script === script,
+    });
+    const living = await alertingEngine();
     broken.add('try');
     const run = await dying.engine.create({ job: 'try', ...CLI, options: { name: 'try' } });
     void dying.engine.work(run).then(() => dying.engine.sendMails());
@@ -183,7 +185,7 @@ describe('a job that fails', () => {
   });
 
   it('is told once, although ten engines look at the same time', async () => {
-    const engines = await Promise.all(Array.from({ length: 10 }, () => teller()));
+    const engines = await Promise.all(Array.from({ length: 10 }, () => alertingEngine()));
     const jobs = ['try', 'other'];
     for (const job of jobs) await have((engines[0] as TestEngine<object>).engine, 'failed', job);
 
@@ -193,7 +195,7 @@ describe('a job that fails', () => {
   });
 
   it('that cannot be told keeps up no other, and no mail; a version that has words for it tells it', async () => {
-    const { engine: old } = await teller({
+    const { engine: old } = await alertingEngine({
       alertMail: (alert) => {
         if (alert.job === 'try') throw new Error('no words');
         return tell(alert);
@@ -207,7 +209,7 @@ describe('a job that fails', () => {
     await old.close();
     expect(told().map(({ job }) => job)).toEqual(['other']);
 
-    await (await teller()).engine.sendMails();
+    await (await alertingEngine()).engine.sendMails();
     expect(told().map(({ job }) => job)).toEqual(['try', 'other']);
   });
 
@@ -235,7 +237,7 @@ describe('a job that fails', () => {
 
 describe('no word on a job', () => {
   it('is a run that somebody cancelled or killed', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     const { passed, open } = gate();
     const { engine: slow } = await testBed.engine({ slow: jobOf(() => passed) }, { alertMail: tell });
     const cancelled = await engine.create({ job: 'try', ...CLI });
@@ -252,7 +254,7 @@ describe('no word on a job', () => {
   });
 
   it('is a dry run that a person asked for: neither its failure nor its success', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     broken.add('dry');
     const dry = { ...CLI, job: 'try', acting: false, options: { name: 'dry' } };
     expect(await engine.work(await engine.create(dry))).toBe('failed');
@@ -265,7 +267,7 @@ describe('no word on a job', () => {
   });
 
   it('is a run that another called, but one that it only started is', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     await engine.start();
     broken.add('bad');
     const called = await engine.create({ job: 'calls', ...CLI });
@@ -289,7 +291,7 @@ describe('no word on a job', () => {
 
 describe('a dry run by schedule', () => {
   it('tells that the job fails: nobody looks on', async () => {
-    const { engine } = await teller();
+    const { engine } = await alertingEngine();
     broken.add('try');
     const trigger = { kind: 'cron', instant: '2026-11-24T22:30:00.000Z' } as const;
     const run = await engine.create({ job: 'try', options: {}, trigger, acting: false });
@@ -302,13 +304,13 @@ describe('a dry run by schedule', () => {
 
 describe('a run that is taken out of the way', () => {
   it('fails its job when it is quarantined', async () => {
-    const dying = await teller({
+    const dying = await alertingEngine({
       deathAt: ({ when, script }) => when === 'after' && script === 'acquire-run',
     });
     const run = await dying.engine.create({ job: 'try', ...CLI });
     void dying.engine.work(run);
     await dying.died;
-    const { engine } = await teller({ mostLosses: 0 });
+    const { engine } = await alertingEngine({ mostLosses: 0 });
     await eventually('quarantine', async () => {
       await engine.work(run);
       return (await engine.runs.state(run)) === 'quarantined';
@@ -344,7 +346,7 @@ describe('an outage', () => {
 
   it('is told once with all that was missed, although ten engines come back at once', async () => {
     const schedules = [minutely];
-    const daemons = await Promise.all(Array.from({ length: 10 }, () => teller({ schedules })));
+    const daemons = await Promise.all(Array.from({ length: 10 }, () => alertingEngine({ schedules })));
     const tick = (n: number) => Promise.all(daemons.map(({ engine }) => engine.cron.tick(minute(n))));
     await tick(0);
     await tick(1);
@@ -358,7 +360,7 @@ describe('an outage', () => {
   });
 
   it('says that the latest instant is run late where that is so', async () => {
-    const { engine } = await teller({ schedules: [{ ...minutely, catchUp: 'last' }] });
+    const { engine } = await alertingEngine({ schedules: [{ ...minutely, catchUp: 'last' }] });
     for (const n of [0, 5, 6, 20]) await engine.cron.tick(minute(n));
     await engine.sendMails();
 
@@ -369,9 +371,9 @@ describe('an outage', () => {
   });
 
   it('is none when only the schedule was changed', async () => {
-    const before = await teller({ schedules: [minutely] });
+    const before = await alertingEngine({ schedules: [minutely] });
     await before.engine.cron.tick(minute(0));
-    const after = await teller({ schedules: [{ ...minutely, cron: '*/2 * * * *' }] });
+    const after = await alertingEngine({ schedules: [{ ...minutely, cron: '*/2 * * * *' }] });
     await after.engine.cron.tick(minute(30));
     await after.engine.sendMails();
 
@@ -417,7 +419,7 @@ describe('a run that waits', () => {
     );
   }
 
-  it('for longer than its job should is told once, and again when it waits anew', async () => {
+  it('for longer than its job should is told once, and again when it waits again', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 25);
@@ -478,7 +480,7 @@ describe('a run that needs a decision', () => {
   });
 
   it('is told where it has no question of its own', async () => {
-    const { engine: maker } = await teller();
+    const { engine: maker } = await alertingEngine();
     const run = await maker.create({ job: 'try', ...CLI });
     const { engine } = await testBed.engine({}, { alertMail: tell });
     expect(await engine.work(run)).toBe('needs-decision');
@@ -493,7 +495,7 @@ describe('a run that needs a decision', () => {
 describe('a mail to several ways', () => {
   it('is an item of the outbox for each, so that one that fails does not repeat the others', async () => {
     const tried: string[] = [];
-    const { engine } = await teller({
+    const { engine } = await alertingEngine({
       alertMail: (alert) => ({ ...tell(alert), to: [...OPS, 'kim@example.org', 'webhook:operators'] }),
       deliver: async ({ to, messageId }) => {
         tried.push(`${to.join(' ')} ${messageId.replace(/\.\d+/, '')}`);

@@ -4,7 +4,7 @@ import { composeMail, MailError } from '../../src/clients/mail-message.ts';
 import type { Engine } from '../../src/engine/engine.ts';
 import type { Deliver, OutgoingMail } from '../../src/engine/outbox.ts';
 import type { CallScript } from '../../src/engine/scripts.ts';
-import { REFUSALS, type Refusal } from '../../src/features/patching/undeliverable-addresses.ts';
+import { REFUSALS, type RefusedAddress } from '../../src/features/patching/undeliverable-addresses.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { CLI, gate, jobOf } from './support/jobs.ts';
 
@@ -346,7 +346,7 @@ describe('a mail in the outbox', () => {
     const done = ['ann@example.org', 'Bob@example.org'];
     expect(asked).toEqual([[], done, done]);
     expect(await redis.hexists('{nightshift}:outbox:done', id)).toBe(0);
-    expect([...(await one.control.rows<Refusal>(REFUSALS))]).toEqual([
+    expect([...(await one.control.rows<RefusedAddress>(REFUSALS))]).toEqual([
       [
         'bob@example.org',
         {

@@ -227,11 +227,13 @@ describe('runs', () => {
   it('that may have been forgotten are said to be gone, others not to be there', async () => {
     const engine = await engineOf();
 
-    expect(engine.sayNone('quiet~20200102T030405Z')).toBe(
+    expect(engine.describeMissingRun('quiet~20200102T030405Z')).toBe(
       'there is no run quiet~20200102T030405Z any more: runs are deleted 90 days after they end',
     );
-    expect(engine.sayNone('quiet~20990102T030405Z')).toBe('there is no run quiet~20990102T030405Z');
-    expect(engine.sayNone('quiet~2099')).toBe('there is no run quiet~2099');
+    expect(engine.describeMissingRun('quiet~20990102T030405Z')).toBe(
+      'there is no run quiet~20990102T030405Z',
+    );
+    expect(engine.describeMissingRun('quiet~2099')).toBe('there is no run quiet~2099');
   });
 });
 

@@ -521,7 +521,7 @@ describe('a decision', () => {
     const engine = await engineFor(async (ctx) => {
       await Promise.all([
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
-        ctx.waitUntil('door', { why: 'the door to open', withinMs: 60_000, everyMs: 1 }, async () => {}),
+        ctx.waitUntil('port', { why: 'the port to open', withinMs: 60_000, everyMs: 1 }, async () => {}),
       ]);
     });
     const id = await create(engine);
@@ -725,7 +725,7 @@ describe('a word whose answer was lost', () => {
 });
 
 describe('a deadline that passes', () => {
-  it('begins anew when a person resumes the run', async () => {
+  it('begins again when a person resumes the run', async () => {
     let fails = true;
     const engine = await engineFor(
       (ctx) =>

@@ -298,7 +298,7 @@ describe('a run', () => {
       expect(world.effects).toEqual(['tried', 'no valid host', 'no valid host', 'gave back']);
     });
 
-    it('is resumed at the step that failed; what was done before stays done, what came after is done anew', async () => {
+    it('is resumed at the step that failed; what was done before stays done, what came after is done again', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('first', { effect: 'idempotent' }, async () => void ctx.world.effects.push('first'));
         const proof = ctx.step('prove', { effect: 'read' }, async () => {

@@ -35,8 +35,8 @@ describe('a run that waits', () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         const seen = await ctx.waitUntil(
-          'door',
-          { why: 'the door to open', withinMs: 60_000, everyMs: 50 },
+          'port',
+          { why: 'the port to open', withinMs: 60_000, everyMs: 50 },
           () => {
             did.push('looked');
             return Promise.resolve(open ? 'open' : undefined);
@@ -53,7 +53,7 @@ describe('a run that waits', () => {
     open = true;
     await inState(engine, id, 'succeeded');
 
-    expect(parked.waiting?.for).toBe('the door to open');
+    expect(parked.waiting?.for).toBe('the port to open');
     expect(untilMs).toBe(60_000);
     expect(did.at(-1)).toBe('open');
   });
@@ -61,7 +61,7 @@ describe('a run that waits', () => {
   it('fails when its time is over, saying what it waited for', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
-        await ctx.waitUntil('door', { why: 'the door to open', withinMs: 30, everyMs: 10 }, () =>
+        await ctx.waitUntil('port', { why: 'the port to open', withinMs: 30, everyMs: 10 }, () =>
           Promise.resolve(undefined),
         );
       },
@@ -70,14 +70,14 @@ describe('a run that waits', () => {
 
     const run = await inState(engine, id, 'failed');
 
-    expect(run.error).toContain('timed out waiting for the door to open');
+    expect(run.error).toContain('timed out waiting for the port to open');
   });
 
   it('counts a look that may pass as one that saw nothing, and one that will not as the end', async () => {
     let failure = Object.assign(new Error('busy'), { retryable: true });
     const engine = await daemonFor({
       try: async (ctx) => {
-        await ctx.waitUntil('door', { why: 'x', withinMs: 60_000, everyMs: 10 }, () => {
+        await ctx.waitUntil('port', { why: 'x', withinMs: 60_000, everyMs: 10 }, () => {
           did.push('looked');
           return Promise.reject(failure);
         });
@@ -86,20 +86,20 @@ describe('a run that waits', () => {
     const id = await engine.create({ job: 'try', ...CLI });
     await eventually('some looks', () => Promise.resolve(did.length > 2));
 
-    failure = Object.assign(new Error('no such door'), { retryable: false });
+    failure = Object.assign(new Error('no such port'), { retryable: false });
     const run = await inState(engine, id, 'failed');
 
-    expect(run.error).toContain('no such door');
+    expect(run.error).toContain('no such port');
   });
 
   it('goes on when it is cancelled where what it waits for cannot be stopped, and says what each look has found', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
-        let why = 'the door';
+        let why = 'the port';
         const wait = { why: () => why, withinMs: 60_000, everyMs: 10, throughCancel: true } as const;
-        await ctx.waitUntil('door', wait, ({ cancelled }) => {
-          why = cancelled === undefined ? 'the door to open' : `the door, though ${cancelled}`;
+        await ctx.waitUntil('port', wait, ({ cancelled }) => {
+          why = cancelled === undefined ? 'the port to open' : `the port, though ${cancelled}`;
           return Promise.resolve(open || undefined);
         });
         await ctx.step(
@@ -110,11 +110,11 @@ describe('a run that waits', () => {
       },
     });
     const id = await engine.create({ job: 'try', ...CLI });
-    expect((await inState(engine, id, 'waiting')).waiting?.for).toBe('the door to open');
+    expect((await inState(engine, id, 'waiting')).waiting?.for).toBe('the port to open');
 
     await engine.control.cancel(id, KIM);
     await eventually('it to know', async () =>
-      (await engine.runs.get(id))?.waiting?.for.startsWith(`the door, though ${KIM.by}`),
+      (await engine.runs.get(id))?.waiting?.for.startsWith(`the port, though ${KIM.by}`),
     );
     open = true;
 
@@ -287,19 +287,19 @@ describe('a lease that a run has given up', () => {
     const engine = await daemonFor({
       passes: async (ctx) => {
         for (const round of [1, 2]) {
-          await ctx.lease('desk', 'writes');
+          await ctx.lease('config', 'writes');
           await ctx.step(
             `write ${round}`,
             { effect: 'idempotent' },
             async () => void did.push(`wrote ${round}`),
           );
-          await ctx.release('desk');
+          await ctx.release('config');
         }
-        const wait = { why: 'the door to open', withinMs: 60_000, everyMs: 20 };
-        await ctx.waitUntil('door', wait, () => Promise.resolve(open || undefined));
+        const wait = { why: 'the port to open', withinMs: 60_000, everyMs: 20 };
+        await ctx.waitUntil('port', wait, () => Promise.resolve(open || undefined));
       },
       sits: async (ctx) => {
-        await ctx.lease('desk', 'reads');
+        await ctx.lease('config', 'reads');
         const wait = { why: 'its end', withinMs: 60_000, everyMs: 20 };
         await ctx.waitUntil('end', wait, () => Promise.resolve(undefined));
       },
@@ -320,9 +320,9 @@ describe('a lease that a run has given up', () => {
     const engine = await daemonFor({
       passes: async (ctx) => {
         for (let round = 1; round <= 4; round += 1) {
-          await ctx.lease('desk', 'writes');
+          await ctx.lease('config', 'writes');
           await ctx.step(`write ${round}`, { effect: 'idempotent' }, async () => void did.push(`${round}`));
-          await ctx.release('desk');
+          await ctx.release('config');
           await ctx.sleep(`after ${round}`, 1);
         }
       },

@@ -195,10 +195,10 @@ describe('read-bounces', () => {
     mailbox.uidValidity = '2';
     const again = await workOne(engine, 'read-bounces');
     mailbox.mails.push(bounce('alice', '5.1.1', '2026-01-29T08:00:00Z'));
-    const anew = await workOne(engine, 'read-bounces');
+    const replan = await workOne(engine, 'read-bounces');
 
     expect(again.result).toEqual({ mails: 1, marked: 0 });
-    expect(anew.result).toEqual({ mails: 1, marked: 1 });
+    expect(replan.result).toEqual({ mails: 1, marked: 1 });
   });
 
   it('reports what it learnt before the mailbox failed, and fails', async () => {

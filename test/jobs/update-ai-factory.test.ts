@@ -149,7 +149,7 @@ describe('an update', () => {
   });
 
   it('is repeated on request, for example after a restored backup', async () => {
-    const site = await siteWith('anew', { components: MANAGEMENT });
+    const site = await siteWith('again', { components: MANAGEMENT });
     await site.update();
 
     expect((await site.update({ again: true })).state).toBe('succeeded');

@@ -8,7 +8,7 @@ import type { FaultRule } from '../../src/simulator/failures.ts';
 import { openFleetSimulator } from '../../src/simulator/simulator.ts';
 import type { World } from '../../src/simulator/world.ts';
 import { openTestBed } from '../support/engine.ts';
-import { OUR_LETTERS } from '../support/owner-mails.ts';
+import { SHIPPED_TEMPLATES } from '../support/owner-mails.ts';
 
 export interface RehearsedNight {
   readonly emptied: readonly string[];
@@ -38,7 +38,7 @@ export async function rehearseNight(
     redis: testBed.redis,
     prefix: '{rehearsal}',
     stateDir: testBed.stateDir,
-    more: () => ({ letter: OUR_LETTERS }),
+    more: () => ({ letter: SHIPPED_TEMPLATES }),
   });
   try {
     const run = 'defragment-hypervisors~20261124T220000Z';

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { openStackCloud } from '../../src/clients/openstack/cloud.ts';
-import type { Call } from '../../src/clients/openstack/session.ts';
+import type { ServiceCall } from '../../src/clients/openstack/session.ts';
 import { sql } from './support/cell.ts';
 import { cloud, createServers, session, settings } from './support/cloud.ts';
 import { HYPERVISORS, RELEASE, resetLab } from './support/lab.ts';
@@ -17,8 +17,8 @@ const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 beforeAll(resetLab);
 
 function send(
-  service: Call['service'],
-  method: Call['method'],
+  service: ServiceCall['service'],
+  method: ServiceCall['method'],
   path: string,
   body?: object,
 ): Promise<unknown> {

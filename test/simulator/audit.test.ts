@@ -6,19 +6,19 @@ import type { RunRecord } from '../../src/engine/runs.ts';
 import { machineOf } from '../../src/simulator/machine.ts';
 import { clientsOver } from '../support/clients.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../support/engine.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 const DAY_MS = 86_400_000;
 const NOBODY = '0badc0de-0000-4000-8000-000000000000';
 
 let testBed: TestBed;
-let world: TestTwin;
+let world: TestSimulator;
 let process: TestEngine<Clients>;
 let audits = 0;
 
 beforeAll(async () => {
   testBed = await openTestBed();
-  world = await openTestTwin({ hypervisors: 8, servers: 40 });
+  world = await openTestSimulator({ hypervisors: 8, servers: 40 });
   const { cloud, hosts } = world;
   process = await testBed.engine<Clients>(
     { 'audit-cloud': auditCloud },
@@ -74,22 +74,22 @@ it('finds all injected problems, and reports them as gone after the repair', asy
   state.hypervisors['hv04']!.kernels = [];
   const hv05 = machineOf(simulator.world, state.hypervisors['hv05']!);
   hv05.stop('nova-compute');
-  await eventually('Nova to notice', async () => !(await cloud.service('hv05.twin.example')).up);
+  await eventually('Nova to notice', async () => !(await cloud.service('hv05.site.example')).up);
 
   const seeded = await audit();
 
   const name = ({ name, id }: { name: string; id: string }) => `${name} ${id.slice(0, 4)}…`;
   expect(found(seeded).filter((each) => !before.includes(each))).toEqual([
     `error: ${name(broken)}`,
-    `orphan: ${NOBODY} on hv03.twin.example`,
+    `orphan: ${NOBODY} on hv03.site.example`,
     `resize: ${name(resized)}`,
-    'down: hv05.twin.example',
-    'kernel: hv04.twin.example',
+    'down: hv05.site.example',
+    'kernel: hv04.site.example',
   ]);
   expect(before).toEqual([
-    'disabled: hv08.twin.example',
-    'pinned: hv07.twin.example',
-    'pinned: hv08.twin.example',
+    'disabled: hv08.site.example',
+    'pinned: hv07.site.example',
+    'pinned: hv08.site.example',
   ]);
 
   broken.vmState = 'active';
@@ -97,7 +97,7 @@ it('finds all injected problems, and reports them as gone after the repair', asy
   await cloud.confirmResize(resized.id);
   state.hypervisors['hv04']!.kernels = kernels;
   hv05.start('nova-compute');
-  await eventually('Nova to notice', async () => (await cloud.service('hv05.twin.example')).up);
+  await eventually('Nova to notice', async () => (await cloud.service('hv05.site.example')).up);
   await eventually(
     'the resize to be confirmed',
     async () => (await cloud.server(resized.id))?.status === 'ACTIVE',

@@ -28,7 +28,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { FaultRule } from '../../src/simulator/failures.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
 import { stopAgent } from '../../src/simulator/power.ts';
-import type { Group, Server } from '../../src/simulator/state.ts';
+import type { Group, SimulatedServer } from '../../src/simulator/state.ts';
 import type { World } from '../../src/simulator/world.ts';
 import {
   guestsOn,
@@ -55,10 +55,10 @@ async function night(wish: Wish): Promise<Night> {
 
 /** Hypervisors with GPUs. */
 const GPU_NIGHT = { hypervisors: 8, servers: 40, needs: ['hv07', 'hv08'] };
-const withGpu = ({ state }: World): Server[] =>
+const withGpu = ({ state }: World): SimulatedServer[] =>
   Object.values(state.servers).filter(({ flavor }) => flavor === 'g1.gpu');
 
-function group(world: World, policy: Group['policy'], members: readonly Server[]): void {
+function group(world: World, policy: Group['policy'], members: readonly SimulatedServer[]): void {
   const id = 'a0000000-0000-4000-8000-000000000001';
   const { projectId = '', userId = '' } = members[0] ?? {};
   for (const member of members) world.join(member, { id, name: 'quorum', policy, projectId, userId });

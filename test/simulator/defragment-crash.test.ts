@@ -6,7 +6,7 @@ import { isOver } from '../../src/engine/runs.ts';
 import { clientsOver } from '../support/clients.ts';
 import { DEFRAGMENT_JOBS } from '../support/defragment-jobs.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../support/engine.ts';
-import { openTestTwin } from '../support/simulator.ts';
+import { openTestSimulator } from '../support/simulator.ts';
 
 const ID = 'defragment-hypervisors~20261124T220000Z';
 const OPTIONS = {
@@ -38,7 +38,7 @@ afterAll(() => testBed.close());
 
 /** The first owner is killed at the first journal boundary for which `dies` is true. */
 async function night(place: string, dies: (boundary: string) => boolean = () => false) {
-  const world = await openTestTwin({ hypervisors: 7, servers: 30 });
+  const world = await openTestSimulator({ hypervisors: 7, servers: 30 });
   try {
     const { simulator, cloud, hosts } = world;
     const handback = new Map<string, readonly string[]>();

@@ -9,13 +9,13 @@ import type { Server } from '../../src/features/fleet/cloud.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
-const HV = 'hv01.twin.example';
+const HV = 'hv01.site.example';
 const ID = 'reboot-hypervisor~20261124T224100Z';
 
 let testBed: TestBed;
-let world: TestTwin;
+let world: TestSimulator;
 let run: RunRecord;
 let cold: Server;
 let stopped: Server;
@@ -25,7 +25,7 @@ const written: string[] = [];
 
 beforeAll(async () => {
   testBed = await openTestBed();
-  world = await openTestTwin({ hypervisors: 6, servers: 40 });
+  world = await openTestSimulator({ hypervisors: 6, servers: 40 });
   const { simulator, cloud, hosts } = world;
   const candidates = (await cloud.fleet()).servers.filter(
     ({ hypervisor, status, pinned }) => hypervisor === HV && status === 'ACTIVE' && pinned === undefined,

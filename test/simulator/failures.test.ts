@@ -7,7 +7,7 @@ import type { RunRecord } from '../../src/engine/runs.ts';
 import { FAILURES, type FaultRule } from '../../src/simulator/failures.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
 import { networkAgents, stopNetworkAgent } from '../../src/simulator/network-agents.ts';
-import type { Hypervisor, Server } from '../../src/simulator/state.ts';
+import type { SimulatedHypervisor, SimulatedServer } from '../../src/simulator/state.ts';
 import type { SimulatedTimings } from '../../src/simulator/timings.ts';
 import type { World } from '../../src/simulator/world.ts';
 import { whatWentWrong } from '../support/night-check.ts';
@@ -37,7 +37,7 @@ interface Night {
   readonly says: (name: string) => string;
   /** Names of the hypervisors that the night disabled, rebooted and so on. */
   readonly all: (what: LoggedEvent['what']) => readonly string[];
-  readonly server: (id: string) => Server;
+  readonly server: (id: string) => SimulatedServer;
   readonly again: () => Promise<Night>;
 }
 
@@ -83,15 +83,18 @@ async function play({ simulator, handback, play: begin }: Rehearsal, wish: Wish)
     },
     all: (what) =>
       log.flatMap((each) => (each.what === what && 'hypervisor' in each ? [each.hypervisor] : [])),
-    server: (id) => world.server(id) as Server,
+    server: (id) => world.server(id) as SimulatedServer,
     again: () => play(rehearsal as Rehearsal, wish),
   };
 }
 
-const hv = (world: World, name: string): Hypervisor => world.named(name);
+const hv = (world: World, name: string): SimulatedHypervisor => world.named(name);
 /** Running servers on a hypervisor, oldest first. */
-const guestsOn = (world: World, name: string): [Server, ...Server[]] =>
-  world.listedOn(name).filter(({ vmState }) => vmState === 'active') as [Server, ...Server[]];
+const guestsOn = (world: World, name: string): [SimulatedServer, ...SimulatedServer[]] =>
+  world.listedOn(name).filter(({ vmState }) => vmState === 'active') as [
+    SimulatedServer,
+    ...SimulatedServer[],
+  ];
 /** The hypervisor was disabled by somebody else. */
 const takeOut = (world: World, name: string): void =>
   void Object.assign(hv(world, name), { disabled: true, disabledReason: 'disk swap, ask Kim' });
@@ -370,7 +373,7 @@ describe('failure modes of clouds', () => {
     let ids: Record<'paused' | 'suspended', string> = { paused: '', suspended: '' };
     const { says, server } = await night({
       prepare: (world) => {
-        const [paused, suspended] = guestsOn(world, 'hv01') as [Server, Server];
+        const [paused, suspended] = guestsOn(world, 'hv01') as [SimulatedServer, SimulatedServer];
         ids = { paused: paused.id, suspended: suspended.id };
         paused.vmState = 'paused';
         suspended.vmState = 'suspended';

@@ -5,17 +5,17 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../support/engine.ts';
 import { HAS_ALERTMANAGER, startAlertmanager } from '../support/monitoring.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
-const HV = 'hv01.twin.example';
+const HV = 'hv01.site.example';
 const OPTIONS = `{ hypervisor: ${HV}, pollMs: 20, silences: [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }] }`;
 
 describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification', { timeout: 120_000 }, () => {
-  let world: TestTwin;
+  let world: TestSimulator;
   let monitor: Awaited<ReturnType<typeof startAlertmanager>>;
   let site: Site;
   beforeAll(async () => {
-    [world, monitor] = await Promise.all([openTestTwin(), startAlertmanager()]);
+    [world, monitor] = await Promise.all([openTestSimulator(), startAlertmanager()]);
     const { env, ssh } = world.simulator;
     const settings = [
       `ssh: { user: ${ssh.user}, key: file:key, knownHosts: known_hosts, addresses: ${JSON.stringify(ssh.addresses)} }`,
@@ -65,10 +65,10 @@ describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification',
     await eventually('the hand-back folder to be empty', async () => handback().length === 0);
 
     expect(atKill).toEqual([
-      ['active hv01\\.twin\\.example(:.*)?'],
-      ['hypervisor-hv01.twin.example.txt', 'silences-for-hv01.twin.example.txt'],
+      ['active hv01\\.site\\.example(:.*)?'],
+      ['hypervisor-hv01.site.example.txt', 'silences-for-hv01.site.example.txt'],
     ]);
-    expect(await silences()).toEqual(['expired hv01\\.twin\\.example(:.*)?']);
+    expect(await silences()).toEqual(['expired hv01\\.site\\.example(:.*)?']);
     expect(machine().boot.kernel).toBe('6.1.0-28-amd64');
     second.child.kill('SIGTERM');
     await second.ended;

@@ -6,25 +6,25 @@ import type { Fleet } from '../../src/features/fleet/cloud.ts';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 const QUICK = { pollMs: 10, migrateAtLeastSeconds: 30, stopWithinSeconds: 10, backWithinMinutes: 0.5 };
 const OLD = '6.1.0-18-amd64';
 const NEW = '6.1.0-28-amd64';
 
 let testBed: TestBed;
-let world: TestTwin;
+let world: TestSimulator;
 let before: Fleet;
 let run: RunRecord;
 let mostOut = 0;
 
 beforeAll(async () => {
   testBed = await openTestBed();
-  world = await openTestTwin({ hypervisors: 8, servers: 40 });
+  world = await openTestSimulator({ hypervisors: 8, servers: 40 });
   before = await world.cloud.fleet();
   const { simulator, cloud, hosts } = world;
   const hypervisors = Object.values(simulator.world.state.hypervisors);
-  simulator.faults.reboots['hv02.twin.example'] = 'old kernel';
+  simulator.faults.reboots['hv02.site.example'] = 'old kernel';
   simulator.world.watch(() => {
     const out = hypervisors.filter(({ disabledReason }) => disabledReason?.startsWith('nightshift'));
     mostOut = Math.max(
@@ -64,22 +64,22 @@ describe('a night on the simulated cloud', () => {
   it('reports the outcome for each hypervisor', () => {
     expect(run.report?.headline).toBe('6 needed a reboot: 3 done, 1 waits, 1 held, 1 needs you.');
     expect(run.notes.map(({ subject, verdict }) => `${subject} ${verdict}`).toSorted()).toEqual([
-      'hypervisor hv01.twin.example done',
-      'hypervisor hv02.twin.example needs you',
-      'hypervisor hv03.twin.example done',
-      'hypervisor hv06.twin.example done',
-      'hypervisor hv07.twin.example waits',
-      'hypervisor hv08.twin.example held',
+      'hypervisor hv01.site.example done',
+      'hypervisor hv02.site.example needs you',
+      'hypervisor hv03.site.example done',
+      'hypervisor hv06.site.example done',
+      'hypervisor hv07.site.example waits',
+      'hypervisor hv08.site.example held',
     ]);
   });
 
   it('reboots into the new kernel, except for the one with the injected fault', () => {
     expect(kernels().filter((line) => line.endsWith(NEW))).toEqual([
-      `hv01.twin.example ${NEW}`,
-      `hv03.twin.example ${NEW}`,
-      `hv06.twin.example ${NEW}`,
+      `hv01.site.example ${NEW}`,
+      `hv03.site.example ${NEW}`,
+      `hv06.site.example ${NEW}`,
     ]);
-    expect(kernels()[1]).toBe(`hv02.twin.example ${OLD}`);
+    expect(kernels()[1]).toBe(`hv02.site.example ${OLD}`);
   });
 
   it('reboots one hypervisor at a time', () => {
@@ -103,14 +103,14 @@ describe('a night on the simulated cloud', () => {
       hypervisors.flatMap(({ name, disabled }) => (disabled === undefined ? [] : [[name, disabled]])),
     ).toEqual([
       [
-        'hv02.twin.example',
-        expect.stringMatching(/^nightshift reboot-hypervisors~20261124T224100Z~hv02\.twin\.example: /),
+        'hv02.site.example',
+        expect.stringMatching(/^nightshift reboot-hypervisors~20261124T224100Z~hv02\.site\.example: /),
       ],
       [
-        'hv07.twin.example',
-        'nightshift reboot-hypervisors~20261124T224100Z~hv07.twin.example: reboot for a new kernel',
+        'hv07.site.example',
+        'nightshift reboot-hypervisors~20261124T224100Z~hv07.site.example: reboot for a new kernel',
       ],
-      ['hv08.twin.example', 'disk swap, ask Kim'],
+      ['hv08.site.example', 'disk swap, ask Kim'],
     ]);
   });
 });

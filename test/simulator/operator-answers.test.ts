@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { seedFleet } from '../../src/demo/fleet.ts';
 import { decideAsOperator } from '../../src/simulator/operator-answers.ts';
-import type { Hypervisor } from '../../src/simulator/state.ts';
+import type { SimulatedHypervisor } from '../../src/simulator/state.ts';
 
-it.each<{ what: string; step: string; about: Partial<Hypervisor>; happened: string | undefined }>([
+it.each<{ what: string; step: string; about: Partial<SimulatedHypervisor>; happened: string | undefined }>([
   { what: 'yes of one that has booted since', step: 'reboot hv01', about: { boots: 1 }, happened: 'yes' },
   {
     what: 'yes of one that is going down',

@@ -5,8 +5,8 @@ import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
 import { openRehearsal } from '../support/rehearsal.ts';
 
 const DAY_MS = 86_400_000;
-const SEED = { hypervisors: 8, servers: 40, domain: 'twin.example', seed: 7 };
-const HV = 'hv07.twin.example';
+const SEED = { hypervisors: 8, servers: 40, domain: 'site.example', seed: 7 };
+const HV = 'hv07.site.example';
 const SERVER = 'gpu-40';
 
 /** A run that waits for the owner of the only server that cannot be moved. */
@@ -53,7 +53,7 @@ it('has five days to answer; then the hypervisor is enabled again unchanged', as
   expect(uncordoned).toEqual([5]);
 });
 
-const OTHER = 'hv08.twin.example';
+const OTHER = 'hv08.site.example';
 
 /** The other hypervisor with devices is enabled, and Placement tracks them. */
 function serve(world: World) {

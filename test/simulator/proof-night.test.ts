@@ -6,10 +6,10 @@ import { isOver } from '../../src/engine/runs.ts';
 import { clientsOver } from '../support/clients.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 const ID = 'reboot-hypervisors~20261124T224100Z';
-const [WELL, SHORN, FAILING, STRANGE] = [1, 2, 3, 4].map((n) => `hv0${n}.twin.example`) as [
+const [WELL, SHORN, FAILING, STRANGE] = [1, 2, 3, 4].map((n) => `hv0${n}.site.example`) as [
   string,
   string,
   string,
@@ -26,12 +26,12 @@ const OPTIONS = {
 };
 
 let testBed: TestBed;
-let world: TestTwin;
+let world: TestSimulator;
 let run: RunRecord;
 
 beforeAll(async () => {
   testBed = await openTestBed();
-  world = await openTestTwin();
+  world = await openTestSimulator();
   const { simulator, cloud, hosts } = world;
   simulator.faults.reboots[SHORN] = 'no devices';
   simulator.faults.reboots[FAILING] = 'failed unit';

@@ -4,7 +4,7 @@ import { whatWentWrong } from '../support/night-check.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
 import { openRehearsal } from '../support/rehearsal.ts';
 
-const SIZE = { hypervisors: 8, servers: 40, domain: 'twin.example' };
+const SIZE = { hypervisors: 8, servers: 40, domain: 'site.example' };
 
 async function night(seed: number) {
   const rehearsal = await openRehearsal(REBOOT_JOBS, { ...SIZE, seed });

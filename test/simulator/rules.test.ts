@@ -4,7 +4,7 @@ import type { FaultRule } from '../../src/simulator/failures.ts';
 import { beginLiveMigration } from '../../src/simulator/live-migration.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
 import { openInProcessSimulator } from '../../src/simulator/simulator.ts';
-import { openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 /** Requests migration of every guest of hv01 and returns those that did not move. */
 function unmoved(rules: readonly FaultRule[], seed = 7): readonly string[] {
@@ -54,23 +54,23 @@ describe('a rule', () => {
 });
 
 describe('the log over HTTP', () => {
-  let world: TestTwin | undefined;
+  let world: TestSimulator | undefined;
   afterEach(() => world?.close());
 
   it('returns the events since the last request', async () => {
-    world = await openTestTwin();
+    world = await openTestSimulator();
     const { cloud, simulator } = world;
     const read = async (after: number) => {
       const response = await fetch(new URL(`/twin/log?after=${after}`, simulator.authUrl));
       return (await response.json()) as { happenings: LoggedEvent[]; next: number };
     };
-    await cloud.cordon('hv01.twin.example', 'a test');
+    await cloud.cordon('hv01.site.example', 'a test');
     const first = await read(0);
 
-    await cloud.uncordon('hv01.twin.example');
+    await cloud.uncordon('hv01.site.example');
 
     expect(first.happenings).toMatchObject([
-      { what: 'cordoned', hypervisor: 'hv01.twin.example', reason: 'a test' },
+      { what: 'cordoned', hypervisor: 'hv01.site.example', reason: 'a test' },
     ]);
     expect((await read(first.next)).happenings).toMatchObject([{ what: 'uncordoned' }]);
   });

@@ -8,17 +8,17 @@ import { machineOf } from '../../src/simulator/machine.ts';
 import { clientsOver } from '../support/clients.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../support/engine.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
-import { fastClock, openTestTwin, type TestTwin } from '../support/simulator.ts';
+import { fastClock, openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 let testBed: TestBed;
-let world: TestTwin;
+let world: TestSimulator;
 let process: TestEngine<Clients>;
 
 beforeAll(async () => {
   testBed = await openTestBed();
   // One clock for both, so that boot times are comparable.
   const clock = fastClock();
-  world = await openTestTwin({
+  world = await openTestSimulator({
     hypervisors: 8,
     servers: 40,
     clock,
@@ -77,12 +77,12 @@ it('reports what operators rebooted and when, and what Nightshift held and why',
   const text = report?.lines?.join('\n');
   expect(text).toMatch(
     new RegExp(
-      `only operators rebooted {2}1\\n {2}hv08\\.twin\\.example {2}disabled by somebody else: "disk swap, ask Kim"; theirs ${held}\\n`,
+      `only operators rebooted {2}1\\n {2}hv08\\.site\\.example {2}disabled by somebody else: "disk swap, ask Kim"; theirs ${held}\\n`,
     ),
   );
   expect(text).toMatch(
     new RegExp(
-      `as we would have {2}1\\n {2}hv01\\.twin\\.example {2}6\\.1\\.0-18-amd64 runs, 6\\.1\\.0-28-amd64 boots next.*; ours .*; theirs ${ours}; `,
+      `as we would have {2}1\\n {2}hv01\\.site\\.example {2}6\\.1\\.0-18-amd64 runs, 6\\.1\\.0-28-amd64 boots next.*; ours .*; theirs ${ours}; `,
     ),
   );
 });

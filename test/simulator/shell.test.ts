@@ -5,7 +5,7 @@ import { BOOT_PROBE, parseBoot } from '../../src/features/hosts/host-boot.ts';
 import { GUESTS_PROBE, LIST_DOMAINS, parseHostGuests } from '../../src/features/hosts/host-guests.ts';
 import { NEED_PROBE, NEXT_KERNEL, parseNeed } from '../../src/features/hosts/reboot-need.ts';
 import { REBOOT, rebootRequest } from '../../src/features/reboot/steps/reboot.ts';
-import type { Machine } from '../../src/simulator/machine.ts';
+import type { SimulatedMachine } from '../../src/simulator/machine.ts';
 import { runShell } from '../../src/simulator/shell.ts';
 
 interface Done {
@@ -25,7 +25,7 @@ const FILES = {
   '/lib/modules/6.1.0-28-amd64/modules.dep': 'x',
 };
 
-function machine(more: Partial<Machine> = {}): Machine & { reboots: number } {
+function machine(more: Partial<SimulatedMachine> = {}): SimulatedMachine & { reboots: number } {
   const made = {
     name: 'hv01',
     kernel: '6.1.0-9-amd64',
@@ -53,7 +53,7 @@ function machine(more: Partial<Machine> = {}): Machine & { reboots: number } {
 
 async function work(
   script: string,
-  { args = [], on = machine(), uid = 0 }: { args?: string[]; on?: Machine; uid?: number } = {},
+  { args = [], on = machine(), uid = 0 }: { args?: string[]; on?: SimulatedMachine; uid?: number } = {},
 ): Promise<Done> {
   let [stdout, stderr] = ['', ''];
   const streams = {

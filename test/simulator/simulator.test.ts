@@ -12,20 +12,20 @@ import { makeSshKeys } from '../../src/simulator/hosts.ts';
 import { beginLiveMigration } from '../../src/simulator/live-migration.ts';
 import { reboot } from '../../src/simulator/power.ts';
 import { type Seed, seedWorld } from '../../src/simulator/seed.ts';
-import type { State } from '../../src/simulator/state.ts';
-import { fastClock, openTestTwin, type TestTwin } from '../support/simulator.ts';
+import type { SimulatorState } from '../../src/simulator/state.ts';
+import { fastClock, openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 
 const AT = Date.UTC(2026, 10, 24, 22);
 const DEMO: Seed = { seed: 7, hypervisors: 24, servers: 310, at: AT };
 
-let opened: TestTwin | undefined;
+let opened: TestSimulator | undefined;
 afterEach(async () => {
   await opened?.close();
   opened = undefined;
 });
 
-async function open(options: Parameters<typeof openTestTwin>[0] = {}): Promise<TestTwin> {
-  opened = await openTestTwin({ servers: 20, ...options });
+async function open(options: Parameters<typeof openTestSimulator>[0] = {}): Promise<TestSimulator> {
+  opened = await openTestSimulator({ servers: 20, ...options });
   return opened;
 }
 
@@ -34,7 +34,7 @@ function until<T>(look: () => T | Promise<T>): Promise<T> {
 }
 
 /** A running server on the first hypervisor that may move anywhere in its zone. */
-function someServer({ servers }: State): string {
+function someServer({ servers }: SimulatorState): string {
   const server = Object.values(servers).find(
     ({ host, vmState, flavor, group }) =>
       host === 'hv01' && vmState === 'active' && flavor !== 'g1.gpu' && group === undefined,
@@ -173,7 +173,7 @@ describe('a simulated cloud over HTTP', () => {
     const { state } = simulator.world;
     simulator.faults.cells['cell2'] = 'silent';
 
-    const { servers } = await cloud.occupancy('hv01.twin.example');
+    const { servers } = await cloud.occupancy('hv01.site.example');
 
     const unseen = Object.values(state.servers).filter(
       ({ host }) => state.hypervisors[host ?? '']?.cell === 'cell2',
@@ -220,9 +220,9 @@ describe('fault injection in a simulated cloud', () => {
     },
   );
 
-  const NAME = 'hv02.twin.example';
+  const NAME = 'hv02.site.example';
 
-  async function rebooted({ hosts, simulator }: TestTwin) {
+  async function rebooted({ hosts, simulator }: TestSimulator) {
     const host = hosts.host(NAME);
     const before = simulator.world.named(NAME).boot;
     const asked = await host.run(['sudo', '-n', 'systemctl', 'reboot'], { timeoutMs: 10_000 });
@@ -290,8 +290,8 @@ describe('fault injection in a simulated cloud', () => {
     reboot(simulator.world, simulator.world.named(NAME));
 
     await until(async () => expect(await cloud.migrations(id)).toMatchObject([{ status: 'failed' }]));
-    expect(await cloud.server(id)).toMatchObject({ status: 'ACTIVE', hypervisor: 'hv01.twin.example' });
-    expect(await cloud.allocatedOn(id)).toEqual(['hv01.twin.example']);
+    expect(await cloud.server(id)).toMatchObject({ status: 'ACTIVE', hypervisor: 'hv01.site.example' });
+    expect(await cloud.allocatedOn(id)).toEqual(['hv01.site.example']);
   });
 
   it('has valid SSH keys despite the bug in ssh2', () => {
@@ -326,11 +326,11 @@ describe('fault injection in a simulated cloud', () => {
 describe('a simulated cloud that is saved to a file', () => {
   it('continues after a restart, with its keys and running operations', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'ns-kept-'));
-    const keepIn = join(dir, 'twin.json');
+    const keepIn = join(dir, 'cloud.json');
     const clock = fastClock();
-    const first = await openTestTwin({ servers: 20, clock, keepIn });
+    const first = await openTestSimulator({ servers: 20, clock, keepIn });
     const id = someServer(first.simulator.world.state);
-    await first.cloud.cordon('hv01.twin.example', 'mine');
+    await first.cloud.cordon('hv01.site.example', 'mine');
     first.simulator.faults.migrations[id] = 200;
     await first.cloud.liveMigrate(id);
     await until(async () => expect(await first.cloud.migrations(id)).toMatchObject([{ status: 'running' }]));
@@ -339,15 +339,15 @@ describe('a simulated cloud that is saved to a file', () => {
     const second = await open({ seed: 99, hypervisors: 3, clock, keepIn });
 
     expect(second.simulator.ssh.key).toBe(first.simulator.ssh.key);
-    expect(await second.cloud.service('hv01.twin.example')).toMatchObject({ disabled: 'mine' });
+    expect(await second.cloud.service('hv01.site.example')).toMatchObject({ disabled: 'mine' });
     expect((await second.cloud.fleet()).servers).toHaveLength(20);
     await until(async () =>
       expect(await second.cloud.migrations(id)).toMatchObject([{ status: 'completed' }]),
     );
     expect(
-      await second.hosts.host('hv01.twin.example').run(['hostname'], { timeoutMs: 10_000 }),
+      await second.hosts.host('hv01.site.example').run(['hostname'], { timeoutMs: 10_000 }),
     ).toMatchObject({
-      stdout: 'hv01.twin.example\n',
+      stdout: 'hv01.site.example\n',
     });
     rmSync(dir, { recursive: true, force: true });
   });

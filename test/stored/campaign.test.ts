@@ -54,7 +54,7 @@ describe.each(FORMATS)('a campaign that was under way when %s was stored', (form
     await site?.close();
   });
 
-  /** The keys were made anew, and the owners of servers with a GPU have them stopped. */
+  /** The keys were made again, and the owners of servers with a GPU have them stopped. */
   async function decideAndAgree(): Promise<void> {
     const { control: acts } = installation.engine;
     await acts.decide('rotate-keys~20261123T120000Z', { step: 'rotate', happened: 'yes', ...KIM });

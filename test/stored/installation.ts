@@ -11,7 +11,7 @@ import type { Registry } from '../../src/engine/registry.ts';
 import { openVirtualEngine, type VirtualEngine } from '../../src/engine/virtual-engine.ts';
 import { REFUSALS } from '../../src/features/patching/undeliverable-addresses.ts';
 import type { World } from '../../src/simulator/world.ts';
-import { restoreYamlJob } from '../../src/yaml-jobs/runbook.ts';
+import { restoreYamlJob } from '../../src/yaml-jobs/yaml-job.ts';
 import { clientsOver } from '../support/clients.ts';
 import type { TestBed } from '../support/engine.ts';
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Kind, Kubernetes, Resource } from '../../src/common/kubernetes.ts';
+import type { Kubernetes, Resource, ResourceKind } from '../../src/common/kubernetes.ts';
 import type { Clients } from '../../src/context.ts';
 import type { Host } from '../../src/features/fleet/cloud.ts';
 import { rebootRequest } from '../../src/features/reboot/steps/reboot.ts';
@@ -42,8 +42,8 @@ export interface UpdatesSite extends Site {
 /** What was asked of the operators: `looks` so many times, or a change. */
 type Call =
   | { readonly looks: number }
-  | { readonly create: Resource; readonly kind: Kind }
-  | { readonly patch: object; readonly kind: Kind; readonly name: string };
+  | { readonly create: Resource; readonly kind: ResourceKind }
+  | { readonly patch: object; readonly kind: ResourceKind; readonly name: string };
 
 interface Kept {
   readonly at: number;

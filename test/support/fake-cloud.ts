@@ -7,9 +7,9 @@
 import type {
   Booking,
   Cloud,
+  CloudHealth,
   DeviceStock,
   Fleet,
-  Health,
   Host,
   Hypervisor,
   Migration,
@@ -17,8 +17,8 @@ import type {
   NetworkAgent,
   NewServer,
   Occupancy,
-  Owned,
   Owner,
+  OwnershipKeys,
   Resources,
   Server,
   ServerAction,
@@ -213,7 +213,7 @@ export class FakeCloud implements Cloud {
     return structuredClone([...this.servers.values()].filter((server) => server.name === name));
   }
 
-  async owners(servers: readonly Owned[]): Promise<Record<string, Owner>> {
+  async owners(servers: readonly OwnershipKeys[]): Promise<Record<string, Owner>> {
     this.tick();
     const rows = servers.map((server) => {
       const email = this.users.get(server.userId);
@@ -421,7 +421,7 @@ export class FakeCloud implements Cloud {
     });
   }
 
-  async health(): Promise<Health> {
+  async health(): Promise<CloudHealth> {
     this.tick();
     if ([...this.cellDown.values()].includes('unknown'))
       throw novaError('Nova gets no response from a cell', true);

@@ -4,12 +4,12 @@
  */
 import type { Note, Report } from '../../src/engine/job.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
-import type { State } from '../../src/simulator/state.ts';
+import type { SimulatorState } from '../../src/simulator/state.ts';
 
 export interface NightSeen {
   readonly log: readonly LoggedEvent[];
   /** How the night left the cloud. */
-  readonly state: State;
+  readonly state: SimulatorState;
   /** Of the campaign. */
   readonly notes: readonly Note[];
   readonly report: Report | undefined;
@@ -126,6 +126,6 @@ function countsThatLie({ log, notes, report }: NightSeen): string[] {
   return faults;
 }
 
-function nameOf(state: State, host: string | null): string {
+function nameOf(state: SimulatorState, host: string | null): string {
   return host === null ? '' : (state.hypervisors[host]?.name ?? '');
 }

@@ -65,7 +65,7 @@ ${settings}`,
   const access = await openRedis({ stateDir: join(dir, 'state'), onError: () => {} });
   const redis = access.connect();
   const running = new Map<ChildProcess, Promise<Ended>>();
-  const surroundings = {
+  const environment = {
     PATH: process.env.PATH,
     HOME: dir,
     ...COMPILE_CACHE,
@@ -75,7 +75,7 @@ ${settings}`,
   };
 
   function run(program: string, args: readonly string[]): Running {
-    const child = spawn(program, args, { cwd: dir, env: surroundings, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(program, args, { cwd: dir, env: environment, stdio: ['ignore', 'pipe', 'pipe'] });
     let [out, err] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
@@ -98,7 +98,7 @@ ${settings}`,
   }
   const start = (...args: readonly string[]): Running => run(process.execPath, [BINARY, ...args]);
   const nightshift = (...args: readonly string[]): Promise<Ended> =>
-    runCommand({ args, cwd: dir, env: surroundings });
+    runCommand({ args, cwd: dir, env: environment });
 
   return {
     dir,

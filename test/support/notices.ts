@@ -5,7 +5,7 @@
 import type { Owner, Server } from '../../src/features/fleet/cloud.ts';
 import type { EvaluatedServer } from '../../src/features/patching/finding-history.ts';
 import type { NoticeRow } from '../../src/features/patching/notice-log.ts';
-import type { Decision, NoticeRound, Notices } from '../../src/features/patching/notice-types.ts';
+import type { NoticeDecision, NoticeRound, PatchNotices } from '../../src/features/patching/notice-types.ts';
 import { decideNotices } from '../../src/features/patching/notices.ts';
 import type { Poll } from '../../src/features/patching/patch-feed.ts';
 import { Memory, type Site } from './polls.ts';
@@ -29,7 +29,7 @@ export class NoticeSite {
   }
 
   /** Judges a poll, and decides right when it was taken. */
-  see(one: Poll, more: Partial<NoticeRound & Site> = {}): Notices {
+  see(one: Poll, more: Partial<NoticeRound & Site> = {}): PatchNotices {
     this.judge(one, more);
     return this.decide(new Date(one.takenAt), more);
   }
@@ -39,7 +39,7 @@ export class NoticeSite {
   }
 
   /** Decides by the latest judgement, and keeps the rows as tables would: as JSON. */
-  decide(now: Date, more: Partial<NoticeRound & Site> = {}): Notices {
+  decide(now: Date, more: Partial<NoticeRound & Site> = {}): PatchNotices {
     const notices = this.ask(now, more);
     const rows = new Map(this.log);
     const changed = [...notices.owners, ...notices.contacts].flatMap(({ key, row }) =>
@@ -53,10 +53,10 @@ export class NoticeSite {
   }
 
   /** As `decide`, by one who dies before anything is kept. */
-  ask(now: Date, { servers = this.site.servers, ...more }: Partial<NoticeRound & Site> = {}): Notices {
+  ask(now: Date, { servers = this.site.servers, ...more }: Partial<NoticeRound & Site> = {}): PatchNotices {
     const owned = servers.flatMap((server: Server) => {
-      const judged = this.#judged.get(server.id);
-      return judged ? [{ server, judged, owner: this.owners[server.id] ?? ALICE }] : [];
+      const evaluated = this.#judged.get(server.id);
+      return evaluated ? [{ server, evaluated, owner: this.owners[server.id] ?? ALICE }] : [];
     });
     return decideNotices({
       owned,
@@ -73,7 +73,7 @@ export class NoticeSite {
 }
 
 /** `first alice@alpha.example: web CVE-1`, or `grace alice@alpha.example`. */
-export function said(decisions: readonly Decision[]): string[] {
+export function said(decisions: readonly NoticeDecision[]): string[] {
   return decisions.map((decision) => {
     if ('hold' in decision) return `${decision.hold} ${decision.to.email}`;
     const about = decision.send.servers.map(({ server, open, resolved }) =>

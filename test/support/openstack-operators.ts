@@ -7,7 +7,7 @@
  */
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Kind, Kubernetes, Resource } from '../../src/common/kubernetes.ts';
+import type { Kubernetes, Resource, ResourceKind } from '../../src/common/kubernetes.ts';
 
 type Kept = Resource & { spec: Record<string, unknown>; status?: object };
 type Condition = { type: string; status: string; reason?: string; severity?: string; message?: string };
@@ -61,7 +61,7 @@ export class OpenStackOperators implements Kubernetes {
       });
   }
 
-  async list({ plural }: Kind, labels?: string): Promise<readonly unknown[]> {
+  async list({ plural }: ResourceKind, labels?: string): Promise<readonly unknown[]> {
     if (plural === 'jobs' && !this.mayListJobs)
       throw Object.assign(new Error(FORBIDDEN), { retryable: false, status: 403 });
     if (plural === 'openstackversions') this.#reconcile();
@@ -71,7 +71,7 @@ export class OpenStackOperators implements Kubernetes {
     return structuredClone([...this.#of(plural).values()].filter(isMeant));
   }
 
-  async create({ plural }: Kind, resource: Resource): Promise<boolean> {
+  async create({ plural }: ResourceKind, resource: Resource): Promise<boolean> {
     const { name } = resource.metadata;
     if (this.#of(plural).has(name)) return false;
     this.acts.push(`create ${name}`);
@@ -79,7 +79,7 @@ export class OpenStackOperators implements Kubernetes {
     return true;
   }
 
-  async patch({ plural }: Kind, name: string, { spec }: { spec?: object }): Promise<void> {
+  async patch({ plural }: ResourceKind, name: string, { spec }: { spec?: object }): Promise<void> {
     const there = this.#of(plural).get(name);
     if (there === undefined) throw new Error(`there is no ${name}`);
     const changed = { ...there.spec, ...spec };

@@ -5,7 +5,7 @@ import type { OutgoingMail } from '../../src/engine/outbox.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import type { FaultRule } from '../../src/simulator/failures.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
-import type { Hypervisor, Server } from '../../src/simulator/state.ts';
+import type { SimulatedHypervisor, SimulatedServer } from '../../src/simulator/state.ts';
 import type { World } from '../../src/simulator/world.ts';
 import { whatWentWrong } from './night-check.ts';
 import { REBOOT_JOBS } from './reboot-jobs.ts';
@@ -107,8 +107,11 @@ function ourCordons({ state }: World): ReadonlySet<string> {
 }
 
 /** Running ones on a hypervisor, oldest first. */
-export function guestsOn(world: World, name: string): [Server, ...Server[]] {
-  return world.listedOn(name).filter(({ vmState }) => vmState === 'active') as [Server, ...Server[]];
+export function guestsOn(world: World, name: string): [SimulatedServer, ...SimulatedServer[]] {
+  return world.listedOn(name).filter(({ vmState }) => vmState === 'active') as [
+    SimulatedServer,
+    ...SimulatedServer[],
+  ];
 }
 
 /** Somebody else has taken it out of service. */
@@ -131,6 +134,6 @@ export function once(
   });
 }
 
-export function hv(world: World, name: string): Hypervisor {
+export function hv(world: World, name: string): SimulatedHypervisor {
   return world.named(name);
 }

@@ -96,13 +96,13 @@ export class Memory {
     { now = new Date(one.takenAt), ...site }: Partial<Site> & { now?: Date } = {},
   ): PollEvaluation {
     const told = { poll: one, reportedAt: this.#reportedAt, zone: 'UTC', now };
-    const judgement = evaluatePoll(this.#rows, { ...this.site, ...site, ...told });
+    const evaluation = evaluatePoll(this.#rows, { ...this.site, ...site, ...told });
     this.#reportedAt = toIsoSeconds(new Date(one.takenAt));
     const rows = new Map(this.#rows);
-    for (const [id, row] of judgement.next)
+    for (const [id, row] of evaluation.next)
       if (row === null) rows.delete(id);
       else rows.set(id, JSON.parse(JSON.stringify(row)) as ServerHistory);
     this.#rows = rows;
-    return judgement;
+    return evaluation;
   }
 }

@@ -16,7 +16,7 @@ import {
   openInProcessSimulator,
 } from '../../src/simulator/simulator.ts';
 import { openTestBed } from './engine.ts';
-import { OUR_LETTERS } from './owner-mails.ts';
+import { SHIPPED_TEMPLATES } from './owner-mails.ts';
 
 export interface Rehearsal {
   readonly simulator: InProcessSimulator;
@@ -59,7 +59,7 @@ export async function openRehearsal(
     redis: testBed.redis,
     prefix: '{rehearsal}',
     stateDir: testBed.stateDir,
-    more: () => ({ letter: OUR_LETTERS, ...more }),
+    more: () => ({ letter: SHIPPED_TEMPLATES, ...more }),
   });
   const { engine } = stage;
   let played = 0;

@@ -11,7 +11,7 @@ import { type SshHosts, type SshSettings, sshHosts } from '../../src/clients/ssh
 import type { Cloud } from '../../src/features/fleet/cloud.ts';
 import { openSimulator, type Simulator, type SimulatorOptions } from '../../src/simulator/simulator.ts';
 
-export interface TestTwin {
+export interface TestSimulator {
   readonly simulator: Simulator;
   readonly settings: OpenStackSettings;
   readonly cloud: Cloud;
@@ -29,13 +29,13 @@ export function fastClock(timesFaster = 100): { now(): number } {
 }
 
 /** Five hypervisors without servers, unless told otherwise. */
-export async function openTestTwin(options: Partial<SimulatorOptions> = {}): Promise<TestTwin> {
-  const dir = mkdtempSync(join(tmpdir(), 'ns-twin-'));
+export async function openTestSimulator(options: Partial<SimulatorOptions> = {}): Promise<TestSimulator> {
+  const dir = mkdtempSync(join(tmpdir(), 'ns-simulator-'));
   const simulator = await openSimulator({
     seed: 7,
     hypervisors: 5,
     servers: 0,
-    domain: 'twin.example',
+    domain: 'site.example',
     clock: fastClock(),
     ...options,
   });

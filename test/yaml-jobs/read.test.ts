@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readYamlJob, restoreYamlJob } from '../../src/yaml-jobs/runbook.ts';
+import { readYamlJob, restoreYamlJob } from '../../src/yaml-jobs/yaml-job.ts';
 
 /** The faults of a text as shown to people, without the file name. */
 function faultsIn(text: string): string[] {

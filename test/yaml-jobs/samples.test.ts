@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readYamlJob } from '../../src/yaml-jobs/runbook.ts';
+import { readYamlJob } from '../../src/yaml-jobs/yaml-job.ts';
 
 const FOLDER = join(import.meta.dirname, '../../config/jobs');
 

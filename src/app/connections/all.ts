@@ -8,7 +8,7 @@ import type { Clients } from '../../context.ts';
 import { guestsProbe, LIST_DOMAINS, parseHostGuests } from '../../features/hosts/host-guests.ts';
 import { openClients, openMail } from '../clients.ts';
 import { redactor } from '../redact.ts';
-import { type Check, type Connection, runCheck, skipped } from './check.ts';
+import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 import { checkCloud } from './cloud.ts';
 import { checkRedis } from './redis.ts';
 
@@ -133,7 +133,7 @@ function checkMonitoring({ prometheus, alertmanager }: Clients): Promise<Connect
   ].filter((check) => check !== undefined);
 }
 
-function checkOf(name: string, key: string): Check {
+function checkOf(name: string, key: string): ConnectionTarget {
   return {
     name,
     address: `the address under \`${key}\``,

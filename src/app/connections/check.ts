@@ -11,7 +11,7 @@ export interface Connection {
   readonly fix?: string;
 }
 
-export interface Check {
+export interface ConnectionTarget {
   readonly name: string;
   /** The setting that holds the address: `mail.smtp`. */
   readonly address: string;
@@ -25,7 +25,7 @@ const LIMIT_S = 60;
 
 /** Never rejects. `probe` resolves with what it found. */
 export async function runCheck(
-  check: Check,
+  check: ConnectionTarget,
   probe: (signal: AbortSignal) => Promise<string>,
 ): Promise<Connection> {
   const signal = AbortSignal.timeout(LIMIT_S * 1000);
@@ -43,7 +43,7 @@ export function skipped(name: string, detail: string): Connection {
 }
 
 /** Goes by the message, because the libraries behind the clients replace Node's error codes with their own. */
-function adviceFor(message: string, { address, ca, fix }: Check): string {
+function adviceFor(message: string, { address, ca, fix }: ConnectionTarget): string {
   if (/ENOTFOUND|EAI_AGAIN/.test(message))
     return `The name does not resolve on this machine. Check DNS and ${address}.`;
   if (message.includes('ECONNREFUSED'))

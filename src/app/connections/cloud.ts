@@ -9,7 +9,7 @@ import type { Config } from '../../config/read-config.ts';
 import type { Secret } from '../../config/secret.ts';
 import { cloudChoiceOf } from '../cloud-choice.ts';
 import { cloudSettingsOf } from '../cloud-settings.ts';
-import { type Check, type Connection, runCheck, skipped } from './check.ts';
+import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 
 export interface CloudConnections {
   readonly connections: readonly Connection[];
@@ -19,7 +19,7 @@ export interface CloudConnections {
   readonly names?: readonly string[];
 }
 
-const KEYSTONE: Check = {
+const KEYSTONE: ConnectionTarget = {
   name: 'Keystone',
   address: '`auth_url` in clouds.yaml (OS_AUTH_URL)',
   ca: '`cacert` in clouds.yaml (OS_CACERT)',
@@ -90,7 +90,7 @@ async function checkNeutron(session: Session): Promise<Connection> {
   });
 }
 
-function serviceCheck(name: string, type: string): Check {
+function serviceCheck(name: string, type: string): ConnectionTarget {
   return {
     ...KEYSTONE,
     name,

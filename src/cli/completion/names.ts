@@ -3,7 +3,7 @@ import { availableJobs } from '../../app/check-config.ts';
 import { type Controls, openControls } from '../../app/controls.ts';
 import { readControlSettings } from '../../config/control-settings.ts';
 import { optionsOf } from '../render-jobs.ts';
-import type { Candidate, Position } from './position.ts';
+import type { Completion, Position } from './position.ts';
 
 const NEWEST_RUNS = 200;
 
@@ -12,7 +12,7 @@ export async function namesAt({
   placeholder = '',
   config,
   args: [first = ''],
-}: Position): Promise<Candidate[]> {
+}: Position): Promise<Completion[]> {
   // Shells pass the words as they were typed.
   const path = config?.replace(/^~(?=\/)/, process.env.HOME ?? '~');
   switch (placeholder) {

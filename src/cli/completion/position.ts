@@ -1,14 +1,14 @@
 /** What belongs at the cursor of a partly typed command, derived from the definitions of the commands. */
 import type { Argument, Command, Option } from 'commander';
 
-export interface Candidate {
+export interface Completion {
   readonly value: string;
   readonly about?: string | undefined;
 }
 
 export interface Position {
   /** Commands, flags or fixed choices. */
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly Completion[];
   /** If there are none: the name of the expected value in the help, such as `job` for `<job>`. */
   readonly placeholder?: string | undefined;
   /** The beginning of the word that is not part of the value: `--state=`. */
@@ -51,9 +51,9 @@ export function positionIn(program: Command, words: readonly string[]): Position
   return { ...typed, ...argumentOf(command, args.length) };
 }
 
-type Expected = Pick<Position, 'candidates' | 'placeholder'>;
+type ExpectedWord = Pick<Position, 'candidates' | 'placeholder'>;
 
-function argumentOf(command: Command, index: number): Expected {
+function argumentOf(command: Command, index: number): ExpectedWord {
   const last = command.registeredArguments.at(-1);
   const argument = command.registeredArguments[index] ?? (last?.variadic ? last : undefined);
   if (argument !== undefined) return valuesOf(argument, argument.name());
@@ -61,7 +61,7 @@ function argumentOf(command: Command, index: number): Expected {
   return { candidates: subcommands.map((one) => ({ value: one.name(), about: one.summary() })) };
 }
 
-function valuesOf({ argChoices }: Argument | Option, placeholder: string | undefined): Expected {
+function valuesOf({ argChoices }: Argument | Option, placeholder: string | undefined): ExpectedWord {
   return argChoices
     ? { candidates: argChoices.map((value) => ({ value })) }
     : { candidates: [], placeholder };

@@ -11,7 +11,7 @@ import type {
   SourcePage,
 } from '../../features/releases/announcement-source.ts';
 import type { StreamedResponse } from '../http/client.ts';
-import { getIfChanged, type Version, type WebSource } from './conditional-get.ts';
+import { type CacheValidators, getIfChanged, type WebSource } from './conditional-get.ts';
 import { SourceError } from './error.ts';
 import { mboxSource } from './mbox.ts';
 
@@ -33,9 +33,9 @@ const BEGINNING = '1970-01-01';
 const GZIP = Buffer.from([0x1f, 0x8b]);
 
 /** Which version of the archive was read, and how far. */
-interface ReadPosition {
+interface ArchivePosition {
   readonly since: string;
-  readonly version: Version;
+  readonly version: CacheValidators;
   /** Hash of the unpacked archive. */
   readonly digest: string;
   /** Cursor of `mboxSource`. */
@@ -43,7 +43,7 @@ interface ReadPosition {
   readonly isRead: boolean;
 }
 
-const START: ReadPosition = { since: BEGINNING, version: {}, digest: '', mbox: {}, isRead: true };
+const START: ArchivePosition = { since: BEGINNING, version: {}, digest: '', mbox: {}, isRead: true };
 
 /**
  * Fetches the whole archive when it has changed, and continues where it stopped reading. With `{since}` in the URL, only
@@ -55,7 +55,7 @@ export function archiveSource(name: string, settings: ArchiveSettings): Announce
   /** Digest of the local copy, if this process wrote it. */
   let kept: string | undefined;
 
-  async function renew(place: ReadPosition, signal: AbortSignal): Promise<ReadPosition | undefined> {
+  async function renew(place: ArchivePosition, signal: AbortSignal): Promise<ArchivePosition | undefined> {
     const at = { ...settings, url: settings.url.replaceAll(SINCE, place.since) };
     return getIfChanged(name, at, { known: place.version, signal }, async (answer, version) => {
       const digest = await keep(answer, file);
@@ -87,7 +87,7 @@ export function archiveSource(name: string, settings: ArchiveSettings): Announce
 
 async function readPage(
   mbox: AnnouncementSource,
-  place: ReadPosition,
+  place: ArchivePosition,
   { limits, asksSince }: { readonly limits: PageLimits; readonly asksSince: boolean },
 ): Promise<SourcePage> {
   const page = await mbox.read(place.mbox, limits);
@@ -96,7 +96,7 @@ async function readPage(
 }
 
 /** Moves the start day forward once it is too long ago. */
-function withLaterStart(place: ReadPosition): ReadPosition {
+function withLaterStart(place: ArchivePosition): ArchivePosition {
   const day = (ago: number): string => new Date(Date.now() - ago * DAY_MS).toISOString().slice(0, 10);
   if (place.since > day(MOVES_ON_DAYS)) return place;
   // The ETag belongs to the archive since the old start day.
@@ -163,11 +163,11 @@ async function exists(file: string): Promise<boolean> {
   );
 }
 
-function cursorAt({ since, version, digest, mbox, isRead }: ReadPosition): SourceCursor {
+function cursorAt({ since, version, digest, mbox, isRead }: ArchivePosition): SourceCursor {
   return { ...mbox, ...version, since, digest, left: isRead ? 0 : 1 };
 }
 
-function placeIn(cursor: SourceCursor | undefined): ReadPosition {
+function placeIn(cursor: SourceCursor | undefined): ArchivePosition {
   const { since, etag, modified, digest, left, ...mbox } = cursor ?? {};
   if (typeof since !== 'string' || typeof digest !== 'string') return START;
   const version = {

@@ -11,7 +11,7 @@ export interface WebSource extends HttpSettings {
 }
 
 /** `ETag` and `Last-Modified` of the version that was read. */
-export interface Version {
+export interface CacheValidators {
   readonly etag?: string;
   readonly modified?: string;
 }
@@ -23,8 +23,8 @@ export interface Version {
 export async function getIfChanged<T>(
   name: string,
   place: WebSource,
-  { known, signal }: { readonly known: Version; readonly signal: AbortSignal },
-  use: (answer: StreamedResponse, version: Version) => Promise<T>,
+  { known, signal }: { readonly known: CacheValidators; readonly signal: AbortSignal },
+  use: (answer: StreamedResponse, version: CacheValidators) => Promise<T>,
 ): Promise<T | undefined> {
   signal.throwIfAborted();
   const url = new URL(place.url);

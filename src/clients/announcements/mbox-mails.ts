@@ -23,7 +23,7 @@ const ESCAPED = /^>+From /;
 /** A longer line is returned in parts. */
 const MOST_LINE = 64 * 1024;
 
-interface Line {
+interface MboxLine {
   readonly bytes: Buffer;
   /** Offset of the first byte after it. */
   readonly endsAt: number;
@@ -41,7 +41,7 @@ export async function* mailsOf(
 ): AsyncGenerator<MboxMail> {
   let mail: MailParts | undefined;
   /** A possible `From ` line; the line after it decides. */
-  let from: Line | undefined;
+  let from: MboxLine | undefined;
   let isWithinLine = false;
   let endsAt = offset;
   for await (const line of linesOf(chunks, offset)) {
@@ -107,11 +107,11 @@ function unescaped(bytes: Buffer): Buffer {
 }
 
 /** Splits chunks into lines. */
-async function* linesOf(chunks: AsyncIterable<Buffer>, offset: number): AsyncGenerator<Line> {
+async function* linesOf(chunks: AsyncIterable<Buffer>, offset: number): AsyncGenerator<MboxLine> {
   let left: Buffer = Buffer.alloc(0);
   /** Offset of the first byte that was not yet yielded. */
   let at = offset;
-  const line = (bytes: Buffer, isPart: boolean): Line => {
+  const line = (bytes: Buffer, isPart: boolean): MboxLine => {
     at += bytes.length;
     return { bytes, endsAt: at, isPart };
   };

@@ -29,7 +29,7 @@ export interface MboxSettings {
 }
 
 /** How far the file was read, and a hash of what comes before that. */
-interface ReadPosition {
+interface MboxPosition {
   readonly offset: number;
   readonly before: string;
 }
@@ -70,7 +70,7 @@ export function mboxSource(name: string, settings: MboxSettings): AnnouncementSo
 }
 
 /** Opens the rotated file that was read up to the position, if it has more mails. */
-async function findRotated(mbox: string, position: ReadPosition): Promise<FileHandle | undefined> {
+async function findRotated(mbox: string, position: MboxPosition): Promise<FileHandle | undefined> {
   const [folder, own] = [dirname(mbox), basename(mbox)];
   for (const name of await readdir(folder)) {
     if (!name.startsWith(own) || !ROTATED_SUFFIX.test(name.slice(own.length))) continue;
@@ -83,7 +83,7 @@ async function findRotated(mbox: string, position: ReadPosition): Promise<FileHa
 }
 
 interface PageRequest {
-  readonly position: ReadPosition | undefined;
+  readonly position: MboxPosition | undefined;
   readonly settings: MboxSettings;
   readonly limits: PageLimits;
 }
@@ -166,7 +166,7 @@ async function isBlank(file: FileHandle): Promise<boolean> {
 }
 
 /** Whether this is the file that was read up to the position. */
-async function isRead(file: FileHandle, { offset, before }: ReadPosition): Promise<boolean> {
+async function isRead(file: FileHandle, { offset, before }: MboxPosition): Promise<boolean> {
   return (await file.stat()).size >= offset && (await hashBefore(file, offset)) === before;
 }
 
@@ -184,7 +184,7 @@ async function hashBefore(file: FileHandle, offset: number): Promise<string> {
   return hash.digest('hex').slice(0, 32);
 }
 
-function positionIn(cursor: SourceCursor | undefined): ReadPosition | undefined {
+function positionIn(cursor: SourceCursor | undefined): MboxPosition | undefined {
   const { offset, before } = cursor ?? {};
   if (typeof offset !== 'number' || typeof before !== 'string') return undefined;
   return { offset, before };

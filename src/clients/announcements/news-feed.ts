@@ -7,7 +7,7 @@ import type {
   SourceCursor,
 } from '../../features/releases/announcement-source.ts';
 import { readBody } from '../http/body.ts';
-import { getIfChanged, type Version, type WebSource } from './conditional-get.ts';
+import { type CacheValidators, getIfChanged, type WebSource } from './conditional-get.ts';
 import { readNewsFeed } from './read-news-feed.ts';
 
 const MOST_CHARACTERS = 8 * 1024 * 1024;
@@ -54,7 +54,10 @@ function shortened(entry: NewsEntry, most: number): NewsEntry {
   return { ...entry, title, text: entry.text.slice(0, most - title.length) };
 }
 
-function positionIn(cursor: SourceCursor | undefined): { seen: ReadonlySet<string>; version: Version } {
+function positionIn(cursor: SourceCursor | undefined): {
+  seen: ReadonlySet<string>;
+  version: CacheValidators;
+} {
   const { seen, etag, modified } = cursor ?? {};
   // Written by another kind of source.
   if (!Array.isArray(seen)) return { seen: new Set(), version: {} };

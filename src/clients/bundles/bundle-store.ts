@@ -72,7 +72,7 @@ export class BundleStore {
   }
 
   /** Whether a record exists, valid or not. */
-  async isJudged(version: string): Promise<boolean> {
+  async isEvaluated(version: string): Promise<boolean> {
     return (await sizeOf(join(this.folder(version), RECORD))) !== undefined;
   }
 

@@ -1,14 +1,14 @@
 /** Downloads, verifies, unpacks and stores release bundles. Implements the `Bundles` port. */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Budget, USUAL_BUDGET } from '../../features/releases/archive-members.ts';
+import { type UnpackLimits, USUAL_BUDGET } from '../../features/releases/archive-members.ts';
 import { ArchiveRefused } from '../../features/releases/archive-refused.ts';
 import type {
   AbsentBundle,
   BundleRequest,
   Bundles,
   ObtainedBundle,
-  Progress,
+  OnProgress,
 } from '../../features/releases/bundle.ts';
 import { bundleName, fileNameOf, versionInName } from '../../features/releases/bundle-name.ts';
 import type { Channel } from '../../features/releases/channel.ts';
@@ -35,7 +35,7 @@ export interface Delivery {
       readonly sha256: string;
       readonly bytes: number;
     },
-    progress: Progress,
+    progress: OnProgress,
     signal: AbortSignal,
   ): Promise<string>;
 }
@@ -48,7 +48,7 @@ export interface BundleSettings extends Omit<MirrorSettings, 'hosts'> {
   readonly keep?: number;
   /** Maximum size of an archive. Default 50 GiB. */
   readonly maxBytes?: number;
-  readonly budget?: Budget;
+  readonly budget?: UnpackLimits;
   /** Bytes to leave free on the disk. Default 1 GiB. */
   readonly reserve?: number;
   /** See `Fetching`. */
@@ -114,7 +114,7 @@ interface BundleContext {
 interface FetchRequest {
   readonly context: BundleContext;
   readonly wish: BundleRequest;
-  readonly progress: Progress;
+  readonly progress: OnProgress;
   readonly signal: AbortSignal;
 }
 
@@ -174,7 +174,7 @@ async function tryOnce(request: FetchRequest): Promise<ObtainedBundle | AbsentBu
   const { gather = gatherEvidence } = settings;
   const given = await gather(smallFiles, wish, signal).catch(async (error: unknown) => {
     // Kept for the next attempt, under a name that nobody takes for the bundle.
-    if (!(await store.isJudged(wish.version))) await rename(path, unchecked);
+    if (!(await store.isEvaluated(wish.version))) await rename(path, unchecked);
     throw error;
   });
   const verdict = await verifyArchive({ path, name, sha256: archive.sha256 }, given, settings.channel);
@@ -200,7 +200,7 @@ async function kept(
   const { version } = wish;
   const record = await store.read(version);
   const bytes = await sizeOf(path);
-  const needsVerification = record?.state === 'unverified' || !(await store.isJudged(version));
+  const needsVerification = record?.state === 'unverified' || !(await store.isEvaluated(version));
   if (needsVerification && bytes !== undefined) {
     const sha256 = await sha256OfFile(path, { signal });
     if ([record?.sha256, wish.sha256].every((one) => one === undefined || one === sha256))
@@ -276,7 +276,7 @@ async function write({ store }: BundleContext, record: BundleRecord): Promise<Ob
 async function deliver(
   context: BundleContext,
   version: string,
-  { progress, signal }: { readonly progress: Progress; readonly signal: AbortSignal },
+  { progress, signal }: { readonly progress: OnProgress; readonly signal: AbortSignal },
 ): Promise<ObtainedBundle> {
   const { store, settings } = context;
   const { delivery, now = () => new Date() } = settings;

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf } from '../../common/errors.ts';
-import type { Progress } from '../../features/releases/bundle.ts';
+import type { OnProgress } from '../../features/releases/bundle.ts';
 import {
   type Meaning,
   parseRangeResponse,
@@ -16,7 +16,7 @@ import { freeBytes } from './unpack.ts';
 
 export interface FetchOptions {
   readonly mirror: Mirror;
-  readonly progress: Progress;
+  readonly progress: OnProgress;
   readonly signal: AbortSignal;
   /** Maximum size of the file. */
   readonly maxBytes: number;

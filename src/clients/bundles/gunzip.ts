@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createGunzip, type Gunzip } from 'node:zlib';
-import type { Budget } from '../../features/releases/archive-members.ts';
+import type { UnpackLimits } from '../../features/releases/archive-members.ts';
 import { ArchiveRefused } from '../../features/releases/archive-refused.ts';
 import { StrictTarChecker } from './strict-tar.ts';
 
@@ -22,7 +22,7 @@ export async function* unpackedTar(
     budget,
     onPacked,
     signal,
-  }: { readonly budget: Budget; readonly onPacked?: OnPacked; readonly signal: AbortSignal },
+  }: { readonly budget: UnpackLimits; readonly onPacked?: OnPacked; readonly signal: AbortSignal },
 ): AsyncGenerator<Buffer, void, undefined> {
   const handle = await open(file, 'r');
   try {
@@ -48,7 +48,7 @@ export async function* unpackedTar(
 async function* checked(
   gunzip: Gunzip,
   size: number,
-  { budget, onPacked }: { readonly budget: Budget; readonly onPacked?: OnPacked },
+  { budget, onPacked }: { readonly budget: UnpackLimits; readonly onPacked?: OnPacked },
 ): AsyncGenerator<Buffer, void, undefined> {
   const tarChecker = new StrictTarChecker();
   let unpacked = 0;

@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import type { Part } from '../../features/releases/http-range-response.ts';
+import type { DownloadedPart } from '../../features/releases/http-range-response.ts';
 import { writeAll } from './unpack.ts';
 
 /** `from` identifies the link without its query, which may be a key. */
@@ -54,7 +54,7 @@ export class PartialDownload {
   }
 
   /** What to resume from: nothing without an ETag. */
-  get known(): Part {
+  get known(): DownloadedPart {
     return this.#etag === undefined ? { bytes: 0 } : { bytes: this.#bytes, etag: this.#etag };
   }
 

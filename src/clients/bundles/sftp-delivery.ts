@@ -3,9 +3,9 @@ import { posix } from 'node:path';
 import type { SFTPWrapper } from 'ssh2';
 import { messageOf } from '../../common/errors.ts';
 import type { CommandResult } from '../../features/fleet/cloud.ts';
-import type { Progress } from '../../features/releases/bundle.ts';
+import type { OnProgress } from '../../features/releases/bundle.ts';
 import { loginOf, type SshSettings, sshHosts } from '../ssh.ts';
-import { type Connection, connect, unlessAborted } from '../ssh-connection.ts';
+import { connect, type SshConnection, unlessAborted } from '../ssh-connection.ts';
 import { routeTo } from '../ssh-route.ts';
 import type { Delivery } from './bundles.ts';
 import { BundleError } from './error.ts';
@@ -18,7 +18,7 @@ export interface SftpSettings {
   readonly dir: string;
 }
 
-type Archive = Parameters<Delivery['put']>[0];
+type ArchiveToDeliver = Parameters<Delivery['put']>[0];
 
 /** Hashing a bundle of 50 GiB takes minutes. */
 const HASH_MS = 60 * 60_000;
@@ -46,7 +46,7 @@ export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
   }
 
   async function upload(
-    archive: Archive,
+    archive: ArchiveToDeliver,
     part: string,
     { progress, signal }: TransferOptions,
   ): Promise<void> {
@@ -92,11 +92,11 @@ export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
 }
 
 interface TransferOptions {
-  readonly progress: Progress;
+  readonly progress: OnProgress;
   readonly signal: AbortSignal;
 }
 
-async function sftpOn({ client, to }: Connection, signal: AbortSignal): Promise<SFTPWrapper> {
+async function sftpOn({ client, to }: SshConnection, signal: AbortSignal): Promise<SFTPWrapper> {
   const opened = Promise.withResolvers<SFTPWrapper>();
   client.sftp((error, sftp) => (error === undefined ? opened.resolve(sftp) : opened.reject(error)));
   try {
@@ -113,9 +113,9 @@ async function sftpOn({ client, to }: Connection, signal: AbortSignal): Promise<
 async function put(
   sftp: SFTPWrapper,
   work: TransferOptions & {
-    readonly archive: Archive;
+    readonly archive: ArchiveToDeliver;
     readonly part: string;
-    readonly connection: Connection;
+    readonly connection: SshConnection;
   },
 ): Promise<void> {
   const { archive, part, connection, progress, signal } = work;

@@ -17,9 +17,9 @@ import { pipeline } from 'node:stream/promises';
 import { extract } from 'tar-stream';
 import { codeOf } from '../../common/errors.ts';
 import {
+  type ArchiveMember,
   ArchiveMembers,
-  type Budget,
-  type Member,
+  type UnpackLimits,
   USUAL_BUDGET,
 } from '../../features/releases/archive-members.ts';
 import { ArchiveRefused } from '../../features/releases/archive-refused.ts';
@@ -30,7 +30,7 @@ import { asStream, type OnPacked, unpackedTar } from './gunzip.ts';
 export interface UnpackOptions {
   readonly signal: AbortSignal;
   readonly onPacked?: OnPacked;
-  readonly budget?: Budget;
+  readonly budget?: UnpackLimits;
   /** Bytes to leave free on the disk. Default 256 MiB. */
   readonly reserve?: number;
   /** Syncs everything to the disk before the folder gets its name, so that it survives a power failure. */
@@ -127,7 +127,7 @@ class Writer {
     this.#room = room;
   }
 
-  async write(member: Member, body: Body): Promise<void> {
+  async write(member: ArchiveMember, body: Body): Promise<void> {
     this.bytes += member.bytes;
     if (this.bytes > this.#room) throw noRoom(this.#folder);
     if (member.kind === 'directory') {

@@ -54,9 +54,9 @@ async function filesIn(folder: string): Promise<string[]> {
   }
 }
 
-type Machine = { readonly host?: ReportedHost; readonly writtenAt: number } | { readonly fault: string };
+type MachineFile = { readonly host?: ReportedHost; readonly writtenAt: number } | { readonly fault: string };
 
-async function readMachine(folder: string, name: string): Promise<Machine> {
+async function readMachine(folder: string, name: string): Promise<MachineFile> {
   try {
     const file = await open(join(folder, name));
     try {

@@ -48,14 +48,14 @@ function countIn(value: unknown): number | undefined {
   return Object.keys(value).length === 1 && typeof value.hosts === 'number' ? value.hosts : undefined;
 }
 
-interface Line {
+interface NumberedLine {
   readonly line: string;
   /** From 1. */
   readonly number: number;
   readonly isEnded: boolean;
 }
 
-async function* linesOf(source: AsyncIterable<Buffer>): AsyncGenerator<Line> {
+async function* linesOf(source: AsyncIterable<Buffer>): AsyncGenerator<NumberedLine> {
   let rest: Buffer = Buffer.alloc(0);
   let number = 0;
   for await (const chunk of source) {

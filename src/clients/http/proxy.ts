@@ -7,13 +7,13 @@
 import { BlockList, isIP } from 'node:net';
 import { HttpError } from './error.ts';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+type ProxyVariables = Readonly<Record<string, string | undefined>>;
 
 /** Always direct: secrets may be sent unencrypted to these hosts, and the proxy's loopback is not ours. */
 const LOOPBACK = ['localhost', '127.0.0.0/8', '::1'];
 
 /** Undefined for a direct connection. Throws `HttpError` if the proxy that applies is not an HTTP proxy. */
-export function proxyFor(url: URL, env: Environment): URL | undefined {
+export function proxyFor(url: URL, env: ProxyVariables): URL | undefined {
   const variable = [`${url.protocol.slice(0, -1)}_proxy`, 'all_proxy']
     .flatMap((name) => [name, name.toUpperCase()])
     .find((name) => env[name]?.trim());

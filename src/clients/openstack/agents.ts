@@ -4,10 +4,10 @@ import type { NetworkAgent } from '../../features/fleet/cloud.ts';
 import { OpenStackError } from './error.ts';
 import { needService } from './hypervisors.ts';
 import { readPages } from './pages.ts';
-import type { Call, Session } from './session.ts';
+import type { ServiceCall, Session } from './session.ts';
 import { utc } from './time.ts';
 
-interface Agent extends NetworkAgent {
+interface HostAgent extends NetworkAgent {
   /** The same name as in Nova's compute service; otherwise no port could be bound there. */
   readonly host: string;
   /** Neutron's admin state. */
@@ -23,7 +23,7 @@ const Row = z
     heartbeat_timestamp: z.string().nullish(),
   })
   .transform(
-    ({ binary, host, alive, admin_state_up, heartbeat_timestamp: heard }): Agent => ({
+    ({ binary, host, alive, admin_state_up, heartbeat_timestamp: heard }): HostAgent => ({
       binary,
       host,
       alive,
@@ -51,9 +51,9 @@ export async function readAgents(session: Session, hypervisor: string): Promise<
 export async function listAgents(
   session: Session,
   query?: Readonly<Record<string, string>>,
-): Promise<Agent[]> {
+): Promise<HostAgent[]> {
   if (!(await session.hasNetwork())) return [];
-  const call: Call = { service: 'network', method: 'GET', path: '/agents', ...(query && { query }) };
+  const call: ServiceCall = { service: 'network', method: 'GET', path: '/agents', ...(query && { query }) };
   const rows = await readPages(session, call, { key: 'agents', row: Row }).catch(explain);
   // A reinstalled host may leave a dead record of its old agent behind.
   const byAge = rows.toSorted(

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { codeOf, readingFault } from '../../common/errors.ts';
-import type { Faults } from './faults.ts';
+import type { SettingFaults } from './faults.ts';
 
 export interface ProcessEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -22,7 +22,7 @@ export interface CloudsFile {
 const VARIABLES = { clouds: 'OS_CLIENT_CONFIG_FILE', secure: 'OS_CLIENT_SECURE_FILE' } as const;
 
 /** The first clouds.yaml merged with the first secure.yaml; undefined if there is neither. */
-export function readClouds(environment: ProcessEnvironment, faults: Faults): CloudsFile | undefined {
+export function readClouds(environment: ProcessEnvironment, faults: SettingFaults): CloudsFile | undefined {
   const [open, secure] = Object.entries(VARIABLES).map(([name, variable]) => {
     const named = environment.env[variable];
     if (!named) return readFirst(name, environment, faults);
@@ -48,7 +48,7 @@ export function readClouds(environment: ProcessEnvironment, faults: Faults): Clo
 export function readProfile(
   name: string,
   environment: ProcessEnvironment,
-  faults: Faults,
+  faults: SettingFaults,
 ): Entry | undefined {
   const profile = asMap(readFirst('clouds-public', environment, faults)?.content['public-clouds'])[name];
   return isMap(profile) ? profile : undefined;
@@ -65,7 +65,7 @@ export function searchPath({ env, cwd, home }: ProcessEnvironment): string[] {
   return [...new Set([cwd, ...bases.flatMap((base) => (base ? [resolve(cwd, base, 'openstack')] : []))])];
 }
 
-function readFirst(name: string, environment: ProcessEnvironment, faults: Faults) {
+function readFirst(name: string, environment: ProcessEnvironment, faults: SettingFaults) {
   const paths = searchPath(environment).flatMap((folder) =>
     ['yaml', 'yml', 'json'].map((type) => join(folder, `${name}.${type}`)),
   );
@@ -80,12 +80,12 @@ function readFirst(name: string, environment: ProcessEnvironment, faults: Faults
   return undefined;
 }
 
-function readFile(path: string, faults: Faults): { path: string; content: Entry } {
+function readFile(path: string, faults: SettingFaults): { path: string; content: Entry } {
   return { path, content: parse(path, readFileSync(path, 'utf8'), faults) };
 }
 
 /** Leaves out the parser's messages, which can quote a password. */
-function parse(path: string, text: string, faults: Faults): Entry {
+function parse(path: string, text: string, faults: SettingFaults): Entry {
   // As in PyYAML, `<<` merges and the last of two equal keys counts. But the password 0123 is not a number.
   const document = parseDocument(text, {
     schema: 'failsafe',

@@ -1,5 +1,5 @@
 /** Collects all faults in settings, so that they can be fixed in one go. */
-export class Faults {
+export class SettingFaults {
   readonly #byPlace = new Map<string, string>();
   /** Circumstances that are no faults, but may explain one. */
   readonly hints: string[] = [];

@@ -50,7 +50,7 @@ async function readDivergentCpus(
   return new Map((await mapWithLimit(divergent, PARALLEL, ([id]) => listAllocatedCpus(session, id))).flat());
 }
 
-type Services = Awaited<ReturnType<typeof needServices>>;
+type NovaServices = Awaited<ReturnType<typeof needServices>>;
 
 interface Nodes {
   /** Hypervisors by the uuid of their resource provider. */
@@ -59,7 +59,7 @@ interface Nodes {
   readonly bareMetal: ReadonlySet<string>;
 }
 
-async function readNodes(session: Session, services: Services): Promise<Nodes> {
+async function readNodes(session: Session, services: NovaServices): Promise<Nodes> {
   const serviceOf = new Map(services.map((service) => [service.host, service]));
   const [nodes, aggregates] = await Promise.all([
     listNodes(session, [...serviceOf.keys()]),
@@ -81,7 +81,7 @@ async function readNodes(session: Session, services: Services): Promise<Nodes> {
 }
 
 interface HypervisorDetails {
-  readonly service: Services[number] | undefined;
+  readonly service: NovaServices[number] | undefined;
   readonly aggregates: readonly string[];
   readonly stock: HypervisorResources;
 }

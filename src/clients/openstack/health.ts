@@ -1,6 +1,6 @@
 /** Health of the cloud, as reported by Nova and Neutron: servers in ERROR, and services and agents that are down. */
 import { z } from 'zod';
-import type { Health } from '../../features/fleet/cloud.ts';
+import type { CloudHealth } from '../../features/fleet/cloud.ts';
 import { formatOnHost, listAgents } from './agents.ts';
 import { silentCell, silentHosts } from './hypervisors.ts';
 import { listErrorServers } from './servers.ts';
@@ -18,7 +18,7 @@ const Service = z.discriminatedUnion('status', [
 ]);
 
 /** Throws a retryable OpenStackError while a cell is silent. */
-export async function readHealth(session: Session): Promise<Health> {
+export async function readHealth(session: Session): Promise<CloudHealth> {
   const { services } = await session(
     { service: 'compute', method: 'GET', path: '/os-services', everyCell: true },
     z.object({ services: z.array(Service) }),

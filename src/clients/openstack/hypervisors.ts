@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ComputeService } from '../../features/fleet/cloud.ts';
 import { OpenStackError, unlessGone } from './error.ts';
 import { readPages } from './pages.ts';
-import type { Call, Session } from './session.ts';
+import type { ServiceCall, Session } from './session.ts';
 import { utc } from './time.ts';
 
 /** A hypervisor with its names and ids. */
@@ -34,7 +34,12 @@ const Row = z
     }),
   );
 
-const details: Call = { service: 'compute', method: 'GET', path: '/os-hypervisors/detail', everyCell: true };
+const details: ServiceCall = {
+  service: 'compute',
+  method: 'GET',
+  path: '/os-hypervisors/detail',
+  everyCell: true,
+};
 
 /**
  * All nodes. Hangs while a cell is silent: call `needServices` first, and pass the hosts of all compute services.
@@ -108,7 +113,7 @@ export async function listServerIdsOn(session: Session, { id }: Node): Promise<s
 }
 
 /** For services in a silent cell, Nova returns only the host. */
-const Service = z.discriminatedUnion('status', [
+const NovaService = z.discriminatedUnion('status', [
   z.object({ status: z.literal('UNKNOWN'), host: z.string() }),
   z.object({
     status: z.enum(['enabled', 'disabled']),
@@ -121,16 +126,16 @@ const Service = z.discriminatedUnion('status', [
     updated_at: z.string().nullish(),
   }),
 ]);
-type Service = z.infer<typeof Service>;
-type KnownService = Exclude<Service, { status: 'UNKNOWN' }>;
+type NovaService = z.infer<typeof NovaService>;
+type KnownService = Exclude<NovaService, { status: 'UNKNOWN' }>;
 type ServiceOfNode = KnownService & { readonly nodeId: string };
 
 /** The compute services of all hypervisors. */
-export async function listServices(session: Session): Promise<Service[]> {
+export async function listServices(session: Session): Promise<NovaService[]> {
   const query = { binary: 'nova-compute' };
   const { services } = await session(
     { service: 'compute', method: 'GET', path: '/os-services', query, everyCell: true },
-    z.object({ services: z.array(Service) }),
+    z.object({ services: z.array(NovaService) }),
   );
   return services;
 }
@@ -147,7 +152,7 @@ export async function needServices(session: Session): Promise<KnownService[]> {
 }
 
 /** Hosts in cells that do not respond to Nova. */
-export function silentHosts(services: readonly Pick<Service, 'status' | 'host'>[]): string[] {
+export function silentHosts(services: readonly Pick<NovaService, 'status' | 'host'>[]): string[] {
   return services.filter((service) => service.status === 'UNKNOWN').map((service) => service.host);
 }
 

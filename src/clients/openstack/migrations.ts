@@ -4,7 +4,7 @@ import type { Migration, MigrationProgress } from '../../features/fleet/cloud.ts
 import { isFinal } from '../../features/fleet/is-final.ts';
 import { OpenStackError, unlessGone } from './error.ts';
 import { readPages } from './pages.ts';
-import type { Call, Session } from './session.ts';
+import type { ServiceCall, Session } from './session.ts';
 import { utc } from './time.ts';
 
 const Row = z.object({
@@ -100,7 +100,7 @@ export async function abort(session: Session, serverId: string, migrationId: str
 async function unlessEnded(
   session: Session,
   { serverId, migrationId }: { serverId: string; migrationId: string },
-  call: Omit<Call, 'service'>,
+  call: Omit<ServiceCall, 'service'>,
 ): Promise<void> {
   try {
     await session({ service: 'compute', ...call }, z.unknown());

@@ -1,7 +1,7 @@
 /** Contacts of servers, from their metadata, or else from Keystone's users and projects. */
 import { z } from 'zod';
 import { mapWithLimit } from '../../common/concurrency-limit.ts';
-import type { Owned, Owner } from '../../features/fleet/cloud.ts';
+import type { Owner, OwnershipKeys } from '../../features/fleet/cloud.ts';
 import {
   type KnownProject,
   ownerByMetadata,
@@ -28,7 +28,7 @@ const PARALLEL = 8;
 
 export async function readOwners(
   session: Session,
-  servers: readonly Owned[],
+  servers: readonly OwnershipKeys[],
 ): Promise<Record<string, Owner>> {
   const found: Record<string, Owner> = {};
   for (const server of servers) {

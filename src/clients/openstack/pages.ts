@@ -1,7 +1,7 @@
 /** Reads all pages of a list from Nova or Neutron. */
 import { z } from 'zod';
 import { OpenStackError } from './error.ts';
-import { type Call, nameOf, type Session } from './session.ts';
+import { nameOf, type ServiceCall, type Session } from './session.ts';
 
 export interface List<T> {
   /** Key of the list in the response. The link to the next page is under this key plus `_links`. */
@@ -13,7 +13,7 @@ export interface List<T> {
  * All rows. Sends no limit, because Nova returns the servers of a silent cell only if there is neither a limit nor a
  * filter.
  */
-export async function readPages<T>(session: Session, call: Call, { key, row }: List<T>): Promise<T[]> {
+export async function readPages<T>(session: Session, call: ServiceCall, { key, row }: List<T>): Promise<T[]> {
   const Link = z.object({ rel: z.string(), href: z.string() });
   const Page = z.object({ [key]: z.array(row), [`${key}_links`]: z.array(Link).optional() });
   const rows: T[] = [];

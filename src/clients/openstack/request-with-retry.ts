@@ -5,7 +5,7 @@ import type { HttpRequest, HttpResponse, SendHttpRequest } from '../http/client.
 import { connectionError, OpenStackError, statusError } from './error.ts';
 import { pauseBeforeRetry, type Timing } from './retry.ts';
 
-interface ApiRequest {
+interface RetriedRequest {
   /** Name for errors: `Nova: GET /servers/detail`. */
   readonly name: string;
   readonly method: HttpRequest['method'];
@@ -19,7 +19,7 @@ interface ApiRequest {
 }
 
 /** Returns successful responses, and throws an OpenStackError otherwise. */
-export type Send = (request: ApiRequest) => Promise<HttpResponse>;
+export type Send = (request: RetriedRequest) => Promise<HttpResponse>;
 
 export function openRequester(timing: Timing, exchange: SendHttpRequest): Send {
   return async function send(request) {
@@ -53,7 +53,7 @@ export function openRequester(timing: Timing, exchange: SendHttpRequest): Send {
     headers,
     body,
     answerMs,
-  }: ApiRequest): Promise<HttpResponse> {
+  }: RetriedRequest): Promise<HttpResponse> {
     const target = new URL(url);
     for (const [key, value] of Object.entries(query ?? {})) target.searchParams.set(key, value);
     const content = body && { 'content-type': 'application/json' };

@@ -5,7 +5,7 @@ import { unlessGone } from './error.ts';
 import { Flavor, ImageProperties, sizeOf } from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
 import { readPages } from './pages.ts';
-import type { Call, Session } from './session.ts';
+import type { ServiceCall, Session } from './session.ts';
 
 export const HYPERVISOR = 'OS-EXT-SRV-ATTR:hypervisor_hostname';
 
@@ -69,7 +69,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
   };
 }
 
-const everyServer: Call = {
+const everyServer: ServiceCall = {
   service: 'compute',
   method: 'GET',
   path: '/servers/detail',
@@ -112,7 +112,7 @@ export async function readServerRow(
   id: string,
   { aboutServers = false } = {},
 ): Promise<ServerRow | undefined> {
-  const call: Call = { ...everyServer, path: `/servers/${id}`, query: {}, aboutServers };
+  const call: ServiceCall = { ...everyServer, path: `/servers/${id}`, query: {}, aboutServers };
   return (await unlessGone(session(call, z.object({ server: Row }))))?.server;
 }
 
@@ -156,7 +156,7 @@ export async function requestServer(
     host: serviceHost,
     hypervisor_hostname: hypervisor,
   };
-  const call: Call = { service: 'compute', method: 'POST', path: '/servers', body: { server } };
+  const call: ServiceCall = { service: 'compute', method: 'POST', path: '/servers', body: { server } };
   return (await session(call, z.object({ server: z.object({ id: z.string() }) }))).server.id;
 }
 

@@ -13,7 +13,7 @@ import {
 import { openRequester, parseResponse } from './request-with-retry.ts';
 import { TIMING } from './retry.ts';
 import type { OpenStackSettings } from './settings.ts';
-import { type Login, openTokenCache } from './token-cache.ts';
+import { type KeystoneLogin, openTokenCache } from './token-cache.ts';
 
 const NAMES: Record<ServiceType, string> = {
   compute: 'Nova',
@@ -22,7 +22,7 @@ const NAMES: Record<ServiceType, string> = {
   identity: 'Keystone',
 };
 
-export interface Call {
+export interface ServiceCall {
   readonly service: ServiceType;
   readonly method: 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
   /** Path below the service's endpoint: `/servers/detail`. */
@@ -40,7 +40,7 @@ export interface Call {
  * later. GET, PUT and DELETE have already been retried by then. A POST whose response was lost may have been accepted.
  */
 export interface Session {
-  <T>(call: Call, schema: z.ZodType<T>): Promise<T>;
+  <T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T>;
   /** Keystone's id of the authenticated user; undefined if Keystone does not return it. */
   userId(): Promise<string | undefined>;
   /** Whether the cloud has Neutron. */
@@ -49,7 +49,7 @@ export interface Session {
   hasManila(): Promise<boolean>;
 }
 
-interface Endpoint {
+interface ServiceEndpoint {
   readonly url: string;
   /** Absent for Keystone and Neutron, which have no microversions. */
   readonly microversion?: string;
@@ -65,11 +65,11 @@ export function openSession(
   const send = openRequester(timing, exchange);
   const currentLogin = openTokenCache(settings, send, timing.signInMs);
   // Discovered again with every token, so that upgrades of the cloud are noticed.
-  const endpoints = new WeakMap<Login, Map<ServiceType, Promise<Endpoint>>>();
+  const endpoints = new WeakMap<KeystoneLogin, Map<ServiceType, Promise<ServiceEndpoint>>>();
 
   return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork, hasManila });
 
-  async function session<T>(call: Call, schema: z.ZodType<T>): Promise<T> {
+  async function session<T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T> {
     const name = nameOf(call);
     const login = await currentLogin();
     try {
@@ -93,9 +93,9 @@ export function openSession(
   }
 
   async function make<T>(
-    { service, method, path, query, body, everyCell, aboutServers }: Call,
+    { service, method, path, query, body, everyCell, aboutServers }: ServiceCall,
     schema: z.ZodType<T>,
-    { name, login }: { name: string; login: Login },
+    { name, login }: { name: string; login: KeystoneLogin },
   ): Promise<T> {
     const endpoint = await endpointOf(login, service);
     const microversion = aboutServers ? endpoint.microversionOfServers : endpoint.microversion;
@@ -115,8 +115,8 @@ export function openSession(
     return parseResponse(name, answer, schema);
   }
 
-  function endpointOf(login: Login, service: ServiceType): Promise<Endpoint> {
-    const known = endpoints.get(login) ?? new Map<ServiceType, Promise<Endpoint>>();
+  function endpointOf(login: KeystoneLogin, service: ServiceType): Promise<ServiceEndpoint> {
+    const known = endpoints.get(login) ?? new Map<ServiceType, Promise<ServiceEndpoint>>();
     endpoints.set(login, known);
     const found = known.get(service);
     if (found !== undefined) return found;
@@ -126,7 +126,7 @@ export function openSession(
     return asked;
   }
 
-  async function discover(login: Login, service: ServiceType): Promise<Endpoint> {
+  async function discover(login: KeystoneLogin, service: ServiceType): Promise<ServiceEndpoint> {
     // The authentication URL is known to be reachable, so the catalog is asked for Keystone only on request.
     const usual = service === 'identity' && !settings.lookups?.identity ? settings.authUrl : undefined;
     const listed = settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(service));
@@ -162,7 +162,7 @@ export function openSession(
 }
 
 /** Name for errors: `Nova: GET /servers/detail`. */
-export function nameOf({ service, method, path }: Call): string {
+export function nameOf({ service, method, path }: ServiceCall): string {
   return `${NAMES[service]}: ${method} ${path}`;
 }
 

@@ -1,9 +1,9 @@
 /** The credential in the settings of a cloud. Methods and scopes that Nightshift cannot use are rejected by name. */
-import type { Faults } from './faults.ts';
+import type { SettingFaults } from './faults.ts';
 import type { Credential, InDomain } from './identity.ts';
 import type { Source } from './settings-keys.ts';
 
-export function readCredential(source: Source, faults: Faults): Credential | undefined {
+export function readCredential(source: Source, faults: SettingFaults): Credential | undefined {
   const scope = ['auth.system_scope', 'auth.trust_id'].find((key) => source.get(key) !== undefined);
   if (scope !== undefined) {
     faults.add(
@@ -26,7 +26,7 @@ export function readCredential(source: Source, faults: Faults): Credential | und
   return undefined;
 }
 
-function readApplicationCredential(source: Source, faults: Faults): Credential | undefined {
+function readApplicationCredential(source: Source, faults: SettingFaults): Credential | undefined {
   const kind = 'application credential';
   const secret = need(source, 'auth.application_credential_secret', faults);
   const id = source.get('auth.application_credential_id');
@@ -37,7 +37,7 @@ function readApplicationCredential(source: Source, faults: Faults): Credential |
 }
 
 /** By its id, or by its name and domain. */
-function readInDomain(source: Source, kind: 'user' | 'project', faults: Faults): InDomain | undefined {
+function readInDomain(source: Source, kind: 'user' | 'project', faults: SettingFaults): InDomain | undefined {
   const nameKey = kind === 'user' ? 'auth.username' : 'auth.project_name';
   const id = source.get(`auth.${kind}_id`);
   const name = id === undefined ? need(source, nameKey, faults) : source.get(nameKey);
@@ -50,7 +50,7 @@ function readInDomain(source: Source, kind: 'user' | 'project', faults: Faults):
   return { name, domain: domains[0] ?? { id: source.get('default_domain') ?? 'default' } };
 }
 
-function need(source: Source, key: string, faults: Faults): string | undefined {
+function need(source: Source, key: string, faults: SettingFaults): string | undefined {
   const value = source.get(key);
   if (value === undefined) faults.add(source.at(key), 'is missing');
   return value;

@@ -1,6 +1,6 @@
 /** The settings of one cloud by key, in all spellings and places that openstacksdk accepts. */
 import { asMap, type Entry } from './clouds-yaml.ts';
-import type { Faults } from './faults.ts';
+import type { SettingFaults } from './faults.ts';
 
 /** Keys are given in their usual form, such as `auth.project_name`. An empty value counts as absent. */
 export interface Source {
@@ -20,7 +20,7 @@ export function sourceOf(
   name: string,
   entry: Entry,
   placeOf: (key: string) => string,
-  faults: Faults,
+  faults: SettingFaults,
 ): Source {
   const { auth, ...outside } = entry;
   const inside = Object.entries(asMap(auth)).map(([key, value]) => [`auth.${key}`, value] as const);

@@ -8,7 +8,7 @@ import {
   readProfile,
   searchPath,
 } from './clouds-yaml.ts';
-import type { Faults } from './faults.ts';
+import type { SettingFaults } from './faults.ts';
 import { type Source, sourceOf } from './settings-keys.ts';
 
 export interface CloudChoice extends ProcessEnvironment {
@@ -17,7 +17,7 @@ export interface CloudChoice extends ProcessEnvironment {
 }
 
 /** Finds the chosen cloud. If there is none, returns undefined and adds the reason to `faults`. */
-export function findSource(choice: CloudChoice, faults: Faults): Source | undefined {
+export function findSource(choice: CloudChoice, faults: SettingFaults): Source | undefined {
   const { env } = choice;
   const name = choice.cloud ?? (env['OS_CLOUD'] || undefined);
   if (name === undefined && env['OS_AUTH_URL']) return fromEnvironment(env, faults);
@@ -52,7 +52,7 @@ export function findSource(choice: CloudChoice, faults: Faults): Source | undefi
   return undefined;
 }
 
-function fromEnvironment(env: ProcessEnvironment['env'], faults: Faults): Source {
+function fromEnvironment(env: ProcessEnvironment['env'], faults: SettingFaults): Source {
   const variables = Object.entries(env).filter(([name]) => name.startsWith('OS_'));
   const entry = Object.fromEntries(variables.map(([name, value]) => [name.slice(3).toLowerCase(), value]));
   const at = (key: string) => `OS_${key.replace('auth.', '').toUpperCase()}`;
@@ -61,7 +61,7 @@ function fromEnvironment(env: ProcessEnvironment['env'], faults: Faults): Source
 
 interface EntryContext extends ProcessEnvironment {
   readonly at: (key: string) => string;
-  readonly faults: Faults;
+  readonly faults: SettingFaults;
 }
 
 function withProfile({ profile: name, ...entry }: Entry, context: EntryContext): Entry {

@@ -4,10 +4,14 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { TlsSettings } from '../tls.ts';
 import type { ProcessEnvironment } from './clouds-yaml.ts';
-import type { Faults } from './faults.ts';
+import type { SettingFaults } from './faults.ts';
 import { isFalse, type Source } from './settings-keys.ts';
 
-export function readTls(source: Source, { cwd, home }: ProcessEnvironment, faults: Faults): TlsSettings {
+export function readTls(
+  source: Source,
+  { cwd, home }: ProcessEnvironment,
+  faults: SettingFaults,
+): TlsSettings {
   function readPem(key: string, what: string, isValid: (pem: string) => unknown): string | undefined {
     const written = source.get(key);
     if (written === undefined) return undefined;

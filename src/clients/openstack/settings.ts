@@ -3,7 +3,7 @@ import type { TlsSettings } from '../tls.ts';
 import { type EndpointQuery, type Interface, identityV3, SERVICES, type ServiceType } from './catalog.ts';
 import type { ProcessEnvironment } from './clouds-yaml.ts';
 import { OpenStackError } from './error.ts';
-import { Faults } from './faults.ts';
+import { SettingFaults } from './faults.ts';
 import type { Credential } from './identity.ts';
 import type { Timing } from './retry.ts';
 import { readCredential } from './settings-credential.ts';
@@ -38,7 +38,7 @@ export interface OpenStackSettings extends TlsSettings {
  * key.
  */
 export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
-  const faults = new Faults();
+  const faults = new SettingFaults();
   const source = findSource(choice, faults);
   const settings = source && build(source, choice, faults);
   const { lines } = faults;
@@ -53,7 +53,7 @@ export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
 function build(
   source: Source,
   environment: ProcessEnvironment,
-  faults: Faults,
+  faults: SettingFaults,
 ): OpenStackSettings | undefined {
   const authUrl = readAuthUrl(source, faults);
   const credential = readCredential(source, faults);
@@ -91,7 +91,7 @@ function perService<T>(read: (service: ServiceType) => T | undefined): { [S in S
 function readLookup(
   source: Source,
   service: ServiceType,
-  faults: Faults,
+  faults: SettingFaults,
 ): Partial<EndpointQuery> | undefined {
   const face = readInterface(source, `${service}_interface`, faults);
   const [region, type, name] = ['region_name', 'service_type', 'service_name'].map((key) =>
@@ -106,7 +106,7 @@ function readLookup(
   return Object.keys(lookup).length > 0 ? lookup : undefined;
 }
 
-function readAuthUrl(source: Source, faults: Faults): string | undefined {
+function readAuthUrl(source: Source, faults: SettingFaults): string | undefined {
   if (source.get('auth.auth_url') === undefined) {
     faults.add(source.at('auth.auth_url'), 'is missing');
     return undefined;
@@ -123,7 +123,7 @@ function readAuthUrl(source: Source, faults: Faults): string | undefined {
   return identityV3(url);
 }
 
-function readUrl(source: Source, key: string, faults: Faults): string | undefined {
+function readUrl(source: Source, key: string, faults: SettingFaults): string | undefined {
   const value = source.get(key);
   if (value === undefined) return undefined;
   if (/^https?:$/.test(URL.parse(value)?.protocol ?? '')) return value.replace(/\/+$/, '');
@@ -131,7 +131,11 @@ function readUrl(source: Source, key: string, faults: Faults): string | undefine
   return undefined;
 }
 
-function readInterface(source: Source, key: string, faults: Faults): EndpointQuery['interface'] | undefined {
+function readInterface(
+  source: Source,
+  key: string,
+  faults: SettingFaults,
+): EndpointQuery['interface'] | undefined {
   const faces = source.list(key).flatMap((written): Interface[] => {
     const face = written.replace(/URL$/, '');
     if (face === 'public' || face === 'internal' || face === 'admin') return [face];

@@ -6,7 +6,7 @@ import { authRequest, Token, usableMs } from './identity.ts';
 import { parseResponse, type Send } from './request-with-retry.ts';
 import type { OpenStackSettings } from './settings.ts';
 
-export interface Login {
+export interface KeystoneLogin {
   readonly token: string;
   readonly catalog: Catalog;
   readonly projectId: string | undefined;
@@ -23,8 +23,8 @@ export function openTokenCache(
   settings: OpenStackSettings,
   send: Send,
   answerMs: number,
-): (refused?: Login) => Promise<Login> {
-  let held: Promise<Login> | undefined;
+): (refused?: KeystoneLogin) => Promise<KeystoneLogin> {
+  let held: Promise<KeystoneLogin> | undefined;
 
   return async function currentLogin(refused) {
     const before = held;
@@ -40,7 +40,7 @@ export function openTokenCache(
   };
 }
 
-async function signIn(settings: OpenStackSettings, send: Send, answerMs: number): Promise<Login> {
+async function signIn(settings: OpenStackSettings, send: Send, answerMs: number): Promise<KeystoneLogin> {
   const name = `Keystone: logging in to ${settings.name}`;
   const answer = await send({
     name,

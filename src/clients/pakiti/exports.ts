@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { bounded, webLink } from '../parse-feed-values.ts';
 
 /** A tag that an administrator gave to a CVE. */
-export interface Advice {
+export interface CveTag {
   readonly cve: string;
   readonly tag: string;
   /** In the server's local time. */
@@ -35,7 +35,7 @@ const Exceptions = z.array(
 );
 
 /** The enabled tags. Throws if the text is not a valid export. */
-export function readAdvice(xml: string): Advice[] {
+export function readAdvice(xml: string): CveTag[] {
   return Tags.parse(elementsOf(xml, 'cveTags', 'cveTag'))
     .filter(({ enabled }) => enabled === '1')
     .map(({ cveName, tagName, infoUrl, timestamp }) => {

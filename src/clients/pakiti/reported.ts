@@ -1,7 +1,7 @@
 /** Converts Pakiti's list to reported hosts, with the worst tag first and times in UTC. */
 import type { Finding, ReportedHost } from '../../features/patching/patch-feed.ts';
 import { bounded, timeReader, USUAL_TAGS, unescapeHtml, worstFirst } from '../parse-feed-values.ts';
-import type { Advice } from './exports.ts';
+import type { CveTag } from './exports.ts';
 import { type ListedHost, type Listing, marksByCve } from './hosts.ts';
 import { type Package, pairKey } from './packages.ts';
 
@@ -10,7 +10,7 @@ export interface ListingContext {
   readonly timezone: string;
   /** Tags, worst first. */
   readonly order?: readonly string[] | undefined;
-  readonly advice: readonly Advice[];
+  readonly advice: readonly CveTag[];
   readonly packages: ReadonlyMap<string, Package>;
 }
 

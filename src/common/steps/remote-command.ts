@@ -20,9 +20,9 @@ export interface RemoteCommand {
   /** Called if the command is not started, be it refused or its host unable to: undoes what `whyNot` has prepared. */
   readonly notStarted?: (scope: StepScope) => Promise<void>;
   readonly withinMinutes: number;
-  /** Pause before an unresponsive host, or `judge`, is tried again. */
+  /** Pause before an unresponsive host, or `classify`, is tried again. */
   readonly pollMs: number;
-  readonly judge?: Judge;
+  readonly classify?: ClassifyResult;
   /** False for commands that end a disruption: they are started even if the run is frozen or cancelled. */
   readonly disruptive?: boolean;
   /** Whether it may be run again without asking if it failed unnoticed. */
@@ -38,7 +38,7 @@ export interface RemoteCommand {
  * Determines the real outcome of a finished command whose exit code is not conclusive; undefined while the
  * outcome is open.
  */
-export type Judge = (seen: Seen, scope: StepScope) => Promise<Seen | undefined>;
+export type ClassifyResult = (seen: Seen, scope: StepScope) => Promise<Seen | undefined>;
 
 /** The outcome of a command, with the lines of both streams. */
 interface Seen {
@@ -53,7 +53,7 @@ interface Seen {
 const SHORT_MS = 60_000;
 const REACH_MS = 2 * SHORT_MS;
 const KEPT_LINES = 20;
-/** Lines kept for `judge` to search. */
+/** Lines kept for `classify` to search. */
 const MAX_LINES = 100_000;
 const QUOTED_LINES = 3;
 
@@ -160,7 +160,7 @@ async function follow(
   command: RemoteCommand,
   { scope, begin = false }: { readonly scope: StepScope; readonly begin?: boolean },
 ): Promise<Seen> {
-  const { host, withinMinutes, pollMs, judge } = command;
+  const { host, withinMinutes, pollMs, classify } = command;
   const { signal, timers, log, since, now } = scope;
   const untilMs = since.getTime() + withinMinutes * 60_000;
   const lastLines: string[] = [];
@@ -206,11 +206,11 @@ async function follow(
     end.state === 'ended'
       ? { state: 'ended', exit: end.exit, lastLines }
       : { state: end.state === 'none' ? 'none' : 'lost', lastLines };
-  if (judge === undefined) return seen;
-  const judged = await poll(
+  if (classify === undefined) return seen;
+  const evaluated = await poll(
     async () => {
       try {
-        return await judge(seen, scope);
+        return await classify(seen, scope);
       } catch (error) {
         if (!isRetryable(error)) throw error;
         signal.throwIfAborted();
@@ -221,7 +221,7 @@ async function follow(
     },
     { everyMs: pollMs, withinMs: Math.max(0, untilMs - now().getTime()), signal, timers },
   );
-  return judged ?? { state: 'runs', lastLines };
+  return evaluated ?? { state: 'runs', lastLines };
 }
 
 function formatEnd(command: RemoteCommand, seen: Seen, scope: StepScope): string {

@@ -1,6 +1,6 @@
 /** Returns the failure of a step as a value, for procedures that continue with cleanup. */
 
-export type Attempt<T> =
+export type TriedStep<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: Error };
 
@@ -11,7 +11,7 @@ export const CLEANUP = { effect: 'idempotent', retry: { tries: 60 } } as const;
  * The result of `act`, or the error of a step in it that failed permanently, including a `once` step that a
  * cancelled run left with an unknown outcome. Other errors are thrown: cancellation, and bugs.
  */
-export async function tryStep<T>(act: () => Promise<T>): Promise<Attempt<T>> {
+export async function tryStep<T>(act: () => Promise<T>): Promise<TriedStep<T>> {
   try {
     return { ok: true, value: await act() };
   } catch (error) {

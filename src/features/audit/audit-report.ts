@@ -2,12 +2,12 @@
 
 import { formatCount, formatDay, formatInstant, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import { AUDIT_KINDS, type AuditKind, type Finding, type UncheckedKinds } from './audit.ts';
+import { AUDIT_KINDS, type AuditFinding, type AuditKind, type UncheckedKinds } from './audit.ts';
 
 /** A finding as stored between audits, keyed by `keyOf`. */
 export type KnownFinding = { readonly kind: AuditKind; readonly subject: string; readonly since: string };
 
-type DatedFinding = Finding & {
+type DatedFinding = AuditFinding & {
   readonly since: string;
   /** `since` is when an audit first saw the finding, because the cloud does not report its age. */
   readonly firstSeen?: true;
@@ -30,13 +30,13 @@ const MOST_RETURNED = 60;
 
 const KINDS = Object.keys(AUDIT_KINDS) as AuditKind[];
 
-export function keyOf({ kind, id }: Pick<Finding, 'kind' | 'id'>): string {
+export function keyOf({ kind, id }: Pick<AuditFinding, 'kind' | 'id'>): string {
   return `${kind} ${id}`;
 }
 
 /** Compares findings with those of earlier audits. Kinds that were not checked are neither new nor gone. */
 export function dateFindings(
-  findings: readonly Finding[],
+  findings: readonly AuditFinding[],
   known: ReadonlyMap<string, KnownFinding>,
   { at, unasked }: Pick<Audit, 'at' | 'unasked'>,
 ): Pick<Audit, 'findings' | 'gone'> {

@@ -10,7 +10,7 @@ import { describeCordon } from '../hosts/disable-reason.ts';
 import type { RebootNeed } from '../hosts/reboot-need.ts';
 import type { Reservations } from '../hosts/reservations.ts';
 import type { RebootRecords } from '../reboot/reboot-record.ts';
-import { type Advice, adviseOnDisabled } from './disabled.ts';
+import { type AuditAdvice, adviseOnDisabled } from './disabled.ts';
 
 /** Worst first, each with its singular and plural. */
 export const AUDIT_KINDS = {
@@ -28,7 +28,7 @@ export const AUDIT_KINDS = {
 
 export type AuditKind = keyof typeof AUDIT_KINDS;
 
-export type Finding = Advice & {
+export type AuditFinding = AuditAdvice & {
   readonly kind: AuditKind;
   /** Unique within its kind, and stable as long as the problem persists. */
   readonly id: string;
@@ -77,7 +77,7 @@ export function uncheckedKindsOf({
 }
 
 /** All findings, the worst kind first, sorted by name within a kind. `fleet.takenAt` counts as now. */
-export function auditCloud(question: AuditInput): readonly Finding[] {
+export function auditCloud(question: AuditInput): readonly AuditFinding[] {
   const unasked = uncheckedKindsOf(question);
   const found = [
     ...cellDown(question.fleet),
@@ -108,19 +108,19 @@ export function uncheckedWithoutCell(): UncheckedKinds {
 }
 
 /** The only finding for a cloud with a cell that does not respond. */
-export function cellDownFinding(hosts: readonly string[]): Finding {
+export function cellDownFinding(hosts: readonly string[]): AuditFinding {
   const why = `Nova gets no response from a cell with ${formatCount(hosts.length, 'host')}: ${formatList(hosts, 5)}`;
   return { kind: 'cell down', id: 'cell', subject: 'a cell', why };
 }
 
-function cellDown({ servers }: Fleet): Finding[] {
+function cellDown({ servers }: Fleet): AuditFinding[] {
   const unseen = servers.filter(({ status }) => status === 'UNKNOWN').length;
   if (unseen === 0) return [];
   const why = `Nova cannot see ${formatCount(unseen, 'server')}, so they were not checked`;
   return [{ kind: 'cell down', id: 'cell', subject: 'a cell', why }];
 }
 
-function inError({ id, name, status, hypervisor, projectId }: Server): Finding[] {
+function inError({ id, name, status, hypervisor, projectId }: Server): AuditFinding[] {
   if (status !== 'ERROR') return [];
   const where =
     hypervisor === ''
@@ -137,7 +137,7 @@ function inError({ id, name, status, hypervisor, projectId }: Server): Finding[]
   ];
 }
 
-function asOrphan({ hypervisor, consumer, resources, why, repair }: OrphanedAllocation): Finding {
+function asOrphan({ hypervisor, consumer, resources, why, repair }: OrphanedAllocation): AuditFinding {
   return {
     kind: 'orphan',
     id: `${consumer} on ${hypervisor}`,
@@ -148,8 +148,8 @@ function asOrphan({ hypervisor, consumer, resources, why, repair }: OrphanedAllo
   };
 }
 
-function unconfirmed({ fleet, resizes }: AuditInput): Finding[] {
-  return fleet.servers.flatMap(({ id, name, status, hypervisor, projectId }): Finding[] => {
+function unconfirmed({ fleet, resizes }: AuditInput): AuditFinding[] {
+  return fleet.servers.flatMap(({ id, name, status, hypervisor, projectId }): AuditFinding[] => {
     const since = resizes[id];
     if (status !== 'VERIFY_RESIZE' || since === undefined) return [];
     if (Date.parse(fleet.takenAt) - Date.parse(since) < RESIZE_MS) return [];
@@ -162,10 +162,10 @@ function unconfirmed({ fleet, resizes }: AuditInput): Finding[] {
 function serviceFindings(
   { ended = [], reboots, reserved = {} }: AuditInput,
   hypervisor: Hypervisor,
-): Finding[] {
+): AuditFinding[] {
   const { name, up, disabled } = hypervisor;
   const look = `openstack hypervisor show ${name}`;
-  const down: Finding = {
+  const down: AuditFinding = {
     kind: 'down',
     id: name,
     subject: name,
@@ -175,13 +175,13 @@ function serviceFindings(
   if (disabled === undefined) return up ? [] : [down];
   const why = describeCordon(disabled);
   const advice = adviseOnDisabled({ ...hypervisor, disabled }, { ended, reboots, reserved });
-  const out: Finding = { kind: 'disabled', id: name, subject: name, why, ...advice };
+  const out: AuditFinding = { kind: 'disabled', id: name, subject: name, why, ...advice };
   return up ? [out] : [down, out];
 }
 
 /** Ignores hypervisors that no longer need a reboot, because somebody else may have rebooted them. */
-function undrained({ fleet, needs, reboots }: AuditInput): Finding[] {
-  return fleet.hypervisors.flatMap(({ name }): Finding[] => {
+function undrained({ fleet, needs, reboots }: AuditInput): AuditFinding[] {
+  return fleet.hypervisors.flatMap(({ name }): AuditFinding[] => {
     const last = reboots[name];
     if (last?.verdict !== 'given back' || needs[name]?.need === 'no') return [];
     const { why, at, run } = last;
@@ -190,13 +190,13 @@ function undrained({ fleet, needs, reboots }: AuditInput): Finding[] {
 }
 
 /** Assumes that every hypervisor is up and enabled: servers without room even then can never leave. */
-function untouchable(fleet: Fleet): Finding[] {
+function untouchable(fleet: Fleet): AuditFinding[] {
   const whole = {
     ...fleet,
     hypervisors: fleet.hypervisors.map(inService),
   };
   const serversOn = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
-  return whole.hypervisors.flatMap((hypervisor): Finding[] => {
+  return whole.hypervisors.flatMap((hypervisor): AuditFinding[] => {
     const { name } = hypervisor;
     const guests = (serversOn.get(name) ?? []).filter((server) => decideDrain(server).does === 'live');
     const room = guests.length === 0 ? undefined : findRoom(whole, hypervisor, guests);
@@ -211,13 +211,13 @@ function inService(hypervisor: Hypervisor): Hypervisor {
   return disabled === undefined && hypervisor.up ? hypervisor : { ...rest, up: true };
 }
 
-function unclearKernels({ needs }: AuditInput): Finding[] {
-  return Object.entries(needs).flatMap(([name, { need, why }]): Finding[] =>
+function unclearKernels({ needs }: AuditInput): AuditFinding[] {
+  return Object.entries(needs).flatMap(([name, { need, why }]): AuditFinding[] =>
     need === 'unclear' ? [{ kind: 'kernel', id: name, subject: name, why }] : [],
   );
 }
 
-function pinned({ servers }: Fleet): Finding[] {
+function pinned({ servers }: Fleet): AuditFinding[] {
   const fixed = servers.filter((server) => decideDrain(server).does === 'pinned');
   return [...Map.groupBy(fixed, ({ hypervisor }) => hypervisor)].map(([name, guests]) => {
     const names = guests.map((server) => `${serverName(server)} (${server.pinned})`).toSorted(byName);

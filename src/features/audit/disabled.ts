@@ -8,7 +8,7 @@ import { enableCommand, rebootRunOf, removalReason, runOf } from '../hosts/disab
 import { isReserved, type Reservations, reservedRunOf } from '../hosts/reservations.ts';
 import type { RebootRecords } from '../reboot/reboot-record.ts';
 
-export type Advice = {
+export type AuditAdvice = {
   /** Whom to ask or what to repair before changing anything. */
   readonly first?: string;
   /** Commands that show details and that repair the problem. */
@@ -26,7 +26,7 @@ interface DisabledContext {
 export function adviseOnDisabled(
   hypervisor: Hypervisor & { readonly disabled: string },
   { ended, reboots, reserved }: DisabledContext,
-): Advice {
+): AuditAdvice {
   const { name, disabled, up } = hypervisor;
   const run = runOf(disabled);
   if (run === undefined) return { first: whomToAsk(disabled) };

@@ -3,12 +3,12 @@
 import { formatCount, formatList } from '../../common/format.ts';
 import type { FleetFile, FleetServer } from '../fleet/fleet-file.ts';
 import type { DefragmentPlan, PlannedMove } from './defragment-plan.ts';
-import type { Limits } from './move-order.ts';
+import type { ConcurrencyLimits } from './move-order.ts';
 import { boundServers, makespanOf } from './plan-clock.ts';
 import type { Complaint, Replay } from './plan-replay.ts';
 
 /** The result of replaying a plan. */
-export interface Outcome {
+export interface ReplayedTotals {
   /** Hypervisors that were not empty before and are empty at the end. */
   readonly emptied: readonly string[];
   readonly emptyBefore: number;
@@ -27,14 +27,22 @@ const MB_PER_GIB = 1024;
 /** Fixed overhead of a migration, on top of the time to copy data. */
 const SETUP_SECONDS = 8;
 
-const NO_LIMITS: Limits = { parallel: Infinity, outPerHypervisor: Infinity, inPerHypervisor: Infinity };
+const NO_LIMITS: ConcurrencyLimits = {
+  parallel: Infinity,
+  outPerHypervisor: Infinity,
+  inPerHypervisor: Infinity,
+};
 
 /** Tolerance for rounded predictions. */
 const SLACK_SECONDS = 1;
 const SLACK_RATIO = 0.01;
 
 /** Call it after the last wave was replayed. */
-export function outcomeOf({ fleet, homes }: Replay, plan: DefragmentPlan, limits: Partial<Limits>): Outcome {
+export function outcomeOf(
+  { fleet, homes }: Replay,
+  plan: DefragmentPlan,
+  limits: Partial<ConcurrencyLimits>,
+): ReplayedTotals {
   const had = new Set(fleet.servers.map(({ hypervisor }) => hypervisor));
   const has = new Set(homes.values());
   const counting = fleet.hypervisors.filter(({ enabled, up }) => enabled && up).map(({ name }) => name);
@@ -59,7 +67,7 @@ export function outcomeOf({ fleet, homes }: Replay, plan: DefragmentPlan, limits
 export function wrongTotals(
   replay: Replay,
   plan: DefragmentPlan,
-  { outcome, limits }: { readonly outcome: Outcome; readonly limits: Partial<Limits> },
+  { outcome, limits }: { readonly outcome: ReplayedTotals; readonly limits: Partial<ConcurrencyLimits> },
 ): Complaint[] {
   return [
     ...nameComplaints(replay.fleet, plan),
@@ -74,7 +82,11 @@ function nameComplaints({ name }: FleetFile, { fleet }: DefragmentPlan): Complai
   return fleet === name ? [] : [{ why: `the plan is for the fleet ${fleet}, this one is ${name}` }];
 }
 
-function emptyingComplaints({ homes }: Replay, { emptied }: DefragmentPlan, outcome: Outcome): Complaint[] {
+function emptyingComplaints(
+  { homes }: Replay,
+  { emptied }: DefragmentPlan,
+  outcome: ReplayedTotals,
+): Complaint[] {
   const left = Map.groupBy(homes, ([, hypervisor]) => hypervisor);
   const really = new Set(outcome.emptied);
   const claimed = new Set(emptied);
@@ -92,7 +104,7 @@ function emptyingComplaints({ homes }: Replay, { emptied }: DefragmentPlan, outc
   ];
 }
 
-function countComplaints(plan: DefragmentPlan, outcome: Outcome): Complaint[] {
+function countComplaints(plan: DefragmentPlan, outcome: ReplayedTotals): Complaint[] {
   const counts = (['emptyBefore', 'emptyAfter', 'moves', 'ramMovedMb'] as const)
     .filter((key) => plan[key] !== outcome[key])
     .map((key) => ({ why: `${key}: the plan says ${plan[key]}, but it is ${outcome[key]}` }));
@@ -106,7 +118,7 @@ function countComplaints(plan: DefragmentPlan, outcome: Outcome): Complaint[] {
 function timeComplaints(
   { fleet, servers }: Replay,
   plan: DefragmentPlan,
-  { outcome, mayTakeLonger }: { readonly outcome: Outcome; readonly mayTakeLonger: boolean },
+  { outcome, mayTakeLonger }: { readonly outcome: ReplayedTotals; readonly mayTakeLonger: boolean },
 ): Complaint[] {
   const { makespanSeconds, makespanBound, waves } = plan;
   const wrong = waves.flat().flatMap((move) => {
@@ -165,7 +177,7 @@ function predicted(server: FleetServer | undefined, { migrationGbps }: FleetFile
   return SETUP_SECONDS + (8 * gib) / migrationGbps;
 }
 
-function isLimited({ parallel, outPerHypervisor, inPerHypervisor }: Partial<Limits>): boolean {
+function isLimited({ parallel, outPerHypervisor, inPerHypervisor }: Partial<ConcurrencyLimits>): boolean {
   return [parallel, outPerHypervisor, inPerHypervisor].every((limit) => Number.isFinite(limit));
 }
 

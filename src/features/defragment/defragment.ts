@@ -70,11 +70,11 @@ export function planDefragmentation(
   };
 }
 
-type Limits = DefragmentPolicy & { readonly most: number };
+type PlanningLimits = DefragmentPolicy & { readonly most: number };
 
 function planWithin(
   model: Model,
-  limits: Limits,
+  limits: PlanningLimits,
   tools: DefragmentTools,
 ): { readonly done: FinalPlan; readonly bound: number } {
   if (limits.makeWay !== Infinity) {

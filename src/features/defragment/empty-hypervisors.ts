@@ -18,7 +18,7 @@ export function hypervisorsToDisable(
   return emptied.filter((name) => isLeft.has(name) && !isAwaited.has(name));
 }
 
-export type Chosen = {
+export type EmptySelection = {
   readonly keep: readonly string[];
   readonly open: readonly { readonly name: string; readonly why: string }[];
 };
@@ -31,7 +31,7 @@ export function chooseReserved(
   fleet: Fleet,
   empty: readonly string[],
   { most, headroom }: { readonly most: number; readonly headroom: Headroom },
-): Chosen {
+): EmptySelection {
   const keep: string[] = [];
   const open: { name: string; why: string }[] = [];
   for (const name of empty.toSorted(byName)) {

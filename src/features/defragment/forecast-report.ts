@@ -6,7 +6,7 @@ import { finishedAt } from './forecast.ts';
 /** Names listed per reason; the rest are counted. */
 const NAMED = 5;
 
-interface Table {
+interface ForecastTable {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | number | null)[])[];
 }
@@ -14,11 +14,11 @@ interface Table {
 export interface ForecastReport {
   readonly headline: string;
   /** Median and 90th percentile of the rehearsals, or the values of the only one. */
-  readonly sheet: Table;
+  readonly sheet: ForecastTable;
   /** One row per rehearsal; absent if there was only one. */
-  readonly courses?: Table;
+  readonly courses?: ForecastTable;
   /** Hypervisors that were not finished, and why. */
-  readonly unfinished: Table;
+  readonly unfinished: ForecastTable;
 }
 
 /** Dates are in the time zone `zone`. */
@@ -79,7 +79,7 @@ function formatCannot(count: number): string {
   return count === 0 ? '' : `; ${count} cannot finish`;
 }
 
-function sheetOf(forecast: Forecast, zone: string, several: boolean): Table {
+function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTable {
   const day = (at: string | null): string => (at === null ? 'never' : formatDay(new Date(at), zone));
   const percent = (share: number): string => `${Math.round(share * 100)} %`;
   const row = <T>(what: string, { p50, p90 }: Spread<T>, say: (value: T) => string) =>
@@ -99,7 +99,7 @@ function sheetOf(forecast: Forecast, zone: string, several: boolean): Table {
   };
 }
 
-function rehearsalsOf(courses: readonly RehearsalOutcome[], zone: string): Table {
+function rehearsalsOf(courses: readonly RehearsalOutcome[], zone: string): ForecastTable {
   return {
     columns: ['seed', 'finished', 'nights', 'done', 'not finished', 'GiB moved', 'owners', 'person'],
     rows: courses.map((course) => {

@@ -1,7 +1,7 @@
 /** Combines the rehearsals of a campaign, one per seed, into a forecast. */
 
 /** The least memory that was free at any time on hypervisors that accept servers. */
-export interface Headroom {
+export interface LowestHeadroom {
   readonly freeGib: number;
   /** Share of the memory of all hypervisors, from 0 to 1. */
   readonly share: number;
@@ -32,7 +32,7 @@ export interface RehearsalOutcome {
   readonly movedGib: number;
   /** Servers that stopped because their hypervisor went down. */
   readonly died: number;
-  readonly headroom?: Headroom;
+  readonly headroom?: LowestHeadroom;
   readonly mails: number;
   readonly ownersMailed: number;
   /** How often a person had to act: to reset a breaker or to decide about a step. */

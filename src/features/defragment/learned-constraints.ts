@@ -16,7 +16,7 @@ export type TriedMove = {
   readonly refused?: string;
 };
 
-export interface Site {
+export interface AggregateLayout {
   readonly hypervisors: readonly Pick<Hypervisor, 'name' | 'aggregates'>[];
   /** Isolated aggregates named in the configuration. */
   readonly isolatedAggregates: readonly string[];
@@ -45,7 +45,7 @@ const MIN_REFUSALS = 2;
  */
 export function learnConstraints(
   tried: readonly TriedMove[],
-  { hypervisors, isolatedAggregates }: Site,
+  { hypervisors, isolatedAggregates }: AggregateLayout,
 ): LearnedConstraints {
   const refused = tried.filter((one) => one.refused !== undefined);
   const arrived = tried.filter((one) => one.refused === undefined);
@@ -87,7 +87,7 @@ function closedBy(refused: readonly TriedMove[], arrived: readonly TriedMove[]):
   return closed;
 }
 
-function smallestFirst(hypervisors: Site['hypervisors']): [string, ReadonlySet<string>][] {
+function smallestFirst(hypervisors: AggregateLayout['hypervisors']): [string, ReadonlySet<string>][] {
   const members = new Map<string, Set<string>>();
   for (const { name, aggregates } of hypervisors)
     for (const aggregate of aggregates)

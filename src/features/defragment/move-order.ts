@@ -2,7 +2,7 @@
 import type { DefragmentPolicy } from './defragment-plan.ts';
 
 /** Concurrent migrations: in total, off one hypervisor and onto one. */
-export type Limits = Pick<DefragmentPolicy, 'parallel' | 'outPerHypervisor' | 'inPerHypervisor'>;
+export type ConcurrencyLimits = Pick<DefragmentPolicy, 'parallel' | 'outPerHypervisor' | 'inPerHypervisor'>;
 
 /** A move of one server; ids are names or indices. */
 export interface OrderedMove {
@@ -14,7 +14,7 @@ export interface OrderedMove {
 }
 
 export interface OrderRules<M> {
-  readonly limits: Limits;
+  readonly limits: ConcurrencyLimits;
   /** True for members of a hard affinity group: a wave that contains one runs alone. */
   readonly isBound?: (move: M) => boolean;
   /** Of the servers with the same key, only one moves at a time. */
@@ -23,7 +23,7 @@ export interface OrderRules<M> {
 
 type HostId = OrderedMove['from'];
 
-interface Step<M> {
+interface QueuedMove<M> {
   readonly move: M;
   readonly wave: number;
   /** The previous move of the same server. */
@@ -31,8 +31,8 @@ interface Step<M> {
 }
 
 /** Moves off one hypervisor that have not started, in wave order, and their total duration. */
-interface Source<M> {
-  waiting: readonly Step<M>[];
+interface SourceQueue<M> {
+  waiting: readonly QueuedMove<M>[];
   seconds: number;
 }
 
@@ -46,22 +46,22 @@ const LONGEST_SHARE = 0.85;
  * long each move takes. A move that never completes blocks only what depends on it. Limits below 1 count as 1.
  */
 export class MoveOrder<M extends OrderedMove> {
-  readonly #limits: Limits;
+  readonly #limits: ConcurrencyLimits;
   readonly #apartAs: (move: M) => string | undefined;
   readonly #waves: readonly (readonly M[])[];
   readonly #wholeWaves: readonly number[];
   /** Moves of each wave that have not started, in the order in which they are offered. */
-  readonly #waiting: (readonly Step<M>[])[];
-  readonly #sources: readonly Source<M>[];
-  readonly #sourceOf: ReadonlyMap<HostId, Source<M>>;
-  readonly #steps: ReadonlyMap<M, Step<M>>;
+  readonly #waiting: (readonly QueuedMove<M>[])[];
+  readonly #sources: readonly SourceQueue<M>[];
+  readonly #sourceOf: ReadonlyMap<HostId, SourceQueue<M>>;
+  readonly #steps: ReadonlyMap<M, QueuedMove<M>>;
   readonly #underWay = new Set<M>();
   readonly #over = new Set<M>();
   readonly #off = new Map<HostId, number>();
   readonly #onto = new Map<HostId, number>();
   readonly #apart = new Map<string, number>();
   /** Moves off each hypervisor in wave order, and how many of the first ones are complete. */
-  readonly #leaving = new Map<HostId, { readonly steps: readonly Step<M>[]; over: number }>();
+  readonly #leaving = new Map<HostId, { readonly steps: readonly QueuedMove<M>[]; over: number }>();
   /** First wave with moves that have not started. `#firstOpen`: first wave that is not complete. */
   #firstWaiting = 0;
   #firstOpen = 0;
@@ -91,7 +91,7 @@ export class MoveOrder<M extends OrderedMove> {
     const going = new Set<M>();
     const room = atLeastOne(this.#limits.parallel) - this.#underWay.size;
     const last = this.#lastWave();
-    const offer = (steps: readonly Step<M>[]): void => {
+    const offer = (steps: readonly QueuedMove<M>[]): void => {
       for (const step of steps) {
         if (going.size >= room) return;
         if (step.wave > last || going.has(step.move) || !this.#mayBegin(step)) continue;
@@ -143,7 +143,7 @@ export class MoveOrder<M extends OrderedMove> {
   }
 
   /** Hypervisors with nearly as much remaining work as the one with the most. */
-  #longest(): readonly Source<M>[] {
+  #longest(): readonly SourceQueue<M>[] {
     const most = this.#sources.reduce((most, { seconds }) => Math.max(most, seconds), 0);
     return this.#sources
       .filter(({ seconds }) => seconds >= LONGEST_SHARE * most)
@@ -153,7 +153,7 @@ export class MoveOrder<M extends OrderedMove> {
   #strike(move: M): void {
     const { wave } = this.#steps.get(move)!;
     const source = this.#sourceOf.get(move.from)!;
-    const isNot = (step: Step<M>): boolean => step.move !== move;
+    const isNot = (step: QueuedMove<M>): boolean => step.move !== move;
     if (!source.waiting.every(isNot)) source.seconds -= secondsOf(move);
     source.waiting = source.waiting.filter(isNot);
     this.#waiting[wave] = this.#waiting[wave]!.filter(isNot);
@@ -164,7 +164,7 @@ export class MoveOrder<M extends OrderedMove> {
     return move !== undefined && this.#over.has(move);
   }
 
-  #mayBegin({ move, wave, before }: Step<M>): boolean {
+  #mayBegin({ move, wave, before }: QueuedMove<M>): boolean {
     const { outPerHypervisor, inPerHypervisor } = this.#limits;
     const apart = this.#apartAs(move);
     return (
@@ -197,7 +197,7 @@ export class MoveOrder<M extends OrderedMove> {
 }
 
 /** Wave by wave; within a wave, first the moves off the hypervisor that will be empty soonest. */
-function inOrder<M extends OrderedMove>(waves: readonly (readonly M[])[]): Step<M>[][] {
+function inOrder<M extends OrderedMove>(waves: readonly (readonly M[])[]): QueuedMove<M>[][] {
   const work = new Map<HostId, number>();
   for (const move of waves.flat()) work.set(move.from, (work.get(move.from) ?? 0) + secondsOf(move));
   const lastOf = new Map<OrderedMove['server'], M>();
@@ -209,7 +209,7 @@ function inOrder<M extends OrderedMove>(waves: readonly (readonly M[])[]): Step<
   });
 }
 
-function sourceOf<M extends OrderedMove>(steps: readonly Step<M>[]): Source<M> {
+function sourceOf<M extends OrderedMove>(steps: readonly QueuedMove<M>[]): SourceQueue<M> {
   return { waiting: steps, seconds: steps.reduce((sum, { move }) => sum + secondsOf(move), 0) };
 }
 

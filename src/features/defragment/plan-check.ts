@@ -1,6 +1,6 @@
 /** Verifies independently of the planner that a plan is legal and that its totals are correct. */
 import type { FleetFile } from '../fleet/fleet-file.ts';
-import { type Outcome, outcomeOf, wrongTotals } from './check-plan-totals.ts';
+import { outcomeOf, type ReplayedTotals, wrongTotals } from './check-plan-totals.ts';
 import type { DefragmentPlan, DefragmentPolicy, PlannedMove } from './defragment-plan.ts';
 import { openReplay, replayWave, type WaveLimits } from './plan-replay.ts';
 
@@ -17,7 +17,7 @@ export interface Violation {
 export interface PlanCheck {
   readonly ok: boolean;
   readonly violations: readonly Violation[];
-  readonly outcome: Outcome;
+  readonly outcome: ReplayedTotals;
 }
 
 /**

@@ -6,7 +6,7 @@
 import { formatCount, formatDuration, formatEstimate, formatList } from '../../common/format.ts';
 import type { FleetFile } from '../fleet/fleet-file.ts';
 import type { DefragmentPlan } from './defragment-plan.ts';
-import type { Limits } from './move-order.ts';
+import type { ConcurrencyLimits } from './move-order.ts';
 import { boundServers, endsOf } from './plan-clock.ts';
 
 /** Maximum number of rows shown; the file and the JSON have all. */
@@ -30,7 +30,11 @@ export interface PlanReport {
 }
 
 /** Does not include the plan's warnings. `limits` determine when each hypervisor is empty. */
-export function describeDefragmentation(fleet: FleetFile, plan: DefragmentPlan, limits: Limits): PlanReport {
+export function describeDefragmentation(
+  fleet: FleetFile,
+  plan: DefragmentPlan,
+  limits: ConcurrencyLimits,
+): PlanReport {
   const { moves, emptied, emptyBefore, emptyAfter, waves, makespanSeconds, makespanBound } = plan;
   const rows = emptyings(fleet, plan, limits);
   return {
@@ -82,7 +86,7 @@ export function headlineOf(
 function emptyings(
   fleet: FleetFile,
   { waves, emptied }: DefragmentPlan,
-  limits: Limits,
+  limits: ConcurrencyLimits,
 ): (string | number)[][] {
   const ramMb = new Map(fleet.servers.map((server) => [server.id, server.ramMb]));
   const together = boundServers(fleet);

@@ -37,9 +37,9 @@ export const USUAL_CLASSES: readonly ClusterRule[] = [
   { class: 'cluster-api', name: '*-control-plane-?????', oneAtATime: '*' },
 ];
 
-type Member = Pick<Server, 'name' | 'projectId' | 'metadata' | 'tags'>;
+type ClusterServer = Pick<Server, 'name' | 'projectId' | 'metadata' | 'tags'>;
 
-export function classOf(server: Member, classes: readonly ClusterRule[]): ClusterRule | undefined {
+export function classOf(server: ClusterServer, classes: readonly ClusterRule[]): ClusterRule | undefined {
   return classes.find(
     ({ name, metadata = {}, project, tag }) =>
       (name === undefined || isLike(server.name, name)) &&
@@ -53,7 +53,7 @@ export function classOf(server: Member, classes: readonly ClusterRule[]): Cluste
 }
 
 /** Name of the server's cluster, the same for every member: `cluster-api k8s-prod of project …`. Undefined if it has none. */
-export function clusterOf(server: Member, classes: readonly ClusterRule[]): string | undefined {
+export function clusterOf(server: ClusterServer, classes: readonly ClusterRule[]): string | undefined {
   const rule = classOf(server, classes);
   if (rule?.oneAtATime === undefined) return undefined;
   if (rule.oneAtATime === true) return `${rule.class} of project ${server.projectId}`;

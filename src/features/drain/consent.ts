@@ -7,14 +7,14 @@ import {
   earliestAfter,
   formatNotice,
   type LastMail,
+  type MaintenanceNotice,
   mailKey,
-  type Notice,
   nextMailAt,
-  type Refusal,
+  type OwnerRefusal,
 } from './owner-notices.ts';
 
 /** Question to the owner of a server: may it be stopped for a reboot and started again? */
-export type Question = {
+export type ConsentRequest = {
   readonly run: string;
   readonly hypervisor: string;
   /** Why the hypervisor needs a reboot. */
@@ -37,7 +37,7 @@ export type Answer =
   | { readonly is: 'no'; readonly by: 'operator'; readonly why: string };
 
 /** A reply that an operator has recorded. */
-interface Noted {
+interface RecordedAnswer {
   readonly answer: 'yes' | 'no';
   readonly by: string;
   readonly why: string;
@@ -49,7 +49,7 @@ interface Noted {
  */
 export function answerOf(
   server: Pick<Server, 'metadata' | 'tags'>,
-  noted: Noted | undefined,
+  noted: RecordedAnswer | undefined,
 ): Answer | undefined {
   const own = ownPreferenceOf(server);
   if (own?.wish === 'stop')
@@ -64,11 +64,11 @@ export function answerOf(
 /** An open question with its current state. */
 export interface OpenQuestion {
   readonly server: Pick<Server, 'id' | 'name' | 'projectId'>;
-  readonly question: Question;
+  readonly question: ConsentRequest;
   /** Undefined if no owner is known. */
   readonly owner: Owner | undefined;
   /** The notice for this question, if its owner was notified. */
-  readonly notice: Notice | undefined;
+  readonly notice: MaintenanceNotice | undefined;
   readonly answer: Answer | undefined;
 }
 
@@ -87,7 +87,7 @@ export interface Asking {
   readonly unowned: readonly OpenQuestion[];
 }
 
-export interface Moment {
+export interface DigestContext {
   readonly now: Date;
   /** The last mail to each address. */
   readonly mails: Readonly<Record<string, LastMail>>;
@@ -100,7 +100,7 @@ export interface Moment {
  * to that owner go with it. Nobody gets two mails within a day. Owners who have already agreed are still notified,
  * because nothing is done without notice. Those who refused are not, and those who answered are not reminded.
  */
-export function askingNow(open: readonly OpenQuestion[], { now, mails, gatherMs }: Moment): Asking {
+export function askingNow(open: readonly OpenQuestion[], { now, mails, gatherMs }: DigestContext): Asking {
   const owned = open.filter((one) => one.owner !== undefined);
   const digests = [...Map.groupBy(owned, ({ owner }) => mailKey(owner!.email))].flatMap(
     ([address, theirs]): Digest[] => {
@@ -138,7 +138,7 @@ const DAY_MS = 86_400_000;
 
 /** Whether a mail about it may be due, regardless of its owner. */
 export function mayBeDue(
-  question: Question,
+  question: ConsentRequest,
   { now, ...known }: Pick<OpenQuestion, 'notice' | 'answer'> & { readonly now: Date },
 ): boolean {
   return isToBeAsked(known) || isToBeReminded({ question, ...known }, now);
@@ -158,7 +158,7 @@ function isToBeReminded(
 }
 
 /** Status of the question for one server. */
-export type Standing =
+export type ConsentStatus =
   | { readonly is: 'agreed'; readonly answer: Answer & { readonly is: 'yes' } }
   /** `fresh`: not stored yet. */
   | { readonly is: 'refused'; readonly why: string; readonly fresh: boolean }
@@ -170,9 +170,9 @@ export function standingOf(
     answer,
     notice,
     refusal,
-  }: { answer: Answer | undefined; notice: Notice | undefined; refusal: Refusal | undefined },
+  }: { answer: Answer | undefined; notice: MaintenanceNotice | undefined; refusal: OwnerRefusal | undefined },
   { now, noticeHours }: { now: Date; noticeHours: number },
-): Standing {
+): ConsentStatus {
   if (answer?.is === 'no' || (refusal !== undefined && answer === undefined))
     return { is: 'refused', why: refusal?.why ?? answer!.why, fresh: refusal === undefined };
   const told = notice === undefined ? 'its owner has not been notified yet' : formatNotice(notice);
@@ -185,8 +185,8 @@ export function standingOf(
 
 /** Short description of the answer, for lists. */
 export function formatAnswer(
-  standing: Standing,
-  { answer, notice }: { readonly answer: Answer | undefined; readonly notice: Notice | undefined },
+  standing: ConsentStatus,
+  { answer, notice }: { readonly answer: Answer | undefined; readonly notice: MaintenanceNotice | undefined },
 ): string {
   if (standing.is === 'refused') return standing.why;
   if (answer !== undefined)

@@ -14,7 +14,7 @@ import { decideDrain, ORPHANED } from './drain-policy.ts';
 /** Evidence is only valid if all of it was read within this time. */
 const ONE_MOMENT_MS = 30_000;
 
-export interface Evidence {
+export interface EmptinessEvidence {
   readonly occupancy: Occupancy;
   readonly host: HostGuests;
   /** Time from the first request to the last answer. */
@@ -28,7 +28,7 @@ export type Emptiness =
   | { readonly empty: false; readonly reasons: readonly string[] };
 
 /** Lists every reason against a reboot. Servers that are not running may stay. */
-export function checkEmpty({ occupancy, host, tookMs, known = [] }: Evidence): Emptiness {
+export function checkEmpty({ occupancy, host, tookMs, known = [] }: EmptinessEvidence): Emptiness {
   const reasons = [
     ...reasonsByHost(host),
     ...reasonsByServers(occupancy),
@@ -46,7 +46,7 @@ export function checkEmpty({ occupancy, host, tookMs, known = [] }: Evidence): E
  * be reverted to it.
  */
 export function whyCannotBeEmptied(
-  { occupancy, host }: Pick<Evidence, 'occupancy' | 'host'>,
+  { occupancy, host }: Pick<EmptinessEvidence, 'occupancy' | 'host'>,
   guests: number,
 ): string | undefined {
   const { migrations } = occupancy;

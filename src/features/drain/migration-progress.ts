@@ -4,7 +4,7 @@ import { formatDuration } from '../../common/format.ts';
 import type { MigrationProgress } from '../fleet/cloud.ts';
 
 /** Progress seen since the migration started to run. Queued and preparing ones are not watched. */
-export interface Watch {
+export interface ProgressHistory {
   /** When watching began, in ms. */
   readonly sinceMs: number;
   /** The smallest remaining amount, and when it was first seen; null until the hypervisor has reported. */
@@ -18,12 +18,16 @@ export interface Patience {
   readonly mostRewrites: number;
 }
 
-export function watchSince(sinceMs: number): Watch {
+export function watchSince(sinceMs: number): ProgressHistory {
   return { sinceMs, low: null, rewrites: 0 };
 }
 
 /** Adds a report. Zeros mean that the hypervisor has not reported yet. */
-export function watched(watch: Watch, seen: MigrationProgress | undefined, atMs: number): Watch {
+export function watched(
+  watch: ProgressHistory,
+  seen: MigrationProgress | undefined,
+  atMs: number,
+): ProgressHistory {
   if (seen === undefined || seen.totalBytes <= 0) return watch;
   const { remainingBytes, processedBytes, totalBytes } = seen;
   const isLower = watch.low === null || remainingBytes < watch.low.bytes;
@@ -36,7 +40,7 @@ export function watched(watch: Watch, seen: MigrationProgress | undefined, atMs:
 
 /** Why it will not complete on its own; undefined while it makes progress, or if that is unknown. */
 export function whyGetsNowhere(
-  { low, rewrites }: Watch,
+  { low, rewrites }: ProgressHistory,
   atMs: number,
   { stalledAfterMs, mostRewrites }: Patience,
 ): string | undefined {

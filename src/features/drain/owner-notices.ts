@@ -5,7 +5,7 @@ import { serverName } from '../../common/names.ts';
 import type { Owner, Server } from '../fleet/cloud.ts';
 
 /** Record that an owner was notified, or that none is known. */
-export type Notice = {
+export type MaintenanceNotice = {
   /** Null if no owner is known. */
   readonly email: string | null;
   readonly by: Owner['by'] | null;
@@ -18,17 +18,17 @@ export type Notice = {
 };
 
 /** An owner's refusal to have a server stopped, as recorded by an operator. */
-export type Refusal = {
+export type OwnerRefusal = {
   /** `kim noted that its owner does not agree to a stop: …` */
   readonly why: string;
   readonly at: string;
 };
 
 /** By server id. */
-export type Refusals = Readonly<Record<string, Refusal>>;
+export type Refusals = Readonly<Record<string, OwnerRefusal>>;
 
 /** By server id. */
-export type Notices = Readonly<Record<string, Notice>>;
+export type MaintenanceNotices = Readonly<Record<string, MaintenanceNotice>>;
 
 /** The last mail to an address, from any campaign. */
 export type LastMail = { readonly at: string; readonly run: string };
@@ -52,32 +52,32 @@ export function nextMailAt(last: LastMail | undefined, now: Date): Date | undefi
 
 /** The notice that still counts. With `run`, only one by that run does, because a question ends with its run. */
 export function standingNotice(
-  notices: Notices,
+  notices: MaintenanceNotices,
   id: string,
   { now, run }: { readonly now: Date; readonly run?: string | undefined },
-): Notice | undefined {
+): MaintenanceNotice | undefined {
   const notice = notices[id];
   if (notice === undefined || (run !== undefined && notice.run !== run)) return undefined;
   return now.getTime() - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
 }
 
 /** The refusal that still counts. The owner is not asked again within 30 days. */
-export function standingRefusal(refusals: Refusals, id: string, now: Date): Refusal | undefined {
+export function standingRefusal(refusals: Refusals, id: string, now: Date): OwnerRefusal | undefined {
   const refusal = refusals[id];
   return refusal !== undefined && askedAgainAt(refusal) > now ? refusal : undefined;
 }
 
-export function askedAgainAt({ at }: Refusal): Date {
+export function askedAgainAt({ at }: OwnerRefusal): Date {
   return new Date(Date.parse(at) + KEPT_MS);
 }
 
 /** End of the notice period. */
-export function earliestAfter({ at }: Pick<Notice, 'at'>, noticeHours: number): Date {
+export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours: number): Date {
   return new Date(Date.parse(at) + noticeHours * HOUR_MS);
 }
 
 /** `alice@alpha.example was notified Tue 24 Nov 2026 23:00 UTC`, or that no owner is known. */
-export function formatNotice({ email, at }: Notice): string {
+export function formatNotice({ email, at }: MaintenanceNotice): string {
   return email === null
     ? 'no known owner to notify'
     : `${email} was notified ${formatInstant(new Date(at), 'UTC')}`;
@@ -95,7 +95,7 @@ export interface TooEarly {
  */
 export function whyTooEarly(
   servers: readonly Server[],
-  { notices, noticeHours, now }: { notices: Notices; noticeHours: number; now: Date },
+  { notices, noticeHours, now }: { notices: MaintenanceNotices; noticeHours: number; now: Date },
 ): TooEarly | undefined {
   if (noticeHours === 0) return undefined;
   const early = servers.flatMap((server) => {

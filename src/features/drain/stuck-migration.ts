@@ -1,6 +1,6 @@
 /** Policy for stuck live migrations: wait, retry on another target, force completion, or give up. */
 import { formatDuration } from '../../common/format.ts';
-import { type Patience, type Watch, whyGetsNowhere } from './migration-progress.ts';
+import { type Patience, type ProgressHistory, whyGetsNowhere } from './migration-progress.ts';
 
 /** Phase of a migration, and since when. */
 export interface MigrationState {
@@ -9,11 +9,11 @@ export interface MigrationState {
   readonly sinceMs: number;
   /** Queued and preparing count as `waits`. */
   readonly phase: 'waits' | 'runs' | 'forced';
-  readonly watch: Watch;
+  readonly watch: ProgressHistory;
   readonly withinMs: number;
 }
 
-export type NextAction = 'wait' | 'another target' | 'force-complete' | 'give up';
+export type StuckMigrationAction = 'wait' | 'another target' | 'force-complete' | 'give up';
 
 /** Why to stop waiting for it; undefined while it may continue. After it was forced, only the time limit applies. */
 export function whyStuck(state: MigrationState, patience: Patience): string | undefined {
@@ -33,7 +33,7 @@ export function nextAction(at: {
   /** Another target is available. */
   readonly elsewhere: boolean;
   readonly mayForce: boolean;
-}): Exclude<NextAction, 'wait'> {
+}): Exclude<StuckMigrationAction, 'wait'> {
   if (at.phase !== 'runs') return 'give up';
   if (at.tries === 1 && at.elsewhere) return 'another target';
   return at.mayForce ? 'force-complete' : 'give up';

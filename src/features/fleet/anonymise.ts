@@ -5,7 +5,7 @@ import type { FleetFile, FleetHypervisor, FleetServer } from './fleet-file.ts';
 /** Maps a site's name to its replacement, consistently. */
 type Rename = (name: string) => string;
 
-interface Names {
+interface Renamers {
   readonly hypervisor: Rename;
   readonly server: Rename;
   readonly group: Rename;
@@ -72,7 +72,7 @@ export function anonymise(fleet: FleetFile): FleetFile {
   };
 }
 
-function namesFor({ hypervisors, servers, groups, isolatedAggregates, extraResources }: FleetFile): Names {
+function namesFor({ hypervisors, servers, groups, isolatedAggregates, extraResources }: FleetFile): Renamers {
   const own = (labels: readonly string[], standard: RegExp) =>
     labels.filter((label) => !standard.test(label));
   const traits = [
@@ -135,7 +135,7 @@ function keeping(standard: RegExp, rename: Rename): Rename {
   return (name) => (standard.test(name) ? name : rename(name));
 }
 
-function renamedHypervisor(one: FleetHypervisor, names: Names): FleetHypervisor {
+function renamedHypervisor(one: FleetHypervisor, names: Renamers): FleetHypervisor {
   const { az, rack, cell, disabledReason, kernel } = one;
   return {
     ...one,
@@ -156,7 +156,7 @@ function withoutVersions({ running, next }: { running: string; next: string }) {
   return { running: 'kernel-1', next: running === next ? 'kernel-1' : 'kernel-2' };
 }
 
-function renamedServer(one: FleetServer, names: Names): FleetServer {
+function renamedServer(one: FleetServer, names: Renamers): FleetServer {
   const { pinned, az, aggregate, project } = one;
   return {
     ...one,

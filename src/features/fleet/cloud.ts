@@ -203,7 +203,7 @@ export type Owner = {
 };
 
 /** The fields of a server that determine its owner. */
-export type Owned = Pick<Server, 'id' | 'projectId' | 'userId' | 'metadata'>;
+export type OwnershipKeys = Pick<Server, 'id' | 'projectId' | 'userId' | 'metadata'>;
 
 /**
  * The cloud as jobs see it. Implemented by the OpenStack client and by the simulator.
@@ -244,7 +244,7 @@ export interface Cloud {
    * Owners of these servers, by server id. Servers without a known owner are left out. Users and projects that are
    * disabled or invisible in Keystone do not count.
    */
-  owners(servers: readonly Owned[]): Promise<Readonly<Record<string, Owner>>>;
+  owners(servers: readonly OwnershipKeys[]): Promise<Readonly<Record<string, Owner>>>;
   /** Contacts of these projects, by project id. Projects without one are left out. */
   projectContacts(projectIds: readonly string[]): Promise<Readonly<Record<string, Owner>>>;
   /** Names of these projects, by project id. Projects invisible in Keystone are left out. */
@@ -280,11 +280,11 @@ export interface Cloud {
   /** Everything that is still on the hypervisor. */
   occupancy(hypervisor: string): Promise<Occupancy>;
   /** Current faults. Retryable error while a cell does not respond, because its servers are invisible. */
-  health(): Promise<Health>;
+  health(): Promise<CloudHealth>;
 }
 
 /** Health as reported by Nova and Neutron. Uses only calls that are cheap on large clouds. */
-export interface Health {
+export interface CloudHealth {
   /** Servers in ERROR on a hypervisor. Those that were never scheduled concern only their owners. */
   readonly errors: readonly Pick<Server, 'id' | 'name' | 'hypervisor'>[];
   /**

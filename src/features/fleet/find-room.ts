@@ -24,7 +24,7 @@ const TRIES = 2000;
 const NONE: ReadonlySet<string> = new Set();
 
 /** A guest with the zone that it must stay in, if any, and its hard server groups. */
-interface Candidate {
+interface ServerToPlace {
   readonly server: Server;
   readonly zone: string | undefined;
   /** Hypervisors that only guests that are migrated cold can reach. Empty if it is such a guest. */
@@ -100,7 +100,7 @@ function whyNotThere(
   return `but Nova keeps ${names} in zone ${bound[0]?.zone}`;
 }
 
-function search(fleet: Fleet, from: Hypervisor, guests: readonly Candidate[]): Room {
+function search(fleet: Fleet, from: Hypervisor, guests: readonly ServerToPlace[]): Room {
   const targets = fleet.hypervisors.filter(
     (hv) => hv.name !== from.name && hv.up && hv.disabled === undefined && isOpenTo(guests, hv),
   );
@@ -116,7 +116,7 @@ function search(fleet: Fleet, from: Hypervisor, guests: readonly Candidate[]): R
   return { found: false, why: whyNotTogether(candidates, free) };
 }
 
-function isOpenTo(guests: readonly Candidate[], { zone }: Hypervisor): boolean {
+function isOpenTo(guests: readonly ServerToPlace[], { zone }: Hypervisor): boolean {
   return guests.some((guest) => isWithin(guest, zone));
 }
 
@@ -128,7 +128,7 @@ interface Search {
   triesLeft: number;
 }
 
-function placeAll(guests: readonly Candidate[], search: Search): boolean {
+function placeAll(guests: readonly ServerToPlace[], search: Search): boolean {
   const [guest, ...rest] = guests;
   if (guest === undefined) return true;
   for (const target of legalPlaces(guest, search)) {
@@ -146,21 +146,21 @@ function placeAll(guests: readonly Candidate[], search: Search): boolean {
 }
 
 /** Fullest first, to keep large gaps for large guests. */
-function legalPlaces(guest: Candidate, { free, zones, from }: Search): string[] {
+function legalPlaces(guest: ServerToPlace, { free, zones, from }: Search): string[] {
   return [...free]
     .filter(([name, left]) => isLegal(guest, name, { left, zone: zones.get(name), from }))
     .toSorted(([a, x], [b, y]) => x.ramMb - y.ramMb || x.vcpus - y.vcpus || (a < b ? -1 : 1))
     .map(([name]) => name);
 }
 
-function hasPlace(guest: Candidate, { free, zones, from }: Search): boolean {
+function hasPlace(guest: ServerToPlace, { free, zones, from }: Search): boolean {
   for (const [name, left] of free)
     if (isLegal(guest, name, { left, zone: zones.get(name), from })) return true;
   return false;
 }
 
 function isLegal(
-  guest: Candidate,
+  guest: ServerToPlace,
   target: string,
   { left, zone, from }: { left: Resources; zone: string | undefined; from: string },
 ): boolean {
@@ -172,7 +172,7 @@ function isLegal(
   );
 }
 
-function isWithin(guest: Candidate, zone: string | undefined): boolean {
+function isWithin(guest: ServerToPlace, zone: string | undefined): boolean {
   return guest.zone === undefined || guest.zone === zone;
 }
 
@@ -195,7 +195,7 @@ export function tiedByAffinity({ groups }: Pick<Fleet, 'groups'>): Record<string
   );
 }
 
-function withGroups(fleet: Fleet, guests: readonly Omit<Candidate, 'groups'>[]): Candidate[] {
+function withGroups(fleet: Fleet, guests: readonly Omit<ServerToPlace, 'groups'>[]): ServerToPlace[] {
   const hard = fleet.groups.filter(
     (group) => group.policy === 'affinity' || group.policy === 'anti-affinity',
   );
@@ -224,7 +224,7 @@ function countBy(names: readonly (string | undefined)[]): Map<string, number> {
   return counts;
 }
 
-function hardestFirst(a: Candidate, b: Candidate): number {
+function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
   return (
     b.groups.length - a.groups.length ||
     b.barred.size - a.barred.size ||
@@ -235,7 +235,7 @@ function hardestFirst(a: Candidate, b: Candidate): number {
   );
 }
 
-function whyNowhere(guest: Candidate, { free, zones, from }: Search): string {
+function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string {
   const { name, size } = guest.server;
   const targets = [...free.keys()].filter(
     (target) => isWithin(guest, zones.get(target)) && !guest.barred.has(target),
@@ -256,7 +256,7 @@ function whyNowhere(guest: Candidate, { free, zones, from }: Search): string {
   return `no room: ${where} has ${amounts(size)} free for ${name}`;
 }
 
-function whyNotTogether(guests: readonly Candidate[], free: ReadonlyMap<string, Resources>): string {
+function whyNotTogether(guests: readonly ServerToPlace[], free: ReadonlyMap<string, Resources>): string {
   const needed = guests.map(({ server }) => server.size).reduce(plus, NOTHING);
   const missing = minus(needed, [...free.values()].reduce(plus, NOTHING));
   const short = amounts(missing);

@@ -2,13 +2,13 @@
 import { formatCount } from '../../common/format.ts';
 import { type Fault, quoteValue } from '../../common/validation-messages.ts';
 
-type Row = Readonly<Record<string, unknown>>;
-type Report = (path: readonly PropertyKey[], message: string) => void;
+type RawRecord = Readonly<Record<string, unknown>>;
+type ReportIssue = (path: readonly PropertyKey[], message: string) => void;
 
 /** Unknown and duplicate names, and lists of different lengths. */
 export function referenceFaults(data: unknown): Fault[] {
   const faults: Fault[] = [];
-  const report: Report = (path, message) => void faults.push({ path, message });
+  const report: ReportIssue = (path, message) => void faults.push({ path, message });
   const [hypervisors, servers, groups] = [
     rowsOf(data, 'hypervisors'),
     rowsOf(data, 'servers'),
@@ -37,9 +37,9 @@ export function referenceFaults(data: unknown): Fault[] {
 
 /** Positions by name. Reports duplicates. */
 function index(
-  rows: readonly Row[],
+  rows: readonly RawRecord[],
   { list, key }: { list: string; key: string },
-  report: Report,
+  report: ReportIssue,
 ): Map<string, number> {
   const places = new Map<string, number>();
   for (const [i, row] of rows.entries()) {
@@ -52,7 +52,7 @@ function index(
   return places;
 }
 
-function checkExtra(row: Row, wanted: number, report: (message: string) => void): void {
+function checkExtra(row: RawRecord, wanted: number, report: (message: string) => void): void {
   const given = listIn(row, 'extra');
   if (given !== undefined && given.length !== wanted)
     report(
@@ -61,7 +61,11 @@ function checkExtra(row: Row, wanted: number, report: (message: string) => void)
 }
 
 /** Missing cells are allowed, impossible ones are not. */
-function checkCells(row: Row, hypervisor: Row | undefined, report: (message: string) => void): void {
+function checkCells(
+  row: RawRecord,
+  hypervisor: RawRecord | undefined,
+  report: (message: string) => void,
+): void {
   const cells = listIn(row, 'cells');
   if (cells === undefined) return;
   if (typeof row.numa !== 'number') return report('requires `numa`');
@@ -78,7 +82,7 @@ function checkCells(row: Row, hypervisor: Row | undefined, report: (message: str
 }
 
 function checkMembers(
-  row: Row,
+  row: RawRecord,
   servers: ReadonlyMap<string, number>,
   report: (at: number, message: string) => void,
 ): void {
@@ -91,15 +95,15 @@ function checkMembers(
   }
 }
 
-function rowsOf(data: unknown, list: string): Row[] {
+function rowsOf(data: unknown, list: string): RawRecord[] {
   return (listIn(rowOf(data), list) ?? []).map(rowOf);
 }
 
-function rowOf(value: unknown): Row {
-  return typeof value === 'object' && value !== null ? (value as Row) : {};
+function rowOf(value: unknown): RawRecord {
+  return typeof value === 'object' && value !== null ? (value as RawRecord) : {};
 }
 
-function listIn(row: Row, key: string): readonly unknown[] | undefined {
+function listIn(row: RawRecord, key: string): readonly unknown[] | undefined {
   const value = row[key];
   return Array.isArray(value) ? value : undefined;
 }

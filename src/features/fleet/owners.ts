@@ -1,5 +1,5 @@
 /** Finds the owner to notify in the records of a server, a user or a project. */
-import type { Owned, Owner } from './cloud.ts';
+import type { Owner, OwnershipKeys } from './cloud.ts';
 
 /** Metadata key of a server for a different address to notify. */
 export const OWNER_KEY = 'nightshift:owner';
@@ -27,7 +27,7 @@ export interface KnownProject {
 }
 
 /** The address in the server's metadata. It takes precedence over the user. */
-export function ownerByMetadata({ metadata }: Owned): Owner | undefined {
+export function ownerByMetadata({ metadata }: OwnershipKeys): Owner | undefined {
   const named = metadata[OWNER_KEY]?.trim();
   return isAddress(named) ? { email: named, by: 'metadata' } : undefined;
 }

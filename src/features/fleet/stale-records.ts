@@ -8,7 +8,7 @@ import { isFinal } from './is-final.ts';
 import { classifyOrphan } from './orphaned-allocations.ts';
 
 /** A stale record, with the reason and the command that removes it. */
-export type Row = { readonly key: string; readonly why: string };
+export type StaleRecord = { readonly key: string; readonly why: string };
 
 /** Keys of the stale records found when the hypervisor was first checked. */
 export type KnownRows = readonly string[];
@@ -16,8 +16,8 @@ export type KnownRows = readonly string[];
 export type StaleRecords = {
   readonly known: KnownRows;
   /** Known records that still exist, and new ones. */
-  readonly old: readonly Row[];
-  readonly fresh: readonly Row[];
+  readonly old: readonly StaleRecord[];
+  readonly fresh: readonly StaleRecord[];
 };
 
 /** A live migration whose record has not changed for this long is abandoned. */
@@ -27,7 +27,10 @@ const ABANDONED_MS = 24 * 3_600_000;
  * All stale records of a hypervisor. `servers` are the servers behind its allocations and migrations that are not on
  * it, read just before `occupancy`. Empty while Nova cannot see some servers, because their records look the same.
  */
-export function staleRecordsOf(occupancy: Occupancy, servers: ReadonlyMap<string, Server>): readonly Row[] {
+export function staleRecordsOf(
+  occupancy: Occupancy,
+  servers: ReadonlyMap<string, Server>,
+): readonly StaleRecord[] {
   if (occupancy.servers.some(({ status }) => status === 'UNKNOWN')) return [];
   return [
     ...occupancy.allocations.flatMap(({ consumer, resources }) => {
@@ -57,7 +60,7 @@ export function consumersToCheck({ servers, allocations, migrations }: Occupancy
 }
 
 /** Splits the records found into old and new. At the first check (`known` undefined) all are old. */
-export function compareRecords(found: readonly Row[], known: KnownRows | undefined): StaleRecords {
+export function compareRecords(found: readonly StaleRecord[], known: KnownRows | undefined): StaleRecords {
   const before = new Set(known ?? found.map(({ key }) => key));
   const old = found.filter(({ key }) => before.has(key));
   return { known: old.map(({ key }) => key), old, fresh: found.filter(({ key }) => !before.has(key)) };

@@ -57,7 +57,7 @@ export function parseDevices(text: string, exit: string | undefined): HostDevice
 }
 
 /** One check for each kind of device that existed before. New devices are not a fault. */
-export function judgeDevices(before: HostDevices, after: HostDevices): readonly Check[] {
+export function checkDevices(before: HostDevices, after: HostDevices): readonly Check[] {
   return [
     check('PCI devices', Object.keys(before.pci).length, pciFaults(before.pci, after.pci)),
     check(

@@ -3,7 +3,7 @@
 import { formatCount, formatList } from '../../common/format.ts';
 import type { CommandResult } from '../fleet/cloud.ts';
 import { parseLines } from './host-boot.ts';
-import { DEVICES_PROBE, type HostDevices, judgeDevices, parseDevices } from './host-devices.ts';
+import { checkDevices, DEVICES_PROBE, type HostDevices, parseDevices } from './host-devices.ts';
 import type { Check } from './post-reboot-checks.ts';
 
 export type HostState = {
@@ -70,19 +70,19 @@ function isSynchronised(said: ReadonlyMap<string, string>): boolean | null {
 }
 
 /** One check for everything that was known before the reboot. */
-export function judgeState(
+export function checkState(
   before: HostState,
   after: HostState | { readonly unknown: string },
 ): readonly Check[] {
   if ('unknown' in after) return [{ name: 'state', ok: false, saw: after.unknown }];
   return [
-    ...judgeDevices(before.devices, after.devices),
-    ...judgeUnits(before, after),
-    ...judgeClock(before, after),
+    ...checkDevices(before.devices, after.devices),
+    ...checkUnits(before, after),
+    ...checkClock(before, after),
   ];
 }
 
-function judgeUnits(before: HostState, after: HostState): Check[] {
+function checkUnits(before: HostState, after: HostState): Check[] {
   const name = 'failed units';
   if (before.failedUnits === null) return [];
   if (after.failedUnits === null) return [{ name, ok: false, saw: 'its failed units cannot be listed' }];
@@ -95,7 +95,7 @@ function judgeUnits(before: HostState, after: HostState): Check[] {
   return [{ name, ok: true, saw: old === 0 ? 'none' : `none that had not failed before (${old})` }];
 }
 
-function judgeClock(before: HostState, after: HostState): Check[] {
+function checkClock(before: HostState, after: HostState): Check[] {
   if (before.synchronised !== true) return [];
   const ok = after.synchronised === true;
   return [{ name: 'clock', ok, saw: ok ? 'synchronised' : 'its clock is not synchronised, it was before' }];

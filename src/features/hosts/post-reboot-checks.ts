@@ -5,7 +5,7 @@ import type { ComputeService, NetworkAgent } from '../fleet/cloud.ts';
 import type { HostBoot } from './host-boot.ts';
 
 /** State recorded before the reboot, to compare with. */
-export interface Expected {
+export interface ExpectedAfterBoot {
   /** Id of the old boot, which must have ended. */
   readonly bootId: string;
   /** The kernel that must be running. */
@@ -18,7 +18,7 @@ export interface Expected {
 }
 
 /** One observation of the hypervisor, with the heartbeats collected by earlier ones. */
-export interface Look {
+export interface BootObservation {
   /** `away` gives the reason why it does not answer. */
   readonly boot: HostBoot | { readonly away: string };
   readonly service: ComputeService | { readonly away: string };
@@ -43,12 +43,12 @@ const HEARTBEATS = 2;
  * read in the new boot: Nova reports a dead service as up for a while, and its last heartbeat before the reboot may
  * be newer than any that was read.
  */
-export function evaluateChecks(expected: Expected, look: Look): readonly Check[] {
+export function evaluateChecks(expected: ExpectedAfterBoot, look: BootObservation): readonly Check[] {
   const { boot, service, heard } = look;
   return [
-    ...judgeBoot(expected, boot),
-    ...judgeService(expected, service, heard),
-    ...judgeAgents(expected, look),
+    ...checkBoot(expected, boot),
+    ...checkService(expected, service, heard),
+    ...checkAgents(expected, look),
   ];
 }
 
@@ -60,20 +60,23 @@ export function rememberHeard(heard: readonly string[], heardAt: string): readon
 
 /** The same for each agent. */
 export function rememberAgents(
-  heard: Look['agentsHeard'],
+  heard: BootObservation['agentsHeard'],
   agents: readonly NetworkAgent[],
-): Look['agentsHeard'] {
+): BootObservation['agentsHeard'] {
   const now = agents.map(({ binary, heardAt }) => [binary, rememberHeard(heard[binary] ?? [], heardAt)]);
   return { ...heard, ...Object.fromEntries(now) };
 }
 
 /** Why waiting cannot help: it has rebooted, but into another kernel. Undefined otherwise. */
-export function whyWontRecover({ bootId, next }: Expected, { boot }: Look): string | undefined {
+export function whyWontRecover(
+  { bootId, next }: ExpectedAfterBoot,
+  { boot }: BootObservation,
+): string | undefined {
   if ('away' in boot || boot.bootId === bootId || boot.running === next) return undefined;
   return wrongKernel(boot.running, next);
 }
 
-function judgeBoot({ bootId, next }: Expected, boot: Look['boot']): Check[] {
+function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['boot']): Check[] {
   if ('away' in boot) {
     const saw = `it does not answer: ${boot.away}`;
     return ['answers', 'new boot', 'kernel'].map((name) => ({ name, ok: false, saw }));
@@ -91,9 +94,9 @@ function judgeBoot({ bootId, next }: Expected, boot: Look['boot']): Check[] {
   ];
 }
 
-function judgeService(
-  { serviceId, hypervisorId }: Expected,
-  service: Look['service'],
+function checkService(
+  { serviceId, hypervisorId }: ExpectedAfterBoot,
+  service: BootObservation['service'],
   heard: readonly string[],
 ): Check[] {
   if ('away' in service) {
@@ -135,7 +138,10 @@ function judgeService(
 }
 
 /** One heartbeat is enough here: edits of an agent's record are not dated like one. */
-function judgeAgents({ agents: expected = [] }: Expected, { agents, agentsHeard }: Look): Check[] {
+function checkAgents(
+  { agents: expected = [] }: ExpectedAfterBoot,
+  { agents, agentsHeard }: BootObservation,
+): Check[] {
   const name = 'network agents';
   if (expected.length === 0) return [];
   if ('away' in agents)

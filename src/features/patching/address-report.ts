@@ -8,7 +8,7 @@ import {
   addressKey,
   type DeliveryProblem,
   markAfter,
-  type Refusal,
+  type RefusedAddress,
   stateFor,
 } from './undeliverable-addresses.ts';
 
@@ -33,7 +33,7 @@ const STATES = {
 const SHOWN = 50;
 
 /** Address problems that refusals by the mail relay show. */
-export function problemsFromRefusals(refusals: Iterable<Refusal>): readonly AddressProblem[] {
+export function problemsFromRefusals(refusals: Iterable<RefusedAddress>): readonly AddressProblem[] {
   return [...refusals].flatMap(({ address, reply, at, mail }): AddressProblem[] => {
     const state = stateFor(classifyStatus(reply));
     return state === undefined ? [] : [{ address, state, at, why: reply, source: 'refusal', mail }];

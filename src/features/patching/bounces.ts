@@ -1,7 +1,7 @@
 /** Parser for the mails in a bounce mailbox: delivery reports (RFC 3464) and complaints (RFC 5965). */
 import {
-  type Fields,
   fieldBlocks,
+  type HeaderFields,
   type MimePart,
   mimeTree,
   parameter,
@@ -111,7 +111,7 @@ function readComplaint(
  * The recipient encoded in our envelope sender, read from what the mail server recorded as the delivery address, else
  * from `To`.
  */
-function readerOf(fields: Fields, { address }: BounceMailbox): string | undefined {
+function readerOf(fields: HeaderFields, { address }: BounceMailbox): string | undefined {
   const given = ['delivered-to', 'x-original-to', 'envelope-to', 'to'].flatMap(
     (name) => fields.get(name) ?? [],
   );
@@ -134,7 +134,7 @@ function originalId(parts: readonly MimePart[], { host }: BounceMailbox): string
 }
 
 /** The original recipient that the report names, else the final one. */
-function recipientOf(block: Fields): string | undefined {
+function recipientOf(block: HeaderFields): string | undefined {
   return addressIn(first(block, 'original-recipient')) ?? addressIn(first(block, 'final-recipient'));
 }
 
@@ -156,10 +156,10 @@ function dateOf({ fields }: MimePart, receivedAt: Date): string {
   return new Date(Math.min(receivedAt.getTime(), sentAt || Number.POSITIVE_INFINITY)).toISOString();
 }
 
-function first(fields: Fields | undefined, name: string): string {
+function first(fields: HeaderFields | undefined, name: string): string {
   return (fields?.get(name)?.[0] ?? '').slice(0, MAX_FIELD_LENGTH).replaceAll(/[ \t]+/g, ' ');
 }
 
-function is(fields: Fields, name: string, value: string): boolean {
+function is(fields: HeaderFields, name: string, value: string): boolean {
   return first(fields, name).toLowerCase() === value;
 }

@@ -6,15 +6,15 @@ import { OWNER_KEY } from '../fleet/owners.ts';
 import type { ExemptionEnd } from './exemptions.ts';
 import type { AmbiguousHost, Counts } from './finding-history.ts';
 import { NOTICE_KINDS } from './notice-log.ts';
-import type { Decision, Escalated, Hold, Notices } from './notice-types.ts';
-import type { State } from './policy.ts';
+import type { Escalated, Hold, NoticeDecision, PatchNotices } from './notice-types.ts';
+import type { ComplianceState } from './policy.ts';
 
 /** What is stored of a report, so that the next one can name the changes. */
 export type ComplianceTrend = {
   /** ISO 8601 in UTC. */
   readonly at: string;
   readonly servers: number;
-  readonly states: Readonly<Record<State, number>>;
+  readonly states: Readonly<Record<ComplianceState, number>>;
   readonly open: number;
   readonly overdue: number;
   readonly exempt: number;
@@ -41,7 +41,7 @@ export interface ComplianceDay {
   readonly counts: Counts;
   /** The trend of the last report; absent for the first. */
   readonly before?: ComplianceTrend;
-  readonly notices: Pick<Notices, 'owners' | 'contacts' | 'operators'>;
+  readonly notices: Pick<PatchNotices, 'owners' | 'contacts' | 'operators'>;
   /** Hosts that match several servers, and names of those that match none. */
   readonly ambiguous: readonly AmbiguousHost[];
   readonly nobody: readonly string[];
@@ -57,7 +57,7 @@ export interface ComplianceDay {
 const MAX_LINES = 12;
 const MAX_REASON_LENGTH = 200;
 
-const STATE_LABELS: readonly (readonly [State, string])[] = [
+const STATE_LABELS: readonly (readonly [ComplianceState, string])[] = [
   ['compliant', 'compliant'],
   ['vulnerable', 'vulnerable'],
   ['outdated', 'with updates to install'],
@@ -216,7 +216,7 @@ function formatChange(
   return parts.length === 0 ? 'nothing changed' : parts.join(', ');
 }
 
-function formatSent(decisions: readonly Decision[]): string {
+function formatSent(decisions: readonly NoticeDecision[]): string {
   const sent = sentIn(decisions);
   const kinds = NOTICE_KINDS.flatMap((kind) => {
     const count = sent.filter((each) => each.kind === kind).length;
@@ -225,7 +225,7 @@ function formatSent(decisions: readonly Decision[]): string {
   return sent.length === 0 ? 'nobody' : `${formatCount(sent.length, 'notice')}: ${kinds.join(', ')}`;
 }
 
-function formatHeld(owners: readonly Decision[]): string[] {
+function formatHeld(owners: readonly NoticeDecision[]): string[] {
   const held = Map.groupBy(
     owners.flatMap((one) => ('hold' in one && one.hold !== 'nothing' ? [one.hold] : [])),
     (hold) => hold,
@@ -236,7 +236,7 @@ function formatHeld(owners: readonly Decision[]): string[] {
   return [`not told  ${formatCount(count, 'owner')}: ${parts.join(', ')}`];
 }
 
-function sentIn(decisions: readonly Decision[]) {
+function sentIn(decisions: readonly NoticeDecision[]) {
   return decisions.flatMap((one) => ('send' in one ? [one.send] : []));
 }
 

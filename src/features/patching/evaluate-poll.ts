@@ -18,7 +18,7 @@ import { createPollContext, type MatchedFinding, type PollContext } from './find
 import type { Poll, ReportedHost } from './patch-feed.ts';
 import { workingTimeOf } from './policy.ts';
 import { type CompiledRule, compileRules } from './policy-rules.ts';
-import { type Evidence, evidenceOf, type FeedTraits, feedTraitsOf, silenceOf } from './read-poll.ts';
+import { evidenceOf, type FeedTraits, feedTraitsOf, type PatchEvidence, silenceOf } from './read-poll.ts';
 import { cachedEvaluation, stateOf, tally } from './server-status.ts';
 import { isSuspicious, shrinkageOf } from './shrunken-feed.ts';
 import { nextHistory } from './update-history.ts';
@@ -46,9 +46,9 @@ export function* evaluatePollCooperatively(
   for (const [n, server] of look.servers.entries()) {
     if (n % BATCH_SIZE === 0) yield;
     const before = previous.get(server.id);
-    const { row, judged } = evaluateServer(server, before, context);
+    const { row, evaluated } = evaluateServer(server, before, context);
     if (row !== before) next.set(server.id, row ?? null);
-    servers.set(server.id, judged);
+    servers.set(server.id, evaluated);
   }
   for (const id of previous.keys()) if (!servers.has(id)) next.set(id, null);
   const hosts = { matched, ambiguous: ambiguous.length, nobody: nobody.length };
@@ -68,7 +68,7 @@ interface EvaluationContext extends MatchedHosts {
   readonly turn: PollContext;
   readonly terms: readonly CompiledRule[];
   readonly habits: FeedTraits;
-  readonly judged: ReturnType<typeof cachedEvaluation>;
+  readonly evaluated: ReturnType<typeof cachedEvaluation>;
   readonly grantsOf: ReturnType<typeof grantsBy>;
 }
 
@@ -87,7 +87,7 @@ function contextOf(previous: Histories, input: EvaluationInput): EvaluationConte
     doubted,
     turn: createPollContext(look, time),
     terms,
-    judged: cachedEvaluation(terms),
+    evaluated: cachedEvaluation(terms),
     habits: feedTraitsOf(poll),
     grantsOf: grantsBy([...policy.exemptions, ...exemptions], { now, zone: time.zone }),
     ...placed,
@@ -108,8 +108,8 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   const { look, hosts, habits, turn } = context;
   const leftAlone = whyNotEvaluated(server, context);
   if (leftAlone !== undefined) {
-    const judged: EvaluatedServer = { id: server.id, state: 'unknown', leftAlone, findings: [] };
-    return { row: before, judged };
+    const evaluated: EvaluatedServer = { id: server.id, state: 'unknown', leftAlone, findings: [] };
+    return { row: before, evaluated };
   }
   const own = hosts.get(server.id) ?? [];
   const doubt = whyDoubted(server, own, context);
@@ -120,23 +120,23 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
 
   const grantOf = context.grantsOf(server);
   const findings = (row?.cases ?? []).map((known) =>
-    context.judged(known, { shown: shown.get(known.id), grantOf }),
+    context.evaluated(known, { shown: shown.get(known.id), grantOf }),
   );
   const unknown = doubt ?? whyUnknown(evidence, findings.length > 0, look.poll);
   const state = stateOf(findings, unknown);
-  const judged: EvaluatedServer = {
+  const evaluated: EvaluatedServer = {
     id: server.id,
     state,
     ...(evidence.host && { report: reportOf(evidence.host) }),
     ...(state === 'unknown' && unknown !== undefined && { unknown }),
     findings,
   };
-  return { row, judged };
+  return { row, evaluated };
 }
 
 function shownBy(
   { status }: Server,
-  evidence: Evidence,
+  evidence: PatchEvidence,
   { terms, look }: EvaluationContext,
 ): ReadonlyMap<string, MatchedFinding> {
   const shown = new Map<string, MatchedFinding>();
@@ -178,7 +178,7 @@ function whyDoubted(
 }
 
 /** Why the state of a server is unknown, if it is. `known`: it has stored findings. */
-function whyUnknown({ host, heard }: Evidence, known: boolean, poll: Poll): string | undefined {
+function whyUnknown({ host, heard }: PatchEvidence, known: boolean, poll: Poll): string | undefined {
   if (heard === 'yes') return undefined;
   if (heard === 'no')
     return host === undefined ? `${poll.feed} does not list it` : `${poll.feed} lists it without a report`;

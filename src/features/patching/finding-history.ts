@@ -4,7 +4,7 @@ import { interner } from '../../common/intern.ts';
 import type { Server } from '../fleet/cloud.ts';
 import type { Exemption } from './exemptions.ts';
 import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
-import type { FindingKind, Policy, Rule, State } from './policy.ts';
+import type { ComplianceState, FindingKind, Policy, Rule } from './policy.ts';
 
 /** One finding on one server. Kept from when it is first seen until it can no longer reopen with its old due date. */
 export type TrackedFinding = {
@@ -111,7 +111,7 @@ export interface EvaluatedFinding {
 
 export interface EvaluatedServer {
   readonly id: string;
-  readonly state: State;
+  readonly state: ComplianceState;
   /** What this poll says about the server, apart from findings; absent if it is not listed. */
   readonly report?: Pick<ReportedHost, 'hostname' | 'os' | 'lastReport'>;
   /** Why the server is not evaluated for now. */
@@ -145,7 +145,7 @@ export interface AmbiguousHost {
 export interface Counts {
   readonly servers: number;
   /** Adds up to `servers`. */
-  readonly states: Readonly<Record<State, number>>;
+  readonly states: Readonly<Record<ComplianceState, number>>;
   /** Number of servers that are not evaluated. */
   readonly leftAlone: number;
   readonly open: number;

@@ -1,9 +1,9 @@
 /** Sentences about a finding and about the patch state of a server. */
 import { formatCount, formatDay, formatInstant } from '../../common/format.ts';
 import type { EvaluatedFinding, EvaluatedServer } from './finding-history.ts';
-import type { State } from './policy.ts';
+import type { ComplianceState } from './policy.ts';
 
-const STATE_LABELS: Readonly<Record<State, string>> = {
+const STATE_LABELS: Readonly<Record<ComplianceState, string>> = {
   'not-reporting': 'does not report',
   vulnerable: 'is vulnerable',
   outdated: 'has security updates to install',

@@ -3,7 +3,7 @@
 import { formatCount } from '../../common/format.ts';
 import { DAY_MS } from '../../common/local-time.ts';
 import type { Breaker } from '../reboot/breakers.ts';
-import type { DeliveryProblem, Refusal } from './undeliverable-addresses.ts';
+import type { DeliveryProblem, RefusedAddress } from './undeliverable-addresses.ts';
 
 /** The breaker of mails to owners about their patches. */
 export const PATCH_NOTICES_BREAKER = 'patch-notices';
@@ -24,7 +24,7 @@ export interface MailBreakerRule {
 export interface MailsSeen {
   readonly marks: Iterable<DeliveryProblem>;
   /** Refusals by the relay that are not in `marks` yet. */
-  readonly refusals: Iterable<Refusal>;
+  readonly refusals: Iterable<RefusedAddress>;
   /** Day, `20261127` → number of mails sent. */
   readonly mailed: ReadonlyMap<string, number>;
   /** The stored breaker. */

@@ -2,7 +2,7 @@
 import { mailKey } from '../drain/owner-notices.ts';
 import type { EvaluatedFinding } from './finding-history.ts';
 import { type NoticeRow, ownerRow } from './notice-log.ts';
-import type { Decision, NoticeRound, Owned } from './notice-types.ts';
+import type { NoticeDecision, NoticeRound, ServerWithOwner } from './notice-types.ts';
 import { decideNotices } from './notices.ts';
 import type { OwnedServer, OwnerStatus } from './owner-status.ts';
 import type { PatchNoticeData } from './patch-notice-data.ts';
@@ -58,7 +58,7 @@ export function nextNotice(
   return { none: why };
 }
 
-function afterHold(decision: Decision): Date | undefined {
+function afterHold(decision: NoticeDecision): Date | undefined {
   if ('until' in decision && decision.until !== undefined) return decision.until;
   return decision.next === undefined ? undefined : new Date(decision.next.at);
 }
@@ -71,9 +71,9 @@ function roundAt(
   const { email, name, by, servers } = standing;
   const owner = { email, by, ...(name !== undefined && { name }) };
   return {
-    owned: servers.map((server): Owned => {
+    owned: servers.map((server): ServerWithOwner => {
       const findings = findingsOf(server, now).map(assumeShown);
-      return { server, owner, judged: { id: server.id, state: 'unknown', findings } };
+      return { server, owner, evaluated: { id: server.id, state: 'unknown', findings } };
     }),
     log: new Map(notices === undefined ? [] : [[ownerRow(owner), notices]]),
     policy,

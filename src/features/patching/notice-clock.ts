@@ -23,7 +23,7 @@ export interface NoticeClock {
   readonly period: string;
   readonly zone: string;
   /** The record of a finding that is told now; `first`: when it was first told, if earlier. */
-  readonly tellNow: (first?: string) => ToldTimes;
+  readonly notifiedNow: (first?: string) => ToldTimes;
   /**
    * The deadline for an owner who was told then: the due date, or the end of the next working day if that had passed.
    */
@@ -58,7 +58,7 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
   return {
     now,
     at,
-    tellNow: (first = at) => toldNow({ first, at }),
+    notifiedNow: (first = at) => toldNow({ first, at }),
     period: dayIn(now.getTime(), zone).replaceAll('-', ''),
     zone,
     askedBy,

@@ -4,7 +4,7 @@ import { formatCount } from '../../common/format.ts';
 import { plainName } from '../../common/names.ts';
 import { mailKey } from '../drain/owner-notices.ts';
 import type { NoticeClock } from './notice-clock.ts';
-import { type Draft, type DraftContext, dueOf, type News } from './notice-draft.ts';
+import { type Draft, type DraftContext, dueOf, type NoticeReason } from './notice-draft.ts';
 import {
   isContactRow,
   isSpent,
@@ -16,12 +16,12 @@ import {
   type ToldFindings,
   toldTimesOf,
 } from './notice-log.ts';
-import type { Decision, Hold, Notice } from './notice-types.ts';
+import type { Hold, NoticeDecision, PatchNotice } from './notice-types.ts';
 
 type HoldDecision = { readonly hold: Hold; readonly why: string; readonly until?: Date };
 
 /** The most urgent first. Owners who already had a mail today do not count towards the daily limit. */
-export function decideOn(drafts: readonly Draft[], turn: DraftContext): Decision[] {
+export function decideOn(drafts: readonly Draft[], turn: DraftContext): NoticeDecision[] {
   const { log, clock, maxOwnersPerDay } = turn;
   let left = maxOwnersPerDay - writtenToday(log.entries(), clock);
   return drafts.toSorted(byUrgency).map((draft) => {
@@ -60,7 +60,7 @@ function kindFor(
 
 /** The kind of a second mail on one day: only for critical findings, and only a kind not sent that day. */
 function extraKind(
-  critical: readonly News[],
+  critical: readonly NoticeReason[],
   sent: readonly NoticeKind[],
   { policy }: DraftContext,
 ): NoticeKind | undefined {
@@ -69,7 +69,7 @@ function extraKind(
   return own === 'contact' ? undefined : [own, 'worse' as const].find((kind) => !sent.includes(kind));
 }
 
-function heaviest(news: readonly News[]): NoticeKind {
+function heaviest(news: readonly NoticeReason[]): NoticeKind {
   return NOTICE_KINDS.find((kind) => news.some((one) => one.kind === kind))!;
 }
 
@@ -82,7 +82,7 @@ function writtenToday(rows: Iterable<readonly [string, NoticeRow]>, clock: Notic
 }
 
 /** `CVE-2026-1234 on web-1 was not told before, and 2 more findings` */
-function formatNews(news: readonly News[]): string {
+function formatNews(news: readonly NoticeReason[]): string {
   const kind = heaviest(news);
   const { finding, server, why } = news.find((one) => one.kind === kind)!;
   const first = `${plainName(finding)} on ${plainName(server)} ${why}`;
@@ -91,7 +91,7 @@ function formatNews(news: readonly News[]): string {
     : `${first}, and ${formatCount(news.length - 1, 'more finding', 'more findings')}`;
 }
 
-function noticeOf({ to, row, servers }: Draft, kind: NoticeKind, { period }: NoticeClock): Notice {
+function noticeOf({ to, row, servers }: Draft, kind: NoticeKind, { period }: NoticeClock): PatchNotice {
   const thread = row.thread === undefined ? [] : [row.thread];
   return { id: noticeId(to, kind, period), thread, kind, period, to, servers };
 }
@@ -99,8 +99,8 @@ function noticeOf({ to, row, servers }: Draft, kind: NoticeKind, { period }: Not
 /** The row after the notice: open findings count as told now, resolved ones are dropped. */
 function afterwards(
   row: NoticeRow,
-  { id, kind, servers }: Notice,
-  { period, tellNow }: NoticeClock,
+  { id, kind, servers }: PatchNotice,
+  { period, notifiedNow }: NoticeClock,
 ): NoticeRow {
   const over = new Map(
     servers.map(({ server, resolved }) => [server.id, new Set(resolved.map((one) => one.id))]),
@@ -109,7 +109,7 @@ function afterwards(
   const told: Record<string, ToldFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
-    const now = open.map(({ finding: { id } }) => [id, tellNow(toldTimesOf(row, server.id, id)?.first)]);
+    const now = open.map(({ finding: { id } }) => [id, notifiedNow(toldTimesOf(row, server.id, id)?.first)]);
     told[server.id] = { ...told[server.id], ...Object.fromEntries(now) };
   }
   const thread = Object.keys(told).length === 0 ? {} : { thread: row.thread ?? id };
@@ -117,7 +117,7 @@ function afterwards(
 }
 
 /** The row, if it differs from the log. */
-function rowOf({ before }: Draft, row: NoticeRow, { period }: NoticeClock): Pick<Decision, 'row'> {
+function rowOf({ before }: Draft, row: NoticeRow, { period }: NoticeClock): Pick<NoticeDecision, 'row'> {
   if (isSpent(row, period)) return before === undefined ? {} : { row: null };
   return row === before ? {} : { row };
 }

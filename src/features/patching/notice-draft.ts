@@ -13,16 +13,16 @@ import {
   toldTimesOf,
 } from './notice-log.ts';
 import { isNotifiable, type NextEvent, type NoticeTrigger, triggerOf } from './notice-triggers.ts';
-import type { Hold, NoticeFinding, NoticeRound, NoticeServer, Owned } from './notice-types.ts';
+import type { Hold, NoticeFinding, NoticeRound, NoticeServer, ServerWithOwner } from './notice-types.ts';
 
 /** The input of the decisions, with the clock and the evaluated servers by id. */
 export interface DraftContext extends NoticeRound {
   readonly clock: NoticeClock;
-  readonly judged: ReadonlyMap<string, EvaluatedServer>;
+  readonly evaluated: ReadonlyMap<string, EvaluatedServer>;
   readonly claim: ReturnType<typeof cachedNoticeFinding>;
 }
 
-export interface News {
+export interface NoticeReason {
   readonly kind: NoticeKind;
   readonly critical: boolean;
   readonly finding: string;
@@ -40,25 +40,27 @@ export interface Draft {
   /** The row without servers and findings that no longer exist. */
   readonly row: NoticeRow;
   readonly servers: readonly NoticeServer[];
-  readonly news: readonly News[];
+  readonly news: readonly NoticeReason[];
   /** Why there is nothing to send if `news` is empty. */
   readonly idle: { readonly hold: Hold; readonly why: string };
   readonly next?: NextEvent;
 }
 
 /** `owned`: all servers of one owner. */
-export function ownerDraft(key: string, owned: readonly Owned[], turn: DraftContext): Draft {
+export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn: DraftContext): Draft {
   const before = turn.log.get(key);
   const row = keptOf(before ?? NO_ROW, stillThere(owned, turn));
   const within = owned.filter(({ server }) => turn.pilot?.has(server.projectId) ?? true);
   const said = within.flatMap((one) =>
-    one.judged.findings.map((finding) => {
+    one.evaluated.findings.map((finding) => {
       const told = toldTimesOf(row, one.server.id, finding.id);
       const say = triggerOf(finding, told, { steps: turn.policy.escalation, clock: turn.clock });
       return { one, finding, told, say };
     }),
   );
-  const isOpen = owned.some(({ judged }) => judged.findings.some(({ standing }) => standing === 'open'));
+  const isOpen = owned.some(({ evaluated }) =>
+    evaluated.findings.some(({ standing }) => standing === 'open'),
+  );
   const servers = [...Map.groupBy(said, ({ one }) => one)].map(
     ([one, findings]): NoticeServer => ({
       ...one,
@@ -71,7 +73,7 @@ export function ownerDraft(key: string, owned: readonly Owned[], turn: DraftCont
       resolved: findings.flatMap(({ finding, say }) => (isNews(say, 'resolved') ? [finding] : [])),
     }),
   );
-  const news = said.flatMap(({ one, finding, say }): News[] => {
+  const news = said.flatMap(({ one, finding, say }): NoticeReason[] => {
     // While anything is open, resolved findings do not cause a mail; the next one lists them.
     if (!('news' in say) || (say.news === 'resolved' && isOpen)) return [];
     const critical = finding.rule?.critical === true && say.news !== 'resolved';
@@ -112,12 +114,12 @@ function compare(a: string, b: string): number {
 }
 
 /** Tells whether a row entry is still needed: the owner has the server, and the finding is stored. */
-function stillThere(owned: readonly Owned[], { partial }: NoticeRound) {
-  const known = new Map(owned.map(({ judged }) => [judged.id, judged]));
+function stillThere(owned: readonly ServerWithOwner[], { partial }: NoticeRound) {
+  const known = new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated]));
   return (server: string, id: string): boolean => {
-    const judged = known.get(server);
-    if (judged === undefined) return partial === true;
-    return judged.leftAlone !== undefined || judged.findings.some((finding) => finding.id === id);
+    const evaluated = known.get(server);
+    if (evaluated === undefined) return partial === true;
+    return evaluated.leftAlone !== undefined || evaluated.findings.some((finding) => finding.id === id);
   };
 }
 

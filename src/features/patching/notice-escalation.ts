@@ -5,13 +5,13 @@ import {
   byDue,
   type Draft,
   type DraftContext,
-  type News,
+  type NoticeReason,
   noticeFindingFor,
   worstFirst,
 } from './notice-draft.ts';
 import { contactRow, keptOf, NO_ROW, type NoticeRow, ownerRow, toldTimesOf } from './notice-log.ts';
 import { isNotifiable } from './notice-triggers.ts';
-import type { Escalated, NoticeFinding, NoticeServer, Owned } from './notice-types.ts';
+import type { Escalated, NoticeFinding, NoticeServer, ServerWithOwner } from './notice-types.ts';
 import type { EscalationStep } from './policy.ts';
 
 /** The row of an owner after this run's decisions. */
@@ -28,7 +28,10 @@ interface EscalatedFinding extends NoticeFinding {
 /** Notices to project contacts that contain something new. */
 export function contactDrafts(rowOf: RowOf, turn: DraftContext): Draft[] {
   const steps = turn.policy.escalation.filter(({ to }) => to.includes('projectContacts'));
-  const readers = new Map<string, { to: Owner; reached: (readonly [Owned, EscalatedFinding[]])[] }>();
+  const readers = new Map<
+    string,
+    { to: Owner; reached: (readonly [ServerWithOwner, EscalatedFinding[]])[] }
+  >();
   for (const owned of turn.owned) {
     const to = turn.contacts[owned.server.projectId];
     if (to === undefined || mailKey(to.email) === mailKey(owned.owner.email)) continue;
@@ -46,13 +49,13 @@ export function contactDrafts(rowOf: RowOf, turn: DraftContext): Draft[] {
 function contactDraft(
   key: string,
   to: Owner,
-  reached: readonly (readonly [Owned, EscalatedFinding[]])[],
+  reached: readonly (readonly [ServerWithOwner, EscalatedFinding[]])[],
   turn: DraftContext,
 ): Draft {
   const before = turn.log.get(key);
   const row = contactRowNow(before ?? NO_ROW, turn);
   const news = reached.flatMap(([{ server }, findings]) =>
-    findings.flatMap(({ finding, last }): News[] => {
+    findings.flatMap(({ finding, last }): NoticeReason[] => {
       const told = toldTimesOf(row, server.id, finding.id);
       if (told !== undefined && Date.parse(told.at) >= last) return [];
       const critical = finding.rule?.critical === true;
@@ -83,14 +86,14 @@ export function escalatedTo(
 
 /** Findings that the owner was told about and that have reached one of the steps. */
 function reachedOf(
-  { server, judged, owner }: Owned,
+  { server, evaluated, owner }: ServerWithOwner,
   steps: readonly EscalationStep[],
   { rowOf, turn }: { rowOf: RowOf; turn: DraftContext },
 ): EscalatedFinding[] {
-  if (judged.findings.length === 0 || turn.pilot?.has(server.projectId) === false) return [];
+  if (evaluated.findings.length === 0 || turn.pilot?.has(server.projectId) === false) return [];
   const row = rowOf(ownerRow(owner));
   const { clock } = turn;
-  const found = judged.findings.flatMap((finding): EscalatedFinding[] => {
+  const found = evaluated.findings.flatMap((finding): EscalatedFinding[] => {
     const told = toldTimesOf(row, server.id, finding.id);
     if (told === undefined || !isNotifiable(finding)) return [];
     const reached = steps.flatMap((step) => {
@@ -112,9 +115,9 @@ function reachedOf(
 }
 
 /** The row without deleted servers and resolved findings. */
-export function contactRowNow(row: NoticeRow, { judged, partial }: DraftContext): NoticeRow {
+export function contactRowNow(row: NoticeRow, { evaluated, partial }: DraftContext): NoticeRow {
   return keptOf(row, (server, id) => {
-    const found = judged.get(server);
+    const found = evaluated.get(server);
     if (found === undefined) return partial === true;
     const isOpen = found.findings.some((finding) => finding.id === id && finding.standing !== 'resolved');
     return isOpen || found.leftAlone !== undefined;

@@ -6,16 +6,16 @@ import type { NextEvent } from './notice-triggers.ts';
 import type { EscalationStep, Policy } from './policy.ts';
 
 /** An evaluated server and its owner. */
-export interface Owned {
+export interface ServerWithOwner {
   readonly server: Pick<Server, 'id' | 'name' | 'projectId' | 'addresses' | 'image'>;
-  readonly judged: EvaluatedServer;
+  readonly evaluated: EvaluatedServer;
   readonly owner: Owner;
 }
 
 /** Input of the decisions about notices. */
 export interface NoticeRound {
   /** Servers without findings may be left out. */
-  readonly owned: readonly Owned[];
+  readonly owned: readonly ServerWithOwner[];
   /** Some servers with findings may be missing, so a missing one proves nothing. */
   readonly partial?: true;
   readonly log: NoticeLog;
@@ -36,7 +36,7 @@ export interface NoticeRound {
 }
 
 /** What a notice says about one server. */
-export interface NoticeServer extends Owned {
+export interface NoticeServer extends ServerWithOwner {
   /** Open findings, the earliest due date first. */
   readonly open: readonly NoticeFinding[];
   /** Findings that were told and are resolved. */
@@ -55,7 +55,7 @@ export interface NoticeFinding {
 }
 
 /** One mail to one reader. Repeated decisions for the same reader, kind and period have the same id. */
-export interface Notice {
+export interface PatchNotice {
   /** The mail's Message-ID is derived from it. */
   readonly id: string;
   /** Ids of earlier notices in the mail thread. */
@@ -88,7 +88,7 @@ export type Hold =
   | 'broken';
 
 /** Whether somebody gets a notice, and why; `key` is the key of the row in the log. */
-export type Decision = {
+export type NoticeDecision = {
   readonly key: string;
   readonly to: Owner;
   /** A sentence without its full stop. */
@@ -100,11 +100,11 @@ export type Decision = {
    * never claims a mail that was not sent.
    */
   readonly row?: NoticeRow | null;
-} & ({ readonly send: Notice } | { readonly hold: Hold; readonly until?: Date });
+} & ({ readonly send: PatchNotice } | { readonly hold: Hold; readonly until?: Date });
 
 /** A server for operators to look at: its owner was told, and the findings are still open. */
 export interface Escalated {
-  readonly owned: Owned;
+  readonly owned: ServerWithOwner;
   readonly findings: readonly NoticeFinding[];
   /** Proposed actions on the server; none is taken automatically. */
   readonly propose: NonNullable<EscalationStep['propose']>;
@@ -112,11 +112,11 @@ export interface Escalated {
   readonly since: string;
 }
 
-export interface Notices {
+export interface PatchNotices {
   /** Every owner of a server in `owned`, the most urgent first. */
-  readonly owners: readonly Decision[];
+  readonly owners: readonly NoticeDecision[];
   /** Project contacts, about servers of others; only those with news. */
-  readonly contacts: readonly Decision[];
+  readonly contacts: readonly NoticeDecision[];
   readonly operators: readonly Escalated[];
   /** Changed rows of readers without any decision. */
   readonly spent: ReadonlyMap<string, NoticeRow | null>;

@@ -5,7 +5,7 @@ import { decideOn } from './notice-decision.ts';
 import { cachedNoticeFinding, type Draft, type DraftContext, ownerDraft } from './notice-draft.ts';
 import { contactDrafts, contactRowNow, escalatedTo } from './notice-escalation.ts';
 import { isContactRow, isSpent, keptOf, NO_ROW, type NoticeRow, ownerRow } from './notice-log.ts';
-import type { NoticeRound, Notices } from './notice-types.ts';
+import type { NoticeRound, PatchNotices } from './notice-types.ts';
 
 /** Owners drafted before control is given back. */
 const BATCH_SIZE = 100;
@@ -14,19 +14,19 @@ const BATCH_SIZE = 100;
  * Decides for every owner, and for project contacts if the policy escalates to them. Deciding again with the
  * resulting rows sends nothing twice; deciding again with the previous rows gives the same mails with the same ids.
  */
-export function decideNotices(round: NoticeRound): Notices {
+export function decideNotices(round: NoticeRound): PatchNotices {
   return runToEnd(decideNoticesCooperatively(round));
 }
 
 /** As `decideNotices`, but yields between batches. */
-export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<Notices> {
+export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<PatchNotices> {
   const { log, owned, policy } = round;
   const clock = noticeClock(policy, round.zone, round.now);
   const turn: DraftContext = {
     ...round,
     clock,
     claim: cachedNoticeFinding(clock),
-    judged: new Map(owned.map(({ judged }) => [judged.id, judged])),
+    evaluated: new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated])),
   };
   const byOwner = Map.groupBy(owned, ({ owner }) => ownerRow(owner));
   const drafts: Draft[] = [];

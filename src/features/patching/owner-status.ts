@@ -1,7 +1,7 @@
 /** The stored status of an owner: their servers with findings, and why a due notice is held. */
 import { mailKey } from '../drain/owner-notices.ts';
 import type { Owner } from '../fleet/cloud.ts';
-import type { Decision, Hold, Owned } from './notice-types.ts';
+import type { Hold, NoticeDecision, ServerWithOwner } from './notice-types.ts';
 
 /** What is stored about a server. */
 export type OwnedServer = {
@@ -37,8 +37,8 @@ const HOLD_VERDICTS: Readonly<Partial<Record<Hold, string>>> = {
 
 /** The status after a decision about one owner. `acting`: false in a dry run. */
 export function ownerStatusAfter(
-  decision: Decision,
-  owned: readonly Owned[],
+  decision: NoticeDecision,
+  owned: readonly ServerWithOwner[],
   { acting, now, run }: { readonly acting: boolean; readonly now: Date; readonly run: string },
 ): OwnerStatus {
   const { to } = decision;
@@ -54,14 +54,14 @@ export function ownerStatusAfter(
   };
 }
 
-function heldBy(decision: Decision, acting: boolean): OwnerStatus['held'] {
+function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] {
   const { why } = decision;
   if (!('hold' in decision)) return acting ? undefined : { verdict: 'not told', why: `dry run: ${why}` };
   const verdict = HOLD_VERDICTS[decision.hold];
   return verdict === undefined ? undefined : { verdict, why };
 }
 
-function storedServer({ id, name, projectId, image }: Owned['server']): OwnedServer {
+function storedServer({ id, name, projectId, image }: ServerWithOwner['server']): OwnedServer {
   return { id, name, projectId, ...(image !== undefined && { image }) };
 }
 

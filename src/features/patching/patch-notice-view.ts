@@ -4,7 +4,7 @@ import { plainName } from '../../common/names.ts';
 import { mailKey } from '../drain/owner-notices.ts';
 import type { EvaluatedFinding } from './finding-history.ts';
 import { noticeClock } from './notice-clock.ts';
-import type { Notice, NoticeFinding, NoticeRound, NoticeServer } from './notice-types.ts';
+import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
 import type { PatchNoticeData } from './patch-notice-data.ts';
 import { type EscalationStep, type FindingKind, SEVERITIES, type Severity } from './policy.ts';
 import { severityOf } from './policy-rules.ts';
@@ -29,7 +29,7 @@ export interface NoticeContext {
 export function noticeData(
   round: NoticeRound,
   { askedAt, projects = {} }: NoticeContext,
-): (notice: Notice) => PatchNoticeData {
+): (notice: PatchNotice) => PatchNoticeData {
   const clock = noticeClock(round.policy, round.zone, round.now);
   const projectOf = (id: string) => plainName((Object.hasOwn(projects, id) ? projects[id] : undefined) ?? '');
 
@@ -67,7 +67,7 @@ export function noticeData(
     };
   };
 
-  function serverFacts({ server, judged: { report }, owner, open }: NoticeServer): ServerFacts {
+  function serverFacts({ server, evaluated: { report }, owner, open }: NoticeServer): ServerFacts {
     const remedies = remediesFor(
       open.map(({ finding }) => finding.kind),
       report?.os,
@@ -146,7 +146,7 @@ function resolvedFacts({ server, resolved }: NoticeServer): PatchNoticeData['res
   };
 }
 
-function exemptFacts({ server, judged: { findings } }: NoticeServer): PatchNoticeData['exempt'] {
+function exemptFacts({ server, evaluated: { findings } }: NoticeServer): PatchNoticeData['exempt'] {
   return findings.flatMap(({ id, standing, exempt, exemptUntil }) => {
     if (standing !== 'exempt' || exempt === undefined || exemptUntil === undefined) return [];
     const reason = plainName(exempt.reason, MAX_REASON_LENGTH);

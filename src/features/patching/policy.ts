@@ -20,7 +20,7 @@ export const STATES = [
   'unknown',
   'compliant',
 ] as const;
-export type State = (typeof STATES)[number];
+export type ComplianceState = (typeof STATES)[number];
 
 /** What a finding is about, which decides what the owner has to do. */
 export type FindingKind = 'advisory' | 'updates' | 'reboot' | 'silence';

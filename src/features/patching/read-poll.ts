@@ -19,7 +19,7 @@ interface ReportingState {
   readonly heard: 'yes' | 'no' | 'unknown';
 }
 
-export interface Evidence extends ReportingState {
+export interface PatchEvidence extends ReportingState {
   /** The server's findings, before rules are applied. */
   readonly subjects: readonly (RuleSubject & { readonly counted: boolean })[];
   /** Whether the poll would show this finding if it still existed. */
@@ -31,7 +31,7 @@ export function feedTraitsOf(poll: Poll): FeedTraits {
 }
 
 /** `silentSince`: since when earlier polls of this feed have missed the server. */
-interface ServerContext {
+interface SilenceContext {
   readonly silentSince: string | undefined;
   /** Another host in the poll may be this server, so a missing finding proves nothing. */
   readonly doubtful: boolean;
@@ -41,7 +41,7 @@ interface ServerContext {
 export function reportingOf(
   hosts: readonly ReportedHost[],
   { poll, tellsLastReport }: FeedTraits,
-  { silentSince, doubtful }: ServerContext,
+  { silentSince, doubtful }: SilenceContext,
 ): ReportingState {
   const host = newestOf(hosts);
   const isQuiet = host === undefined || (tellsLastReport && isBare(host));
@@ -59,8 +59,8 @@ export function reportingOf(
 export function evidenceOf(
   hosts: readonly ReportedHost[],
   habits: FeedTraits,
-  about: ServerContext,
-): Evidence {
+  about: SilenceContext,
+): PatchEvidence {
   const { poll } = habits;
   const hearing = reportingOf(hosts, habits, about);
   const { host, silentFrom, heard } = hearing;
@@ -78,7 +78,7 @@ export function evidenceOf(
 
 /** The finding that a server does not report; undefined if it does. */
 export function silenceOf(
-  { silentFrom }: Evidence,
+  { silentFrom }: PatchEvidence,
   { takenAt }: Pick<Poll, 'takenAt'>,
 ): (RuleSubject & { counted: true }) | undefined {
   if (silentFrom === undefined) return undefined;
@@ -97,7 +97,7 @@ function isRetracted(
   return !listsClean || !isTime(host.lastReport) || Date.parse(host.lastReport) > Date.parse(since);
 }
 
-function subjectsOf({ findings, rebootRequired, securityUpdates }: ReportedHost): Evidence['subjects'] {
+function subjectsOf({ findings, rebootRequired, securityUpdates }: ReportedHost): PatchEvidence['subjects'] {
   const counts = (id: string) =>
     (id === REBOOT_REQUIRED && rebootRequired !== undefined) ||
     (id === PENDING_UPDATES && securityUpdates !== undefined);

@@ -9,11 +9,11 @@ import type {
   TrackedFinding,
 } from './finding-history.ts';
 import { type MatchedFinding, toIsoSeconds } from './finding-lifecycle.ts';
-import { type FindingKind, type Policy, STATES, type State } from './policy.ts';
+import { type ComplianceState, type FindingKind, type Policy, STATES } from './policy.ts';
 import { type CompiledRule, compileRules } from './policy-rules.ts';
 
 /** State of a server by the kind of its worst finding, the worst first. */
-const STATE_BY_KIND: readonly (readonly [FindingKind, State])[] = [
+const STATE_BY_KIND: readonly (readonly [FindingKind, ComplianceState])[] = [
   ['silence', 'not-reporting'],
   ['advisory', 'vulnerable'],
   ['updates', 'outdated'],
@@ -55,13 +55,13 @@ function evaluatedFinding(
 export function cachedEvaluation(
   terms: readonly CompiledRule[],
 ): (known: TrackedFinding, seen: Omit<FindingContext, 'terms'>) => EvaluatedFinding {
-  const judged = new Map<TrackedFinding, EvaluatedFinding[]>();
+  const evaluated = new Map<TrackedFinding, EvaluatedFinding[]>();
   return (known, { shown, grantOf }) => {
     const finding = evaluatedFinding(known, { shown, terms, grantOf });
-    const alike = judged.get(known) ?? [];
+    const alike = evaluated.get(known) ?? [];
     const same = alike.find((each) => isAlike(each, finding));
     if (same !== undefined) return same;
-    judged.set(known, [...alike, finding]);
+    evaluated.set(known, [...alike, finding]);
     return finding;
   };
 }
@@ -92,7 +92,7 @@ export function evaluateRow(
 }
 
 /** The state of a server; exempt findings count. `unknown`: why the state is unknown if there are no findings. */
-export function stateOf(findings: readonly EvaluatedFinding[], unknown: string | undefined): State {
+export function stateOf(findings: readonly EvaluatedFinding[], unknown: string | undefined): ComplianceState {
   const kinds = new Set(findings.filter(({ standing }) => standing !== 'resolved').map(({ kind }) => kind));
   const worst = STATE_BY_KIND.find(([kind]) => kinds.has(kind));
   return worst?.[1] ?? (unknown === undefined ? 'compliant' : 'unknown');
@@ -100,7 +100,7 @@ export function stateOf(findings: readonly EvaluatedFinding[], unknown: string |
 
 /** Counts servers by state, and findings. Changes count from the poll at `reportedAt`; see `Look`. */
 export function tally(servers: Iterable<EvaluatedServer>, now: Date, reportedAt = ''): Omit<Counts, 'hosts'> {
-  const states = Object.fromEntries(STATES.map((state) => [state, 0])) as Record<State, number>;
+  const states = Object.fromEntries(STATES.map((state) => [state, 0])) as Record<ComplianceState, number>;
   const counts = { servers: 0, leftAlone: 0, open: 0, overdue: 0, exempt: 0, opened: 0, resolved: 0 };
   const at = toIsoSeconds(now);
   for (const { state, leftAlone, findings } of servers) {

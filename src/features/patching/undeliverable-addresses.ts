@@ -66,11 +66,11 @@ export function stateFor(verdict: AddressVerdict): 'bounced' | 'doubtful' | unde
   return verdict === 'passing' ? undefined : verdict;
 }
 
-/** The table in which the outbox records refused recipients: `addressKey` → the latest `Refusal`. */
+/** The table in which the outbox records refused recipients: `addressKey` → the latest `RefusedAddress`. */
 export const REFUSALS = 'refusals';
 
 /** A recipient that the relay refused permanently, in response to RCPT. */
-export type Refusal = {
+export type RefusedAddress = {
   readonly address: string;
   /** The relay's response on one line. */
   readonly reply: string;

@@ -4,7 +4,7 @@ import { DAY_MS } from '../../common/local-time.ts';
 import type { Server } from '../fleet/cloud.ts';
 import type { ServerHistory, TrackedFinding } from './finding-history.ts';
 import { type MatchedFinding, onMissing, onSeen, type PollContext } from './finding-lifecycle.ts';
-import type { Evidence } from './read-poll.ts';
+import type { PatchEvidence } from './read-poll.ts';
 
 /** How long resolved findings are kept, so that their owners can be told. */
 const KEPT_MS = 7 * DAY_MS;
@@ -12,7 +12,7 @@ const KEPT_MS = 7 * DAY_MS;
 /** What a poll says about one server. */
 interface PolledServer {
   readonly server: Server;
-  readonly evidence: Evidence;
+  readonly evidence: PatchEvidence;
   /** By id: findings that a rule matches. */
   readonly shown: ReadonlyMap<string, MatchedFinding>;
 }
@@ -61,7 +61,7 @@ function isForgotten({ resolvedAt }: TrackedFinding, { now, reopenMs }: PollCont
 
 function silenceAfter(
   before: ServerHistory['silentSince'],
-  { heard }: Evidence,
+  { heard }: PatchEvidence,
   { feed, takenAt, mindsSilence }: PollContext,
 ): ServerHistory['silentSince'] {
   const isNoted = before?.[feed] !== undefined;

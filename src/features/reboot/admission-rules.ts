@@ -28,7 +28,7 @@ interface AdmissionInput {
   readonly admission?: Admission;
 }
 
-interface Candidate {
+interface AdmissionCandidate {
   readonly name: string;
   readonly domains: readonly FailureDomain[];
   /** Drain and reboot together, 90th percentile. */
@@ -41,7 +41,7 @@ const DAY_MS = 86_400_000;
 export function admissionRules(
   { fleet, needs, holds = NO_HOLDS, admission = ADMIT_ALL }: AdmissionInput,
   ready: readonly string[],
-): { readonly rings: Gate<{ readonly name: string }>; readonly all: readonly Gate<Candidate>[] } {
+): { readonly rings: Gate<{ readonly name: string }>; readonly all: readonly Gate<AdmissionCandidate>[] } {
   const { now, zone, records } = holds;
   const rings = ringGate(admission, { fleet, needs, records, ready, now, zone });
   const since = budgetStart(admission.window, now);
@@ -60,7 +60,7 @@ function budgetStart(window: SiteWindow | undefined, now: Date): Date {
 }
 
 /** While the window is open, holds hypervisors that could not be back before it closes. */
-function windowGate(window: SiteWindow | undefined, now: Date): Gate<Candidate> {
+function windowGate(window: SiteWindow | undefined, now: Date): Gate<AdmissionCandidate> {
   const isOpen = window !== undefined && windowAt(window.times, window.zone, now).mayStart;
   return {
     whyNot: ({ needSeconds }) => (isOpen ? whyNotNow(window, now, needSeconds * 1000) : undefined),

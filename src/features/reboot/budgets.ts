@@ -8,12 +8,15 @@ export interface Budget {
   readonly atMost: number;
 }
 
-interface Candidate {
+interface BudgetCandidate {
   readonly domains: readonly FailureDomain[];
 }
 
 /** `spent`: hypervisors already attempted in this window. */
-export function budgetGate(budgets: readonly Budget[], spent: readonly Candidate[]): Gate<Candidate> {
+export function budgetGate(
+  budgets: readonly Budget[],
+  spent: readonly BudgetCandidate[],
+): Gate<BudgetCandidate> {
   const before = tally(spent);
   const planned = new Map<string, number>();
   return {
@@ -32,14 +35,14 @@ export function budgetGate(budgets: readonly Budget[], spent: readonly Candidate
   };
 }
 
-function tally(candidates: readonly Candidate[]): Map<string, number> {
+function tally(candidates: readonly BudgetCandidate[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { domains } of candidates)
     for (const scope of ['', ...domains]) counts.set(scope, (counts.get(scope) ?? 0) + 1);
   return counts;
 }
 
-function scopesOf({ domains }: Candidate, per: Budget['per']): readonly string[] {
+function scopesOf({ domains }: BudgetCandidate, per: Budget['per']): readonly string[] {
   return per === 'window' ? [''] : domains.filter((domain) => isOfKind(domain, per));
 }
 

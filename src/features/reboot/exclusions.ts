@@ -13,7 +13,7 @@ export interface Exclusions {
   readonly breakers: Breakers;
   readonly records: RebootRecords;
   /** Reboots known to be futile, by hypervisor. Default: none. */
-  readonly inVain?: Readonly<Record<string, FutileReboot>>;
+  readonly futileReboots?: Readonly<Record<string, FutileReboot>>;
 }
 
 export const NO_HOLDS: Exclusions = { now: new Date(0), zone: 'UTC', claims: {}, breakers: {}, records: {} };

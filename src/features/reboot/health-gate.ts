@@ -3,7 +3,7 @@
 import { formatCount, formatList } from '../../common/format.ts';
 import type { OpenAlert, Sample } from '../../common/monitoring.ts';
 import { serverName } from '../../common/names.ts';
-import type { CommandResult, Health } from '../fleet/cloud.ts';
+import type { CloudHealth, CommandResult } from '../fleet/cloud.ts';
 
 /** The signal could not be read. It then counts as red. */
 export type Unanswered = { readonly trouble: string };
@@ -35,7 +35,7 @@ export interface Bounds {
 
 /** All signals, read at the same time. Signals that are switched off are absent. */
 export interface Readings {
-  readonly cloud?: { readonly health: Health; readonly tookMs: number } | Unanswered;
+  readonly cloud?: { readonly health: CloudHealth; readonly tookMs: number } | Unanswered;
   readonly queries?: readonly { name: string; bounds: Bounds; answer: readonly Sample[] | Unanswered }[];
   readonly commands?: readonly { name: string; answer: CommandResult | Unanswered }[];
   readonly alerts?: readonly OpenAlert[] | Unanswered;
@@ -45,7 +45,7 @@ export type Signal = { readonly name: string; readonly green: boolean; readonly 
 
 const SHOWN = 3;
 
-export function baselineOf({ errors, down }: Health): Baseline {
+export function baselineOf({ errors, down }: CloudHealth): Baseline {
   return { errorServers: errors.map(({ id }) => id), downServices: down };
 }
 
@@ -143,7 +143,7 @@ export function lastWords({ stdout, stderr }: CommandResult): string | undefined
   return last(stdout) || last(stderr) || undefined;
 }
 
-function formatError(server: Health['errors'][number]): string {
+function formatError(server: CloudHealth['errors'][number]): string {
   return `${serverName(server)} on ${server.hypervisor}`;
 }
 

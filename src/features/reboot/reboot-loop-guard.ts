@@ -3,7 +3,7 @@ import { formatDay } from '../../common/format.ts';
 import type { RebootNeed } from '../hosts/reboot-need.ts';
 
 /** The table of futile reboots: hypervisor → `FutileReboot`. */
-export const IN_VAIN = 'rebooted-in-vain';
+export const FUTILE_REBOOTS = 'rebooted-in-vain';
 
 export type FutileReboot = {
   /** When it was rebooted, ISO 8601 in UTC. */

@@ -17,7 +17,7 @@ import { ADMIT_ALL, admissionRules } from './admission-rules.ts';
 import { NO_HOLDS } from './exclusions.ts';
 import { predictSeconds } from './prediction.ts';
 import {
-  type Held,
+  type HeldHypervisor,
   type LeftOut,
   type PlannedReboot,
   type PlannedWait,
@@ -45,7 +45,7 @@ export function planReboots(input: RebootQuestion): RebootPlan {
   const question = withColdTargets({ ...input, fleet }, serversByHost);
   const ready: PlannedReboot[] = [];
   const waits: PlannedWait[] = [];
-  const held: Held[] = [];
+  const held: HeldHypervisor[] = [];
 
   for (const hypervisor of fleet.hypervisors) {
     const { name } = hypervisor;
@@ -93,7 +93,11 @@ export function planReboots(input: RebootQuestion): RebootPlan {
 }
 
 /** A claim, a breaker or a disabled service may well explain why it does not answer. */
-function notChecked(name: string, why: string, need: Extract<RebootNeed, { need: 'unclear' }>): Held {
+function notChecked(
+  name: string,
+  why: string,
+  need: Extract<RebootNeed, { need: 'unclear' }>,
+): HeldHypervisor {
   return { name, why, unchecked: why === need.why ? causeOf(name, need) : why };
 }
 

@@ -1,7 +1,7 @@
 /** Types for planning a reboot campaign: the planner's input and the resulting plan. */
 import type { Armed } from '../../common/dry-run.ts';
 import type { DrainPolicy } from '../drain/drain-policy.ts';
-import type { Notices, Refusals } from '../drain/owner-notices.ts';
+import type { MaintenanceNotices, Refusals } from '../drain/owner-notices.ts';
 import type { KnownWait } from '../drain/wait-report.ts';
 import type { Measured } from '../fleet/bandwidth.ts';
 import type { RoomRules } from '../fleet/capacity-rules.ts';
@@ -29,7 +29,7 @@ export type PlannedReboot = {
   readonly givenBackAt?: string;
 };
 
-export type Held = {
+export type HeldHypervisor = {
   readonly name: string;
   readonly why: string;
   /** Ids of its servers whose owners must be notified first. */
@@ -67,7 +67,7 @@ export type RebootPlan = {
   readonly order: readonly PlannedReboot[];
   /** Waits under way first, then new ones; of the new ones, those that were given back come last. */
   readonly waits: readonly PlannedWait[];
-  readonly held: readonly Held[];
+  readonly held: readonly HeldHypervisor[];
   /** Beyond the limit, in the order in which they would go. */
   readonly later: readonly string[];
   /** Whether or not they need a reboot; those that do are in `held` as well. Absent in journals of older versions. */
@@ -114,7 +114,7 @@ export interface RebootQuestion {
 
 interface KnownNotices {
   readonly noticeHours: number;
-  readonly notices: Notices;
+  readonly notices: MaintenanceNotices;
   /** Refusals of owners to have a server stopped. Such servers are not waited for. */
   readonly refusals?: Refusals;
 }

@@ -11,7 +11,7 @@ import {
 import { byName } from '../../common/names.ts';
 import { enableCommand } from '../hosts/disable-reason.ts';
 import { formatUnchecked, type Unchecked } from '../hosts/unchecked.ts';
-import type { Held, LeftOut, PlannedWait, RebootPlan } from './reboot-plan.ts';
+import type { HeldHypervisor, LeftOut, PlannedWait, RebootPlan } from './reboot-plan.ts';
 
 /** The outcome for one hypervisor of the plan. */
 export interface RebootOutcome {
@@ -30,7 +30,7 @@ export interface RebootOutcome {
   readonly cancelled?: true;
 }
 
-export interface Night {
+export interface CampaignResult {
   readonly plan: RebootPlan;
   readonly limit: number;
   /** Outcomes so far. Hypervisors of the plan without entry were not started. */
@@ -79,7 +79,7 @@ export function describePlan(plan: RebootPlan, limit: number) {
 }
 
 /** The result of the night. Every hypervisor of the plan is counted once. */
-export function describeNight(night: Night) {
+export function describeNight(night: CampaignResult) {
   const { plan, limit, stopped = 'not started' } = night;
   const failed = outcomesOf(night, 'failed');
   const done = outcomesOf(night, 'done');
@@ -107,7 +107,9 @@ export function describeNight(night: Night) {
 }
 
 /** The mail to operators; undefined when nothing changed, nothing stopped the campaign and nobody has to act. */
-export function nightMail(night: Night): { readonly subject: string; readonly text: string } | undefined {
+export function nightMail(
+  night: CampaignResult,
+): { readonly subject: string; readonly text: string } | undefined {
   const [done, back, now = 0] = (['done', 'given back', 'failed'] as const).map(
     (v) => outcomesOf(night, v).length,
   );
@@ -129,12 +131,12 @@ export function nightMail(night: Night): { readonly subject: string; readonly te
   };
 }
 
-function headlineOf(night: Night): string {
+function headlineOf(night: CampaignResult): string {
   const { unchecked } = partsOf(night.plan);
   return formatEnds(night) + formatHowManyUnchecked(unchecked.length);
 }
 
-function formatEnds(night: Night): string {
+function formatEnds(night: CampaignResult): string {
   const { plan, outcomes } = night;
   const { held, unchecked } = partsOf(plan);
   const counts: [number, string][] = [
@@ -156,10 +158,11 @@ function formatEnds(night: Night): string {
 
 /** Splits held hypervisors into those that need a reboot and those that could not be checked. */
 export function partsOf({ held }: Pick<RebootPlan, 'held'>): {
-  readonly held: readonly Held[];
+  readonly held: readonly HeldHypervisor[];
   readonly unchecked: readonly Unchecked[];
 } {
-  const isUnchecked = (entry: Held): entry is Held & { unchecked: string } => entry.unchecked !== undefined;
+  const isUnchecked = (entry: HeldHypervisor): entry is HeldHypervisor & { unchecked: string } =>
+    entry.unchecked !== undefined;
   return {
     held: held.filter((entry) => !isUnchecked(entry)),
     unchecked: held.filter(isUnchecked).map(({ name, why, unchecked: cause }) => ({ name, why, cause })),
@@ -213,7 +216,10 @@ function longestDrain(done: readonly RebootOutcome[]): string {
   return longest?.drainMs ? ` (longest drain ${longest.name}, ${formatDuration(longest.drainMs)})` : '';
 }
 
-function outcomesOf({ outcomes }: Night, verdict: RebootOutcome['verdict']): readonly RebootOutcome[] {
+function outcomesOf(
+  { outcomes }: CampaignResult,
+  verdict: RebootOutcome['verdict'],
+): readonly RebootOutcome[] {
   return outcomes.filter((outcome) => outcome.verdict === verdict);
 }
 

@@ -56,12 +56,12 @@ export function describeShadow({ nights, cases, blind }: ShadowReport, shown: nu
 }
 
 function headlineOf(cases: readonly ShadowCase[], since: string): string {
-  const { agreed, judged } = agreementOf(cases);
+  const { agreed, evaluated } = agreementOf(cases);
   if (cases.length === 0) return `${since}: no reboots needed, and none done.`;
-  const open = cases.length - judged;
+  const open = cases.length - evaluated;
   const rest = open === 0 ? '' : `; ${open} still open`;
-  if (judged === 0) return `${since}: ${formatCount(open, 'case')}, all still open.`;
-  return `${since}: ${Math.round((100 * agreed) / judged)} % agreed, ${agreed} of ${judged}${rest}.`;
+  if (evaluated === 0) return `${since}: ${formatCount(open, 'case')}, all still open.`;
+  return `${since}: ${Math.round((100 * agreed) / evaluated)} % agreed, ${agreed} of ${evaluated}${rest}.`;
 }
 
 function describeVerdict(cases: readonly ShadowCase[], verdict: ShadowVerdict, shown: number): string[] {

@@ -86,7 +86,7 @@ export type ShadowCase = {
   readonly theirs?: { readonly from: string; readonly to: string };
 };
 
-type Observation = { readonly at: string; readonly boots: Boots };
+type BootsAtTime = { readonly at: string; readonly boots: Boots };
 type Opinion = {
   readonly says: 'do' | 'later' | 'wait' | 'hold';
   readonly why: string;
@@ -108,10 +108,10 @@ interface BootHistory {
  * been rebooted on one night leaves its place to the next one on those after it, as it would have.
  * `nights` in the order of time; `now` is the latest observation.
  */
-export function compareShadow(nights: readonly ShadowNight[], now?: Observation): readonly ShadowCase[] {
+export function compareShadow(nights: readonly ShadowNight[], now?: BootsAtTime): readonly ShadowCase[] {
   const histories = new Map<string, BootHistory>();
   const cases: ShadowCase[] = [];
-  const observations: (Observation & Partial<ShadowNight>)[] = [
+  const observations: (BootsAtTime & Partial<ShadowNight>)[] = [
     ...nights,
     ...(now === undefined ? [] : [now]),
   ];
@@ -160,7 +160,7 @@ function recordOpinions(histories: Map<string, BootHistory>, night: ShadowNight)
 function closed(
   name: string,
   { ours, last, running, seenAt }: BootHistory,
-  { observation, boot }: { observation: Observation; boot: Boot },
+  { observation, boot }: { observation: BootsAtTime; boot: Boot },
 ): ShadowCase[] {
   const { bootedAt } = boot;
   const from = seenAt ?? observation.at;
@@ -203,9 +203,9 @@ export function countShadow(cases: readonly ShadowCase[]): Readonly<Record<Shado
 /** Cases with the same decision on both sides, out of those where both sides have decided. */
 export function agreementOf(cases: readonly ShadowCase[]): {
   readonly agreed: number;
-  readonly judged: number;
+  readonly evaluated: number;
 } {
   const { both, sooner, left, 'only we': onlyWe, 'only they': onlyThey } = countShadow(cases);
   const agreed = both + sooner + left;
-  return { agreed, judged: agreed + onlyWe + onlyThey };
+  return { agreed, evaluated: agreed + onlyWe + onlyThey };
 }

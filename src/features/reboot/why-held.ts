@@ -38,7 +38,7 @@ export function whyHeld(
   });
   if (excluded !== undefined) return excluded;
   if (need?.need === 'unclear') return need.why;
-  const futile = whyFutile(holds.inVain?.[hypervisor.name], need, holds.zone);
+  const futile = whyFutile(holds.futileReboots?.[hypervisor.name], need, holds.zone);
   if (futile !== undefined) return futile;
   if (!hypervisor.up) return 'its compute service is down';
   return whyGuestsHold(servers, policy) ?? whyInvisible(fleet) ?? whyNoRoom(question, hypervisor, servers);

@@ -1,7 +1,7 @@
 /** Reasons why a person has to agree before an update starts. */
 import { formatList } from '../../common/format.ts';
 import type { PlanStep } from './plan-format.ts';
-import type { PlanContext } from './plan-steps.ts';
+import type { UpdatePlanContext } from './plan-steps.ts';
 import type { ReleaseRecord } from './release-record.ts';
 import { soleComponentOf } from './release-state.ts';
 import { combineOffers } from './statements.ts';
@@ -10,7 +10,7 @@ import { whyReadGuide } from './upgrade-guide.ts';
 import { lineOf } from './version-lines.ts';
 
 /** Empty if no approval is needed. Each reason is a clause without a full stop. */
-export function approvalReasons(way: PlanContext, steps: readonly PlanStep[]): readonly string[] {
+export function approvalReasons(way: UpdatePlanContext, steps: readonly PlanStep[]): readonly string[] {
   const { release, installed, skipped, guide, matrix } = way;
   const doubts: (string | undefined)[] = [
     ...openConditions(way).map(({ condition, isUnmet }) =>
@@ -40,7 +40,7 @@ export function openConditions({
   release,
   skipped,
   installed,
-}: PlanContext): { readonly condition: string; readonly isUnmet: boolean }[] {
+}: UpdatePlanContext): { readonly condition: string; readonly isUnmet: boolean }[] {
   // For another line it is unclear whether a condition means its own version or that of the platform.
   const version = lineOf(release) === undefined ? installed : undefined;
   return conditionsOf([release, ...skipped]).flatMap((condition) => {
@@ -71,7 +71,7 @@ function skippedDoubt(skipped: readonly ReleaseRecord[]): string | undefined {
 
 function unknownComponents(
   { components }: ReleaseRecord,
-  known: PlanContext['matrix']['components'],
+  known: UpdatePlanContext['matrix']['components'],
 ): readonly string[] {
   const ids = new Set(known.map(({ id }) => id));
   return components

@@ -11,7 +11,7 @@ export interface MemberHeader {
   readonly mode?: number | undefined;
 }
 
-export interface Budget {
+export interface UnpackLimits {
   readonly members: number;
   /** Total unpacked size of all files. */
   readonly bytes: number;
@@ -24,14 +24,14 @@ export interface Budget {
  * A bundle contains container images and some scripts. Such images compress to a third at best; only empty data
  * compresses to a hundredth. 20,000 members can be written and removed again within seconds.
  */
-export const USUAL_BUDGET: Budget = {
+export const USUAL_BUDGET: UnpackLimits = {
   members: 20_000,
   bytes: 64 * 1024 ** 3,
   ratio: 100,
   ratioFrom: 32 * 1024 ** 2,
 };
 
-export interface Member {
+export interface ArchiveMember {
   /** Path below the folder; empty for the folder itself, which already exists. */
   readonly path: string;
   readonly kind: 'file' | 'directory';
@@ -54,18 +54,18 @@ const BUNDLE_FOLDER = /-v?\d+\.\d+\.\d+[^/]*$/;
 
 /** Checks the members of one archive, in order. */
 export class ArchiveMembers {
-  readonly #budget: Budget;
+  readonly #budget: UnpackLimits;
   /** By path in one Unicode normalization form, because some file systems normalize names. */
   readonly #seen = new Map<string, 'file' | 'directory' | 'implied'>();
   #members = 0;
   #bytes = 0;
 
-  constructor(budget: Budget = USUAL_BUDGET) {
+  constructor(budget: UnpackLimits = USUAL_BUDGET) {
     this.#budget = budget;
   }
 
   /** Throws `ArchiveRefused`; then nothing from the archive may be kept. */
-  admit(header: MemberHeader): Member {
+  admit(header: MemberHeader): ArchiveMember {
     const { name, mode = 0, size = 0 } = header;
     if (++this.#members > this.#budget.members)
       throw new ArchiveRefused('too-many-members', `it has more than ${this.#budget.members} members`);

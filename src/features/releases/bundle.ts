@@ -53,7 +53,7 @@ export interface AbsentBundle {
   readonly againInMs: number;
 }
 
-export interface Progress {
+export interface OnProgress {
   (doneBytes: number, totalBytes: number | undefined): void;
 }
 
@@ -69,7 +69,7 @@ export interface Bundles {
    */
   obtain(
     wish: BundleRequest,
-    progress: Progress,
+    progress: OnProgress,
     signal: AbortSignal,
   ): Promise<ObtainedBundle | AbsentBundle>;
   /** The stored bundle of a version; undefined if nothing was fetched. */
@@ -78,5 +78,5 @@ export interface Bundles {
    * Copies a verified bundle to the host that the site configures (the bastion), verifies it there and records its path.
    * Idempotent. Throws if no host is configured, the bundle is not verified, or another file has its name there.
    */
-  deliver(version: string, progress: Progress, signal: AbortSignal): Promise<ObtainedBundle>;
+  deliver(version: string, progress: OnProgress, signal: AbortSignal): Promise<ObtainedBundle>;
 }

@@ -7,14 +7,14 @@
 import { formatList } from '../../common/format.ts';
 import { asTyped } from '../../common/shell-quote.ts';
 
-export type Check =
+export type ComponentCheck =
   /** May take as long as an update; passes if it exits with 0. */
   | { readonly by: 'setup'; readonly argv: readonly string[] }
   /** Prints a list; `each`: allowed states of each row. */
   | { readonly by: 'look'; readonly argv: readonly string[]; readonly each?: readonly string[] }
   | { readonly by: 'person'; readonly words: string };
 
-type ListCheck = Extract<Check, { by: 'look' }>;
+type ListCheck = Extract<ComponentCheck, { by: 'look' }>;
 
 /** What a command printed, and how it ended. */
 interface CommandOutput {
@@ -29,7 +29,7 @@ const LISTERS = ['kubectl', 'openstack'];
 const GAP = /\s{2,}/;
 const SHOWN = 5;
 
-export function readCheck(words: string): Check {
+export function readCheck(words: string): ComponentCheck {
   const [command = '', wanted] = words.split(/:\s+(.*)/s, 2);
   const argv = command.split(/\s+/);
   const [program = ''] = argv;

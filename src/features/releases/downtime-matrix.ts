@@ -12,12 +12,12 @@ export const DOWNTIME_CLASSES = [
 export type DowntimeClass = (typeof DOWNTIME_CLASSES)[number];
 
 /** A range of minutes. */
-export type Minutes = readonly [from: number, to: number];
+export type MinuteRange = readonly [from: number, to: number];
 /** An array instead of a tuple, which many OpenAPI clients cannot read. */
 export const MinuteRange = z
   .array(z.number())
   .length(2)
-  .describe('From, to') as unknown as z.ZodType<Minutes>;
+  .describe('From, to') as unknown as z.ZodType<MinuteRange>;
 
 const Words = z.string().min(1).max(500);
 const MinutesSchema = z

@@ -4,7 +4,7 @@ import { formatCount, formatDuration, formatInstant } from '../../common/format.
 import { plainName } from '../../common/names.ts';
 import { shellQuote } from '../../common/shell-quote.ts';
 import { parseGrace } from '../../common/working-time.ts';
-import type { DowntimeClass, Minutes } from './downtime-matrix.ts';
+import type { DowntimeClass, MinuteRange } from './downtime-matrix.ts';
 import type { PlannedNotice, PlanStep, UpdatePlan } from './plan-format.ts';
 import type { ReleaseRecord, ReleaseState } from './release-record.ts';
 import { hasBundle } from './release-state.ts';
@@ -46,7 +46,7 @@ export function formatAnnounced({ announcements, since }: ReleaseRecord, zone: s
 }
 
 /** `1 h to 2 h` for 60 to 120 minutes; a single duration if both are equal. */
-function formatMinutes([from, to]: Minutes): string {
+function formatMinutes([from, to]: MinuteRange): string {
   const say = (minutes: number) => (minutes === 0 ? '0 min' : formatDuration(minutes * MINUTE_MS));
   return from === to ? say(from) : `${say(from)} to ${say(to)}`;
 }

@@ -11,7 +11,7 @@ export interface RangeAnswer {
 }
 
 /** The bytes that were already downloaded, and their ETag. */
-export interface Part {
+export interface DownloadedPart {
   readonly bytes: number;
   /** A strong ETag; undefined if there is none, or nothing was downloaded. */
   readonly etag?: string | undefined;
@@ -39,7 +39,7 @@ export function strongEtag(etag: string | undefined): string | undefined {
 }
 
 /** For a request with `Range` and `If-Range` if `part` has bytes and an ETag, otherwise for one without. */
-export function parseRangeResponse(answer: RangeAnswer, part: Part, now: Date): Meaning {
+export function parseRangeResponse(answer: RangeAnswer, part: DownloadedPart, now: Date): Meaning {
   const { status } = answer;
   const etag = strongEtag(answer.etag);
   // Bundles are never HTML, but many servers answer 200 with a page that says "not found".
@@ -65,7 +65,7 @@ export function parseRangeResponse(answer: RangeAnswer, part: Part, now: Date): 
   return { kind: 'never', why: `the server answered ${status}` };
 }
 
-function readPart(answer: RangeAnswer, part: Part): Meaning {
+function readPart(answer: RangeAnswer, part: DownloadedPart): Meaning {
   const etag = strongEtag(answer.etag);
   const [, from, to, all] =
     /^bytes (\d{1,15})-(\d{1,15})\/(\d{1,15}|\*)$/.exec(answer.contentRange ?? '') ?? [];

@@ -20,12 +20,12 @@ export type ReleaseAnnouncement = Announcement & {
 };
 
 /** Kind of change for people. `more`: new information that needs no action. */
-export type Change = 'new' | 'same' | 'more' | 'corrected' | 'withdrawn' | 'disputed';
+export type ReleaseChange = 'new' | 'same' | 'more' | 'corrected' | 'withdrawn' | 'disputed';
 
 export interface MergeResult {
   /** The same object if nothing has changed. */
   readonly case: ReleaseRecord;
-  readonly change: Change;
+  readonly change: ReleaseChange;
   readonly why: string;
 }
 

@@ -10,7 +10,7 @@ import { parseVersion } from './version.ts';
 import { NODE_OS } from './version-lines.ts';
 
 /** A plan request with the installed version and the skipped releases. */
-export interface PlanContext extends PlanRequest {
+export interface UpdatePlanContext extends PlanRequest {
   readonly installed: string | undefined;
   readonly skipped: readonly ReleaseRecord[];
 }
@@ -24,7 +24,7 @@ export function changeOf({ version, level }: ReleaseRecord, installed: string | 
 }
 
 /** In the order of the matrix, with the assumptions made. */
-export function planSteps(way: PlanContext): {
+export function planSteps(way: UpdatePlanContext): {
   readonly steps: readonly PlanStep[];
   readonly assumes: readonly string[];
 } {
@@ -40,7 +40,7 @@ export function planSteps(way: PlanContext): {
 
 /** What the plan cannot know because the inventory lacks it. */
 export function unknownsOf(
-  { installed, inventory, matrix }: PlanContext,
+  { installed, inventory, matrix }: UpdatePlanContext,
   steps: readonly PlanStep[],
 ): readonly string[] {
   const said: string[] = [];
@@ -66,7 +66,7 @@ export function unknownsOf(
 }
 
 /** Why a component changes; undefined if it does not. */
-function whyChanges({ id, changesWith }: Component, way: PlanContext): string | undefined {
+function whyChanges({ id, changesWith }: Component, way: UpdatePlanContext): string | undefined {
   const { release, skipped } = way;
   const sole = soleComponentOf(release);
   if (sole !== undefined) return id === sole ? `${release.version} names it` : undefined;
@@ -86,7 +86,7 @@ function namesComponent({ announcements }: ReleaseRecord, id: string): boolean {
 }
 
 function seriesAssumption(
-  { release, installed }: PlanContext,
+  { release, installed }: UpdatePlanContext,
   steps: readonly PlanStep[],
 ): readonly string[] {
   if (changeOf(release, installed) !== 'minor' || soleComponentOf(release) !== undefined) return [];
@@ -96,7 +96,7 @@ function seriesAssumption(
   ];
 }
 
-function stepOf(component: Component, why: string, { inventory }: PlanContext): PlanStep {
+function stepOf(component: Component, why: string, { inventory }: UpdatePlanContext): PlanStep {
   const { id, name, downtime, affected, unaffected, before, steps, gates, verify, after, impacts } =
     component;
   const names = nodesOf(inventory);

@@ -89,7 +89,7 @@ function replacedVersions({ subject, text, isSigned }: MailText, channel: Channe
 }
 
 /** A mail and the facts found in it. */
-interface Reading {
+interface MailContext {
   readonly mail: AnnouncementMail;
   readonly words: MailText;
   readonly source: MailSource;
@@ -112,7 +112,7 @@ function whyIgnored({
   isAbout,
   line,
   channel,
-}: Reading): string | undefined {
+}: MailContext): string | undefined {
   const noise = whyNoAnnouncement(mail, words, source);
   if (noise !== undefined) return noise;
   if (isReply(mail, words, source) && (kind === 'release' || source.role !== 'announcer'))
@@ -128,7 +128,7 @@ function whyIgnored({
 }
 
 /** Evaluates a mail that claims to be an announcement. */
-function evaluateClaim(reading: Reading): Announcement {
+function evaluateClaim(reading: MailContext): Announcement {
   const { mail, words, source, version, kind, line, channel } = reading;
   const links = releaseLinks(words.links, version ?? 'none', channel);
   const attached = attachedBundles(mail);
@@ -167,7 +167,7 @@ function evaluateClaim(reading: Reading): Announcement {
 }
 
 /** Somebody who forwards a signed mail may add `[WITHDRAWN]` or a version to its subject, which is not signed. */
-function authorOf({ source, words, line, version = '', kind }: Reading): Announcement['author'] {
+function authorOf({ source, words, line, version = '', kind }: MailContext): Announcement['author'] {
   const isOnlyInSubject =
     kind === 'withdrawal'
       ? withdrawalReason(words, version) === ''
@@ -177,7 +177,7 @@ function authorOf({ source, words, line, version = '', kind }: Reading): Announc
     : source.author;
 }
 
-function faultsOf({ source, words, line, version }: Reading): readonly string[] {
+function faultsOf({ source, words, line, version }: MailContext): readonly string[] {
   if (source.role === 'stranger') return ['its sender is not on the allow list', ...source.faults];
   const isOther = source.faults.length === 0 && line === undefined && isOtherThanSigned(words, version);
   return isOther ? ['its subject and its signed text name different releases'] : source.faults;
@@ -207,7 +207,7 @@ function isOtherThanSigned({ subject, isSigned }: MailText, version: string | un
   return isSigned && version !== undefined && named.length > 0 && !named.includes(version);
 }
 
-function factsOf({ words: { subject, text }, line, version, channel }: Reading): Partial<Announcement> {
+function factsOf({ words: { subject, text }, line, version, channel }: MailContext): Partial<Announcement> {
   const level = version === undefined ? undefined : levelOf(version);
   const whole = `${subject}\n\n${text}`;
   const conditions = conditionsIn(whole, channel);

@@ -39,15 +39,15 @@ export function releaseLinks(links: readonly string[], version: string, channel:
   };
   const strangers = new Map<string, string>();
   for (const link of links) {
-    const judged = checkLink(link, channel.hosts, strangers);
-    const within = 'refused' in judged ? unwrapLink(link, judged.url ?? null) : undefined;
+    const evaluated = checkLink(link, channel.hosts, strangers);
+    const within = 'refused' in evaluated ? unwrapLink(link, evaluated.url ?? null) : undefined;
     const inner = within === undefined ? undefined : checkLink(within, channel.hosts, strangers);
-    if ('refused' in judged) {
-      if (judged.refused !== 'it is not a valid URL') refuse(link, judged.refused);
-      if (offersBundle(link, judged.url, bundle) || within?.includes(bundle) === true)
-        offers.add(judged.refused);
+    if ('refused' in evaluated) {
+      if (evaluated.refused !== 'it is not a valid URL') refuse(link, evaluated.refused);
+      if (offersBundle(link, evaluated.url, bundle) || within?.includes(bundle) === true)
+        offers.add(evaluated.refused);
     }
-    const found = inner ?? judged;
+    const found = inner ?? evaluated;
     if ('refused' in found) continue;
     const { role, why } = roleOf(found.url, bundle, version);
     if (role === 'signature') signatures.add(found.url.href);

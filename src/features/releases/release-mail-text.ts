@@ -191,15 +191,15 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
     ...rows([
       ['downtime', formatWorst(plan)],
       ...(plan.tell.length === 0 ? ['nobody'] : plan.tell.map(formatPlannedNotice)).map(
-        (one): Row => ['tell', one],
+        (one): LabelledText => ['tell', one],
       ),
       ...plan.read.map(
-        ({ what, version, url }): Row => [
+        ({ what, version, url }): LabelledText => [
           'read',
           url && `${what}${version === plan.version ? '' : ` of ${version}`}: ${redactUrl(url)}`,
         ],
       ),
-      ...plan.assumes.map((one): Row => ['assumed', plainName(one, 300)]),
+      ...plan.assumes.map((one): LabelledText => ['assumed', plainName(one, 300)]),
     ]),
     ...(lineOf(release) === undefined
       ? [...approvalOf(plan), ...startOf(plan, release)]
@@ -247,9 +247,9 @@ function sourceOf({ messageId, date, author }: AnnouncementFacts, zone: string):
   return `${plainName(messageId, 120)}${when}: ${plainName(author.why, 200)}`;
 }
 
-type Row = readonly [label: string, text: string | undefined];
+type LabelledText = readonly [label: string, text: string | undefined];
 
-function rows(given: readonly Row[]): readonly string[] {
+function rows(given: readonly LabelledText[]): readonly string[] {
   const known = given.filter((row): row is readonly [string, string] => row[1] !== undefined);
   const width = Math.max(0, ...known.map(([label]) => label.length));
   return known.map(([label, text]) => `  ${label.padEnd(width)}  ${text}`);

@@ -1,6 +1,6 @@
 /** Text of the mail that notifies people before an update starts. */
 import { formatDay, formatDuration, formatInstant, formatList } from '../../common/format.ts';
-import { type Notice, needsWindow, type UpdateSteps } from './update-steps.ts';
+import { needsWindow, type UpdateNotice, type UpdateSteps } from './update-steps.ts';
 import { longestMs, type StartTimes } from './update-times.ts';
 
 interface NoticeData {
@@ -11,7 +11,7 @@ interface NoticeData {
 
 /** Plain text for readers who may not know Nightshift or the product. */
 export function updateNoticeText(
-  notice: Notice,
+  notice: UpdateNotice,
   { course, beginnings, zone }: NoticeData,
 ): { readonly subject: string; readonly text: string } {
   const told = notice.parts.flatMap(({ component, why }) => {

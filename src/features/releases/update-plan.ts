@@ -44,7 +44,7 @@ export function planUpdate(request: PlanRequest): UpdatePlan {
     ...(unmetCondition !== undefined && { unmetCondition }),
     steps,
     downtime: downtimeOf(steps, [release, ...skipped]),
-    tell: tellingOf(steps, request),
+    tell: noticesOf(steps, request),
     read: readingOf(release, skipped),
     skipped: skipped.map(formatOfSkipped),
     assumes: [...assumes, ...unknownsOf(way, steps)],
@@ -106,7 +106,7 @@ function downtimeOf(steps: UpdatePlan['steps'], releases: readonly ReleaseRecord
   return { worst, windowMinutes: [sum(0), sum(1)], unknown };
 }
 
-function tellingOf(steps: UpdatePlan['steps'], { matrix, inventory }: PlanRequest): readonly PlannedNotice[] {
+function noticesOf(steps: UpdatePlan['steps'], { matrix, inventory }: PlanRequest): readonly PlannedNotice[] {
   const changing = new Set(steps.map(({ component }) => component));
   return matrix.components
     .filter(({ id }) => changing.has(id))

@@ -10,7 +10,7 @@ import { checksOf, type UpdateSteps } from './update-steps.ts';
 import type { StartTimes } from './update-times.ts';
 
 /** Same structure as the report of a run. */
-interface Report {
+interface UpdateReport {
   readonly headline: string;
   readonly sheet: {
     readonly columns: readonly string[];
@@ -38,7 +38,7 @@ export function previewReport(
   plan: UpdatePlan,
   { byHand, agree, ...course }: UpdateSteps,
   { now, beginnings, missing, unwell, done }: Foreseen,
-): Report {
+): UpdateReport {
   const parts = course.parts.filter((part) => !done.some(({ component }) => component === part.component));
   const begins = [now, ...parts.map(({ component }) => beginnings.get(component))];
   const what = parts.length === 0 ? 'all of it by hand' : formatList(parts.map(({ name }) => name));
@@ -68,7 +68,7 @@ export function previewReport(
   };
 }
 
-interface Stop {
+interface StoppedAt {
   /** The part that failed. */
   readonly at: PlanStep;
   readonly run: string;
@@ -78,8 +78,8 @@ interface Stop {
 export function reportUpdate(
   { installed = 'what was there', ...plan }: UpdatePlan,
   { parts, byHand }: UpdateSteps,
-  { done, stopped }: { readonly done: UpdateProgress['done']; readonly stopped?: Stop },
-): Report {
+  { done, stopped }: { readonly done: UpdateProgress['done']; readonly stopped?: StoppedAt },
+): UpdateReport {
   const rows = parts.map((part) => {
     const proved = done.find(({ component }) => component === part.component);
     if (proved !== undefined) return [part.name, plan.version, 'done', { at: proved.at }] as const;

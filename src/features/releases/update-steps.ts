@@ -1,6 +1,6 @@
 /** Execution of an update plan: automatic and manual parts, approvals and notices. */
 import { plainName } from '../../common/names.ts';
-import { type Check, readCheck } from './component-check.ts';
+import { type ComponentCheck, readCheck } from './component-check.ts';
 import { nameOf } from './format-release.ts';
 import type { PlanStep, UpdatePlan } from './plan-format.ts';
 import type { ReleaseRecord } from './release-record.ts';
@@ -14,11 +14,11 @@ export type UpdateSteps = {
   readonly byHand: readonly PlanStep[];
   /** Reasons why a person has to agree; empty if no approval is needed. */
   readonly agree: readonly string[];
-  readonly notices: readonly Notice[];
+  readonly notices: readonly UpdateNotice[];
 };
 
 /** One mail for all parts that concern its readers. */
-export type Notice = {
+export type UpdateNotice = {
   readonly who: string;
   readonly to: readonly string[];
   /** Notice period, such as `5wd`; absent if unknown. */
@@ -27,14 +27,14 @@ export type Notice = {
   readonly parts: readonly { readonly component: string; readonly why: string }[];
 };
 
-interface Site {
+interface UpdateSite {
   /** Addresses of the operators. */
   readonly operators: readonly string[];
   /** A backup is made before a part that needs a maintenance window. */
   readonly backsUp: boolean;
 }
 
-export function updateStepsOf(plan: UpdatePlan, site: Site): UpdateSteps {
+export function updateStepsOf(plan: UpdatePlan, site: UpdateSite): UpdateSteps {
   const byHand = plan.steps.filter(({ nodes }) => nodes !== undefined || lineOf(plan) !== undefined);
   const parts = plan.steps.filter((step) => !byHand.includes(step) && step.commands.length > 0);
   const settings = plan.steps.filter((step) => !byHand.includes(step) && !parts.includes(step));
@@ -103,20 +103,24 @@ export function needsWindow({ downtime }: PlanStep): boolean {
   return downtime === 'maintenance-window';
 }
 
-export function checksOf({ verify }: PlanStep): readonly Check[] {
+export function checksOf({ verify }: PlanStep): readonly ComponentCheck[] {
   return verify.map(readCheck);
 }
 
-function noticesOf({ tell }: UpdatePlan, parts: readonly PlanStep[], { operators }: Site): readonly Notice[] {
+function noticesOf(
+  { tell }: UpdatePlan,
+  parts: readonly PlanStep[],
+  { operators }: UpdateSite,
+): readonly UpdateNotice[] {
   const ours = tell.filter(({ component }) => parts.some((part) => part.component === component));
-  return [...Map.groupBy(ours, ({ who }) => who)].map(([who, tellings]) => {
-    const named = tellings.flatMap(({ at }) => at).filter((at) => at.includes('@'));
-    const before = tellings[0]?.before;
+  return [...Map.groupBy(ours, ({ who }) => who)].map(([who, notices]) => {
+    const named = notices.flatMap(({ at }) => at).filter((at) => at.includes('@'));
+    const before = notices[0]?.before;
     return {
       who,
       to: [...new Set(named.length === 0 && who === 'operators' ? operators : named)],
       ...(before !== undefined && { before }),
-      parts: tellings.map(({ component, why }) => ({ component, why })),
+      parts: notices.map(({ component, why }) => ({ component, why })),
     };
   });
 }

@@ -4,7 +4,7 @@ import { firstStart, type SiteWindow } from '../../common/window.ts';
 import { endOfWork, parseGrace } from '../../common/working-time.ts';
 import type { PlanStep } from './plan-format.ts';
 import type { UpdateProgress } from './update-progress.ts';
-import { type Notice, needsWindow, type UpdateSteps } from './update-steps.ts';
+import { needsWindow, type UpdateNotice, type UpdateSteps } from './update-steps.ts';
 
 export interface Times {
   readonly now: Date;
@@ -52,7 +52,7 @@ export function promisedFor(part: PlanStep, { notices }: UpdateSteps, times: Tim
 
 /** The record of a notice that is sent now. */
 export function noticePromise(
-  { who, parts }: Notice,
+  { who, parts }: UpdateNotice,
   beginnings: StartTimes,
   now: Date,
 ): UpdateProgress['told'][number] {
@@ -83,7 +83,7 @@ export function windowMs(part: PlanStep): number {
 }
 
 /** The promised start of an earlier notice, otherwise the end of the last working day of the notice period. */
-function dueOf({ who, before }: Notice, { told, now, zone }: Times): Date {
+function dueOf({ who, before }: UpdateNotice, { told, now, zone }: Times): Date {
   const known = told.find((one) => one.who === who);
   if (known !== undefined) return new Date(known.notBefore);
   const days = parseGrace(before ?? '');

@@ -6,7 +6,7 @@ export type SignatureVerdict =
   | { readonly state: 'good'; readonly by: string }
   | { readonly state: 'bad' | 'stranger'; readonly why: string };
 
-export interface Evidence {
+export interface VerificationInput {
   /** SHA-256 of the archive. */
   readonly sha256: string;
   /** Expected checksum, and who named it. */
@@ -43,11 +43,11 @@ const SAYS: Readonly<Record<BundleRequest['saidBy'], string>> = {
  * checksum from a signed mail or a person. Any contradiction refuses it, even if other evidence agrees: a person has to
  * clarify that.
  */
-export function verifyBundle(evidence: Evidence): BundleVerdict {
+export function verifyBundle(evidence: VerificationInput): BundleVerdict {
   return refusal(evidence) ?? proof(evidence) ?? doubt(evidence);
 }
 
-function refusal({ sha256, said, sums, signatures }: Evidence): BundleVerdict | undefined {
+function refusal({ sha256, said, sums, signatures }: VerificationInput): BundleVerdict | undefined {
   const wrong = (who: string, expected: string): BundleVerdict => ({
     state: 'refused',
     reason: 'checksum',
@@ -66,7 +66,7 @@ function refusal({ sha256, said, sums, signatures }: Evidence): BundleVerdict | 
   return undefined;
 }
 
-function proof({ said, sums, signatures }: Evidence): BundleVerdict | undefined {
+function proof({ said, sums, signatures }: VerificationInput): BundleVerdict | undefined {
   const listed = sums?.sha256 === undefined ? undefined : sums.signatures.find(isGood);
   if (sums !== undefined && listed !== undefined)
     return {
@@ -83,7 +83,7 @@ function proof({ said, sums, signatures }: Evidence): BundleVerdict | undefined 
   return undefined;
 }
 
-function doubt({ said, sums }: Evidence): BundleVerdict {
+function doubt({ said, sums }: VerificationInput): BundleVerdict {
   const who = sums?.sha256 !== undefined ? `${sums.file} (not signed)` : said && SAYS[said.by];
   const isSigned = sums?.signatures.some(isGood) === true;
   if (who !== undefined)

@@ -1,8 +1,8 @@
 /** Health requests to the components of Backend.AI. They are made with curl on each component's own host. */
-import type { Component, Part } from './backend-ai.ts';
+import type { BackendAiComponent, InstalledComponent } from './backend-ai.ts';
 
 /** `{{ host }}` in a URL stands for the name of the host. */
-export type HealthUrls = Readonly<Partial<Record<Component, string>>>;
+export type HealthUrls = Readonly<Partial<Record<BackendAiComponent, string>>>;
 
 /** The ports of the installation guide and sample configurations, and the readiness paths of 26.8. */
 const DEFAULT_URLS: Required<HealthUrls> = {
@@ -17,7 +17,7 @@ const DEFAULT_URLS: Required<HealthUrls> = {
 };
 
 export type HealthFault = {
-  readonly part: Part;
+  readonly part: InstalledComponent;
   readonly why: string;
   /** No HTTP server was found, so the address may be wrong. */
   readonly unreachable: boolean;
@@ -25,12 +25,12 @@ export type HealthFault = {
 
 const CURL_TIMED_OUT = 28;
 
-function urlOf({ component, host }: Part, urls: HealthUrls): string {
+function urlOf({ component, host }: InstalledComponent, urls: HealthUrls): string {
   return (urls[component] ?? DEFAULT_URLS[component]).split(/\{\{\s*host\s*\}\}/).join(host);
 }
 
 /** Prints the HTTP status. */
-export function healthRequest(part: Part, urls: HealthUrls): readonly string[] {
+export function healthRequest(part: InstalledComponent, urls: HealthUrls): readonly string[] {
   const output = ['-sS', '--output', '/dev/null', '--write-out', '%{http_code}'];
   return ['curl', '--disable', ...output, '--noproxy', '*', '--max-time', '20', urlOf(part, urls)];
 }
@@ -40,7 +40,7 @@ export function healthRequest(part: Part, urls: HealthUrls): readonly string[] {
  * path, and the watcher refuses every request without its token.
  */
 export function healthFaultOf(
-  part: Part,
+  part: InstalledComponent,
   urls: HealthUrls,
   { exit, stdout, stderr }: { readonly exit: number; readonly stdout: string; readonly stderr: string },
 ): HealthFault | undefined {

@@ -6,9 +6,9 @@ import { formatList } from '../../common/format.ts';
 import {
   type ComponentHosts,
   environmentsOf,
+  type InstalledComponent,
   type InstalledPart,
   isSamePart,
-  type Part,
   type PythonEnvironment,
   packageOf,
 } from './backend-ai.ts';
@@ -31,7 +31,7 @@ export function replacesWsproxy(hosts: ComponentHosts, { from, to }: Hop): boole
 /** What is installed for these parts in a release. A part that is not `installed` yet gets only its own package. */
 export function environmentsAt(
   release: string,
-  parts: readonly Part[],
+  parts: readonly InstalledComponent[],
   installed: readonly InstalledPart[],
 ): readonly PythonEnvironment[] {
   const exists = (name: string) => name !== packageOf('wsproxy') || !isAtLeast(release, SINCE);

@@ -1,6 +1,6 @@
 /** Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. */
 import { formatCount, formatEstimate, formatList } from '../../common/format.ts';
-import { formatSessions, type Session } from './backend-ai.ts';
+import { type ComputeSession, formatSessions } from './backend-ai.ts';
 import { TAKE_BACK } from './backend-ai-entries.ts';
 import { formatRevisions, type PathForecast } from './backend-ai-forecast.ts';
 import { formatHealthFault } from './backend-ai-health.ts';
@@ -8,7 +8,7 @@ import { isAtLeast, lineOf } from './backend-ai-releases.ts';
 import type { Hop } from './upgrade-path.ts';
 
 /** Expected downtime by kind of upgrade, manual steps included. */
-export interface Minutes {
+export interface UpgradeDurations {
   readonly minorMinutes: number;
   readonly majorMinutes: number;
 }
@@ -65,11 +65,11 @@ export function byHandFor(
   ];
 }
 
-export function downMs({ major }: Hop, { minorMinutes, majorMinutes }: Minutes): number {
+export function downMs({ major }: Hop, { minorMinutes, majorMinutes }: UpgradeDurations): number {
   return (major ? majorMinutes : minorMinutes) * 60_000;
 }
 
-function allDownMs(hops: readonly Hop[], minutes: Minutes): number {
+function allDownMs(hops: readonly Hop[], minutes: UpgradeDurations): number {
   return hops.reduce((sum, hop) => sum + downMs(hop, minutes), 0);
 }
 
@@ -97,8 +97,8 @@ export function describeUpgrades(
     takesBack,
     forecast,
   }: {
-    readonly minutes: Minutes;
-    readonly sessions: readonly Session[];
+    readonly minutes: UpgradeDurations;
+    readonly sessions: readonly ComputeSession[];
     readonly python: string | null;
     readonly takesBack?: readonly string[];
     readonly forecast?: PathForecast | undefined;
@@ -151,7 +151,7 @@ export function askToBegin(
     forecast,
   }: {
     readonly byHand: readonly string[];
-    readonly minutes: Minutes;
+    readonly minutes: UpgradeDurations;
     readonly forecast?: PathForecast | undefined;
   },
 ): string {
@@ -179,7 +179,7 @@ export function askToBegin(
 }
 
 /** Sent once the first of these upgrades is approved. */
-export function downtimeMail(hops: readonly Hop[], minutes: Minutes) {
+export function downtimeMail(hops: readonly Hop[], minutes: UpgradeDurations) {
   const approved = approvedTogether(hops);
   return {
     subject: 'Backend.AI will be down for an upgrade',

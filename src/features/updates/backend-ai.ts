@@ -13,19 +13,19 @@ export const COMPONENTS = {
   webserver: { package: 'webserver', unit: 'backendai-webserver' },
 } as const;
 
-export type Component = keyof typeof COMPONENTS;
+export type BackendAiComponent = keyof typeof COMPONENTS;
 
-export type ComponentHosts = Readonly<Partial<Record<Component, readonly string[]>>>;
+export type ComponentHosts = Readonly<Partial<Record<BackendAiComponent, readonly string[]>>>;
 
 /** One component on one host. */
-export type Part = {
-  readonly component: Component;
+export type InstalledComponent = {
+  readonly component: BackendAiComponent;
   readonly host: string;
   /** Folder of its Python environment. */
   readonly environment: string;
 };
 
-export type InstalledPart = Part & {
+export type InstalledPart = InstalledComponent & {
   /** The installed release; null if none is installed. */
   readonly release: string | null;
   /** Its package, and others that are released together with it, such as accelerator plugins of an agent. */
@@ -41,8 +41,8 @@ export type PythonEnvironment = {
 };
 
 /** In the order of `COMPONENTS`. `{{ package }}` in `environment` stands for the package name, which is `agent` for the watcher, too. */
-export function partsOf(hosts: ComponentHosts, environment: string): readonly Part[] {
-  return (Object.keys(COMPONENTS) as Component[]).flatMap((component) =>
+export function partsOf(hosts: ComponentHosts, environment: string): readonly InstalledComponent[] {
+  return (Object.keys(COMPONENTS) as BackendAiComponent[]).flatMap((component) =>
     (hosts[component] ?? []).map((host) => ({
       component,
       host,
@@ -51,11 +51,11 @@ export function partsOf(hosts: ComponentHosts, environment: string): readonly Pa
   );
 }
 
-export function isSamePart(a: Part, b: Part): boolean {
+export function isSamePart(a: InstalledComponent, b: InstalledComponent): boolean {
   return a.component === b.component && a.host === b.host;
 }
 
-export function packageOf(component: Component): string {
+export function packageOf(component: BackendAiComponent): string {
   return `backend.ai-${COMPONENTS[component].package}`;
 }
 
@@ -84,7 +84,7 @@ export function environmentsOf(parts: readonly PythonEnvironment[]): readonly Py
 }
 
 /** `manager on m1 and agent on a1`. */
-export function formatParts(parts: readonly Part[]): string {
+export function formatParts(parts: readonly InstalledComponent[]): string {
   return formatList(
     parts.map(({ component, host }) => `${component} on ${host}`),
     6,
@@ -92,7 +92,7 @@ export function formatParts(parts: readonly Part[]): string {
 }
 
 /** One container of a compute session; a session may have several. */
-export type Session = { readonly id: string; readonly host: string };
+export type ComputeSession = { readonly id: string; readonly host: string };
 
 /** Lists the running containers that agents have created. */
 export const LIST_SESSIONS = [
@@ -103,7 +103,7 @@ export const LIST_SESSIONS = [
 ];
 
 /** Parses the output of `LIST_SESSIONS` on a host. A container without a session label counts as a session of its own. */
-export function readSessions(host: string, text: string): readonly Session[] {
+export function readSessions(host: string, text: string): readonly ComputeSession[] {
   return text.split('\n').flatMap((line) => {
     const [container, session] = line.trim().split(' ');
     return container ? { id: session ?? container, host } : [];
@@ -111,7 +111,7 @@ export function readSessions(host: string, text: string): readonly Session[] {
 }
 
 /** `2 compute sessions on a1 and a2`. */
-export function formatSessions(sessions: readonly Session[]): string {
+export function formatSessions(sessions: readonly ComputeSession[]): string {
   const ids = new Set(sessions.map(({ id }) => id));
   const hosts = [...new Set(sessions.map(({ host }) => host))];
   return `${formatCount(ids.size, 'compute session')} on ${formatList(hosts, 6)}`;

@@ -1,18 +1,18 @@
 /** Health probes for known kinds of clusters: whether a member is healthy, may be taken down, and is the leader. */
-import { type Member, quorumOf } from './rolling-order.ts';
+import { type ClusterMember, quorumOf } from './rolling-order.ts';
 
-export type Health = Omit<Member, 'name'>;
+export type MemberHealth = Omit<ClusterMember, 'name'>;
 
-interface Kind {
+interface ClusterKind {
   /** Shell command that runs the client of the service, unless the site configures another one. */
   readonly client: string;
   /** Shell script that calls the function `client`; changes nothing. */
   readonly probe: string;
   /** Parses the output of a successful probe, in a cluster with this number of members. */
-  readonly read: (said: string, members: number) => Health;
+  readonly read: (said: string, members: number) => MemberHealth;
 }
 
-const GALERA: Kind = {
+const GALERA: ClusterKind = {
   client: '$(command -v mariadb || echo mysql)',
   probe: `client -NB -e "SHOW GLOBAL STATUS WHERE Variable_name IN
     ('wsrep_cluster_status', 'wsrep_cluster_size', 'wsrep_local_state_comment', 'wsrep_ready')"`,
@@ -33,7 +33,7 @@ type RabbitStatus = {
   readonly alarms?: readonly unknown[];
 };
 
-const RABBITMQ: Kind = {
+const RABBITMQ: ClusterKind = {
   client: 'rabbitmq-diagnostics',
   // The second command exits with 69 if the node is quorum-critical.
   probe: `client -q cluster_status --formatter json && {
@@ -52,7 +52,7 @@ const RABBITMQ: Kind = {
   },
 };
 
-const ETCD: Kind = {
+const ETCD: ClusterKind = {
   client: 'etcdctl',
   // The health check commits a proposal, which takes a quorum.
   probe: 'client endpoint health && client endpoint status -w fields',
@@ -63,7 +63,7 @@ const ETCD: Kind = {
 };
 
 /** After a split, each half may consider itself the cluster. */
-function seeing(seen: number, members: number): Health {
+function seeing(seen: number, members: number): MemberHealth {
   return seen >= quorumOf(members) ? {} : { sick: `it sees ${seen} of ${members} members` };
 }
 

@@ -1,10 +1,10 @@
 /** Probe of a cluster member on its machine: its health, and which of its systemd units run old code. */
 import { asRoot } from './as-root.ts';
-import { type Health, KINDS, type KindName } from './cluster-kinds.ts';
+import { KINDS, type KindName, type MemberHealth } from './cluster-kinds.ts';
 import { END_GUARD } from './restart-guard.ts';
 
 /** A cluster as the site configures it. */
-export interface Service {
+export interface ClusteredService {
   /** Names of machines. */
   readonly members: readonly string[];
   readonly kind?: KindName | undefined;
@@ -30,7 +30,7 @@ export type Unit = {
   readonly off?: string;
 };
 
-export interface MemberState extends Health {
+export interface MemberState extends MemberHealth {
   readonly units: readonly Unit[];
 }
 
@@ -82,7 +82,13 @@ for pair; do
   systemctl restart --no-block "$unit" || exit
 done`;
 
-export function memberProbe({ kind, client, check = '', leads = '', units }: Service): readonly string[] {
+export function memberProbe({
+  kind,
+  client,
+  check = '',
+  leads = '',
+  units,
+}: ClusteredService): readonly string[] {
   const known = kind === undefined ? undefined : KINDS[kind];
   const words = [known?.probe ?? '', client ?? known?.client ?? '', check, leads];
   return member(PROBE, [...words, ...units]);
@@ -101,7 +107,7 @@ function member(script: string, args: readonly string[]): readonly string[] {
 }
 
 /** Parses the output of the probe. A member that does not answer is unhealthy. */
-export function parseMember(service: Service, { exit, stdout, stderr }: CommandOutput): MemberState {
+export function parseMember(service: ClusteredService, { exit, stdout, stderr }: CommandOutput): MemberState {
   if (!/^told=$/m.test(stdout))
     return { units: [], sick: linesOf(stderr).at(-1) ?? `its output is cut off (exit ${exit})` };
   const { units, off } = readUnits(stdout);
@@ -111,19 +117,19 @@ export function parseMember(service: Service, { exit, stdout, stderr }: CommandO
   return { ...own, ...ill, leads, units };
 }
 
-function readKind({ kind, members }: Service, stdout: string): Health {
+function readKind({ kind, members }: ClusteredService, stdout: string): MemberHealth {
   const told = sectionOf(stdout, 'kind');
   if (kind === undefined || told === undefined) return {};
   if (told.exit !== 0) return { sick: `it does not answer: ${formatFault(told)}` };
   return KINDS[kind].read(told.said, members.length);
 }
 
-function readCheck(stdout: string): Health {
+function readCheck(stdout: string): MemberHealth {
   const told = sectionOf(stdout, 'check');
   return told === undefined || told.exit === 0 ? {} : { sick: `its check fails: ${formatFault(told)}` };
 }
 
-function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly off?: Health } {
+function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly off?: MemberHealth } {
   const parts = stdout.split(/^unit=/m).slice(1);
   const units = parts.map((part): Unit => {
     const [name = '', state = '', invocation = ''] = part.split('\n')[0]!.split(' ');

@@ -29,7 +29,7 @@ export interface Choices {
   readonly excludePackages?: readonly string[];
 }
 
-export type NextAction =
+export type EdpmAction =
   | { readonly act: 'nothing'; readonly why: string }
   | { readonly act: 'set target'; readonly version: string }
   /** Wait for the operators. `blocker`: nothing is left to deploy, and this is the reason if they do not move on. */
@@ -75,7 +75,7 @@ export function defaultVersion({ version }: EdpmState): string {
   return isUpdating(version) ? version.target : (version.available ?? version.target);
 }
 
-export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {}): NextAction {
+export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {}): EdpmAction {
   const { version } = edpm;
   if (version.deployed === wanted) return { act: 'nothing', why: `${wanted} is deployed` };
   const unknown = whyUnknownNodeSet(edpm, choices.ovnNodeSets ?? []);
@@ -95,7 +95,7 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
 }
 
 /** Phase 2, which is independent of the minor update. `mark` identifies this update among others. */
-export function nextSystemAction(edpm: EdpmState, mark: string, choices: Choices = {}): NextAction {
+export function nextSystemAction(edpm: EdpmState, mark: string, choices: Choices = {}): EdpmAction {
   const unknown = whyUnknownNodeSet(edpm, choices.nodeSets ?? []);
   if (unknown !== undefined) return { act: 'none', why: unknown };
   if (edpm.nodeSets.length === 0) return { act: 'none', why: 'there is no node set with nodes' };
@@ -119,7 +119,7 @@ export function lastProgress({ version, deployments }: EdpmState, since: Date): 
 }
 
 /** Completes "Next: …". */
-export function formatNextAction(act: NextAction): string {
+export function formatNextAction(act: EdpmAction): string {
   switch (act.act) {
     case 'nothing':
       return `nothing, ${act.why}`;
@@ -137,7 +137,7 @@ export function formatNextAction(act: NextAction): string {
 }
 
 /** Completes "waits for …". */
-export function formatWait({ why, blocker }: Extract<NextAction, { act: 'wait' }>): string {
+export function formatWait({ why, blocker }: Extract<EdpmAction, { act: 'wait' }>): string {
   return blocker === undefined ? why : `${why}; if they do not within minutes: ${blocker}`;
 }
 
@@ -173,7 +173,7 @@ function isUpdating({ target, deployed }: EdpmState['version']): boolean {
 }
 
 /** An update cannot be undone, so it only starts if both of its deployments can be created. */
-function start(edpm: EdpmState, wanted: string, choices: Choices): NextAction {
+function start(edpm: EdpmState, wanted: string, choices: Choices): EdpmAction {
   const { version, nodeSets } = edpm;
   if (isUpdating(version))
     return {
@@ -189,7 +189,7 @@ function start(edpm: EdpmState, wanted: string, choices: Choices): NextAction {
 }
 
 /** Undefined once the phase is deployed to all its node sets. */
-function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices): NextAction | undefined {
+function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices): EdpmAction | undefined {
   const ours = oursOf(edpm, phase, version);
   const running = ours.find(({ state }) => state === 'runs');
   if (running !== undefined) return { act: 'follow', deployment: running.name, phase };
@@ -218,7 +218,7 @@ function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices
   );
 }
 
-function awaitOperators(edpm: EdpmState, phase: Phase): NextAction {
+function awaitOperators(edpm: EdpmState, phase: Phase): EdpmAction {
   const done = oursOf(edpm, phase, edpm.version.target).filter(({ state }) => state === 'done');
   const blocker = phase === 'ovn' ? ovnBlocker(edpm, done) : servicesBlocker(edpm, done);
   return (
@@ -226,7 +226,7 @@ function awaitOperators(edpm: EdpmState, phase: Phase): NextAction {
   );
 }
 
-function awaitOthers(edpm: EdpmState, sets: readonly NodeSetInfo[]): NextAction | undefined {
+function awaitOthers(edpm: EdpmState, sets: readonly NodeSetInfo[]): EdpmAction | undefined {
   const others = openOn(
     edpm,
     sets.map(({ name }) => name),

@@ -1,7 +1,7 @@
 /** State of a cloud and of its data plane nodes (EDPM), parsed from the resources of openstack-k8s-operators. */
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
-import type { Kind } from '../../common/kubernetes.ts';
+import type { ResourceKind } from '../../common/kubernetes.ts';
 import {
   type AtWork,
   atWork,
@@ -30,7 +30,7 @@ export const KINDS = {
   },
   /** Each runs Ansible on one node set. */
   jobs: { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job' },
-} as const satisfies Readonly<Record<string, Kind>>;
+} as const satisfies Readonly<Record<string, ResourceKind>>;
 
 const Images = z.object({ ovnControllerImage: z.string().optional() });
 

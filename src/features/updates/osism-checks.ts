@@ -19,7 +19,11 @@ export interface Comparison {
   readonly skipped: readonly (string | null)[];
 }
 
-type Verdict = { readonly skip?: string; readonly problem?: string | undefined; readonly unchecked?: string };
+type PlayCheck = {
+  readonly skip?: string;
+  readonly problem?: string | undefined;
+  readonly unchecked?: string;
+};
 
 const NO_ROLES = '`osism apply` lists no roles (is OSISM locked?)';
 const NO_REPOSITORY = `${REPOSITORY} cannot be read`;
@@ -41,7 +45,7 @@ export function prepare(commands: readonly OsismCommand[], { account }: Survey):
 }
 
 export function compare(commands: readonly OsismCommand[], survey: Survey): Comparison {
-  const verdicts = commands.map((command) => judge(command, survey));
+  const verdicts = commands.map((command) => classify(command, survey));
   const change = commands.findIndex(changesManager);
   const validFor = change < 0 ? commands.length : change;
   const problems = verdicts.map(({ problem }) => problem);
@@ -73,7 +77,7 @@ function whyNoAccess(
   return undefined;
 }
 
-function judge(command: OsismCommand, survey: Survey): Verdict {
+function classify(command: OsismCommand, survey: Survey): PlayCheck {
   return (
     checkCondition(command, survey) ??
     checkFix(command, survey) ??
@@ -87,8 +91,10 @@ function judge(command: OsismCommand, survey: Survey): Verdict {
 function checkCondition(
   { when }: OsismCommand,
   { roles, repository, migration }: Survey,
-): Verdict | undefined {
-  const unknown = (why: string): Verdict => ({ problem: `${why}, so \`when: ${when}\` cannot be evaluated` });
+): PlayCheck | undefined {
+  const unknown = (why: string): PlayCheck => ({
+    problem: `${why}, so \`when: ${when}\` cannot be evaluated`,
+  });
   if (when === undefined) return undefined;
   if (when === 'offered') return roles === undefined ? unknown(NO_ROLES) : undefined;
   if (repository === undefined) return unknown(NO_REPOSITORY);
@@ -103,12 +109,12 @@ function checkCondition(
     : { problem: `the RabbitMQ migration is only partly configured; ${MIGRATION_SETTINGS}` };
 }
 
-function checkFix({ fixes = [] }: OsismCommand, survey: Survey): Verdict | undefined {
+function checkFix({ fixes = [] }: OsismCommand, survey: Survey): PlayCheck | undefined {
   const reasons = distinct(fixes.map((tag) => whyNotFixed(tag, survey)));
   return reasons.length === 0 ? undefined : { problem: formatList(reasons) };
 }
 
-function checkQueues(survey: Survey): Verdict | undefined {
+function checkQueues(survey: Survey): PlayCheck | undefined {
   const { migration, repository } = survey;
   if (isMigrationConfigured(repository?.settings ?? {})) return undefined;
   if (migration === undefined)
@@ -124,7 +130,7 @@ function checkQueues(survey: Survey): Verdict | undefined {
 function checkRole(
   { role, environment, when }: OsismCommand,
   { roles, repository }: Survey,
-): Verdict | undefined {
+): PlayCheck | undefined {
   if (role === undefined || repository?.plays.includes(`${environment ?? 'custom'}/${role}`))
     return undefined;
   if (environment !== 'custom') {

@@ -32,7 +32,7 @@ export function faultsIn(lines: readonly string[]): readonly string[] {
   });
 }
 
-interface CommandOutput {
+interface OsismOutput {
   readonly exit: number;
   readonly stdout: string;
 }
@@ -46,7 +46,7 @@ const NO_MATCH = 1;
  */
 export function stateOf(
   task: string,
-  { running, history }: { readonly running: CommandOutput; readonly history: CommandOutput },
+  { running, history }: { readonly running: OsismOutput; readonly history: OsismOutput },
 ): 'success' | 'failure' | 'runs' | 'gone' | undefined {
   const result = [...history.stdout.matchAll(/"result": "(\w+)"/g)].at(-1)?.[1];
   if (result === 'success' || result === 'failure') return result;

@@ -4,7 +4,7 @@
  */
 import { formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
-import type { Services } from './rolling.ts';
+import type { ClusteredServices } from './rolling.ts';
 
 /** The snapshot that a machine is locked to, or why that is not known. */
 export type LockedSnapshot = { readonly name: string } | { readonly unknown: string };
@@ -46,7 +46,11 @@ export function whyDowngrade(locked: LockedSnapshot, wanted: string): string | u
 }
 
 /** Report lines: the machines on each snapshot, and the clusters whose members differ. */
-export function describeSnapshots(services: Services, locked: LockedSnapshots, wanted?: string): string[] {
+export function describeSnapshots(
+  services: ClusteredServices,
+  locked: LockedSnapshots,
+  wanted?: string,
+): string[] {
   const all = Object.entries(locked);
   const known = all.flatMap(([machine, one]) => ('name' in one ? [{ machine, name: one.name }] : []));
   const namesOn = (machines: readonly string[]) =>

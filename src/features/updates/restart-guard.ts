@@ -102,7 +102,7 @@ for unit; do
   done
 done`;
 
-/** Idempotent: a repetition begins the time limit anew. Exits with 0 if the guard is complete. */
+/** Idempotent: a repetition begins the time limit again. Exits with 0 if the guard is complete. */
 export function guardRequest(units: readonly string[], minutes: number): readonly string[] {
   return asRoot(['sh', '-c', GUARD, 'guard', String(Math.ceil(minutes * 60)), END_GUARD, ...units]);
 }

@@ -1,7 +1,7 @@
 /** Order in which the machines of clusters can be taken down, one at a time, so that every service keeps its quorum. */
 import { formatCount, formatList } from '../../common/format.ts';
 
-export interface Member {
+export interface ClusterMember {
   /** Its machine, which may host members of other clusters, too. */
   readonly name: string;
   /** Why it is unhealthy; absent if it is healthy. */
@@ -14,7 +14,7 @@ export interface Member {
 
 export interface Cluster {
   readonly name: string;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   /** Number of members that must be healthy at any time; more than half by default. */
   readonly keep?: number | undefined;
 }
@@ -65,7 +65,7 @@ export function whyStays(clusters: readonly Cluster[], name: string): string | u
 }
 
 /** The members once the one on this machine is healthy again. */
-export function withRecovered(members: readonly Member[], name: string): readonly Member[] {
+export function withRecovered(members: readonly ClusterMember[], name: string): readonly ClusterMember[] {
   return members.map((one) => (one.name === name ? { name } : one));
 }
 

@@ -1,9 +1,9 @@
 /** Plan of a rolling update of clustered services: what each machine needs, in which order, and when it is back. */
 import { formatCount } from '../../common/format.ts';
-import type { MemberState, Service, Unit } from './cluster-member-probe.ts';
+import type { ClusteredService, MemberState, Unit } from './cluster-member-probe.ts';
 import { type Cluster, type HeldMachine, rollingOrder, whyStays, withRecovered } from './rolling-order.ts';
 
-export type Services = Readonly<Record<string, Service>>;
+export type ClusteredServices = Readonly<Record<string, ClusteredService>>;
 
 /** What a machine reports that it needs, besides restarts of its services. */
 export interface MachineNeed {
@@ -60,16 +60,16 @@ interface PackageState {
 
 /** `whyHeld`: why an action is not taken, whatever the state of the clusters. */
 export function planRolling(
-  services: Services,
-  sight: ClusterState,
+  services: ClusteredServices,
+  observed: ClusterState,
   whyHeld: (turn: MachineAction) => string | undefined,
   { offers = {}, withheld = [], late = [] }: PackageState = {},
 ): RollingPlan {
-  const clusters = clustersOf(services, sight);
+  const clusters = clustersOf(services, observed);
   const turns = new Map<string, MachineAction>();
   const held: HeldMachine[] = [...withheld];
   for (const name of machinesOf(services)) {
-    const { needs, why, bootId } = sight.needs[name]!;
+    const { needs, why, bootId } = observed.needs[name]!;
     // A machine that does not answer cannot install packages.
     const offer = bootId === undefined ? undefined : offers[name];
     const lacking = offer === undefined ? late.find((one) => one.name === name) : undefined;
@@ -78,12 +78,12 @@ export function planRolling(
       continue;
     }
     const first =
-      offer === undefined ? nextActionFor(sight, name) : ({ name, act: 'offer', why: offer } as const);
+      offer === undefined ? nextActionFor(observed, name) : ({ name, act: 'offer', why: offer } as const);
     const heldBy = first && whyHeld(first);
     if (needs === 'unclear') held.push({ name, why });
     if (heldBy !== undefined) held.push({ name, why: heldBy });
     // A reboot that is held must not keep old code running.
-    const turn = heldBy !== undefined && first?.act === 'reboot' ? restartFor(sight, name) : first;
+    const turn = heldBy !== undefined && first?.act === 'reboot' ? restartFor(observed, name) : first;
     if (turn !== undefined && whyHeld(turn) === undefined) turns.set(name, turn);
   }
   const { order, held: waits } = rollingOrder(clusters, [...turns.keys()]);
@@ -97,16 +97,16 @@ export function planRolling(
 }
 
 /** Packages come first, because they may require the rest; a reboot restarts services, too. Undefined if it needs nothing. */
-export function nextActionFor(sight: ClusterState, name: string): MachineAction | undefined {
-  const { needs, why, bootId = '' } = sight.needs[name]!;
+export function nextActionFor(observed: ClusterState, name: string): MachineAction | undefined {
+  const { needs, why, bootId = '' } = observed.needs[name]!;
   if (needs === 'update') return { name, act: 'update', why };
   if (needs === 'reboot') return { name, act: 'reboot', why, bootId };
-  return restartFor(sight, name);
+  return restartFor(observed, name);
 }
 
 /** Undefined if none of its units runs old code. */
-export function restartFor(sight: ClusterState, name: string): MachineAction | undefined {
-  const units = unitsOn(sight, name).filter(({ why }) => why !== undefined);
+export function restartFor(observed: ClusterState, name: string): MachineAction | undefined {
+  const units = unitsOn(observed, name).filter(({ why }) => why !== undefined);
   if (units.length === 0) return undefined;
   return { name, act: 'restart', why: units.map(({ why }) => why).join('; '), units };
 }
@@ -120,41 +120,45 @@ export function markOf(turn: MachineAction): string | undefined {
 
 /** Why a machine must not be taken down now. `begun`: it may be going down already, so its own health does not count. */
 export function whyNotNow(
-  services: Services,
-  sight: ClusterState,
+  services: ClusteredServices,
+  observed: ClusterState,
   { name, begun }: { readonly name: string; readonly begun: boolean },
 ): string | undefined {
-  const clusters = clustersOf(services, sight);
+  const clusters = clustersOf(services, observed);
   if (!begun) return whyStays(clusters, name);
   const others = clusters.map((one) => ({ ...one, members: withRecovered(one.members, name) }));
   return whyStays(others, name);
 }
 
 /** Why a reboot or restart is not done yet, whoever started it. An update is done when its command ends. */
-export function whyNotDone(sight: ClusterState, turn: MachineAction): string | undefined {
+export function whyNotDone(observed: ClusterState, turn: MachineAction): string | undefined {
   if (turn.act === 'update' || turn.act === 'offer') return undefined;
   if (turn.act === 'reboot') {
-    const { bootId, why } = sight.needs[turn.name]!;
+    const { bootId, why } = observed.needs[turn.name]!;
     if (bootId === undefined) return why;
     return bootId === turn.bootId ? 'it has not rebooted yet' : undefined;
   }
-  const now = new Map(unitsOn(sight, turn.name).map((unit) => [unit.name, unit.invocation]));
+  const now = new Map(unitsOn(observed, turn.name).map((unit) => [unit.name, unit.invocation]));
   const old = turn.units.find((unit) => (now.get(unit.name) ?? unit.invocation) === unit.invocation);
   return old && `${old.name} has not restarted`;
 }
 
 /** Why a machine is not back, or which of its clusters is unhealthy; undefined if all is well. */
-export function whyNotBack(services: Services, sight: ClusterState, turn: MachineAction): string | undefined {
+export function whyNotBack(
+  services: ClusteredServices,
+  observed: ClusterState,
+  turn: MachineAction,
+): string | undefined {
   const own = Object.entries(services).filter(([, { members }]) => members.includes(turn.name));
-  const sick = sickIn(Object.fromEntries(own), sight);
-  return sick.length > 0 ? formatHeld(sick) : whyNotDone(sight, turn);
+  const sick = sickIn(Object.fromEntries(own), observed);
+  return sick.length > 0 ? formatHeld(sick) : whyNotDone(observed, turn);
 }
 
-export function machinesOf(services: Services): string[] {
+export function machinesOf(services: ClusteredServices): string[] {
   return [...new Set(Object.values(services).flatMap(({ members }) => members))];
 }
 
-function clustersOf(services: Services, { members }: ClusterState): Cluster[] {
+function clustersOf(services: ClusteredServices, { members }: ClusterState): Cluster[] {
   return Object.entries(services).map(([name, service]) => ({
     name,
     keep: service.keep,
@@ -175,8 +179,8 @@ function sickOf(clusters: readonly Cluster[]): HeldMachine[] {
 }
 
 /** Unhealthy members, with their cluster. */
-export function sickIn(services: Services, sight: ClusterState): HeldMachine[] {
-  return sickOf(clustersOf(services, sight));
+export function sickIn(services: ClusteredServices, observed: ClusterState): HeldMachine[] {
+  return sickOf(clustersOf(services, observed));
 }
 
 function leadsOf(clusters: readonly Cluster[]): Record<string, string[]> {

@@ -16,7 +16,7 @@ export type Hop = {
 
 export type UpgradePath = { readonly hops: readonly Hop[] } | { readonly refused: string };
 
-interface Release {
+interface ParsedRelease {
   /** As published: 24.03.5, but 25.3.5. */
   readonly name: string;
   /** 2403 of 24.03.5. */
@@ -45,51 +45,51 @@ export function planUpgradePath(
   if (compare(first, last) > 0)
     return { refused: `${first.name} is newer than ${last.name}: downgrades are not possible` };
 
-  const way: Release[] = [first];
+  const way: ParsedRelease[] = [first];
   for (let at = first; at !== last; way.push(at)) at = next(at, last, { releases, shortest });
   return { hops: way.slice(1).map((to, i) => hopOf(way[i]!, to)) };
 }
 
 function next(
-  at: Release,
-  last: Release,
-  { releases, shortest }: { readonly releases: readonly Release[]; readonly shortest: boolean },
-): Release {
+  at: ParsedRelease,
+  last: ParsedRelease,
+  { releases, shortest }: { readonly releases: readonly ParsedRelease[]; readonly shortest: boolean },
+): ParsedRelease {
   const following = releases[releases.indexOf(at) + 1]!;
   if (following.line === at.line) return following;
   if (following.line === last.line) return last;
   return shortest ? newestOf(releases, following.line)! : following;
 }
 
-function hopOf(from: Release, to: Release): Hop {
+function hopOf(from: ParsedRelease, to: ParsedRelease): Hop {
   return { from: from.name, to: to.name, major: from.line !== to.line };
 }
 
 /** Oldest first, final releases only. */
-function releasesOf(published: readonly string[]): readonly Release[] {
+function releasesOf(published: readonly string[]): readonly ParsedRelease[] {
   return published.flatMap((name) => parse(name) ?? []).toSorted(compare);
 }
 
-function parse(text: string): Release | undefined {
+function parse(text: string): ParsedRelease | undefined {
   const [name, year, month, patch] = RELEASE.exec(text.trim()) ?? [];
   if (name === undefined) return undefined;
   return { name: name.replace(/^v/, ''), line: Number(year) * 100 + Number(month), patch: Number(patch) };
 }
 
-function find(releases: readonly Release[], text: string): Release | undefined {
+function find(releases: readonly ParsedRelease[], text: string): ParsedRelease | undefined {
   const wanted = parse(text);
   return wanted && releases.find((one) => compare(one, wanted) === 0);
 }
 
-function newestOf(releases: readonly Release[], line: number): Release | undefined {
+function newestOf(releases: readonly ParsedRelease[], line: number): ParsedRelease | undefined {
   return releases.findLast((one) => one.line === line);
 }
 
-function compare(a: Release, b: Release): number {
+function compare(a: ParsedRelease, b: ParsedRelease): number {
   return a.line - b.line || a.patch - b.patch;
 }
 
-function whyUnknown(text: string, releases: readonly Release[]): string {
+function whyUnknown(text: string, releases: readonly ParsedRelease[]): string {
   const wanted = parse(text);
   const newest = releases.at(-1)?.name ?? 'none';
   if (wanted === undefined) return `${text} is not a final release; the newest is ${newest}`;

@@ -7,7 +7,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { isOver, type RunRecord, type RunSummary } from '../../engine/runs.ts';
 import { listBreakers } from '../../operator-actions/breakers.ts';
 import {
-  type Failing,
+  type FailingJob,
   formatFailing,
   formatMode,
   formatProgress,
@@ -130,7 +130,7 @@ function openBreakerAction(
 
 /** Offers to resume the last run if possible, else to start a new one. */
 function failingJobAction(
-  job: Failing & { readonly job: string },
+  job: FailingJob & { readonly job: string },
   failed: readonly RunRecord[],
   zone: string,
 ): DashboardAction {

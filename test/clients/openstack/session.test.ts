@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { OpenStackError } from '../../../src/clients/openstack/error.ts';
-import { type Call, openSession } from '../../../src/clients/openstack/session.ts';
+import { openSession, type ServiceCall } from '../../../src/clients/openstack/session.ts';
 import { type FakeOpenStack, startFakeOpenStack } from './fake-openstack.ts';
 import { pem, sample } from './samples.ts';
 
@@ -12,8 +12,13 @@ beforeEach(async () => {
 });
 afterEach(() => cloud.stop());
 
-const list: Call = { service: 'compute', method: 'GET', path: '/os-aggregates' };
-const action: Call = { service: 'compute', method: 'POST', path: '/servers/1/action', body: { pause: null } };
+const list: ServiceCall = { service: 'compute', method: 'GET', path: '/os-aggregates' };
+const action: ServiceCall = {
+  service: 'compute',
+  method: 'POST',
+  path: '/servers/1/action',
+  body: { pause: null },
+};
 const Anything = z.unknown();
 
 function tries(request: string): number {
@@ -210,7 +215,12 @@ describe('an answer that does not come', () => {
   it('is waited for longer where Nova itself waits for its cells', async () => {
     const settings = { ...cloud.settings, timing: { answerMs: 10_000, listMs: 100, retryForMs: 0 } };
     cloud.instead('GET /servers/detail', 'silence');
-    const everyCell: Call = { service: 'compute', method: 'GET', path: '/servers/detail', everyCell: true };
+    const everyCell: ServiceCall = {
+      service: 'compute',
+      method: 'GET',
+      path: '/servers/detail',
+      everyCell: true,
+    };
 
     const error = await errorOf(openSession(settings)(everyCell, Anything));
 

@@ -160,7 +160,7 @@ it('outlasts a host that cannot be reached for a while', async () => {
   expect((await engine.runs.get(id))?.report?.headline).toBe('done');
 });
 
-it('whose process is gone without an exit code is for a person to judge', async () => {
+it('whose process is gone without an exit code is for a person to classify', async () => {
   const { engine, id } = await begin(`${mark('begun')}; kill -9 $PPID; sleep 1`);
 
   expect(await engine.work(id)).toBe('failed');

@@ -1,9 +1,9 @@
 /** Contract of the owners and contacts of servers. */
 import { beforeEach, expect, it } from 'vitest';
-import type { Owned } from '../../../src/features/fleet/cloud.ts';
+import type { OwnershipKeys } from '../../../src/features/fleet/cloud.ts';
 import type { Bench } from './bench.ts';
 
-const NOBODY: Owned = { id: 'a', projectId: 'f'.repeat(32), userId: 'e'.repeat(32), metadata: {} };
+const NOBODY: OwnershipKeys = { id: 'a', projectId: 'f'.repeat(32), userId: 'e'.repeat(32), metadata: {} };
 
 export function ownersContract(open: () => Bench): void {
   let bench: Bench;

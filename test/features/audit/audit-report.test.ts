@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { AuditKind, Finding } from '../../../src/features/audit/audit.ts';
+import type { AuditFinding, AuditKind } from '../../../src/features/audit/audit.ts';
 import {
   type Audit,
   auditMail,
@@ -15,7 +15,7 @@ import {
 const AT = '2026-11-24T07:00:00.000Z';
 const BEFORE = '2026-11-20T07:00:00.000Z';
 
-function finding(kind: AuditKind, id: string, more: Partial<Finding> = {}): Finding {
+function finding(kind: AuditKind, id: string, more: Partial<AuditFinding> = {}): AuditFinding {
   return { kind, id, subject: id, why: `${id} is wrong`, ...more };
 }
 
@@ -24,7 +24,7 @@ function known(kind: AuditKind, id: string): [string, KnownFinding] {
 }
 
 function audit(
-  findings: readonly Finding[],
+  findings: readonly AuditFinding[],
   before: readonly [string, KnownFinding][] = [],
   unasked: Audit['unasked'] = {},
 ): Audit {

@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { snapshotOf } from '../../../src/features/defragment/fleet-snapshot.ts';
 import {
+  type AggregateLayout,
   learnConstraints,
-  type Site,
   type TriedMove,
 } from '../../../src/features/defragment/learned-constraints.ts';
 import { ANYWHERE } from '../../../src/features/fleet/migration-compatibility.ts';
@@ -21,7 +21,7 @@ const AGGREGATES: Aggregates = {
   g2: ['gpu'],
 };
 
-function site(aggregates: Aggregates, isolatedAggregates: readonly string[] = []): Site {
+function site(aggregates: Aggregates, isolatedAggregates: readonly string[] = []): AggregateLayout {
   const hypervisors = Object.entries(aggregates).map(([name, all]) => ({ name, aggregates: all }));
   return { hypervisors, isolatedAggregates };
 }

@@ -6,7 +6,11 @@ import type {
   DefragmentPolicy,
   PlannedMove,
 } from '../../../src/features/defragment/defragment-plan.ts';
-import { type Limits, MoveOrder, type OrderRules } from '../../../src/features/defragment/move-order.ts';
+import {
+  type ConcurrencyLimits,
+  MoveOrder,
+  type OrderRules,
+} from '../../../src/features/defragment/move-order.ts';
 import { boundServers } from '../../../src/features/defragment/plan-clock.ts';
 import { modelOf } from '../../../src/features/defragment/planner/model.ts';
 import { sequence } from '../../../src/features/defragment/planner/sequence.ts';
@@ -21,8 +25,8 @@ import {
 import { named } from './planner/support/replay.ts';
 import { smallFleets } from './planner/support/small-fleets.ts';
 
-const FEW: Limits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
-const ANY: Limits = { parallel: Infinity, outPerHypervisor: Infinity, inPerHypervisor: Infinity };
+const FEW: ConcurrencyLimits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
+const ANY: ConcurrencyLimits = { parallel: Infinity, outPerHypervisor: Infinity, inPerHypervisor: Infinity };
 
 /** `a hv1>hv2 30`: server, source, target and duration in seconds. */
 function parse(text: string): PlannedMove {
@@ -34,7 +38,7 @@ function parse(text: string): PlannedMove {
 /** Moves are shown by server name; a server that moves twice appears twice. */
 function orderOf(
   waves: readonly (readonly string[])[],
-  limits: Limits,
+  limits: ConcurrencyLimits,
   rules: Omit<OrderRules<PlannedMove>, 'limits'> = {},
 ) {
   const order = new MoveOrder(
@@ -57,7 +61,7 @@ function orderOf(
 }
 
 describe('MoveOrder', () => {
-  it.each<[string, string[][], Limits, string[]]>([
+  it.each<[string, string[][], ConcurrencyLimits, string[]]>([
     [
       'all, where nothing keeps them apart',
       [['a hv1>hv2', 'b hv1>hv2'], ['c hv1>hv2']],
@@ -210,7 +214,7 @@ describe('MoveOrder on any plan', () => {
   });
 });
 
-const POLICY: Omit<DefragmentPolicy, keyof Limits> = {
+const POLICY: Omit<DefragmentPolicy, keyof ConcurrencyLimits> = {
   maxMoves: Infinity,
   wanted: 'max',
   keepEmpty: 0,
@@ -220,12 +224,16 @@ const POLICY: Omit<DefragmentPolicy, keyof Limits> = {
   iterations: 5,
 };
 
-function planned(fleet: FleetFile, limits: Limits): DefragmentPlan['waves'] {
+function planned(fleet: FleetFile, limits: ConcurrencyLimits): DefragmentPlan['waves'] {
   return planDefragmentation(fleet, { ...POLICY, ...limits }, { isOver: () => false }).waves;
 }
 
 /** Moves every movable server, with temporary moves where servers swap places. */
-function shuffled(fleet: FleetFile, wishes: readonly number[], limits: Limits): DefragmentPlan['waves'] {
+function shuffled(
+  fleet: FleetFile,
+  wishes: readonly number[],
+  limits: ConcurrencyLimits,
+): DefragmentPlan['waves'] {
   const model = modelOf(fleet, POLICY);
   const { items, start } = model.units;
   const target = model.home.map((home, s) =>
@@ -238,12 +246,12 @@ function shuffled(fleet: FleetFile, wishes: readonly number[], limits: Limits): 
 /** Independent accounting of occupied resources, with the checker's functions. */
 class Books {
   readonly #fleet: FleetFile;
-  readonly #limits: Limits;
+  readonly #limits: ConcurrencyLimits;
   readonly #rooms: ReturnType<typeof usageByHost>;
   readonly #servers: ReadonlyMap<string, FleetFile['servers'][number]>;
   readonly #underWay = new Set<PlannedMove>();
 
-  constructor(fleet: FleetFile, limits: Limits) {
+  constructor(fleet: FleetFile, limits: ConcurrencyLimits) {
     this.#fleet = fleet;
     this.#limits = limits;
     this.#rooms = usageByHost(fleet);

@@ -4,14 +4,14 @@ import {
   type Answer,
   answerOf,
   askingNow,
+  type ConsentRequest,
+  type ConsentStatus,
   earliestOf,
   type OpenQuestion,
-  type Question,
   remindAt,
-  type Standing,
   standingOf,
 } from '../../../src/features/drain/consent.ts';
-import type { LastMail, Notice } from '../../../src/features/drain/owner-notices.ts';
+import type { LastMail, MaintenanceNotice } from '../../../src/features/drain/owner-notices.ts';
 
 const AT = '2026-11-24T23:00:00.000Z';
 const ALICE = { email: 'alice@alpha.example', name: 'alice', by: 'user' } as const;
@@ -19,7 +19,7 @@ const BOB = { email: 'bob@beta.example', by: 'user' } as const;
 const YES: Answer = { is: 'yes', by: 'owner', why: 'its owner agrees' };
 const NO: Answer = { is: 'no', by: 'operator', why: 'kim noted that its owner does not agree to a stop: no' };
 
-const QUESTION: Question = {
+const QUESTION: ConsentRequest = {
   run: 'r1',
   hypervisor: 'hv1',
   need: 'a kernel',
@@ -30,9 +30,9 @@ const QUESTION: Question = {
   remindAt: '2026-12-04T07:00:00.000Z',
   noticeHours: 48,
 };
-const TOLD: Notice = { email: ALICE.email, by: 'user', at: AT, run: 'r1' };
+const TOLD: MaintenanceNotice = { email: ALICE.email, by: 'user', at: AT, run: 'r1' };
 
-type Wish = Omit<Partial<OpenQuestion>, 'question'> & { question?: Partial<Question> };
+type Wish = Omit<Partial<OpenQuestion>, 'question'> & { question?: Partial<ConsentRequest> };
 
 function open(id: string, { question, ...more }: Wish = {}): OpenQuestion {
   return {
@@ -175,7 +175,7 @@ describe('an answer', () => {
     expect(answer && `${answer.is} by ${answer.by}`).toBe(expected);
   });
 
-  it.each<[string, Parameters<typeof standingOf>[0], string, Standing['is']]>([
+  it.each<[string, Parameters<typeof standingOf>[0], string, ConsentStatus['is']]>([
     ['is awaited', { answer: undefined, notice: TOLD, refusal: undefined }, DEC_4, 'open'],
     [
       'counts once the notice is old enough',

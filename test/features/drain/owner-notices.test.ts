@@ -1,19 +1,24 @@
 /** Notices to owners: when a notice counts, and when the next mail may be sent. */
 import { expect, it } from 'vitest';
 import {
+  type MaintenanceNotice,
   mailKey,
-  type Notice,
   nextMailAt,
   standingNotice,
   whyTooEarly,
 } from '../../../src/features/drain/owner-notices.ts';
 import { server } from '../../support/builders.ts';
 
-const NOTICE: Notice = { email: 'a@alpha.example', by: 'user', at: '2026-11-24T23:00:00Z', run: 'r1' };
+const NOTICE: MaintenanceNotice = {
+  email: 'a@alpha.example',
+  by: 'user',
+  at: '2026-11-24T23:00:00Z',
+  run: 'r1',
+};
 const TOLD = { db: NOTICE };
 const db = server('db', 'hv1');
 
-function early(at: string, notices: Readonly<Record<string, Notice>> = TOLD, noticeHours = 48) {
+function early(at: string, notices: Readonly<Record<string, MaintenanceNotice>> = TOLD, noticeHours = 48) {
   return whyTooEarly([db], { notices, noticeHours, now: new Date(at) });
 }
 

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { judgeDevices } from '../../../src/features/hosts/host-devices.ts';
+import { checkDevices } from '../../../src/features/hosts/host-devices.ts';
 import {
+  checkState,
   type HostState,
-  judgeState,
   parseState,
   STATE_PROBE,
 } from '../../../src/features/hosts/host-state.ts';
@@ -122,10 +122,10 @@ describe('parseState', () => {
 describe('judgeState', () => {
   const before = parse(DEBIAN);
   const failing = (stdout: string) =>
-    judgeState(before, parse(stdout)).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));
+    checkState(before, parse(stdout)).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));
 
   it('passes a host that is as it was, check by check', () => {
-    expect(judgeState(before, before).map(({ name, saw }) => `${name}: ${saw}`)).toEqual([
+    expect(checkState(before, before).map(({ name, saw }) => `${name}: ${saw}`)).toEqual([
       'PCI devices: 3 as before',
       'virtual functions: 2 as before',
       'mdev types: 2 as before',
@@ -134,11 +134,11 @@ describe('judgeState', () => {
       'failed units: none that had not failed before (1)',
       'clock: synchronised',
     ]);
-    expect(judgeState(before, before).every(({ ok }) => ok)).toBe(true);
+    expect(checkState(before, before).every(({ ok }) => ok)).toBe(true);
   });
 
   it('asks a container for nothing that it has not', () => {
-    expect(judgeState(parse(CONTAINER), parse(CONTAINER))).toEqual([]);
+    expect(checkState(parse(CONTAINER), parse(CONTAINER))).toEqual([]);
   });
 
   it.each([
@@ -197,7 +197,7 @@ describe('judgeState', () => {
   });
 
   it('fails a host that cannot be asked', () => {
-    expect(judgeState(before, { unknown: 'timed out' })).toEqual([
+    expect(checkState(before, { unknown: 'timed out' })).toEqual([
       { name: 'state', ok: false, saw: 'timed out' },
     ]);
   });
@@ -210,7 +210,7 @@ describe('judgeState', () => {
     fc.assert(
       fc.property(pci, pci, (had, has) => {
         const none = { virtualFunctions: {}, mdevTypes: [], mdevs: [] };
-        const isWhole = judgeDevices({ ...none, pci: had }, { ...none, pci: has }).every(({ ok }) => ok);
+        const isWhole = checkDevices({ ...none, pci: had }, { ...none, pci: has }).every(({ ok }) => ok);
         expect(isWhole).toBe(Object.keys(had).every((key) => had[key] === has[key]));
       }),
     );

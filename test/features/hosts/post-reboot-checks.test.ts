@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
+  type BootObservation,
   evaluateChecks,
-  type Look,
   rememberAgents,
   rememberHeard,
   whyWontRecover,
@@ -15,7 +15,7 @@ const service = {
   forcedDown: false,
   heardAt: '2026-11-24T22:59:12Z',
 };
-const well: Look = {
+const well: BootObservation = {
   boot: { bootId: 'boot-2', running: '6.1.0-28' },
   service,
   heard: ['2026-11-24T22:58:52Z', '2026-11-24T22:59:02Z', '2026-11-24T22:59:12Z'],
@@ -23,7 +23,7 @@ const well: Look = {
   agentsHeard: {},
 };
 
-function failing(look: Look): string[] {
+function failing(look: BootObservation): string[] {
   return evaluateChecks(expected, look).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));
 }
 
@@ -33,7 +33,7 @@ describe('evaluateChecks', () => {
     expect(evaluateChecks(expected, well)).toHaveLength(7);
   });
 
-  it.each<{ what: string; look: Partial<Look>; fails: string[] }>([
+  it.each<{ what: string; look: Partial<BootObservation>; fails: string[] }>([
     {
       what: 'does not answer',
       look: { boot: { away: 'connection refused' } },
@@ -104,7 +104,12 @@ describe('evaluateChecks, where network agents were alive before', () => {
   const heardAgain = { [dhcp.binary]: times, [ovs.binary]: times };
   const missing = 'network agents that were alive before are missing: ';
 
-  it.each<{ what: string; agents: Look['agents']; agentsHeard: Look['agentsHeard']; saw: string }>([
+  it.each<{
+    what: string;
+    agents: BootObservation['agents'];
+    agentsHeard: BootObservation['agentsHeard'];
+    saw: string;
+  }>([
     {
       what: 'that are heard again, whatever others there are',
       agents: [dhcp, ovs, { ...dhcp, binary: 'neutron-l3-agent', alive: false }],
@@ -183,7 +188,7 @@ describe('rememberHeard', () => {
 });
 
 describe('whyHopeless', () => {
-  it.each<{ what: string; boot: Look['boot']; why: string | undefined }>([
+  it.each<{ what: string; boot: BootObservation['boot']; why: string | undefined }>([
     {
       what: 'another kernel in a new boot',
       boot: { bootId: 'boot-2', running: '6.1.0-18' },

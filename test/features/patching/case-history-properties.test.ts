@@ -186,10 +186,10 @@ describe('over any history of polls', () => {
       fc.property(history, (polls) => {
         const site = memory();
         for (const one of polls) {
-          const { counts, servers: judged } = site.see(one);
+          const { counts, servers: evaluated } = site.see(one);
           const sum = Object.values(counts.states).reduce((total, count) => total + count, 0);
 
-          expect([sum, counts.servers, judged.size]).toEqual([NAMES.length, NAMES.length, NAMES.length]);
+          expect([sum, counts.servers, evaluated.size]).toEqual([NAMES.length, NAMES.length, NAMES.length]);
           expect(counts.hosts.matched + counts.hosts.ambiguous + counts.hosts.nobody).toBe(one.hosts.length);
         }
       }),

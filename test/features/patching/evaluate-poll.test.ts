@@ -17,9 +17,9 @@ const CVE = 'CVE-2026-1';
 
 const memory = (site: Partial<Site> = {}) =>
   new Memory({ servers: servers('web', 'db'), policy: policy(), ...site });
-const found = (judgement: PollEvaluation, id = CVE, server = 'web'): EvaluatedFinding | undefined =>
-  judgement.servers.get(server)?.findings.find((each) => each.id === id);
-const stateOf = (judgement: PollEvaluation, server = 'web') => judgement.servers.get(server)?.state;
+const found = (evaluation: PollEvaluation, id = CVE, server = 'web'): EvaluatedFinding | undefined =>
+  evaluation.servers.get(server)?.findings.find((each) => each.id === id);
+const stateOf = (evaluation: PollEvaluation, server = 'web') => evaluation.servers.get(server)?.state;
 
 /** A feed that also lists machines without findings. */
 const everybody = (day: number, hosts: Poll['hosts'], more: Partial<Poll> = {}): Poll =>
@@ -27,9 +27,9 @@ const everybody = (day: number, hosts: Poll['hosts'], more: Partial<Poll> = {}):
 
 describe('a finding', () => {
   it('is due a number of days after it was first seen, at the end of that working day', () => {
-    const judgement = memory().see(poll(FIRST_POLL, [host('web', [CVE])]));
+    const evaluation = memory().see(poll(FIRST_POLL, [host('web', [CVE])]));
 
-    expect(found(judgement)).toMatchObject({
+    expect(found(evaluation)).toMatchObject({
       standing: 'open',
       kind: 'advisory',
       since: '2026-11-20T09:00:00Z',
@@ -37,8 +37,8 @@ describe('a finding', () => {
       rule: { grace: '14d' },
       shown: { id: CVE, tags: ['High'] },
     });
-    expect(stateOf(judgement)).toBe('vulnerable');
-    expect(judgement.counts).toMatchObject({ servers: 2, open: 1, overdue: 0, opened: 1, resolved: 0 });
+    expect(stateOf(evaluation)).toBe('vulnerable');
+    expect(evaluation.counts).toMatchObject({ servers: 2, open: 1, overdue: 0, opened: 1, resolved: 0 });
   });
 
   it('keeps its due date while it is shown', () => {
@@ -234,10 +234,10 @@ describe('a finding', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
-    const { next, servers: judged } = site.see(poll(dayAfter(1), []), { servers: servers('db') });
+    const { next, servers: evaluated } = site.see(poll(dayAfter(1), []), { servers: servers('db') });
 
     expect(next).toEqual(new Map([['web', null]]));
-    expect([...judged.keys()]).toEqual(['db']);
+    expect([...evaluated.keys()]).toEqual(['db']);
   });
 });
 
@@ -335,9 +335,11 @@ describe('the state of a server', () => {
     { state: 'not-reporting', facts: { lastReport: '2026-11-13T09:00:00Z' }, findings: [CVE] },
     { state: 'vulnerable', facts: { lastReport: '2026-11-13T09:00:01Z' }, findings: [CVE] },
   ])('is $state with $facts and $findings', ({ state, facts, findings }) => {
-    const judgement = memory().see(everybody(0, [host('web', findings, { lastReport: reported, ...facts })]));
+    const evaluation = memory().see(
+      everybody(0, [host('web', findings, { lastReport: reported, ...facts })]),
+    );
 
-    expect(stateOf(judgement)).toBe(state);
+    expect(stateOf(evaluation)).toBe(state);
   });
 
   it('has a reason if it is unknown', () => {
@@ -489,23 +491,23 @@ describe('several hosts of one server', () => {
 
   it('are evaluated by the newest report', () => {
     const [old, young] = ['2026-11-01T00:00:00Z', '2026-11-19T00:00:00Z'];
-    const judgement = memory().see(
+    const evaluation = memory().see(
       poll(FIRST_POLL, [
         host(names[0], [CVE], { lastReport: old }),
         host(names[1], ['CVE-2026-2'], { lastReport: young }),
       ]),
     );
 
-    expect(judgement.servers.get('web')?.findings.map(({ id }) => id)).toEqual(['CVE-2026-2']);
-    expect(judgement.servers.get('web')?.report).toEqual({ hostname: names[1], lastReport: young });
+    expect(evaluation.servers.get('web')?.findings.map(({ id }) => id)).toEqual(['CVE-2026-2']);
+    expect(evaluation.servers.get('web')?.report).toEqual({ hostname: names[1], lastReport: young });
   });
 
   it('are merged if they reported at the same time', () => {
-    const judgement = memory().see(
+    const evaluation = memory().see(
       poll(FIRST_POLL, [host(names[0], [CVE]), host(names[1], [CVE, 'CVE-2026-2'])]),
     );
 
-    expect(judgement.servers.get('web')?.findings.map(({ id }) => id)).toEqual([CVE, 'CVE-2026-2']);
+    expect(evaluation.servers.get('web')?.findings.map(({ id }) => id)).toEqual([CVE, 'CVE-2026-2']);
   });
 });
 

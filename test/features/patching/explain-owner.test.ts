@@ -25,8 +25,8 @@ const STANDING: OwnerStatus = {
 /** A server with one finding, due on Fri 4 Dec 2026. */
 function web(): KnownServer {
   const memory = new Memory({ servers: servers('web'), policy: TERMS });
-  const { servers: judged } = memory.see(poll(FIRST_POLL, [host('web', ['CVE-1'])]));
-  return { id: 'web', name: 'web', findings: judged.get('web')!.findings };
+  const { servers: evaluated } = memory.see(poll(FIRST_POLL, [host('web', ['CVE-1'])]));
+  return { id: 'web', name: 'web', findings: evaluated.get('web')!.findings };
 }
 
 describe('the explanation of an owner', () => {

@@ -63,7 +63,7 @@ describe('matcherOf', () => {
   it.each([
     {
       what: 'a name',
-      host: { hostname: 'twin.example.org' },
+      host: { hostname: 'site.example.org' },
       candidates: ['t1', 't2'],
       why: '2 servers are called twin',
     },

@@ -20,8 +20,8 @@ function listing(day: number, deafFrom: (name: string) => Date | undefined): Pol
   return poll(dayAfter(day), hosts);
 }
 
-function silentIn({ servers: judged }: PollEvaluation): number {
-  return [...judged.values()].filter(({ state }) => state === 'not-reporting').length;
+function silentIn({ servers: evaluated }: PollEvaluation): number {
+  return [...evaluated.values()].filter(({ state }) => state === 'not-reporting').length;
 }
 
 describe('a feed', () => {

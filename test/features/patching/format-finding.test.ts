@@ -8,8 +8,8 @@ const ZONE = 'Europe/London';
 const exemption = { cve: CVE, reason: 'vendor fix is due', approvedBy: 'kim', until: '2026-12-11' };
 const memory = () => new Memory({ servers: servers('web'), policy: policy() });
 const shown = (day: number, tags = ['High']) => poll(dayAfter(day), [host('web', [finding(CVE, { tags })])]);
-const said = (judgement: ReturnType<Memory['see']>) =>
-  judgement.servers.get('web')!.findings.map((each) => formatFinding(each, ZONE));
+const said = (evaluation: ReturnType<Memory['see']>) =>
+  evaluation.servers.get('web')!.findings.map((each) => formatFinding(each, ZONE));
 
 describe('formatFinding', () => {
   it('has the dates when it was first seen and is due', () => {
@@ -77,8 +77,8 @@ describe('formatStatus', () => {
 describe('evaluatedRow', () => {
   it('evaluates stored findings like the last poll, but none of them is `shown`', () => {
     const site = memory();
-    const judged = site.see(shown(0), { exemptions: [exemption] }).servers.get('web')!;
-    const { shown: _, ...unshown } = judged.findings[0]!;
+    const evaluated = site.see(shown(0), { exemptions: [exemption] }).servers.get('web')!;
+    const { shown: _, ...unshown } = evaluated.findings[0]!;
 
     const about = { policy: site.site.policy, exemptions: [exemption], zone: 'UTC', now: dayAfter(0.5) };
     expect(evaluateRow(site.rows.get('web')!, servers('web')[0]!, about)).toEqual([unshown]);

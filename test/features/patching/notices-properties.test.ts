@@ -1,7 +1,7 @@
 /** Properties of notices over any history of polls and runs. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Decision, Notice } from '../../../src/features/patching/notice-types.ts';
+import type { NoticeDecision, PatchNotice } from '../../../src/features/patching/notice-types.ts';
 import { ALICE, BOB, CONTACT, NoticeSite } from '../../support/notices.ts';
 import { FIRST_POLL, finding, host, policy, poll, servers } from '../../support/polls.ts';
 
@@ -42,7 +42,7 @@ const turn = fc.record({
 type Turn = typeof turn extends fc.Arbitrary<infer T> ? T : never;
 
 /** Calls `check` after each run with the notices that it sent. */
-function runs(turns: readonly Turn[], check: (sent: readonly Notice[], site: NoticeSite) => void): void {
+function runs(turns: readonly Turn[], check: (sent: readonly PatchNotice[], site: NoticeSite) => void): void {
   const site = new NoticeSite({ servers: servers(...NAMES), policy: POLICY }, OWNERS);
   let at = FIRST_POLL.getTime();
   for (const { afterHours, hosts, complete, dies, limit, gone } of turns) {
@@ -69,7 +69,7 @@ function runs(turns: readonly Turn[], check: (sent: readonly Notice[], site: Not
   }
 }
 
-function sentOf(decisions: readonly Decision[]): Notice[] {
+function sentOf(decisions: readonly NoticeDecision[]): PatchNotice[] {
   return decisions.flatMap((one) => ('send' in one ? [one.send] : []));
 }
 

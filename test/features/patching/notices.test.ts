@@ -1,6 +1,6 @@
 /** Decisions about notices: who gets one, about what, when, and why others do not. */
 import { describe, expect, it } from 'vitest';
-import type { Decision } from '../../../src/features/patching/notice-types.ts';
+import type { NoticeDecision } from '../../../src/features/patching/notice-types.ts';
 import { ALICE, BOB, CONTACT, NoticeSite, said } from '../../support/notices.ts';
 import { dayAfter, FIRST_POLL, finding, host, policy, poll, servers } from '../../support/polls.ts';
 
@@ -19,12 +19,12 @@ function siteOf(more: Record<string, unknown> = {}, names = ['web', 'db']) {
 const web = (...findings: Parameters<typeof host>[1] & object) => host('web', findings);
 const critical = (id: string) => finding(id, { tags: ['Critical'] });
 
-function only(decisions: readonly Decision[]): Decision {
+function only(decisions: readonly NoticeDecision[]): NoticeDecision {
   expect(decisions).toHaveLength(1);
   return decisions[0]!;
 }
 
-function sentBy(decision: Decision) {
+function sentBy(decision: NoticeDecision) {
   if (!('send' in decision)) throw new Error(`held: ${decision.why}`);
   return decision.send;
 }

@@ -1,7 +1,7 @@
 /** The text of patch notices, and their safety against malicious names. */
 import { describe, expect, it } from 'vitest';
 import { openTemplates, readTemplates } from '../../../src/emails/mail-templates.ts';
-import type { Notice, NoticeRound } from '../../../src/features/patching/notice-types.ts';
+import type { NoticeRound, PatchNotice } from '../../../src/features/patching/notice-types.ts';
 import { PatchNoticeSchema } from '../../../src/features/patching/patch-notice-data.ts';
 import { noticeData } from '../../../src/features/patching/patch-notice-view.ts';
 import { ALICE, CONTACT, NoticeSite } from '../../support/notices.ts';
@@ -26,7 +26,9 @@ function factsAt({ site, one, more = {} }: NoticeInput) {
   const { owners, contacts } = site.see(one, more);
   const round = { ...roundOf(site), now: new Date(one.takenAt), ...more };
   const facts = noticeData(round, { askedAt: one.takenAt, projects: { alpha: 'Alpha' } });
-  return [...owners, ...contacts].flatMap((each): Notice[] => ('send' in each ? [each.send] : [])).map(facts);
+  return [...owners, ...contacts]
+    .flatMap((each): PatchNotice[] => ('send' in each ? [each.send] : []))
+    .map(facts);
 }
 
 function siteOf(more: Record<string, unknown> = {}, names = ['web']) {

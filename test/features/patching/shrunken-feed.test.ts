@@ -29,7 +29,7 @@ function after(
   { doubt = RULE, there = ALL }: { doubt?: ShrinkageRule | null; there?: typeof ALL } = {},
 ) {
   const now = new Date(one.takenAt);
-  const judgement = evaluatePoll(previous, {
+  const evaluation = evaluatePoll(previous, {
     poll: one,
     servers: there,
     policy: TERMS,
@@ -39,7 +39,7 @@ function after(
     reportedAt: toIsoSeconds(new Date(now.getTime() - 1)),
     ...(doubt && { doubt }),
   });
-  return { judgement, rows: merged(previous, judgement) };
+  return { evaluation, rows: merged(previous, evaluation) };
 }
 
 function merged(previous: Histories, { next }: PollEvaluation): Histories {
@@ -59,28 +59,28 @@ describe('a list of 20 servers', () => {
     { still: 9, doubted: true },
     { still: 0, doubted: true },
   ])('that next has $still of them is suspicious: $doubted', ({ still, doubted }) => {
-    const { judgement } = after(first, listing(1, NAMES.slice(0, still)));
+    const { evaluation } = after(first, listing(1, NAMES.slice(0, still)));
 
-    expect(judgement.doubted).toEqual(doubted ? { before: 20, still } : undefined);
-    expect(judgement.counts.resolved).toBe(doubted ? 0 : 20 - still);
+    expect(evaluation.doubted).toEqual(doubted ? { before: 20, still } : undefined);
+    expect(evaluation.counts.resolved).toBe(doubted ? 0 : 20 - still);
   });
 
   it('adds findings from a suspicious list, and leaves missing ones open', () => {
     const more = poll(dayAfter(1), [host('web0', ['CVE-1', 'CVE-2'])]);
 
-    const { judgement } = after(first, more);
+    const { evaluation } = after(first, more);
 
-    expect(judgement.counts).toMatchObject({ open: 21, opened: 1, resolved: 0 });
-    expect(judgement.servers.get('web1')?.findings[0]).toMatchObject({ standing: 'open' });
-    expect(judgement.servers.get('web1')?.findings[0]?.shown).toBeUndefined();
+    expect(evaluation.counts).toMatchObject({ open: 21, opened: 1, resolved: 0 });
+    expect(evaluation.servers.get('web1')?.findings[0]).toMatchObject({ standing: 'open' });
+    expect(evaluation.servers.get('web1')?.findings[0]?.shown).toBeUndefined();
   });
 
   it('is not suspicious if the servers were deleted from the cloud, or if it was incomplete', () => {
     const few = NAMES.slice(0, 3);
 
-    expect(after(first, listing(1, few), { there: servers(...few) }).judgement.doubted).toBeUndefined();
-    expect(after(first, listing(1, few, { complete: false })).judgement.doubted).toBeUndefined();
-    expect(after(first, listing(1, few, { feed: 'another' })).judgement.doubted).toBeUndefined();
+    expect(after(first, listing(1, few), { there: servers(...few) }).evaluation.doubted).toBeUndefined();
+    expect(after(first, listing(1, few, { complete: false })).evaluation.doubted).toBeUndefined();
+    expect(after(first, listing(1, few, { feed: 'another' })).evaluation.doubted).toBeUndefined();
   });
 
   it('is suspicious while it is as short, and becomes the reference once a person has confirmed it', () => {
@@ -90,10 +90,10 @@ describe('a list of 20 servers', () => {
     const accepted = after(twice.rows, listing(3, few), { doubt: null });
     const then = after(accepted.rows, listing(4, few.slice(0, 1)));
 
-    expect(twice.judgement.doubted).toEqual({ before: 20, still: 5 });
-    expect(accepted.judgement.counts.resolved).toBe(15);
+    expect(twice.evaluation.doubted).toEqual({ before: 20, still: 5 });
+    expect(accepted.evaluation.counts.resolved).toBe(15);
     // Lists of five servers are never suspicious.
-    expect(then.judgement.counts.resolved).toBe(4);
+    expect(then.evaluation.counts.resolved).toBe(4);
   });
 });
 
@@ -104,10 +104,10 @@ it('never resolves more at once than the rule allows, for any lists', () => {
       let rows = first;
       for (const [n, names] of given.entries()) {
         const before = openIn(rows);
-        const { judgement, rows: next } = after(rows, listing(n + 1, names));
-        const { resolved } = judgement.counts;
+        const { evaluation, rows: next } = after(rows, listing(n + 1, names));
+        const { resolved } = evaluation.counts;
         if (before >= RULE.servers) expect(resolved * 100).toBeLessThanOrEqual(before * RULE.vanishedPercent);
-        if (judgement.doubted) expect(resolved).toBe(0);
+        if (evaluation.doubted) expect(resolved).toBe(0);
         rows = next;
       }
     }),

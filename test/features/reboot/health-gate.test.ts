@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Health } from '../../../src/features/fleet/cloud.ts';
+import type { CloudHealth } from '../../../src/features/fleet/cloud.ts';
 import {
   type Bounds,
   baselineOf,
@@ -11,7 +11,7 @@ import {
 
 const limits = { errorServers: 0, services: 0, apiSeconds: 10 };
 const broken = (...names: string[]) => names.map((id) => ({ id, name: id, hypervisor: 'hv4' }));
-const openStack = (health: Partial<Health>, tookMs = 300): Readings => ({
+const openStack = (health: Partial<CloudHealth>, tookMs = 300): Readings => ({
   cloud: { health: { errors: [], down: [], ...health }, tookMs },
 });
 const red = (readings: Readings, more = {}, baseline = NOTHING_WRONG) =>
@@ -49,8 +49,8 @@ describe('the gate', () => {
 
   it.each<{
     what: string;
-    health: Partial<Health>;
-    at?: Partial<Health>;
+    health: Partial<CloudHealth>;
+    at?: Partial<CloudHealth>;
     allowed?: object;
     says: string | undefined;
   }>([

@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RebootPlan } from '../../../src/features/reboot/reboot-plan.ts';
 import {
+  type CampaignResult,
   describeNight,
   describePlan,
-  type Night,
   nightMail,
 } from '../../../src/features/reboot/reboot-report.ts';
 
@@ -37,7 +37,7 @@ const plan: RebootPlan = {
   held: [{ name: 'hv11', why: 'disabled by somebody else: "disk swap, ask Kim"' }],
   later: ['hv04', 'hv05'],
 };
-const night: Night = {
+const night: CampaignResult = {
   plan,
   limit: 2,
   outcomes: [

@@ -207,8 +207,8 @@ it('has every reboot and every boot that was spoken of in one case, and the coun
 
       const counts = countShadow(cases);
       expect(VERDICTS.reduce((sum, verdict) => sum + counts[verdict], 0)).toBe(cases.length);
-      const { agreed, judged } = agreementOf(cases);
-      expect(agreed <= judged && judged + counts.open + counts.unseen === cases.length).toBe(true);
+      const { agreed, evaluated } = agreementOf(cases);
+      expect(agreed <= evaluated && evaluated + counts.open + counts.unseen === cases.length).toBe(true);
       // A boot has ended if a later one was seen.
       const ended = seenIn.reduce((sum, boots) => sum + Math.max(0, boots.size - 1), 0);
       expect(cases.filter(({ theirs }) => theirs !== undefined)).toHaveLength(ended);

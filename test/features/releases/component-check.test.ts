@@ -1,8 +1,8 @@
 /** Automatic checks from the downtime matrix, and when they pass. */
 import { describe, expect, it } from 'vitest';
-import { type Check, readCheck, whyFailed } from '../../../src/features/releases/component-check.ts';
+import { type ComponentCheck, readCheck, whyFailed } from '../../../src/features/releases/component-check.ts';
 
-it.each<[string, Check]>([
+it.each<[string, ComponentCheck]>([
   ['platform-setup.sh --check', { by: 'setup', argv: ['platform-setup.sh', '--check'] }],
   ['openstack endpoint list', { by: 'look', argv: ['openstack', 'endpoint', 'list'] }],
   [
@@ -13,7 +13,7 @@ it.each<[string, Check]>([
     'the new images are in that list',
     '/etc/os-release and uname -r are those of the release notes',
     'rm -rf /: each is gone',
-  ].map((words): [string, Check] => [words, { by: 'person', words }]),
+  ].map((words): [string, ComponentCheck] => [words, { by: 'person', words }]),
 ])('reads "%s"', (words, check) => {
   expect(readCheck(words)).toEqual(check);
 });
@@ -27,7 +27,7 @@ describe('a list', () => {
     ].join('\n');
   const check = readCheck('kubectl get pods -A: each is Running or Completed');
   const why = (stdout: string, exit = 0, stderr = '') =>
-    whyFailed(check as Extract<Check, { by: 'look' }>, { exit, stdout, stderr });
+    whyFailed(check as Extract<ComponentCheck, { by: 'look' }>, { exit, stdout, stderr });
 
   it('passes if each row has an allowed status', () => {
     expect(

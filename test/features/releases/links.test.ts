@@ -45,9 +45,9 @@ describe('a link may be followed', () => {
 
     fc.assert(
       fc.property(fc.array(part, { maxLength: 12 }), (parts) => {
-        const judged = checkLink(`https://${parts.join('')}`, hosts);
-        if ('refused' in judged) return;
-        const { protocol, hostname, port, username, password, href } = judged.url;
+        const evaluated = checkLink(`https://${parts.join('')}`, hosts);
+        if ('refused' in evaluated) return;
+        const { protocol, hostname, port, username, password, href } = evaluated.url;
         expect({ protocol, port, username, password }).toEqual({
           protocol: 'https:',
           port: '',

@@ -270,8 +270,8 @@ describe('a confirmed checksum', () => {
 
   it('has an unverified or refused bundle verified again', () => {
     for (const state of ['unverified', 'refused'] as const) {
-      const judged = mergeBundle(caseOf(announced()), obtained({ state }), AT);
-      expect(bundleRequestOf(confirmed(judged), NOW)).toMatchObject({ saidBy: 'person', sha256: SHA_A });
+      const evaluated = mergeBundle(caseOf(announced()), obtained({ state }), AT);
+      expect(bundleRequestOf(confirmed(evaluated), NOW)).toMatchObject({ saidBy: 'person', sha256: SHA_A });
     }
   });
 

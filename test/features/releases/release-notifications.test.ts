@@ -286,12 +286,12 @@ describe('a notification', () => {
       AT,
     ).case;
     expect(due(corrected)).toBeUndefined();
-    const judged = mergeBundle(corrected, obtained(), AT);
-    expect(due(judged)).toMatchObject({
+    const evaluated = mergeBundle(corrected, obtained(), AT);
+    expect(due(evaluated)).toMatchObject({
       what: 'corrected 1',
       subject: '[nightshift] AI Factory 2.4.0 was corrected: verified, no downtime',
     });
-    expect(due(told(judged, due(judged)))).toBeUndefined();
+    expect(due(told(evaluated, due(evaluated)))).toBeUndefined();
   });
 
   it('of a missing bundle is sent after two hours, and another one when it is available', () => {

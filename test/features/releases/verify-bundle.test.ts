@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  type Evidence,
   type SignatureVerdict,
+  type VerificationInput,
   verifyBundle,
 } from '../../../src/features/releases/verify-bundle.ts';
 
@@ -13,7 +13,7 @@ const stranger: SignatureVerdict = { state: 'stranger', why: 'the PGP key A89D i
 
 const verdict = fc.constantFrom(good, bad, stranger);
 const hash = fc.constantFrom(sha256, other);
-const evidence: fc.Arbitrary<Evidence> = fc
+const evidence: fc.Arbitrary<VerificationInput> = fc
   .record({
     said: fc.option(
       fc.record({ sha256: hash, by: fc.constantFrom('signed mail', 'unsigned mail', 'notes', 'person') }),
@@ -36,10 +36,10 @@ const evidence: fc.Arbitrary<Evidence> = fc
     ...(sums && { sums }),
   }));
 
-const all = ({ sums, signatures }: Evidence) => [...(sums?.signatures ?? []), ...signatures];
+const all = ({ sums, signatures }: VerificationInput) => [...(sums?.signatures ?? []), ...signatures];
 
 describe('a bundle', () => {
-  it.each<[string, Omit<Evidence, 'sha256'>, string, string]>([
+  it.each<[string, Omit<VerificationInput, 'sha256'>, string, string]>([
     [
       'a signed list that contains it',
       { sums: { file: 'SHA256SUMS', sha256, signatures: [good] }, signatures: [] },

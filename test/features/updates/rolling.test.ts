@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberState, Unit } from '../../../src/features/updates/cluster-member-probe.ts';
 import {
+  type ClusteredServices,
   type ClusterState,
   describePlan,
   type MachineAction,
@@ -9,13 +10,12 @@ import {
   markOf,
   nextActionFor,
   planRolling,
-  type Services,
   whyNotBack,
   whyNotDone,
   whyNotNow,
 } from '../../../src/features/updates/rolling.ts';
 
-const SERVICES: Services = {
+const SERVICES: ClusteredServices = {
   db: { members: ['a', 'b', 'c'], units: ['mariadb'] },
   bus: { members: ['a', 'b', 'd'], units: ['rabbitmq'] },
 };
@@ -34,7 +34,7 @@ function snapshotOf(
   return { needs: { a: FINE, b: FINE, c: FINE, d: FINE, ...needs }, members };
 }
 
-const plan = (sight: ClusterState) => planRolling(SERVICES, sight, () => undefined);
+const plan = (observed: ClusterState) => planRolling(SERVICES, observed, () => undefined);
 
 describe('what a machine needs', () => {
   it.each<[string, ClusterState, Partial<MachineAction> | undefined]>([
@@ -56,9 +56,9 @@ describe('what a machine needs', () => {
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
       { act: 'restart' },
     ],
-  ])('is %s', (_, sight, turn) => {
-    if (turn === undefined) expect(nextActionFor(sight, 'a')).toBeUndefined();
-    else expect(nextActionFor(sight, 'a')).toMatchObject(turn);
+  ])('is %s', (_, observed, turn) => {
+    if (turn === undefined) expect(nextActionFor(observed, 'a')).toBeUndefined();
+    else expect(nextActionFor(observed, 'a')).toMatchObject(turn);
   });
 
   it('has the same mark until it has restarted or needs something else', () => {
@@ -72,12 +72,12 @@ describe('what a machine needs', () => {
 
 describe('a plan', () => {
   it('shows the order, and the waiting, held and unhealthy machines', () => {
-    const sight = snapshotOf(
+    const observed = snapshotOf(
       { a: KERNEL, c: KERNEL, d: { needs: 'unclear', why: 'no grubby' } },
       { c: { sick: 'Joining' } },
     );
 
-    expect(describePlan(plan(sight))).toEqual({
+    expect(describePlan(plan(observed))).toEqual({
       headline: '3 machines to update: 2 ready, 0 waiting, 1 held.',
       sheet: {
         columns: ['#', 'machine', 'act', 'why', 'leads'],
@@ -107,9 +107,9 @@ describe('a plan', () => {
   });
 
   it('starts with packages that still have to be offered, unless the machine does not answer', () => {
-    const sight = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
+    const observed = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
     const offers = { a: 'aq compile a', b: 'aq compile b' };
-    expect(planRolling(SERVICES, sight, () => undefined, { offers })).toMatchObject({
+    expect(planRolling(SERVICES, observed, () => undefined, { offers })).toMatchObject({
       order: [{ name: 'a', act: 'offer', why: 'aq compile a' }],
       held: [{ name: 'b' }],
     });
@@ -135,15 +135,15 @@ describe('a machine', () => {
     ['an old service', restart, snapshotOf(), 'mariadb has not restarted'],
     ['nothing', reboot, snapshotOf({ a: rebooted }), undefined],
     ['nothing', restart, snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }), undefined],
-  ])('is kept from being back by %s', (_, turn, sight, why) => {
-    expect(whyNotBack(SERVICES, sight, turn)).toBe(why);
+  ])('is kept from being back by %s', (_, turn, observed, why) => {
+    expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
   });
 });
 
 describe('whatever happens in between', () => {
   /** The real state of machines and clusters. */
   class World {
-    readonly services: Services;
+    readonly services: ClusteredServices;
     readonly sick = new Set<string>();
     readonly boots = new Map<string, number>();
 
@@ -200,12 +200,12 @@ describe('whatever happens in between', () => {
             turn = planRolling(world.services, world.look(), () => undefined).order[0];
           else if (turn !== undefined) {
             const { name } = turn;
-            const sight = world.look();
-            if (whyNotNow(world.services, sight, { name, begun: what === 'act again' }) !== undefined)
+            const observed = world.look();
+            if (whyNotNow(world.services, observed, { name, begun: what === 'act again' }) !== undefined)
               continue;
             expect(world.brokenWithout(name)).toEqual([]);
             acts += 1;
-            if (whyNotDone(sight, turn) === undefined) continue;
+            if (whyNotDone(observed, turn) === undefined) continue;
             // It only comes back with an event.
             world.boots.set(name, (world.boots.get(name) ?? 0) + 1);
             world.sick.add(name);

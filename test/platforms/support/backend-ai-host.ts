@@ -2,7 +2,7 @@
  * A Backend.AI host with the real systemd, pip, Alembic and curl. Its packages have the real names and layout, but hold
  * only migrations, and each component is a plain HTTP server on the real port.
  */
-import { COMPONENTS, type Component, packageOf } from '../../../src/features/updates/backend-ai.ts';
+import { type BackendAiComponent, COMPONENTS, packageOf } from '../../../src/features/updates/backend-ai.ts';
 import { ALEMBIC, alembicFiles } from './alembic.ts';
 import { bootMachines, type Machines } from './machines.ts';
 
@@ -15,7 +15,7 @@ const PROGRAMS = [
   { any: ['curl'], debian: 'curl' },
   { any: ['/usr/bin/pip3'], debian: 'python3-pip' },
 ];
-const MODELS: Partial<Record<Component, string>> = {
+const MODELS: Partial<Record<BackendAiComponent, string>> = {
   manager: 'ai/backend/manager/models',
   'app-proxy-coordinator': 'ai/backend/appproxy/coordinator/models',
 };
@@ -48,9 +48,9 @@ interface Wheel {
 export async function publish(
   machines: Machines,
   release: string,
-  wheels: Partial<Record<Component, Wheel>>,
+  wheels: Partial<Record<BackendAiComponent, Wheel>>,
 ): Promise<void> {
-  for (const component of Object.keys(wheels) as Component[]) {
+  for (const component of Object.keys(wheels) as BackendAiComponent[]) {
     const { revisions: ids = [], requires } = wheels[component]!;
     const name = `${packageOf(component).replaceAll(/\W/g, '_')}-${release}`;
     const revisions = ids.map((id, i) => ({ id, follows: ids.slice(0, i).slice(-1) }));
@@ -76,7 +76,7 @@ export async function publish(
 }
 
 /** While the file /run/hang-PORT exists, the unit becomes active but does not listen. */
-export function addUnit(machines: Machines, component: Component, port: number): void {
+export function addUnit(machines: Machines, component: BackendAiComponent, port: number): void {
   const serve = `while [ -e /run/hang-${port} ]; do sleep 1; done; exec /usr/bin/python3 -m http.server -d /boot -b 127.0.0.1 ${port}`;
   machines.write(
     HOST,
@@ -86,7 +86,7 @@ export function addUnit(machines: Machines, component: Component, port: number):
 }
 
 /** Its database is the file `sqlite` in the same folder. */
-export function addAlembicIni(machines: Machines, component: Component, path: string): void {
+export function addAlembicIni(machines: Machines, component: BackendAiComponent, path: string): void {
   const location = `${MODELS[component]!.replaceAll('/', '.')}:alembic`;
   machines.write(HOST, path, `[alembic]\nscript_location = ${location}\nsqlalchemy.url = sqlite:///sqlite`);
 }

@@ -2,7 +2,7 @@
  * A model of the three controllers of openstack-operator (18.0 FR6) that take part in a minor update, working on a real API
  * server. It follows the rules of their source, including those that block an update. Jobs are real objects, but run no Ansible.
  */
-import type { Kind } from '../../../src/common/kubernetes.ts';
+import type { ResourceKind } from '../../../src/common/kubernetes.ts';
 import { KINDS } from '../../../src/features/updates/edpm.ts';
 import type { Condition } from '../../../src/features/updates/edpm-deployments.ts';
 import type { ApiServer } from './api-server.ts';
@@ -68,11 +68,11 @@ export class EdpmControllers {
     this.#namespace = namespace;
   }
 
-  async list<T>(kind: Kind): Promise<T[]> {
+  async list<T>(kind: ResourceKind): Promise<T[]> {
     return (await this.#api.request<{ items: T[] }>('GET', this.#pathOf(kind))).items;
   }
 
-  async create(kind: Kind, metadata: object, spec: object): Promise<void> {
+  async create(kind: ResourceKind, metadata: object, spec: object): Promise<void> {
     const body = { apiVersion: `${kind.group}/${kind.version}`, kind: kind.kind, metadata, spec };
     await this.#api.request('POST', this.#pathOf(kind), body);
   }
@@ -220,13 +220,13 @@ export class EdpmControllers {
   }
 
   /** Strict, so that a field that the real definitions lack is an error. */
-  async #setStatus(kind: Kind, { metadata }: Job, status: object): Promise<void> {
+  async #setStatus(kind: ResourceKind, { metadata }: Job, status: object): Promise<void> {
     await this.#api.request('PATCH', `${this.#pathOf(kind)}/${metadata.name}/status?fieldValidation=Strict`, {
       status,
     });
   }
 
-  #pathOf({ group, version, plural }: Kind): string {
+  #pathOf({ group, version, plural }: ResourceKind): string {
     return `/apis/${group}/${version}/namespaces/${this.#namespace}/${plural}`;
   }
 }

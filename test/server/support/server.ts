@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { type Config, readConfig } from '../../../src/config/read-config.ts';
 import type { Engine, EngineOptions } from '../../../src/engine/engine.ts';
 import type { Job } from '../../../src/engine/job.ts';
-import type { Limits } from '../../../src/server/limits.ts';
+import type { RequestLimits } from '../../../src/server/limits.ts';
 import { openServer } from '../../../src/server/server.ts';
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 
@@ -56,7 +56,7 @@ export interface TestServerOptions {
   readonly http?: string;
   /** Further top-level YAML. */
   readonly settings?: string;
-  readonly limits?: Partial<Limits>;
+  readonly limits?: Partial<RequestLimits>;
   readonly engine?: Partial<EngineOptions<object>>;
   /** Redis persists its data, so that it can be killed and restarted. */
   readonly durable?: boolean;

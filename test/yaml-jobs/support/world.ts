@@ -10,7 +10,7 @@ import type { Json } from '../../../src/engine/job.ts';
 import type { RegisteredJob } from '../../../src/engine/registry.ts';
 import { isOver, type RunRecord } from '../../../src/engine/runs.ts';
 import type { Hypervisor } from '../../../src/features/fleet/cloud.ts';
-import { readYamlJob, restoreYamlJob } from '../../../src/yaml-jobs/runbook.ts';
+import { readYamlJob, restoreYamlJob } from '../../../src/yaml-jobs/yaml-job.ts';
 import { hypervisor } from '../../support/builders.ts';
 import {
   type DeathPoint,
@@ -20,7 +20,7 @@ import {
   type TestEngine,
 } from '../../support/engine.ts';
 import { FakeCloud } from '../../support/fake-cloud.ts';
-import { OUR_LETTERS } from '../../support/owner-mails.ts';
+import { SHIPPED_TEMPLATES } from '../../support/owner-mails.ts';
 import { type Sshd, startSshd } from '../../support/sshd.ts';
 
 export interface World {
@@ -58,7 +58,7 @@ export async function openWorld(): Promise<World> {
   const testBed = await openTestBed();
   // Many sessions start at once, of which sshd would refuse some with its default.
   const sshd: Sshd = await startSshd({ config: ['MaxStartups 200'] });
-  const dir = mkdtempSync(join(tmpdir(), 'ns-runbook-'));
+  const dir = mkdtempSync(join(tmpdir(), 'ns-yaml-'));
   const addresses = Object.fromEntries(HYPERVISORS.map(({ name }) => [name, `127.0.0.1:${sshd.port}`]));
   const hosts: SshHosts = sshHosts({
     user: sshd.user,
@@ -80,7 +80,7 @@ export async function openWorld(): Promise<World> {
         throw new Error(`no mailbox ${name} in this test`);
       },
       operators: ['ops@example.org'],
-      letter: OUR_LETTERS,
+      letter: SHIPPED_TEMPLATES,
       armed: true,
       handback: { write: async () => {}, clear: async () => {} },
       ...clients,

@@ -11,10 +11,10 @@ import { RESERVED, type Reserved } from '../../hosts/reservations.ts';
 import { endedRuns } from '../../hosts/steps/ended-runs.ts';
 import { REBOOTS, type RebootRecord } from '../../reboot/reboot-record.ts';
 import {
+  type AuditFinding,
   type AuditInput,
   auditCloud,
   cellDownFinding,
-  type Finding,
   type UncheckedKinds,
   uncheckedKindsOf,
   uncheckedWithoutCell,
@@ -27,7 +27,7 @@ export type AuditState = {
   readonly at: string;
   readonly hypervisors: number;
   readonly servers: number;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly AuditFinding[];
   readonly unasked: UncheckedKinds;
 };
 

@@ -5,7 +5,7 @@ import type { Model } from './model.ts';
 import { Placement } from './placement.ts';
 
 /** A position in the undo log. */
-export type Mark = number;
+export type UndoMark = number;
 
 export class CandidatePlan {
   readonly model: Model;
@@ -86,12 +86,12 @@ export class CandidatePlan {
     this.#log.length = 0;
   }
 
-  mark(): Mark {
+  mark(): UndoMark {
     return this.#log.length;
   }
 
   /** Undoes all changes since the mark. */
-  undo(mark: Mark): void {
+  undo(mark: UndoMark): void {
     const log = this.#log;
     while (log.length > mark) {
       const cells = log.pop()!;

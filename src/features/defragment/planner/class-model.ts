@@ -3,9 +3,9 @@
 import { randomFrom } from '../../../common/random.ts';
 import { cellChoices } from './cell-choices.ts';
 import { CapacityRows, type Place } from './class-rooms.ts';
-import type { ProgramScope, ServerClass, Stock } from './classes.ts';
+import type { HypervisorContents, ProgramScope, ServerClass } from './classes.ts';
 import type { Model } from './model.ts';
-import { Entries, type Program, ProgramDraft } from './program.ts';
+import { Entries, type LinearProgram, ProgramDraft } from './program.ts';
 
 /** Number of places per class that a sketch considers: a minimum, and more for each unit. */
 const SKETCHED = { least: 10, perUnit: 2 };
@@ -33,11 +33,11 @@ interface Flow {
   readonly one: ServerClass;
 }
 type Arrival = Flow & Place;
-type Departure = Flow & { readonly stock: Stock };
+type Departure = Flow & { readonly stock: HypervisorContents };
 
 /** A program with the meaning of its columns. */
 export interface ClassModel {
-  readonly program: Program;
+  readonly program: LinearProgram;
   /** Column index by hypervisor whose value is 1 if it is emptied; −1 if it must not be. */
   readonly emptied: Int32Array;
   readonly arrivals: readonly Arrival[];

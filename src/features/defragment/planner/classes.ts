@@ -3,7 +3,7 @@ import type { Model } from './model.ts';
 import type { Placement } from './placement.ts';
 
 /** Units of a class that are on one hypervisor in the same cells. */
-export interface Stock {
+export interface HypervisorContents {
   readonly hypervisor: number;
   /** Bit mask of cells for each member. */
   readonly cells: readonly number[];
@@ -20,7 +20,7 @@ export interface ServerClass {
   /** Demand of one unit for each resource. */
   readonly demand: Float64Array;
   /** Units on the considered hypervisors. They stay unless moving them gains something. */
-  readonly stocks: readonly Stock[];
+  readonly stocks: readonly HypervisorContents[];
   /** Units that already moved here from a hypervisor that is not considered: they need a place in any case. */
   readonly homeless: readonly number[];
 }

@@ -5,7 +5,7 @@ import type { Model } from './model.ts';
 import type { UnitMove } from './moves.ts';
 import { Placement } from './placement.ts';
 import { hasRoomForAll } from './progress.ts';
-import { type State, StateQueue } from './state-queue.ts';
+import { type SearchState, StateQueue } from './state-queue.ts';
 
 /** The best way to empty a given number of hypervisors: fewest moves, then lowest cost. */
 export interface OptimalMoves {
@@ -93,7 +93,7 @@ function sizesOf({ spots }: StateSpace): number[] {
 }
 
 /** The spot of each unit in a state. */
-function spotsIn({ spots }: StateSpace, { key }: State): number[] {
+function spotsIn({ spots }: StateSpace, { key }: SearchState): number[] {
   let rest = key;
   return spots.map(({ length }) => {
     const spot = rest % length;
@@ -103,7 +103,7 @@ function spotsIn({ spots }: StateSpace, { key }: State): number[] {
 }
 
 /** Puts every unit where the state has it. */
-function goTo(space: StateSpace, state: State): void {
+function goTo(space: StateSpace, state: SearchState): void {
   const { placement, units, spots, now } = space;
   const then = spotsIn(space, state);
   const moved = [...units.keys()].filter((u) => now[u] !== then[u]);
@@ -123,7 +123,7 @@ function emptiedIn({ placement, hypervisors }: StateSpace): number | undefined {
 }
 
 /** States reachable by one move from the current one, without those already reached at no higher cost. */
-function* nextOf(space: StateSpace, state: State, queue: StateQueue): Generator<State> {
+function* nextOf(space: StateSpace, state: SearchState, queue: StateQueue): Generator<SearchState> {
   const { placement, units, spots, now } = space;
   let digit = 1;
   for (const [u, servers] of units.entries()) {
@@ -143,9 +143,10 @@ function* nextOf(space: StateSpace, state: State, queue: StateQueue): Generator<
   }
 }
 
-function wayTo(space: StateSpace, end: State, emptied: number): OptimalMoves {
-  const states: State[] = [];
-  for (let state: State | undefined = end; state !== undefined; state = state.before) states.unshift(state);
+function wayTo(space: StateSpace, end: SearchState, emptied: number): OptimalMoves {
+  const states: SearchState[] = [];
+  for (let state: SearchState | undefined = end; state !== undefined; state = state.before)
+    states.unshift(state);
   const at = states.map((state) => spotsIn(space, state));
   const ways = at.slice(1).map((spots, i) => ({ u: spots.findIndex((spot, u) => spot !== at[i]![u]), i }));
   const legs = ways.map(({ u, i }) => {

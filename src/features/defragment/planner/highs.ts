@@ -1,6 +1,6 @@
 /** Solver for the planner's integer programs: HiGHS, compiled to WebAssembly, running in the calling thread. */
 import loadHighs, { type Highs, type HighsCallbackMap, type Model, type ModelData } from 'highs';
-import type { Program, Solve, Solved, SolveLimits } from './program.ts';
+import type { LinearProgram, Solve, Solved, SolveLimits } from './program.ts';
 
 /** The objective is a whole number, so a solution closer than this to its bound is optimal. */
 const WHOLE = 0.999;
@@ -38,13 +38,13 @@ function unknown(): Solved {
 }
 
 /** HiGHS does not solve programs without columns. */
-function withoutColumns({ rowLower, rowUpper }: Program): Solved {
+function withoutColumns({ rowLower, rowUpper }: LinearProgram): Solved {
   const isPossible = rowLower.every((lower, row) => lower <= 0 && rowUpper[row]! >= 0);
   if (!isPossible) return { ...unknown(), status: 'infeasible' };
   return { status: 'optimal', x: NOTHING, objective: 0, bound: 0, reducedCost: NOTHING };
 }
 
-function dataOf(highs: Highs, program: Program, { isRelaxed = false }: SolveLimits): ModelData {
+function dataOf(highs: Highs, program: LinearProgram, { isRelaxed = false }: SolveLimits): ModelData {
   const { cost, upper, rowLower, rowUpper, rowStart, columns, factors } = program;
   return {
     numCols: cost.length,

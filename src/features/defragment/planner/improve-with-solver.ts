@@ -59,9 +59,9 @@ function partsOf({ hypervisorCount, canTake, poolOf, poolCount, isCandidate }: M
   );
 }
 
-type Part = ImproveLimits & { readonly hypervisors: readonly number[] };
+type Subproblem = ImproveLimits & { readonly hypervisors: readonly number[] };
 
-function polishPart(placement: Placement, part: Part, solve: Solve): ImprovedPlacement {
+function polishPart(placement: Placement, part: Subproblem, solve: Solve): ImprovedPlacement {
   let best = placement;
   for (const ask of ASKS) {
     if (part.isOver()) break;
@@ -78,7 +78,7 @@ function polishPart(placement: Placement, part: Part, solve: Solve): ImprovedPla
 function askAll(
   placement: Placement,
   ask: (typeof ASKS)[number],
-  { part, solve }: { readonly part: Part; readonly solve: Solve },
+  { part, solve }: { readonly part: Subproblem; readonly solve: Solve },
 ): ClassResult {
   const { most, bound, ...limits } = part;
   const now = emptiedIn(placement, part.hypervisors);

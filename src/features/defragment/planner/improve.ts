@@ -5,7 +5,7 @@ import type { CandidatePlan } from './candidate-plan.ts';
 import { drain } from './drain.ts';
 import type { Weights } from './heuristic-weights.ts';
 
-export interface Change {
+export interface ImproveContext {
   readonly maxMoves: number;
   readonly most: number;
   readonly random: Random;
@@ -33,7 +33,7 @@ const REACHES = [0.25, 1];
 /** Makes one change and undoes it if the result is worse and below the floor. */
 export function changeOnce(
   draft: CandidatePlan,
-  { random, weights, maxMoves, most, order, floor }: Change,
+  { random, weights, maxMoves, most, order, floor }: ImproveContext,
 ): void {
   const { placement } = draft;
   const before = { emptied: draft.emptied, moves: draft.moves, cost: draft.cost };

@@ -2,9 +2,12 @@
 import type { FleetFile } from '../../fleet/fleet-file.ts';
 import type { PlannedMove } from '../defragment-plan.ts';
 import type { Sequence } from './sequence.ts';
-import type { Move } from './timetable.ts';
+import type { ScheduledMove } from './timetable.ts';
 
-export function plannedMove(fleet: FleetFile, { server, from, to, cells, seconds }: Move): PlannedMove {
+export function plannedMove(
+  fleet: FleetFile,
+  { server, from, to, cells, seconds }: ScheduledMove,
+): PlannedMove {
   return {
     server: fleet.servers[server]!.id,
     from: fleet.hypervisors[from]!.name,

@@ -2,7 +2,7 @@
  * Reduces a plan to what can be carried out move by move: hypervisors that block it or exceed the budget stay in
  * use.
  */
-import type { Limits } from '../move-order.ts';
+import type { ConcurrencyLimits } from '../move-order.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { giveBack, returnHome } from './improve.ts';
 import { type Sequence, sequence } from './sequence.ts';
@@ -20,7 +20,7 @@ export interface FeasibleSequence {
  */
 export function makeFeasible(
   draft: CandidatePlan,
-  limits: Limits & { readonly maxMoves: number },
+  limits: ConcurrencyLimits & { readonly maxMoves: number },
   tiny: SmallPoolMoves,
 ): FeasibleSequence {
   const { model, placement } = draft;

@@ -1,6 +1,6 @@
 /** Predicted duration of a migration, and lower bounds on the duration of a plan. */
 import type { FleetFile, FleetServer } from '../../fleet/fleet-file.ts';
-import type { Limits } from '../move-order.ts';
+import type { ConcurrencyLimits } from '../move-order.ts';
 
 /** A migration with its predicted duration; hypervisors by index. */
 export interface TimedMove {
@@ -27,7 +27,7 @@ export function migrationSeconds(
  * Lower bound in seconds for any order of the moves within the limits, with or without waves: the longest move, the
  * work off and onto each hypervisor, and the total work divided by the number of concurrent moves.
  */
-export function makespanBound(moves: readonly TimedMove[], limits: Limits): number {
+export function makespanBound(moves: readonly TimedMove[], limits: ConcurrencyLimits): number {
   const longest = moves.reduce((most, { seconds }) => Math.max(most, seconds), 0);
   const ends = queues(moves, limits).map(({ moves, together }) => workOf(moves) / Math.max(1, together));
   return ends.reduce((most, seconds) => Math.max(most, seconds), longest);
@@ -37,7 +37,7 @@ export function makespanBound(moves: readonly TimedMove[], limits: Limits): numb
  * Lower bound in seconds for waves that run one after the other: in each queue (off a hypervisor, onto one, all) with k
  * concurrent moves, the i-th longest wave takes at least as long as the (i × k)-th longest move.
  */
-export function wavesBound(moves: readonly TimedMove[], limits: Limits): number {
+export function wavesBound(moves: readonly TimedMove[], limits: ConcurrencyLimits): number {
   const heights: number[] = [];
   for (const queue of queues(moves, limits)) {
     const longestFirst = queue.moves.map(({ seconds }) => seconds).toSorted((a, b) => b - a);
@@ -52,7 +52,7 @@ interface Queue {
   readonly together: number;
 }
 
-function queues(moves: readonly TimedMove[], limits: Limits): Queue[] {
+function queues(moves: readonly TimedMove[], limits: ConcurrencyLimits): Queue[] {
   const off = Map.groupBy(moves, ({ from }) => from).values();
   const onto = Map.groupBy(moves, ({ to }) => to).values();
   const queue = (moves: readonly TimedMove[], together: number) => ({

@@ -2,7 +2,7 @@
 import { formatList } from '../../../common/format.ts';
 import type { Dropped, UnitMove } from './moves.ts';
 import type { Placement } from './placement.ts';
-import { begin, hasRoomForAll, type Progress, perform } from './progress.ts';
+import { begin, hasRoomForAll, perform, type SequenceProgress } from './progress.ts';
 import { findTemporaryHost, type TemporaryMove } from './temporary-move.ts';
 
 export interface Order {
@@ -13,7 +13,7 @@ export interface Order {
 }
 
 /** Rank among legs that have room but take it from others; the lowest goes first. */
-export type Preference = (leg: UnitMove, progress: Progress) => number;
+export type Preference = (leg: UnitMove, progress: SequenceProgress) => number;
 
 /**
  * Legs to a hypervisor that has room for all its arrivals go at once. Among the others, `prefer` decides. If none has
@@ -31,7 +31,7 @@ export function orderOf(start: Placement, legs: readonly UnitMove[], prefer: Pre
   }
 }
 
-function goThrough(progress: Progress, prefer: Preference): Progress {
+function goThrough(progress: SequenceProgress, prefer: Preference): SequenceProgress {
   settle(progress, [...progress.coming.keys()]);
   for (;;) {
     const waiting = progress.coming.flatMap((coming) => [...coming]);
@@ -45,7 +45,7 @@ function goThrough(progress: Progress, prefer: Preference): Progress {
 }
 
 /** Performs all legs that take no room from others, starting with those to the given hypervisors. */
-function settle(progress: Progress, hypervisors: readonly number[]): void {
+function settle(progress: SequenceProgress, hypervisors: readonly number[]): void {
   const look = [...hypervisors];
   for (let h = look.pop(); h !== undefined; h = look.pop()) {
     const coming = progress.coming[h]!;
@@ -54,7 +54,11 @@ function settle(progress: Progress, hypervisors: readonly number[]): void {
   }
 }
 
-function nextOf(waiting: readonly UnitMove[], progress: Progress, prefer: Preference): UnitMove | undefined {
+function nextOf(
+  waiting: readonly UnitMove[],
+  progress: SequenceProgress,
+  prefer: Preference,
+): UnitMove | undefined {
   let best: UnitMove | undefined;
   let least = Number.POSITIVE_INFINITY;
   for (const leg of waiting) {
@@ -66,7 +70,7 @@ function nextOf(waiting: readonly UnitMove[], progress: Progress, prefer: Prefer
   return best;
 }
 
-function goAround({ leg, by, cells }: TemporaryMove, progress: Progress): number[] {
+function goAround({ leg, by, cells }: TemporaryMove, progress: SequenceProgress): number[] {
   const { coming, leaving, barred } = progress;
   coming[leg.to]!.delete(leg);
   perform({ servers: leg.servers, from: leg.from, to: by, cells, isDetour: true }, progress);
@@ -77,7 +81,7 @@ function goAround({ leg, by, cells }: TemporaryMove, progress: Progress): number
 }
 
 /** Drops a leg that can never get room, else one whose source keeps the most servers anyway. */
-function drop(waiting: readonly UnitMove[], progress: Progress): number[] {
+function drop(waiting: readonly UnitMove[], progress: SequenceProgress): number[] {
   const { placement, coming, leaving, dropped } = progress;
   const loss = (leg: UnitMove) =>
     leaving[leg.to] === 0
@@ -91,7 +95,7 @@ function drop(waiting: readonly UnitMove[], progress: Progress): number[] {
   return [leg.from, leg.to];
 }
 
-function whyStuck({ to }: UnitMove, { placement, leaving, dropped }: Progress): string {
+function whyStuck({ to }: UnitMove, { placement, leaving, dropped }: SequenceProgress): string {
   const { hypervisors, servers } = placement.model.fleet;
   const { name } = hypervisors[to]!;
   if (leaving[to]! > 0)

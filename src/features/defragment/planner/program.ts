@@ -4,7 +4,7 @@
  * Minimize cost·x subject to 0 ≤ x ≤ upper, rowLower ≤ rows·x ≤ rowUpper, x integer. Costs are integers, too, so a
  * solution less than 1 above its bound is optimal. Rows are stored one after the other.
  */
-export interface Program {
+export interface LinearProgram {
   readonly cost: Float64Array;
   readonly upper: Float64Array;
   readonly rowLower: Float64Array;
@@ -41,7 +41,7 @@ export interface Solved {
 }
 
 /** Synchronous and deterministic, unless `isOver` stops it. */
-export type Solve = (program: Program, limits: SolveLimits) => Solved;
+export type Solve = (program: LinearProgram, limits: SolveLimits) => Solved;
 
 /** Builder for a program. */
 export class ProgramDraft {
@@ -67,7 +67,7 @@ export class ProgramDraft {
     this.#rowUpper.push(upper);
   }
 
-  done(): Program {
+  done(): LinearProgram {
     return {
       cost: Float64Array.from(this.#cost),
       upper: Float64Array.from(this.#upper),
@@ -93,7 +93,7 @@ export class Entries {
 }
 
 /** The program reduced to these columns, with the others fixed at 0. Omits rows that are always satisfied. */
-export function restrictedTo(program: Program, kept: Int32Array): Program {
+export function restrictedTo(program: LinearProgram, kept: Int32Array): LinearProgram {
   const { cost, upper, rowLower, rowUpper, rowStart, columns, factors } = program;
   const index = new Int32Array(cost.length).fill(-1);
   for (const [i, column] of kept.entries()) index[column] = i;

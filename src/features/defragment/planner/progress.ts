@@ -2,7 +2,7 @@
 import type { Dropped, UnitMove } from './moves.ts';
 import type { Placement } from './placement.ts';
 
-export interface Progress {
+export interface SequenceProgress {
   readonly placement: Placement;
   /** Remaining legs by target. */
   readonly coming: readonly Set<UnitMove>[];
@@ -17,7 +17,7 @@ export interface Progress {
 export function begin(
   start: Placement,
   { legs, barred }: { readonly legs: readonly UnitMove[]; readonly barred: ReadonlySet<number> },
-): Progress {
+): SequenceProgress {
   const { hypervisorCount } = start.model;
   const coming = Array.from({ length: hypervisorCount }, () => new Set<UnitMove>());
   const leaving = new Int32Array(hypervisorCount);
@@ -44,7 +44,10 @@ export function hasRoomForAll(placement: Placement, legs: readonly UnitMove[]): 
 }
 
 /** Performs a leg that has room. Returns the hypervisors whose free capacity changed. */
-export function perform(leg: UnitMove, { placement, coming, leaving, done }: Progress): readonly number[] {
+export function perform(
+  leg: UnitMove,
+  { placement, coming, leaving, done }: SequenceProgress,
+): readonly number[] {
   for (const [i, server] of leg.servers.entries()) {
     placement.take(server);
     placement.put(server, leg.to, leg.cells[i]);

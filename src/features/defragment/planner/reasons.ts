@@ -7,7 +7,7 @@ import type { CandidatePlan } from './candidate-plan.ts';
 import { moveUnit } from './drain.ts';
 import type { Weights } from './heuristic-weights.ts';
 
-export type Held = DefragmentPlan['held'];
+export type HeldInPlan = DefragmentPlan['held'];
 
 export interface ReasonsInput {
   readonly draft: CandidatePlan;
@@ -24,10 +24,10 @@ const MB_PER_GIB = 1024;
 const NAMED = 3;
 
 /** One entry per hypervisor that is not empty at the end or does not count, and per server that prevents it. */
-export function heldBy(question: ReasonsInput): Held {
+export function heldBy(question: ReasonsInput): HeldInPlan {
   const { draft } = question;
   const { fleet, canTake, hypervisorCount } = draft.model;
-  const held: Held[number][] = [];
+  const held: HeldInPlan[number][] = [];
   for (let h = 0; h < hypervisorCount; h++) {
     if (canTake[h] === 1 && draft.placement.count[h] === 0) continue;
     const { why, servers } = whyHeld(question, h);

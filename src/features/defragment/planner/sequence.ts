@@ -1,25 +1,25 @@
 /** Sequence of waves that leads a fleet from one placement to another, and the servers that cannot move. */
 
 import { randomFrom } from '../../../common/random.ts';
-import type { Limits } from '../move-order.ts';
+import type { ConcurrencyLimits } from '../move-order.ts';
 import { migrationSeconds } from './makespan.ts';
 import type { Model } from './model.ts';
 import { dependenciesOf } from './move-dependencies.ts';
 import { type Dropped, movesBetween, placementAt, type UnitMove } from './moves.ts';
 import { type Order, orderOf, type Preference } from './order.ts';
-import type { Move } from './timetable.ts';
+import type { ScheduledMove } from './timetable.ts';
 import { wavesOf } from './waves.ts';
 
 export interface Sequence {
   /** Legal one wave after the other, and move by move in the order of `MoveOrder`. */
-  readonly waves: readonly (readonly Move[])[];
+  readonly waves: readonly (readonly ScheduledMove[])[];
   /** Number of temporary moves. */
   readonly detours: number;
   /** Servers that cannot get to their target and stay where they are. */
   readonly dropped: readonly Dropped[];
 }
 
-export interface SequenceLimits extends Limits {
+export interface SequenceLimits extends ConcurrencyLimits {
   /** Legs that are already in a legal order, in pools where nothing else moves. */
   readonly ordered?: readonly UnitMove[];
 }
@@ -81,7 +81,7 @@ function leastLoss(orders: Iterable<Order>): Order {
   );
 }
 
-function atLeastOne({ parallel, outPerHypervisor, inPerHypervisor }: Limits): Limits {
+function atLeastOne({ parallel, outPerHypervisor, inPerHypervisor }: ConcurrencyLimits): ConcurrencyLimits {
   return {
     parallel: Math.max(1, parallel),
     outPerHypervisor: Math.max(1, outPerHypervisor),

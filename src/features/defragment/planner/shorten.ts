@@ -1,6 +1,6 @@
 /** Shortens the waves of a timetable by repeatedly refilling some of them. */
 import { pick, type Random } from '../../../common/random.ts';
-import type { Move, Timetable } from './timetable.ts';
+import type { ScheduledMove, Timetable } from './timetable.ts';
 
 /** Maximum number of rounds, and of positions tried, so that long plans take no longer than short ones. */
 const ROUNDS = 2000;
@@ -17,7 +17,7 @@ const PASSED_OVER = 0.05;
  */
 export function shorten(
   table: Timetable,
-  moves: readonly Move[],
+  moves: readonly ScheduledMove[],
   { bound, random }: { readonly bound: number; readonly random: Random },
 ): void {
   const isFree = new Set(moves);
@@ -44,7 +44,10 @@ function someWaves(count: number, random: Random): number[] {
 }
 
 /** Roughly the longest first. */
-function blurred(taken: readonly { readonly move: Move }[], random: Random): readonly Move[] {
+function blurred(
+  taken: readonly { readonly move: ScheduledMove }[],
+  random: Random,
+): readonly ScheduledMove[] {
   const blur = random() < 0.5 ? 0 : BLUR_SECONDS;
   return taken
     .map(({ move }) => ({ move, key: move.seconds + (2 * random() - 1) * blur }))
@@ -53,7 +56,7 @@ function blurred(taken: readonly { readonly move: Move }[], random: Random): rea
 }
 
 /** Returns whether all moves could be inserted. */
-function fill(table: Timetable, moves: readonly Move[], random: Random): boolean {
+function fill(table: Timetable, moves: readonly ScheduledMove[], random: Random): boolean {
   return moves.every((move) => {
     let best: number | undefined;
     let least = Number.POSITIVE_INFINITY;

@@ -59,20 +59,20 @@ export function solveClasses(placement: Placement, ask: ClassQuery, solve: Solve
   };
 }
 
-interface Outcome {
+interface SolverResult {
   /** Empty where no better solution was found. */
   readonly x: Float64Array;
   /** The solution is optimal, or it is proven that there is none. */
   readonly isSettled: boolean;
 }
 
-function solveWhole({ program }: ClassModel, limits: SolveLimits, solve: Solve): Outcome {
+function solveWhole({ program }: ClassModel, limits: SolveLimits, solve: Solve): SolverResult {
   const { x, status } = solve(program, limits);
   return { x, isSettled: status === 'optimal' || status === 'infeasible' };
 }
 
 /** Solves the relaxed program, then the integer program restricted to the columns that matter in its solution. */
-function solveKernel(classes: ClassModel, limits: SolveLimits, solve: Solve): Outcome {
+function solveKernel(classes: ClassModel, limits: SolveLimits, solve: Solve): SolverResult {
   const { program, emptied, departures } = classes;
   const relaxed = solve(program, { ...limits, isRelaxed: true });
   if (relaxed.status !== 'optimal') return { x: NONE, isSettled: relaxed.status === 'infeasible' };

@@ -1,21 +1,21 @@
 /** Priority queue of states: fewest moves first, then lowest cost. */
 
-export interface State {
+export interface SearchState {
   readonly key: number;
   readonly moves: number;
   readonly cost: number;
-  readonly before?: State;
+  readonly before?: SearchState;
 }
 
 /** Returns each state once, with the best path to it. States added after `next` must have more moves than its result. */
 export class StateQueue {
-  readonly #best = new Map<number, State>();
+  readonly #best = new Map<number, SearchState>();
   /** Indexed by number of moves. */
-  readonly #waiting: State[][] = [];
+  readonly #waiting: SearchState[][] = [];
   #moves = 0;
-  #sorted: State[] | undefined;
+  #sorted: SearchState[] | undefined;
 
-  constructor(first: State) {
+  constructor(first: SearchState) {
     this.add(first);
   }
 
@@ -25,13 +25,13 @@ export class StateQueue {
     return known !== undefined && (known.moves < moves || (known.moves === moves && known.cost <= cost));
   }
 
-  add(state: State): void {
+  add(state: SearchState): void {
     if (this.knowsBetter(state.key, state.moves, state.cost)) return;
     this.#best.set(state.key, state);
     (this.#waiting[state.moves] ??= []).push(state);
   }
 
-  next(): State | undefined {
+  next(): SearchState | undefined {
     for (; this.#moves < this.#waiting.length; this.#moves++) {
       // Each leg adds at least one move, so no further states arrive in this bucket.
       this.#sorted ??= (this.#waiting[this.#moves] ?? []).toSorted((a, b) => b.cost - a.cost);

@@ -1,6 +1,6 @@
 /** Finds a temporary host for a server that blocks others while its own target is full. */
 import type { UnitMove } from './moves.ts';
-import { hasRoomForAll, type Progress } from './progress.ts';
+import { hasRoomForAll, type SequenceProgress } from './progress.ts';
 
 export interface TemporaryMove {
   readonly leg: UnitMove;
@@ -15,7 +15,7 @@ export interface TemporaryMove {
  */
 export function findTemporaryHost(
   waiting: readonly UnitMove[],
-  progress: Progress,
+  progress: SequenceProgress,
 ): TemporaryMove | undefined {
   const { fleet } = progress.placement.model;
   const single = waiting.filter(({ servers }) => servers.length === 1 && !progress.barred.has(servers[0]!));
@@ -30,7 +30,7 @@ export function findTemporaryHost(
   return undefined;
 }
 
-function makesRoom({ servers, from }: UnitMove, { placement, coming }: Progress): boolean {
+function makesRoom({ servers, from }: UnitMove, { placement, coming }: SequenceProgress): boolean {
   const server = servers[0]!;
   const cells = placement.cells[server]!;
   placement.release(server, from, cells);
@@ -40,7 +40,7 @@ function makesRoom({ servers, from }: UnitMove, { placement, coming }: Progress)
 }
 
 /** Prefers a hypervisor in use with room to spare, then an empty one, then any with room now. */
-function temporaryHostFor(leg: UnitMove, progress: Progress): number | undefined {
+function temporaryHostFor(leg: UnitMove, progress: SequenceProgress): number | undefined {
   const { placement, coming, leaving } = progress;
   const server = leg.servers[0]!;
   const hypervisors = [...placement.count.keys()].filter(
@@ -59,6 +59,6 @@ function temporaryHostFor(leg: UnitMove, progress: Progress): number | undefined
   );
 }
 
-function cellsOn(hypervisor: number, { servers }: UnitMove, { placement }: Progress): number {
+function cellsOn(hypervisor: number, { servers }: UnitMove, { placement }: SequenceProgress): number {
   return placement.cellsFor(placement.model.kindOf[servers[0]!]!, hypervisor);
 }

@@ -1,16 +1,16 @@
 /** Assignment of moves to waves, within the limits on concurrent moves. */
-import type { Limits } from '../move-order.ts';
+import type { ConcurrencyLimits } from '../move-order.ts';
 import type { TimedMove } from './makespan.ts';
 
 /** A move of one server; all ids are indices. */
-export interface Move extends TimedMove {
+export interface ScheduledMove extends TimedMove {
   readonly server: number;
   /** Bit mask of NUMA cells on the target; 0 for a server that is bound to none. */
   readonly cells: number;
 }
 
-interface Wave {
-  readonly moves: Set<Move>;
+interface ScheduledWave {
+  readonly moves: Set<ScheduledMove>;
   readonly off: Map<number, number>;
   readonly onto: Map<number, number>;
   /** Duration of the longest move. */
@@ -18,14 +18,14 @@ interface Wave {
 }
 
 export class Timetable {
-  readonly #limits: Limits;
-  readonly #waves: Wave[] = [];
-  readonly #waveOf = new Map<Move, number>();
+  readonly #limits: ConcurrencyLimits;
+  readonly #waves: ScheduledWave[] = [];
+  readonly #waveOf = new Map<ScheduledMove, number>();
   /** All waves before it are full. */
   #firstOpen = 0;
   #seconds = 0;
 
-  constructor(limits: Limits) {
+  constructor(limits: ConcurrencyLimits) {
     this.#limits = limits;
   }
 
@@ -34,7 +34,7 @@ export class Timetable {
   }
 
   /** All waves that are not empty. */
-  waves(): readonly (readonly Move[])[] {
+  waves(): readonly (readonly ScheduledMove[])[] {
     return this.#waves.filter(({ moves }) => moves.size > 0).map(({ moves }) => [...moves]);
   }
 
@@ -48,11 +48,11 @@ export class Timetable {
   }
 
   /** Undefined if the move is in no wave. */
-  waveOf(move: Move): number | undefined {
+  waveOf(move: ScheduledMove): number | undefined {
     return this.#waveOf.get(move);
   }
 
-  movesOf(wave: number): readonly Move[] {
+  movesOf(wave: number): readonly ScheduledMove[] {
     return [...this.#waves[wave]!.moves];
   }
 
@@ -63,7 +63,7 @@ export class Timetable {
   }
 
   /** Whether the limits allow `places` more moves between the same hosts. A wave after the last one counts as empty. */
-  hasPlace(wave: number, { from, to }: Move, places = 1): boolean {
+  hasPlace(wave: number, { from, to }: ScheduledMove, places = 1): boolean {
     const { parallel, outPerHypervisor, inPerHypervisor } = this.#limits;
     const there = this.#waves[wave];
     if (there === undefined) return true;
@@ -74,7 +74,7 @@ export class Timetable {
     );
   }
 
-  add(wave: number, move: Move): void {
+  add(wave: number, move: ScheduledMove): void {
     while (this.#waves.length <= wave)
       this.#waves.push({ moves: new Set(), off: new Map(), onto: new Map(), seconds: 0 });
     const there = this.#waves[wave]!;
@@ -85,7 +85,7 @@ export class Timetable {
     this.#waveOf.set(move, wave);
   }
 
-  remove(move: Move): void {
+  remove(move: ScheduledMove): void {
     const wave = this.waveOf(move);
     if (wave === undefined) return;
     const there = this.#waves[wave]!;
@@ -101,7 +101,7 @@ export class Timetable {
     this.#firstOpen = Math.min(this.#firstOpen, wave);
   }
 
-  #setSeconds(wave: Wave, seconds: number): void {
+  #setSeconds(wave: ScheduledWave, seconds: number): void {
     this.#seconds += seconds - wave.seconds;
     wave.seconds = seconds;
   }

@@ -1,18 +1,18 @@
 /** Groups moves into few and short waves. Execution follows `MoveOrder`, which may start moves earlier. */
 
 import type { Random } from '../../../common/random.ts';
-import type { Limits } from '../move-order.ts';
+import type { ConcurrencyLimits } from '../move-order.ts';
 import { wavesBound } from './makespan.ts';
 import type { UnitMove } from './moves.ts';
 import { shorten } from './shorten.ts';
-import { type Move, Timetable } from './timetable.ts';
+import { type ScheduledMove, Timetable } from './timetable.ts';
 
 export interface WavesInput {
   /** In a legal order. */
   readonly legs: readonly UnitMove[];
   /** Indices of the legs that must be complete before each leg starts. */
   readonly waits: readonly (readonly number[])[];
-  readonly limits: Limits;
+  readonly limits: ConcurrencyLimits;
   /** Predicted seconds of a migration, by server. */
   readonly seconds: (server: number) => number;
   readonly random: Random;
@@ -22,7 +22,13 @@ export interface WavesInput {
  * Limits must be at least 1. Starts with the longest moves, each in the wave that it extends the least, so that moves of
  * similar length run together; then improves the waves. Servers of a unit move in the same or in consecutive waves.
  */
-export function wavesOf({ legs, waits, limits, seconds, random }: WavesInput): readonly (readonly Move[])[] {
+export function wavesOf({
+  legs,
+  waits,
+  limits,
+  seconds,
+  random,
+}: WavesInput): readonly (readonly ScheduledMove[])[] {
   const movesOf = legs.map((leg) => longestFirst(leg, seconds));
   const table = new Timetable(limits);
   const together = Math.min(limits.parallel, limits.outPerHypervisor, limits.inPerHypervisor);
@@ -39,14 +45,17 @@ export function wavesOf({ legs, waits, limits, seconds, random }: WavesInput): r
   return table.waves();
 }
 
-function longestFirst({ servers, from, to, cells }: UnitMove, seconds: (server: number) => number): Move[] {
+function longestFirst(
+  { servers, from, to, cells }: UnitMove,
+  seconds: (server: number) => number,
+): ScheduledMove[] {
   return servers
     .map((server, i) => ({ server, from, to, cells: cells[i]!, seconds: seconds(server) }))
     .toSorted((a, b) => b.seconds - a.seconds);
 }
 
 /** A leg is as urgent as the longest leg that depends on it. Stable among equals. */
-function urgentFirst(movesOf: readonly Move[][], waits: readonly (readonly number[])[]): number[] {
+function urgentFirst(movesOf: readonly ScheduledMove[][], waits: readonly (readonly number[])[]): number[] {
   const urgency = Float64Array.from(movesOf, (moves) => moves[0]!.seconds);
   for (let i = waits.length - 1; i >= 0; i--)
     for (const before of waits[i]!) urgency[before] = Math.max(urgency[before]!, urgency[i]!);
@@ -56,7 +65,7 @@ function urgentFirst(movesOf: readonly Move[][], waits: readonly (readonly numbe
 /** Inserts the moves of a leg, `together` per wave, where they add the least time. Returns the last wave used. */
 function place(
   table: Timetable,
-  moves: readonly Move[],
+  moves: readonly ScheduledMove[],
   { earliest, together }: { readonly earliest: number; readonly together: number },
 ): number {
   const waveOf = (first: number, i: number) => first + Math.floor(i / together);

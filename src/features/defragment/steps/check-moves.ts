@@ -21,14 +21,14 @@ import type { DefragmentContext } from './defragment-options.ts';
 import type { NightResult } from './night-result.ts';
 import { readSnapshot } from './read-snapshot.ts';
 
-type RejectedMove = { readonly id: string; readonly name: string; readonly why: string };
+type RejectedServer = { readonly id: string; readonly name: string; readonly why: string };
 
 export type CheckedMoves = {
   readonly guests: readonly Guest[];
   /** Servers that no longer have to move. */
-  readonly dropped: readonly RejectedMove[];
+  readonly dropped: readonly RejectedServer[];
   /** Servers whose moves must not start. */
-  readonly misfits: readonly RejectedMove[];
+  readonly misfits: readonly RejectedServer[];
   /** Why no move is started at all, or null. */
   readonly stopped: string | null;
   /** ISO 8601 in UTC. */
@@ -114,7 +114,7 @@ async function checkEachServer(
   return { servers, holds, dropped: named(dropped, servers), misfits: [] };
 }
 
-function named(left: RevalidatedWave['dropped'], servers: ReadonlyMap<string, Server>): RejectedMove[] {
+function named(left: RevalidatedWave['dropped'], servers: ReadonlyMap<string, Server>): RejectedServer[] {
   return left.map(({ server, why }) => {
     const known = servers.get(server);
     return { id: server, name: known === undefined ? server : serverName(known), why };

@@ -4,7 +4,7 @@ import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Baseline } from '../../reboot/health-gate.ts';
 import { endReservation } from '../../reboot/steps/keep-empty.ts';
 import type { DefragmentContext } from './defragment-options.ts';
-import { executePlan, type PlanContext, type StopReason } from './execute-plan.ts';
+import { type ExecutePlanInput, executePlan, type StopReason } from './execute-plan.ts';
 import type { NightResult } from './night-result.ts';
 import { type NightPlan, planAgain } from './plan-defragmentation.ts';
 
@@ -23,12 +23,12 @@ export async function executeAndReplan(
   let futilePlans = 0;
   for (let round = 1; ; round += 1) {
     const { moved } = night;
-    const { anew, ...stop } = await executeAndCheck(ctx, { plan, round, night, baseline });
-    if (anew === undefined) return stop;
+    const { replan, ...stop } = await executeAndCheck(ctx, { plan, round, night, baseline });
+    if (replan === undefined) return stop;
     futilePlans = night.moved > moved ? 0 : futilePlans + 1;
     if (futilePlans === MAX_FUTILE_PLANS)
-      return { stopped: `planned ${MAX_FUTILE_PLANS} times in a row, and no server moved: ${anew}` };
-    ctx.log.info('planning the remaining moves again', { why: anew });
+      return { stopped: `planned ${MAX_FUTILE_PLANS} times in a row, and no server moved: ${replan}` };
+    ctx.log.info('planning the remaining moves again', { why: replan });
     const again = await tryStep(() =>
       planAgain(ctx, {
         round: round + 1,
@@ -41,23 +41,26 @@ export async function executeAndReplan(
     if (!again.ok) return { stopped: `planning again failed: ${again.error.message}` };
     plan = again.value;
     night.avoided = plan.avoided;
-    await giveUp(ctx, { night, plan, why: anew });
+    await giveUp(ctx, { night, plan, why: replan });
     if (plan.stopped !== null) return { stopped: plan.stopped };
     if (plan.plan.moves === 0) return {};
   }
 }
 
-async function executeAndCheck(ctx: DefragmentContext, working: PlanContext): ReturnType<typeof executePlan> {
+async function executeAndCheck(
+  ctx: DefragmentContext,
+  working: ExecutePlanInput,
+): ReturnType<typeof executePlan> {
   const end = await executePlan(ctx, working);
-  if (end.anew !== undefined || end.stopped !== undefined) return end;
+  if (end.replan !== undefined || end.stopped !== undefined) return end;
   const late = await findLateArrival(ctx, working);
-  return late === null ? {} : { anew: late };
+  return late === null ? {} : { replan: late };
 }
 
 /** A server that arrived just before its hypervisor was disabled, as a reason to plan again; null if there is none. */
 async function findLateArrival(
   ctx: DefragmentContext,
-  { plan, round, night }: PlanContext,
+  { plan, round, night }: ExecutePlanInput,
 ): Promise<string | null> {
   if (plan.plan.moves === 0) return null;
   const found = await tryStep(() =>

@@ -24,10 +24,10 @@ export interface StopReason {
   readonly red?: true;
 }
 
-/** `anew`: why the remaining moves have to be planned again. */
-export type PlanEnd = StopReason & { readonly anew?: string };
+/** `replan`: why the remaining moves have to be planned again. */
+export type PlanEnd = StopReason & { readonly replan?: string };
 
-export interface PlanContext {
+export interface ExecutePlanInput {
   readonly plan: NightPlan;
   readonly round: number;
   readonly night: NightResult;
@@ -38,7 +38,7 @@ export interface PlanContext {
 const CHECK_VALID_MS = 10 * 60_000;
 
 /** Throws when the run is cancelled. Always waits for migrations that have started. */
-export async function executePlan(ctx: DefragmentContext, working: PlanContext): Promise<PlanEnd> {
+export async function executePlan(ctx: DefragmentContext, working: ExecutePlanInput): Promise<PlanEnd> {
   const { plan, night } = working;
   const { maxFailed } = ctx.options;
   night.expect(night.done + plan.plan.moves);
@@ -70,7 +70,7 @@ type EndedMove = {
  */
 class PlanExecution {
   readonly #ctx: DefragmentContext;
-  readonly #working: PlanContext;
+  readonly #working: ExecutePlanInput;
   readonly #order: MoveOrder<PlannedMove>;
   readonly #lastMoves: ReadonlySet<PlannedMove>;
   /** Running moves by server. `#ended`: those that have ended but are not processed yet. */
@@ -81,7 +81,7 @@ class PlanExecution {
   /** Time of the last check of the whole fleet, and the last wave that it covered. */
   #checked = { wave: -1, at: 0 };
 
-  constructor(ctx: DefragmentContext, working: PlanContext) {
+  constructor(ctx: DefragmentContext, working: ExecutePlanInput) {
     const { plan, clusters } = working.plan;
     this.#ctx = ctx;
     this.#working = working;
@@ -102,7 +102,7 @@ class PlanExecution {
       }
       if (this.#underWay.size === 0) return end;
       const strayed = await this.#waitForSome();
-      if (isOpen(end) && strayed !== undefined) end = { anew: strayed };
+      if (isOpen(end) && strayed !== undefined) end = { replan: strayed };
       this.#working.night.tell(this.#ctx);
     }
   }
@@ -151,9 +151,10 @@ class PlanExecution {
     night.drop(ctx, checked.dropped);
     const dropped = checked.dropped.map(({ id }) => this.#drop(id));
     const [misfit] = checked.misfits;
-    if (misfit !== undefined) return { anew: `${misfit.name} can no longer move as planned: ${misfit.why}` };
+    if (misfit !== undefined)
+      return { replan: `${misfit.name} can no longer move as planned: ${misfit.why}` };
     const spoilt = await this.#close([...moves, ...dropped]);
-    if (spoilt !== undefined) return { anew: spoilt };
+    if (spoilt !== undefined) return { replan: spoilt };
     const guests = new Map(checked.guests.map((guest) => [guest.id, guest]));
     for (const move of moves) {
       const guest = guests.get(move.server);
@@ -264,6 +265,6 @@ function serverOf({ move }: EndedMove): string {
   return move.server;
 }
 
-function isOpen({ stopped, anew }: PlanEnd): boolean {
-  return stopped === undefined && anew === undefined;
+function isOpen({ stopped, replan }: PlanEnd): boolean {
+  return stopped === undefined && replan === undefined;
 }

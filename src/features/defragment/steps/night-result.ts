@@ -7,7 +7,7 @@ import { decideDrain } from '../../drain/drain-policy.ts';
 import type { Guest, Migrated } from '../../drain/steps/guest.ts';
 import type { Server } from '../../fleet/cloud.ts';
 import type { Moved } from '../../hosts/steps/cordon.ts';
-import type { Ended } from '../../reboot/steps/keep-empty.ts';
+import type { ReservationEnd } from '../../reboot/steps/keep-empty.ts';
 import type { EmptiedNight } from '../defragment-report.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 
@@ -91,7 +91,7 @@ export class NightResult {
   giveBack(
     ctx: DefragmentContext,
     name: string,
-    { ended, why, verdict = 'given back' }: { ended: Ended; why: string; verdict?: string },
+    { ended, why, verdict = 'given back' }: { ended: ReservationEnd; why: string; verdict?: string },
   ): void {
     this.closed.delete(name);
     this.spoilt.set(name, why);

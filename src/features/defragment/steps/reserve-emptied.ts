@@ -8,7 +8,7 @@ import { decideDrain } from '../../drain/drain-policy.ts';
 import { describeCordon } from '../../hosts/disable-reason.ts';
 import { reservedReason } from '../../hosts/reservations.ts';
 import { endReservation, reserve } from '../../reboot/steps/keep-empty.ts';
-import { type Chosen, chooseReserved } from '../empty-hypervisors.ts';
+import { chooseReserved, type EmptySelection } from '../empty-hypervisors.ts';
 import type { DefragmentContext } from './defragment-options.ts';
 import type { NightResult } from './night-result.ts';
 import type { NightPlan } from './plan-defragmentation.ts';
@@ -98,7 +98,7 @@ async function choose(
   ctx: DefragmentContext,
   scope: StepScope,
   { emptied, also, most }: { emptied: readonly string[]; also: readonly string[]; most: number | null },
-): Promise<Chosen> {
+): Promise<EmptySelection> {
   const { fleet, file } = await readSnapshot(ctx, scope);
   const used = new Set(
     fleet.servers.filter((one) => decideDrain(one).does !== 'stays').map((one) => one.hypervisor),

@@ -13,12 +13,12 @@ export interface StateSettings {
 }
 
 /** State that must be the same after the reboot. */
-export type Noted = { readonly state: HostState; readonly hypervisorId: string };
+export type StateBeforeReboot = { readonly state: HostState; readonly hypervisorId: string };
 
 const PROBE_MS = 60_000;
 
 /** Records the state before the reboot. Permanent error when it cannot be read, because the reboot could not be verified. */
-export async function noteState(ctx: Context<StateSettings>, name: string): Promise<Noted> {
+export async function noteState(ctx: Context<StateSettings>, name: string): Promise<StateBeforeReboot> {
   return ctx.step(`state of ${name}`, { effect: 'read' }, async ({ signal }) => {
     const state = await askState(ctx, name, signal);
     if ('unknown' in state) throw new PermanentError(state.unknown);

@@ -6,7 +6,7 @@ import { serverName } from '../../../common/names.ts';
 import { poll } from '../../../common/steps/pause.ts';
 import type { Context } from '../../../context.ts';
 import type { Migration } from '../../fleet/cloud.ts';
-import { causeOf, type Migrated, type Move, type Scope, standingOf } from './guest.ts';
+import { causeOf, type GuestMove, type Migrated, type MoveScope, standingOf } from './guest.ts';
 import { type MigrateSettings, timeFor } from './live-migrate.ts';
 import { turnOf } from './migration-target.ts';
 
@@ -17,7 +17,7 @@ const SETTLE_MS = 10 * 60_000;
  * earlier worker of this run started. Nova cannot abort it, so a run that is cancelled meanwhile still completes it.
  * Permanent error when the server stays, or when somebody else must confirm the migration.
  */
-export async function migrateCold(ctx: Context<MigrateSettings>, move: Move): Promise<Migrated> {
+export async function migrateCold(ctx: Context<MigrateSettings>, move: GuestMove): Promise<Migrated> {
   const { guest, from, key } = move;
   const withinMs = timeFor(guest, ctx.options);
   return ctx.step<Migrated>(
@@ -38,8 +38,8 @@ export async function migrateCold(ctx: Context<MigrateSettings>, move: Move): Pr
 
 async function moveCold(
   ctx: Context<MigrateSettings>,
-  { guest, from }: Move,
-  { scope, withinMs }: { scope: Scope; withinMs: number },
+  { guest, from }: GuestMove,
+  { scope, withinMs }: { scope: MoveScope; withinMs: number },
 ): Promise<Migrated> {
   const { cloud, options } = ctx;
   const stuck = `${serverName(guest)} did not leave ${from}`;

@@ -19,7 +19,7 @@ import { BANDWIDTH, liveMigrate, type MigrateSettings } from './live-migrate.ts'
 import { chooseTargets } from './migration-target.ts';
 import { stopGuest } from './stop-guest.ts';
 
-type Settings = MigrateSettings & { readonly listDomains: string };
+type DrainStepSettings = MigrateSettings & { readonly listDomains: string };
 type GuestsFound = { readonly running: readonly Guest[]; readonly stuck: string | null };
 
 /** More than two, because owners may start stopped guests, and servers already on their way still arrive. */
@@ -32,7 +32,7 @@ const SLOW_ANSWERS_MS = 5 * 60_000;
  * that the caller can clean up even if this throws.
  */
 export async function drain(
-  ctx: Context<Settings>,
+  ctx: Context<DrainStepSettings>,
   name: string,
   { touched, whyLate }: { touched: Map<string, Moved>; whyLate: () => string | undefined },
 ): Promise<string | undefined> {
@@ -63,7 +63,7 @@ function asMoved({ id, name, by, action }: Guest): Moved {
 }
 
 /** The guests that run on it now. Waits for operations on them to end. */
-async function findGuests(ctx: Context<Settings>, name: string, look: number): Promise<GuestsFound> {
+async function findGuests(ctx: Context<DrainStepSettings>, name: string, look: number): Promise<GuestsFound> {
   const { pollMs, migrateAtLeastSeconds } = ctx.options;
   const withinMs = migrateAtLeastSeconds * 1000;
   const options = { effect: 'read', timeoutMs: withinMs + SLOW_ANSWERS_MS } as const;
@@ -135,14 +135,14 @@ async function readGuests(ctx: Context<MigrateSettings>, name: string, mbPerSeco
   return { running, held, waits };
 }
 
-type Row = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];
+type OccupyingServer = Awaited<ReturnType<Cloud['occupancy']>>['servers'][number];
 
 /** Nova's rows. Running servers are read in full, because the list lacks locks, devices and preferences. */
 async function readRows(
   cloud: Cloud,
   name: string,
-): Promise<{ readonly row: Row; readonly server?: Server }[]> {
-  const rows: { readonly row: Row; readonly server?: Server }[] = [];
+): Promise<{ readonly row: OccupyingServer; readonly server?: Server }[]> {
+  const rows: { readonly row: OccupyingServer; readonly server?: Server }[] = [];
   for (const row of (await cloud.occupancy(name)).servers) {
     if (decideRow(row).does !== 'live') rows.push({ row });
     else {
@@ -156,7 +156,7 @@ async function readRows(
   return rows;
 }
 
-function decideRow({ status, task }: Row) {
+function decideRow({ status, task }: OccupyingServer) {
   return decideDrain({ status, ...(task !== undefined && { task }), locked: false });
 }
 

@@ -24,7 +24,7 @@ export type Guest = {
   readonly mbPerSecond: number;
 };
 
-export interface Move {
+export interface GuestMove {
   readonly guest: Guest;
   readonly from: string;
   /** Key of the step, unique in the run. */
@@ -40,7 +40,7 @@ export type Migrated =
   /** Only with `onlyThere`. */
   | { readonly how: 'refused'; readonly why: string };
 
-export type Standing =
+export type MoveStatus =
   | { readonly is: 'over'; readonly value: Migrated }
   | { readonly is: 'running'; readonly migration: Migration }
   /** Another operation must end first. */
@@ -49,14 +49,17 @@ export type Standing =
   | { readonly is: 'failed'; readonly why: string; readonly migration?: Migration }
   | { readonly is: 'here' };
 
-export type Scope = Pick<StepScope, 'signal' | 'revoked' | 'skipped' | 'log' | 'timers' | 'now' | 'table'>;
+export type MoveScope = Pick<
+  StepScope,
+  'signal' | 'revoked' | 'skipped' | 'log' | 'timers' | 'now' | 'table'
+>;
 
 /** Reads the server before its migrations, so that a migration that started in between is not missed. */
 export async function standingOf(
   { cloud, options }: Context<DrainPolicy>,
   from: string,
   { id, newest, by }: Pick<Guest, 'id' | 'newest' | 'by'>,
-): Promise<Standing> {
+): Promise<MoveStatus> {
   const server = await cloud.server(id);
   if (server === undefined) return { is: 'over', value: { how: 'deleted' } };
   const [latest] = await cloud.migrations(id);
@@ -107,7 +110,7 @@ export async function standingOf(
 export async function causeOf(
   { cloud, options }: Context<{ readonly pollMs: number }>,
   { id }: Pick<Guest, 'id'>,
-  { signal, timers }: Pick<Scope, 'signal' | 'timers'>,
+  { signal, timers }: Pick<MoveScope, 'signal' | 'timers'>,
 ): Promise<string> {
   const looking = poll(() => cloud.whyMigrationFailed(id), {
     everyMs: options.pollMs,

@@ -13,7 +13,7 @@ import { allowedMs, type Measured, measure } from '../../fleet/bandwidth.ts';
 import type { Migration } from '../../fleet/cloud.ts';
 import { watched, watchSince } from '../migration-progress.ts';
 import { type MigrationState, nextAction, whyStuck } from '../stuck-migration.ts';
-import { causeOf, type Guest, type Migrated, type Move, type Scope, standingOf } from './guest.ts';
+import { causeOf, type Guest, type GuestMove, type Migrated, type MoveScope, standingOf } from './guest.ts';
 import { chooseAnother, type TargetSettings, turnOf } from './migration-target.ts';
 
 export interface MigrateSettings extends TargetSettings {
@@ -42,7 +42,7 @@ const PHASES = 4;
  * this run. Aborts it after the last escalation, or when the run is cancelled or halted. Permanent error when the
  * server stays, unless its only target refused it. A server deleted or stopped in the meantime counts as moved.
  */
-export async function liveMigrate(ctx: Context<MigrateSettings>, move: Move): Promise<Migrated> {
+export async function liveMigrate(ctx: Context<MigrateSettings>, move: GuestMove): Promise<Migrated> {
   const { guest, from, key } = move;
   const withinMs = timeFor(guest, ctx.options);
   return ctx.step<Migrated>(
@@ -80,8 +80,8 @@ export function timeFor(
 /** One attempt of the step. Earlier attempts are reconstructed from the server's migrations. */
 class LiveMigration {
   readonly #ctx: Context<MigrateSettings>;
-  readonly #move: Move;
-  readonly #scope: Scope;
+  readonly #move: GuestMove;
+  readonly #scope: MoveScope;
   readonly #withinMs: number;
   /** Aborted when the step ends, or when a person stops the run. */
   readonly #signal: AbortSignal;
@@ -100,8 +100,8 @@ class LiveMigration {
 
   static async begin(
     ctx: Context<MigrateSettings>,
-    move: Move,
-    of: { readonly scope: Scope; readonly withinMs: number },
+    move: GuestMove,
+    of: { readonly scope: MoveScope; readonly withinMs: number },
   ): Promise<LiveMigration> {
     const all = await ctx.cloud.migrations(move.guest.id);
     const before = all.findIndex(({ id }) => id === move.guest.newest);
@@ -110,8 +110,8 @@ class LiveMigration {
 
   private constructor(
     ctx: Context<MigrateSettings>,
-    move: Move,
-    { scope, withinMs, ours }: { scope: Scope; withinMs: number; ours: readonly Migration[] },
+    move: GuestMove,
+    { scope, withinMs, ours }: { scope: MoveScope; withinMs: number; ours: readonly Migration[] },
   ) {
     this.#ctx = ctx;
     this.#move = move;

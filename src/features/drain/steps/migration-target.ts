@@ -5,7 +5,7 @@ import { findRoom } from '../../fleet/find-room.ts';
 import type { MigrationRules } from '../../fleet/migration-compatibility.ts';
 import { whyMustWait } from '../cluster-members.ts';
 import type { DrainPolicy } from '../drain-policy.ts';
-import type { Guest, Scope } from './guest.ts';
+import type { Guest, MoveScope } from './guest.ts';
 
 export interface TargetSettings extends DrainPolicy, MigrationRules {
   /** Hypervisors about to be drained themselves. Guests sent there would move twice. */
@@ -78,7 +78,7 @@ const POLLS_PER_FLEET_READ = 15;
 export function turnOf(
   { cloud, options }: Context<DrainPolicy & { readonly pollMs: number }>,
   { id, cluster }: Pick<Guest, 'id' | 'cluster'>,
-  scope: Pick<Scope, 'now'>,
+  scope: Pick<MoveScope, 'now'>,
 ): () => Promise<string | undefined> {
   let refusal: { readonly why: string; readonly untilMs: number } | undefined;
   return async () => {

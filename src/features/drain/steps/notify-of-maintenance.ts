@@ -9,24 +9,24 @@ import {
   earliestAfter,
   formatNotice,
   type LastMail,
+  type MaintenanceNotice,
+  type MaintenanceNotices,
   mailKey,
-  type Notice,
-  type Notices,
   nextMailAt,
-  type Refusal,
+  type OwnerRefusal,
   type Refusals,
   standingNotice,
 } from '../owner-notices.ts';
 import type { OwnerSettings } from './owner-options.ts';
 
-/** Server id → `Notice`. */
+/** Server id → `MaintenanceNotice`. */
 export const OWNER_NOTICES = 'owner-notices';
 /** Address → `LastMail`. */
 export const OWNER_MAILS = 'owner-mails';
-/** Server id → `Refusal`. */
+/** Server id → `OwnerRefusal`. */
 export const OWNER_REFUSALS = 'owner-refusals';
 
-export interface Telling {
+export interface NoticeRequest {
   readonly noticeHours: number;
   /** Read within the step: the servers whose owners should be notified. */
   readonly servers: () => Promise<readonly ToTell[]>;
@@ -39,7 +39,7 @@ export type ToTell = AffectedServer & {
 
 /** A server whose owner was notified, or will be later because of a recent mail. */
 type NotifiedServer = { readonly name: string } & (
-  | { readonly notice: Notice }
+  | { readonly notice: MaintenanceNotice }
   | { readonly email: string; readonly notBefore: string }
 );
 
@@ -51,13 +51,13 @@ type NotifiedServer = { readonly name: string } & (
 export async function notifyOfMaintenance(
   ctx: Context<unknown>,
   key: string,
-  telling: Telling,
+  request: NoticeRequest,
 ): Promise<void> {
   if (!ctx.acting) return;
   // Without the lease, two runs could each send the same owner the first mail of the day.
   await ctx.lease('owner mails', 'tells owners');
   const notified = await tryStep(() =>
-    ctx.step<readonly NotifiedServer[]>(key, { effect: 'idempotent' }, (scope) => tell(ctx, scope, telling)),
+    ctx.step<readonly NotifiedServer[]>(key, { effect: 'idempotent' }, (scope) => tell(ctx, scope, request)),
   );
   await ctx.release('owner mails');
   if (!notified.ok) {
@@ -75,17 +75,17 @@ export async function notifyOfMaintenance(
 export async function noticesOf(
   { owners }: OwnerSettings,
   { table }: Pick<StepScope, 'table'>,
-): Promise<{ noticeHours: number; notices: Notices; refusals: Refusals } | undefined> {
+): Promise<{ noticeHours: number; notices: MaintenanceNotices; refusals: Refusals } | undefined> {
   if (owners === undefined) return undefined;
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<Notice>());
+  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<MaintenanceNotice>());
   const refusals =
     owners.ask && owners.otherwise === 'give-back'
-      ? Object.fromEntries(await table(OWNER_REFUSALS).all<Refusal>())
+      ? Object.fromEntries(await table(OWNER_REFUSALS).all<OwnerRefusal>())
       : {};
   return { noticeHours: owners.noticeHours, notices, refusals };
 }
 
-export function formatTold(notice: Notice): { verdict: string; why: string } {
+export function formatTold(notice: MaintenanceNotice): { verdict: string; why: string } {
   return { verdict: notice.email === null ? 'needs you' : 'told', why: formatNotice(notice) };
 }
 
@@ -100,12 +100,12 @@ export function formatLater(email: string, notBefore: Date): { verdict: string; 
 async function tell(
   ctx: Context<unknown>,
   scope: StepScope,
-  telling: Telling,
+  request: NoticeRequest,
 ): Promise<readonly NotifiedServer[]> {
   const now = scope.now();
-  const notices = Object.fromEntries(await scope.table(OWNER_NOTICES).all<Notice>());
+  const notices = Object.fromEntries(await scope.table(OWNER_NOTICES).all<MaintenanceNotice>());
   const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all<LastMail>());
-  const unnotified = (await telling.servers()).filter(
+  const unnotified = (await request.servers()).filter(
     ({ id }) => standingNotice(notices, id, { now }) === undefined,
   );
   if (unnotified.length === 0) return [];
@@ -119,11 +119,11 @@ async function tell(
         notified.push(...servers.map(({ name }) => ({ name, email: owner.email, notBefore: next })));
         continue;
       }
-      const mail = await ctx.letter('reboot-notice', mailDataFor(telling, { owner, servers, now }));
+      const mail = await ctx.letter('reboot-notice', mailDataFor(request, { owner, servers, now }));
       scope.mail(`reboot-notice to ${address}`, { to: [owner.email], ...mail });
       scope.table(OWNER_MAILS).set(address, { at: now.toISOString(), run: ctx.runId });
     }
-    const notice: Notice = {
+    const notice: MaintenanceNotice = {
       email: owner?.email ?? null,
       by: owner?.by ?? null,
       at: now.toISOString(),
@@ -143,7 +143,7 @@ function addressOf(owner: Owner | undefined): string {
 }
 
 function mailDataFor(
-  { noticeHours }: Telling,
+  { noticeHours }: NoticeRequest,
   { owner, servers, now }: { owner: Owner; servers: readonly ToTell[]; now: Date },
 ): MaintenanceMailData {
   const earliest = earliestAfter({ at: now.toISOString() }, noticeHours).toISOString();

@@ -4,7 +4,7 @@ import { messageOf } from '../../../common/errors.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Server } from '../../fleet/cloud.ts';
 import { type Life, lifetimesOf } from '../../fleet/server-lifetimes.ts';
-import type { Notice } from '../owner-notices.ts';
+import type { MaintenanceNotice } from '../owner-notices.ts';
 import { describeWait } from '../wait-report.ts';
 import { LIVES } from './record-lifetimes.ts';
 
@@ -12,7 +12,7 @@ import { LIVES } from './record-lifetimes.ts';
 export interface InTheWay {
   readonly server: Server;
   readonly why: string;
-  readonly notice?: Notice | undefined;
+  readonly notice?: MaintenanceNotice | undefined;
   /** The owner's answer; absent if owners are not asked. */
   readonly asked?: string;
   readonly isOpen?: boolean;

@@ -8,18 +8,18 @@ import { rebootReason } from '../../hosts/disable-reason.ts';
 import {
   answerOf,
   askingNow,
+  type ConsentRequest,
   type Digest,
   earliestOf,
   type OpenQuestion,
-  type Question,
 } from '../consent.ts';
 import { decideDrain } from '../drain-policy.ts';
 import type { AffectedServer, MaintenanceMailData } from '../maintenance-mail.ts';
 import {
   type LastMail,
+  type MaintenanceNotice,
   mailKey,
-  type Notice,
-  type Refusal,
+  type OwnerRefusal,
   standingNotice,
   standingRefusal,
 } from '../owner-notices.ts';
@@ -29,7 +29,7 @@ import type { OwnerRules, OwnerSettings } from './owner-options.ts';
 import { type Pinned, pinnedServers } from './pinned-servers.ts';
 import { LIVES } from './record-lifetimes.ts';
 
-/** The table of open questions of all runs: server id → `Question`. */
+/** The table of open questions of all runs: server id → `ConsentRequest`. */
 export const OWNER_QUESTIONS = 'owner-questions';
 
 export type ConsentSettings = Omit<TargetSettings, 'owners'> &
@@ -73,7 +73,7 @@ async function ask(
   scope: StepScope,
   asking: AskingOf,
 ): Promise<RequestResult> {
-  const known = await scope.table(OWNER_QUESTIONS).all<Question>();
+  const known = await scope.table(OWNER_QUESTIONS).all<ConsentRequest>();
   const own = await ownQuestions(ctx, scope, { asking, known });
   const others = await standingQuestions(ctx, scope, known);
   const open = await readOpen(ctx, scope, [...own, ...others]);
@@ -89,7 +89,7 @@ async function ask(
   for (const { server, question } of unowned)
     scope
       .table(OWNER_NOTICES)
-      .set(server.id, { email: null, by: null, at, run: question.run } satisfies Notice);
+      .set(server.id, { email: null, by: null, at, run: question.run } satisfies MaintenanceNotice);
   const isAnyNew = own.some(({ server }) => known.get(server.id)?.run !== ctx.runId);
   return isAnyNew || digests.length + unowned.length > 0 ? 'asked' : 'nothing';
 }
@@ -98,10 +98,10 @@ async function ask(
 async function ownQuestions(
   ctx: Context<ConsentSettings>,
   scope: StepScope,
-  { asking, known }: { readonly asking: AskingOf; readonly known: ReadonlyMap<string, Question> },
+  { asking, known }: { readonly asking: AskingOf; readonly known: ReadonlyMap<string, ConsentRequest> },
 ): Promise<ServerQuestion[]> {
   const aboard = (await pinnedServers(ctx, asking.hypervisor)) ?? [];
-  const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all<Refusal>());
+  const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all<OwnerRefusal>());
   const lives = Object.fromEntries(await scope.table(LIVES).all<Life>());
   const own: ServerQuestion[] = [];
   for (const { server, because } of aboard.filter(isAskable)) {
@@ -120,7 +120,7 @@ async function ownQuestions(
 
 interface ServerQuestion {
   readonly server: Server;
-  readonly question: Question;
+  readonly question: ConsentRequest;
 }
 
 /** True if the owner's consent would help; servers held for other reasons are not asked about. */
@@ -131,8 +131,16 @@ function isAskable(pinned: Pinned): pinned is Pinned & { readonly because: strin
 function questionOf(
   { runId }: Context<ConsentSettings>,
   { now }: StepScope,
-  { hypervisor, need, deadline, remindAt, rules, why, outlook }: AskingOf & Pick<Question, 'why' | 'outlook'>,
-): Question {
+  {
+    hypervisor,
+    need,
+    deadline,
+    remindAt,
+    rules,
+    why,
+    outlook,
+  }: AskingOf & Pick<ConsentRequest, 'why' | 'outlook'>,
+): ConsentRequest {
   return {
     run: runId,
     hypervisor,
@@ -150,7 +158,7 @@ function questionOf(
 async function standingQuestions(
   { cloud, options, runId }: Context<ConsentSettings>,
   { table }: StepScope,
-  known: ReadonlyMap<string, Question>,
+  known: ReadonlyMap<string, ConsentRequest>,
 ): Promise<ServerQuestion[]> {
   const standing: ServerQuestion[] = [];
   for (const [id, question] of known) {
@@ -176,7 +184,7 @@ export async function readOpen(
   questions: readonly ServerQuestion[],
 ): Promise<OpenQuestion[]> {
   if (questions.length === 0) return [];
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<Notice>());
+  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<MaintenanceNotice>());
   const owners = await cloud.owners(questions.map(({ server }) => server));
   const open = questions.map(async ({ server, question }) => ({
     server,
@@ -205,9 +213,14 @@ async function send(ctx: Context<ConsentSettings>, scope: StepScope, digest: Dig
   scope.table(OWNER_MAILS).set(mailKey(owner.email), { at, run: ctx.runId });
   const notices = scope.table(OWNER_NOTICES);
   for (const { server, question } of asked)
-    notices.set(server.id, { email: owner.email, by: owner.by, at, run: question.run } satisfies Notice);
+    notices.set(server.id, {
+      email: owner.email,
+      by: owner.by,
+      at,
+      run: question.run,
+    } satisfies MaintenanceNotice);
   for (const { server, notice } of reminded)
-    notices.set(server.id, { ...notice!, remindedAt: at } satisfies Notice);
+    notices.set(server.id, { ...notice!, remindedAt: at } satisfies MaintenanceNotice);
 }
 
 function mailDataOf(digest: Digest, now: Date): MaintenanceMailData {

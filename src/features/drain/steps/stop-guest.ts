@@ -10,7 +10,7 @@ import type { Cloud } from '../../fleet/cloud.ts';
 import type { Moved } from '../../hosts/steps/cordon.ts';
 import { actionSinceStop } from '../acted-since-stop.ts';
 import { decideDrain } from '../drain-policy.ts';
-import type { Guest, Move } from './guest.ts';
+import type { Guest, GuestMove } from './guest.ts';
 import { type MigrateSettings, timeFor } from './live-migrate.ts';
 import { turnOf } from './migration-target.ts';
 
@@ -30,7 +30,10 @@ const START_MS = 10 * 60_000;
  * Shuts the guest down; instructions for starting it again are written first. Nova's list of actions shows later
  * whether we or somebody else stopped it. Permanent error when it keeps running.
  */
-export async function stopGuest(ctx: Context<MigrateSettings>, { guest, from, key }: Move): Promise<Stopped> {
+export async function stopGuest(
+  ctx: Context<MigrateSettings>,
+  { guest, from, key }: GuestMove,
+): Promise<Stopped> {
   const withinMs = timeFor(guest, ctx.options);
   return ctx.step<Stopped>(
     key,

@@ -9,20 +9,20 @@ import {
   type Answer,
   answerOf,
   askingNow,
+  type ConsentRequest,
+  type ConsentStatus,
   formatAnswer,
   mayBeDue,
-  type Question,
   remindAt,
-  type Standing,
   standingOf,
 } from '../consent.ts';
 import type { Agreements } from '../drain-policy.ts';
 import {
   type LastMail,
+  type MaintenanceNotice,
   mailKey,
-  type Notice,
   nextMailAt,
-  type Refusal,
+  type OwnerRefusal,
   standingNotice,
   standingRefusal,
 } from '../owner-notices.ts';
@@ -75,7 +75,7 @@ export async function waitForConsent(
   ctx: Consenting,
   name: string,
   { need, rules }: { readonly need: string; readonly rules: OwnerRules },
-): Promise<{ readonly agreed: Agreements } | { readonly inVain: string }> {
+): Promise<{ readonly agreed: Agreements } | { readonly gaveUp: string }> {
   const since = ctx.now();
   const after = (days: number): Date => new Date(since.getTime() + days * DAY_MS);
   const deadline = after(rules.deadlineDays);
@@ -100,8 +100,8 @@ export async function waitForConsent(
         check(ctx, name, { scope, asking, again, term: { since, until: after(mostDays) } }),
       ),
     );
-    if (!seen.ok) return { inVain: seen.error.message };
-    if (seen.value.is === 'over') return { inVain: seen.value.why };
+    if (!seen.ok) return { gaveUp: seen.error.message };
+    if (seen.value.is === 'over') return { gaveUp: seen.value.why };
     if (seen.value.is === 'free') return noteAgreed(ctx, seen.value.agreed);
     if (seen.value.is === 'refused')
       await rememberRefused(ctx, `remember who refused on ${name}${nth}`, seen.value.refused);
@@ -111,7 +111,7 @@ export async function waitForConsent(
 
 /** Deletes all open questions of this run. Safe to repeat. */
 export async function dropQuestions(ctx: Context<unknown>, { table }: StepScope): Promise<void> {
-  for (const [id, { run }] of await table(OWNER_QUESTIONS).all<Question>())
+  for (const [id, { run }] of await table(OWNER_QUESTIONS).all<ConsentRequest>())
     if (run === ctx.runId) table(OWNER_QUESTIONS).delete(id);
 }
 
@@ -124,14 +124,14 @@ function noteAgreed(ctx: Consenting, agreed: readonly Agreed[]): { readonly agre
 async function rememberRefused(ctx: Consenting, key: string, refused: readonly Refused[]): Promise<void> {
   await ctx.step(key, { effect: 'idempotent' }, async ({ table, now }) => {
     for (const { id, why } of refused) {
-      table(OWNER_REFUSALS).set(id, { why, at: now().toISOString() } satisfies Refusal);
+      table(OWNER_REFUSALS).set(id, { why, at: now().toISOString() } satisfies OwnerRefusal);
       table(OWNER_QUESTIONS).delete(id);
     }
   });
   for (const { name, why } of refused) ctx.note({ subject: `server ${name}`, verdict: 'refused', why });
 }
 
-interface CheckContext {
+interface ConsentCheckContext {
   readonly scope: StepScope;
   readonly asking: AskingOf;
   readonly again: Date;
@@ -143,12 +143,16 @@ interface PinnedServer {
   readonly server: Server;
   readonly why: string;
   readonly isHeld: boolean;
-  readonly notice: Notice | undefined;
+  readonly notice: MaintenanceNotice | undefined;
   readonly answer: Answer | undefined;
-  readonly standing: Standing;
+  readonly standing: ConsentStatus;
 }
 
-async function check(ctx: Consenting, name: string, at: CheckContext): Promise<WaitResult | undefined> {
+async function check(
+  ctx: Consenting,
+  name: string,
+  at: ConsentCheckContext,
+): Promise<WaitResult | undefined> {
   const { scope, asking, again, term } = at;
   const { rules, deadline } = asking;
   const aboard = await pinnedServers(ctx, name);
@@ -190,8 +194,8 @@ async function readStatus(
   { table, now, answer }: StepScope,
   { aboard, rules }: { readonly aboard: readonly Pinned[]; readonly rules: OwnerRules },
 ): Promise<PinnedServer[]> {
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<Notice>());
-  const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all<Refusal>());
+  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<MaintenanceNotice>());
+  const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all<OwnerRefusal>());
   const pinned = aboard.map(async ({ server, decision, because }): Promise<PinnedServer> => {
     const notice = standingNotice(notices, server.id, { now: now(), run: runId });
     if (because === undefined) {
@@ -218,7 +222,7 @@ function asRefused({ server: { id, name }, standing }: PinnedServer) {
   return standing.is === 'refused' ? [{ id, name, why: standing.why, fresh: standing.fresh }] : [];
 }
 
-function listed(pinned: readonly PinnedServer[], only?: Standing['is']): string {
+function listed(pinned: readonly PinnedServer[], only?: ConsentStatus['is']): string {
   const said = pinned.flatMap(({ server, standing }) =>
     standing.is === 'agreed' || (only !== undefined && standing.is !== only)
       ? []
@@ -233,7 +237,7 @@ async function isSomebodyToBeAsked(
   scope: StepScope,
   { pinned, rules }: { readonly pinned: readonly PinnedServer[]; readonly rules: OwnerRules },
 ): Promise<boolean> {
-  const known = await scope.table(OWNER_QUESTIONS).all<Question>();
+  const known = await scope.table(OWNER_QUESTIONS).all<ConsentRequest>();
   const askable = pinned.filter(({ isHeld, standing }) => !isHeld && standing.is !== 'refused');
   const mine = askable.map((one) => ({ ...one, question: known.get(one.server.id) }));
   if (mine.some(({ question }) => question?.run !== ctx.runId)) return true;
@@ -273,7 +277,7 @@ async function noteServers(
   }
 }
 
-function formatAsked(notice: Notice): { verdict: string; why: string } {
+function formatAsked(notice: MaintenanceNotice): { verdict: string; why: string } {
   const { verdict, why } = formatTold(notice);
   const how = `; nightshift approve … 'stop <server id>' agrees to a stop for its owner`;
   return { verdict, why: why + (notice.email === null ? how : ', and asked to agree to stop and start') };

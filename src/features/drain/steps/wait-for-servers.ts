@@ -11,8 +11,8 @@ import { dropQuestions, waitForConsent } from './wait-for-consent.ts';
 
 export type WaitSettings = ConsentSettings & { readonly waitDays: number };
 
-/** Result of a wait: the remaining servers may be stopped (`agreed`), or the wait was given up (`inVain`). */
-export type Waited = { readonly agreed: Agreements } | { readonly inVain: string };
+/** Result of a wait: the remaining servers may be stopped (`agreed`), or the wait was given up (`gaveUp`). */
+export type Waited = { readonly agreed: Agreements } | { readonly gaveUp: string };
 
 /** The table of waits under way: hypervisor name → `KnownWait`. */
 export const WAITS = 'waits';
@@ -58,7 +58,7 @@ async function awaitEnds(ctx: Context<WaitSettings>, name: string, why: string):
       (await arePinned(ctx, name, { scope, term })) ? undefined : true,
     ),
   );
-  return waited.ok ? { agreed: {} } : { inVain: waited.error.message };
+  return waited.ok ? { agreed: {} } : { gaveUp: waited.error.message };
 }
 
 async function arePinned(

@@ -23,7 +23,9 @@ export type Moved = {
 export type Cordon = { readonly ours: true } | { readonly ours: false; readonly why: string };
 
 /** `somebody else`: they have disabled it in the meantime, so it is left to them. */
-export type GivenBack = { readonly to: 'service' } | { readonly to: 'somebody else'; readonly why: string };
+export type UncordonResult =
+  | { readonly to: 'service' }
+  | { readonly to: 'somebody else'; readonly why: string };
 
 /** How long to wait for migrations that are still running after the drain. */
 const SETTLE_MS = 15 * 60_000;
@@ -66,9 +68,9 @@ export async function giveBack(
   name: string,
   moved: readonly Moved[] = [],
   reason = rebootReason(ctx.runId),
-): Promise<GivenBack> {
+): Promise<UncordonResult> {
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000 };
-  return ctx.step<GivenBack>(`uncordon ${name}`, options, async (scope) => {
+  return ctx.step<UncordonResult>(`uncordon ${name}`, options, async (scope) => {
     await assertWhole(ctx, moved, scope);
     const { disabled } = await ctx.cloud.service(name);
     if (disabled === reason) await ctx.cloud.uncordon(name);

@@ -3,14 +3,14 @@ import type { Context, StepScope } from '../../../context.ts';
 import { BREAKERS, type Breaker, whyBroken } from '../../reboot/breakers.ts';
 import { openMailBreaker, PATCH_NOTICES_BREAKER } from '../mail-breaker.ts';
 import { type NoticeRow, noticeRowInterner, ownerRow } from '../notice-log.ts';
-import type { Decision, NoticeRound, Notices, Owned } from '../notice-types.ts';
+import type { NoticeDecision, NoticeRound, PatchNotices, ServerWithOwner } from '../notice-types.ts';
 import { decideNoticesCooperatively } from '../notices.ts';
 import { PATCH_MAILED, PATCH_NOTICES } from '../tables.ts';
 import {
   ADDRESSES,
   type DeliveryProblem,
   REFUSALS,
-  type Refusal,
+  type RefusedAddress,
   whyUndeliverable,
 } from '../undeliverable-addresses.ts';
 import type { PollCache, PollSnapshot, PollSummary } from './evaluate-servers.ts';
@@ -19,18 +19,18 @@ import type { PatchSettings } from './patch-options.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 type Ctx = Context<PatchSettings>;
-export type NoticeToSend = Extract<Decision, { send: unknown }>;
+export type NoticeToSend = Extract<NoticeDecision, { send: unknown }>;
 
 /** The decisions, and which of them are still to be carried out. */
 export interface DecidedNotices {
-  readonly sight: PollSnapshot;
+  readonly observed: PollSnapshot;
   readonly answering: Recipients;
   readonly round: NoticeRound;
-  readonly notices: Notices;
+  readonly notices: PatchNotices;
   /** Notices still to send: owners first, the most urgent of them first. */
   readonly queue: NoticeToSend[];
   /** The servers of each owner, by `ownerRow`. */
-  readonly ownedBy: ReadonlyMap<string, readonly Owned[]>;
+  readonly ownedBy: ReadonlyMap<string, readonly ServerWithOwner[]>;
   /** Changed rows of people who get no mail now; null: to be deleted. */
   readonly rows: Map<string, NoticeRow | null>;
 }
@@ -43,11 +43,11 @@ export interface DecisionCache {
   readonly decided: DecidedNotices | undefined;
 }
 
-export function createDecisionCache(ctx: Ctx, sights: PollCache, standing: PollSummary): DecisionCache {
+export function createDecisionCache(ctx: Ctx, polls: PollCache, standing: PollSummary): DecisionCache {
   let decided: DecidedNotices | undefined;
   return {
     async decide(scope) {
-      decided ??= await decide(ctx, scope, await sights.see(scope, standing));
+      decided ??= await decide(ctx, scope, await polls.see(scope, standing));
       return decided;
     },
     get decided() {
@@ -56,9 +56,9 @@ export function createDecisionCache(ctx: Ctx, sights: PollCache, standing: PollS
   };
 }
 
-async function decide(ctx: Ctx, scope: StepScope, sight: PollSnapshot): Promise<DecidedNotices> {
+async function decide(ctx: Ctx, scope: StepScope, observed: PollSnapshot): Promise<DecidedNotices> {
   const { policy, maxOwnersPerDay } = ctx.options;
-  const answering = await findRecipients(ctx, sight);
+  const answering = await findRecipients(ctx, observed);
   const { owned, partial, contacts, pilot } = answering;
   const broken = await whyNoMails(ctx, scope);
   const round: NoticeRound = {
@@ -66,7 +66,7 @@ async function decide(ctx: Ctx, scope: StepScope, sight: PollSnapshot): Promise<
     ...(partial && { partial }),
     log: await scope.table(PATCH_NOTICES).all(noticeRowInterner()),
     policy,
-    zone: sight.zone,
+    zone: observed.zone,
     now: scope.now(),
     contacts,
     unreachable: await unreachableIn(scope),
@@ -80,7 +80,7 @@ async function decide(ctx: Ctx, scope: StepScope, sight: PollSnapshot): Promise<
     'hold' in one && one.row !== undefined ? [[one.key, one.row] as const] : [],
   );
   return {
-    sight,
+    observed,
     answering,
     round,
     notices,
@@ -96,7 +96,7 @@ export async function whyNoMails(ctx: Ctx, { table, now }: StepScope): Promise<s
   const open = openMailBreaker(
     {
       marks: (await table(ADDRESSES).all<DeliveryProblem>()).values(),
-      refusals: (await table(REFUSALS).all<Refusal>()).values(),
+      refusals: (await table(REFUSALS).all<RefusedAddress>()).values(),
       mailed: await table(PATCH_MAILED).all<number>(),
       breaker: known,
       now: now(),

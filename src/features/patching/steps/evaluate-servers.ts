@@ -28,7 +28,7 @@ type Ctx = Context<PatchSettings>;
 export interface PollSnapshot {
   readonly poll: Omit<Poll, 'hosts'>;
   readonly servers: ReadonlyMap<string, Server>;
-  readonly judgement: Omit<PollEvaluation, 'next'>;
+  readonly evaluation: Omit<PollEvaluation, 'next'>;
   /** See `Standing`. */
   readonly accepted: boolean;
   /** The policy's time zone, else the site's. */
@@ -87,21 +87,21 @@ export function createPollCache(ctx: Ctx): PollCache {
  * Polls the feed and evaluates every server; changed rows are written in separate steps. Fails without writing
  * anything if the feed is broken.
  */
-export async function evaluateServers(ctx: Ctx, sights: PollCache): Promise<PollSummary> {
+export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollSummary> {
   const standing = await ctx.step('look', { effect: 'read' }, async (scope) => {
-    const sight = await sights.see(scope);
-    await settleDoubt(scope, sight);
-    return standingOf(sight);
+    const observed = await polls.see(scope);
+    await settleDoubt(scope, observed);
+    return standingOf(observed);
   });
   let left = standing.rows;
   for (let n = 1; left > 0; n += 1) {
     let written: readonly string[] = [];
     left = await ctx.step(`remember ${n}`, { effect: 'read' }, async (scope) => {
-      const { unwritten } = await sights.see(scope, standing);
+      const { unwritten } = await polls.see(scope, standing);
       written = writeRows(scope, unwritten, ROWS_AT_ONCE);
       return unwritten.size - written.length;
     });
-    for (const id of written) sights.seen?.unwritten.delete(id);
+    for (const id of written) polls.seen?.unwritten.delete(id);
   }
   return standing;
 }
@@ -147,15 +147,15 @@ async function pollAndEvaluate(
     ...(!accepted && { doubt: doubtAt }),
     ...(reported && { reportedAt: reported.takenAt }),
   };
-  const { next, ...judgement } = await runCooperatively(scope, evaluatePollCooperatively(cases, all));
-  const { doubted } = judgement;
+  const { next, ...evaluation } = await runCooperatively(scope, evaluatePollCooperatively(cases, all));
+  const { doubted } = evaluation;
   const poll = { ...asked, complete: asked.complete && doubted === undefined };
   return {
     poll,
     accepted,
     breaker: doubted && (await breakerOf(scope, feed, doubted)),
     servers: new Map(servers.map((server) => [server.id, server])),
-    judgement,
+    evaluation,
     zone: workingTimeOf(policy, zone).zone,
     unwritten: new Map(next),
   };
@@ -189,7 +189,7 @@ async function settleDoubt({ table }: StepScope, { poll, breaker }: PollSnapshot
   if (breaker === undefined && poll.complete && known !== undefined) table(BREAKERS).delete(name);
 }
 
-function standingOf({ poll, accepted, judgement: { counts }, unwritten }: PollSnapshot): PollSummary {
+function standingOf({ poll, accepted, evaluation: { counts }, unwritten }: PollSnapshot): PollSummary {
   const { matched, ambiguous, nobody } = counts.hosts;
   return {
     takenAt: poll.takenAt,

@@ -7,13 +7,13 @@ import type { Owner, Server } from '../../fleet/cloud.ts';
 import type { ComplianceDay } from '../compliance-report.ts';
 import type { EvaluatedServer } from '../finding-history.ts';
 import { recipientFor } from '../notice-recipient.ts';
-import type { Owned } from '../notice-types.ts';
+import type { ServerWithOwner } from '../notice-types.ts';
 import type { PollSnapshot } from './evaluate-servers.ts';
 import type { PatchSettings } from './patch-options.ts';
 
 export interface Recipients {
   /** Servers that this run may send mail about. */
-  readonly owned: readonly Owned[];
+  readonly owned: readonly ServerWithOwner[];
   /** Servers with findings are missing from `owned`. */
   readonly partial: boolean;
   /** Servers without a reachable owner, including those that this run may not send mail about. */
@@ -28,12 +28,12 @@ export interface Recipients {
 /** Includes owners whose mail bounces: who gets mail is decided later. */
 export async function findRecipients(
   ctx: Context<PatchSettings>,
-  { judgement, servers }: PollSnapshot,
+  { evaluation, servers }: PollSnapshot,
 ): Promise<Recipients> {
   const { policy, project, only } = ctx.options;
-  const found = [...judgement.servers.values()].flatMap((judged): [Server, EvaluatedServer][] => {
-    const server = judged.findings.length > 0 ? servers.get(judged.id) : undefined;
-    return server === undefined ? [] : [[server, judged]];
+  const found = [...evaluation.servers.values()].flatMap((evaluated): [Server, EvaluatedServer][] => {
+    const server = evaluated.findings.length > 0 ? servers.get(evaluated.id) : undefined;
+    return server === undefined ? [] : [[server, evaluated]];
   });
   const projectIds = [...new Set(found.map(([{ projectId }]) => projectId))];
   const owners = await ctx.cloud.owners(found.map(([server]) => server));
@@ -41,10 +41,10 @@ export async function findRecipients(
   const projects = await ctx.cloud.projectNames(projectIds);
   const isCalled = (id: string, name: string) => id === name || projects[id] === name;
 
-  const owned: Owned[] = [];
+  const owned: ServerWithOwner[] = [];
   const unowned: ComplianceDay['unowned'][number][] = [];
   let partial = false;
-  for (const [server, judged] of found) {
+  for (const [server, evaluated] of found) {
     const answer = recipientFor(server, { owners, contacts, unreachable: new Map() }, policy.services);
     if ('nobody' in answer) unowned.push({ id: server.id, name: server.name, why: answer.nobody });
     else if (
@@ -52,7 +52,7 @@ export async function findRecipients(
       (only !== undefined && server.id !== only && mailKey(answer.owner.email) !== mailKey(only))
     )
       partial = true;
-    else owned.push({ server, judged, owner: answer.owner });
+    else owned.push({ server, evaluated, owner: answer.owner });
   }
   const pilot = pilotOf(ctx, projectIds, isCalled);
   return { owned, partial, unowned, contacts, projects, pilot };

@@ -15,7 +15,7 @@ import {
   type AddressProblem,
   type DeliveryProblem,
   REFUSALS,
-  type Refusal,
+  type RefusedAddress,
 } from '../undeliverable-addresses.ts';
 
 /** Size limit per mail; reports have the relevant parts at the beginning. */
@@ -29,7 +29,7 @@ type Ctx = Pick<Context<unknown>, 'step'>;
 /** Marks addresses that the relay refused, and removes the refusals from the outbox's table. Idempotent. */
 export async function processRefusals(ctx: Ctx): Promise<MarkingResult> {
   return ctx.step('take refusals', { effect: 'read' }, async (scope) => {
-    const refusals = await scope.table(REFUSALS).all<Refusal>();
+    const refusals = await scope.table(REFUSALS).all<RefusedAddress>();
     const marked = await mark(scope, problemsFromRefusals(refusals.values()));
     for (const address of refusals.keys()) scope.table(REFUSALS).delete(address);
     return { marked, mails: 0, ignored: {} };

@@ -11,7 +11,7 @@ import {
 } from '../compliance-report.ts';
 import { endingSoon } from '../exemptions.ts';
 import { isContactRow, type NoticeRow } from '../notice-log.ts';
-import type { Decision, Hold } from '../notice-types.ts';
+import type { Hold, NoticeDecision } from '../notice-types.ts';
 import type { RenderedMail } from '../owner-mails.ts';
 import { changedOwnerStatuses, type OwnerStatus, ownerStatusAfter } from '../owner-status.ts';
 import { noticeData } from '../patch-notice-view.ts';
@@ -74,8 +74,8 @@ const MAILS_AT_ONCE = 50;
  * Decides for every owner and sends the notices, unless this is a dry run. A resumed run decides again from the
  * current log, so nobody gets a second mail and nobody is left out.
  */
-export async function notifyOwners(ctx: Ctx, sights: PollCache, standing: PollSummary): Promise<Notified> {
-  const decisions = createDecisionCache(ctx, sights, standing);
+export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSummary): Promise<Notified> {
+  const decisions = createDecisionCache(ctx, polls, standing);
   const outlook = await ctx.step('decide', { effect: 'read' }, async (scope) => {
     const decided = await decisions.decide(scope);
     await writeStandings(ctx, scope, decided);
@@ -97,18 +97,18 @@ export async function notifyOwners(ctx: Ctx, sights: PollCache, standing: PollSu
 }
 
 async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): Promise<DecisionSummary> {
-  const { sight, notices, answering, queue, rows, round } = decided;
-  const { counts, ambiguous, nobody } = sight.judgement;
+  const { observed, notices, answering, queue, rows, round } = decided;
+  const { counts, ambiguous, nobody } = observed.evaluation;
   const trends = [...(await scope.table(PATCH_TRENDS).all<ComplianceTrend>())];
   const before = trends.toSorted(([a], [b]) => (a < b ? -1 : 1)).at(-1)?.[1];
   const exemptions = [...ctx.options.policy.exemptions, ...(await exemptionsIn(scope))];
   const day: ComplianceDay = {
     at: round.now,
-    zone: sight.zone,
+    zone: observed.zone,
     acting: ctx.acting,
-    feed: sight.poll.feed,
-    warnings: sight.poll.warnings,
-    ...(sight.breaker && { doubted: formatDoubt(sight) }),
+    feed: observed.poll.feed,
+    warnings: observed.poll.warnings,
+    ...(observed.breaker && { doubted: formatDoubt(observed) }),
     counts,
     ...(before && { before }),
     notices,
@@ -120,7 +120,7 @@ async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): P
         ? [{ address: one.to.email, why: round.unreachable.get(mailKey(one.to.email)) ?? '' }]
         : [],
     ),
-    ending: endingSoon(exemptions, { now: round.now, zone: sight.zone }),
+    ending: endingSoon(exemptions, { now: round.now, zone: observed.zone }),
   };
   const trend = trendOf(day);
   const held: Partial<Record<Hold, number>> = {};
@@ -149,8 +149,8 @@ async function post(
   decided: DecidedNotices,
   { takenAt }: PollSummary,
 ): Promise<PostResult> {
-  const { queue, rows, round, answering, sight } = decided;
-  writeRows(scope, sight.unwritten, sight.unwritten.size);
+  const { queue, rows, round, answering, observed } = decided;
+  writeRows(scope, observed.unwritten, observed.unwritten.size);
   if (ctx.options.to === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
   if (stopped !== undefined) return { sent: [], left: queue.length, stopped };
@@ -203,7 +203,7 @@ async function writeStandings(ctx: Ctx, { table }: StepScope, decided: DecidedNo
 
 function standingOf(
   { acting, runId }: Ctx,
-  decision: Decision,
+  decision: NoticeDecision,
   { ownedBy, round: { now } }: DecidedNotices,
 ): OwnerStatus {
   return ownerStatusAfter(decision, ownedBy.get(decision.key) ?? [], { acting, now, run: runId });
@@ -222,5 +222,5 @@ function sentOf({ send: { to, kind, servers }, why }: NoticeToSend): SentNotice 
 function removeDone(decided: DecidedNotices | undefined, { sent }: PostResult): void {
   decided?.queue.splice(0, sent.length);
   decided?.rows.clear();
-  decided?.sight.unwritten.clear();
+  decided?.observed.unwritten.clear();
 }

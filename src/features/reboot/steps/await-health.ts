@@ -138,7 +138,7 @@ async function waitForGreen(
   });
 }
 
-interface CheckContext {
+interface HealthCheckContext {
   readonly baseline: Baseline;
   readonly scope: StepScope;
 }
@@ -146,7 +146,7 @@ interface CheckContext {
 async function readSignals(
   ctx: Context<GateSettings>,
   name: string,
-  { baseline, scope }: CheckContext,
+  { baseline, scope }: HealthCheckContext,
 ): Promise<readonly Signal[]> {
   const { gate } = ctx.options;
   const [cloud, queries, commands, alerts] = await Promise.all([

@@ -68,9 +68,9 @@ export interface HeldOff {
 }
 
 const MINUTE_MS = 60_000;
-/** `hypervisor command` → `Row`; a shared command has one more row, without `words`. Deleted once it is undone. */
+/** `hypervisor command` → `HoldOffRow`; a shared command has one more row, without `words`. Deleted once it is undone. */
 const HELD_OFF = 'held-off';
-type Row = { readonly words: string; readonly since: string };
+type HoldOffRow = { readonly words: string; readonly since: string };
 /** No reboot takes this long: older rows were left behind by a killed run. */
 const LOST_MS = 12 * 60 * MINUTE_MS;
 /** How much longer a silence lasts than the longest reboot: enough for the steps in between, but not for hours. */
@@ -232,7 +232,7 @@ async function isDoneAlready(
 ): Promise<boolean> {
   const key = `look whether ${act.name} is done before ${name}`;
   return ctx.step(key, { effect: 'read' }, async ({ signal, table, now }) => {
-    const ours = act.shared ? await table(HELD_OFF).get<Row>(sharedRow(act)) : undefined;
+    const ours = act.shared ? await table(HELD_OFF).get<HoldOffRow>(sharedRow(act)) : undefined;
     if (ours !== undefined && !isLost(ours, now())) return false;
     const { exit } = await ctx.host(act.on).run(unless, { timeoutMs: COMMAND_MS, signal });
     return exit === 0;
@@ -282,7 +282,7 @@ async function takeBack(ctx: Context<HoldOffSettings>, name: string, act: Filled
   const options = { ...CLEANUP, timeoutMs: MOST_TURNS * COMMAND_MS };
   await ctx.step(`let go ${act.name} for ${name}`, options, async (scope) => {
     const others = async () => {
-      const rows = await scope.table(HELD_OFF).all<Row>();
+      const rows = await scope.table(HELD_OFF).all<HoldOffRow>();
       return heldForOthers(rows, { name, act, now: scope.now() });
     };
     let isHeld = true;
@@ -312,7 +312,7 @@ async function turnTo(
 
 /** Other hypervisors that need exactly the same command now. */
 function heldForOthers(
-  rows: ReadonlyMap<string, Row>,
+  rows: ReadonlyMap<string, HoldOffRow>,
   { name, act, now }: { name: string; act: FilledAct; now: Date },
 ): string[] {
   return [...rows].flatMap(([row, held]) =>
@@ -322,11 +322,11 @@ function heldForOthers(
   );
 }
 
-function isLost({ since }: Row, now: Date): boolean {
+function isLost({ since }: HoldOffRow, now: Date): boolean {
   return now.getTime() - Date.parse(since) > LOST_MS;
 }
 
-function rowFor(act: FilledAct, { now }: StepScope): Row {
+function rowFor(act: FilledAct, { now }: StepScope): HoldOffRow {
   return { words: wordsOf(act), since: now().toISOString() };
 }
 

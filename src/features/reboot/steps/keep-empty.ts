@@ -11,7 +11,7 @@ import { assertWhole, type Cordon, type Moved, subjectOf } from '../../hosts/ste
 const EMPTYING = 'emptying';
 
 /** How a reservation ended. `taken`: a campaign has taken the hypervisor over. */
-export type Ended =
+export type ReservationEnd =
   | { readonly to: 'service' | 'taken' }
   | { readonly to: 'somebody else' | 'a person'; readonly why: string };
 
@@ -76,9 +76,9 @@ export async function endReservation(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
   { run, moved = [] }: { readonly run: string; readonly moved?: readonly Moved[] },
-): Promise<Ended> {
+): Promise<ReservationEnd> {
   const options = { ...CLEANUP, timeoutMs: 20 * 60_000 };
-  return ctx.step<Ended>(`give back ${name}`, options, async (scope) => {
+  return ctx.step<ReservationEnd>(`give back ${name}`, options, async (scope) => {
     const rows = scope.table(RESERVED);
     const row = await rows.get<Reserved>(name);
     if (row === undefined || row.run !== run) return { to: 'taken' };

@@ -3,7 +3,7 @@ import type { Context, StepScope } from '../../../context.ts';
 import { BREAKERS, type Breaker, type BreakerRule, openBreakers } from '../breakers.ts';
 import { CLAIMS, type Claim } from '../claims.ts';
 import type { Exclusions } from '../exclusions.ts';
-import { type FutileReboot, IN_VAIN } from '../reboot-loop-guard.ts';
+import { FUTILE_REBOOTS, type FutileReboot } from '../reboot-loop-guard.ts';
 import { REBOOTS, type RebootRecord } from '../reboot-record.ts';
 
 /** For use inside a step. With `rule`, breakers opened by past failures are included. */
@@ -15,7 +15,7 @@ export async function readExclusions(
   const claims = Object.fromEntries(await table(CLAIMS).all<Claim>());
   const rows = Object.fromEntries(await table(BREAKERS).all<Breaker>());
   const records = Object.fromEntries(await table(REBOOTS).all<RebootRecord>());
-  const inVain = Object.fromEntries(await table(IN_VAIN).all<FutileReboot>());
+  const futileReboots = Object.fromEntries(await table(FUTILE_REBOOTS).all<FutileReboot>());
   const breakers = rule === undefined ? rows : openBreakers(rows, records, { rule, now: now() });
-  return { now: now(), zone: window?.zone ?? 'UTC', claims, breakers, records, inVain };
+  return { now: now(), zone: window?.zone ?? 'UTC', claims, breakers, records, futileReboots };
 }

@@ -7,10 +7,10 @@ import type { Check } from '../../hosts/post-reboot-checks.ts';
 import { bootTimeoutOf, type Deadlines } from '../boot-timeout.ts';
 import { type RebootSettings, reboot } from './reboot.ts';
 import type { Before } from './recheck.ts';
-import { type UpdateSettings, updateHost } from './update-host.ts';
+import { type HostUpdateSettings, updateHost } from './update-host.ts';
 import { type ProveSettings, verifyHost } from './verify-host.ts';
 
-export type ThroughSettings = RebootSettings & ProveSettings & UpdateSettings & Deadlines;
+export type ThroughSettings = RebootSettings & ProveSettings & HostUpdateSettings & Deadlines;
 
 export type Through =
   /** It was not rebooted and can go back into service. */

@@ -25,7 +25,7 @@ import { recordFutileReboot } from './record-futile-reboot.ts';
 import { memorable, recordOutcome } from './record-outcome.ts';
 import { type SoakSettings, soak } from './soak.ts';
 
-export type Settings = LookSettings &
+export type RebootHypervisorSettings = LookSettings &
   MigrateSettings &
   ThroughSettings &
   CanarySettings &
@@ -42,7 +42,7 @@ export type Settings = LookSettings &
   };
 
 /** `error` ends the run: a failed step, from which it can be resumed, or the cancellation. */
-export interface Ended extends Omit<RebootOutcome, 'run'> {
+export interface HypervisorResult extends Omit<RebootOutcome, 'run'> {
   /** From the end of the drain until it was verified, including the update. */
   readonly bootMs?: number;
   /** The kernel that it runs now. The update may have installed another one than expected. */
@@ -57,7 +57,10 @@ export interface Ended extends Omit<RebootOutcome, 'run'> {
  * From the reboot request on, any failure leaves it disabled for a person. A cancelled run gives back what is
  * intact, and the outcome holds its error.
  */
-export async function rebootHypervisor(ctx: Context<Settings>, name: string): Promise<Ended> {
+export async function rebootHypervisor(
+  ctx: Context<RebootHypervisorSettings>,
+  name: string,
+): Promise<HypervisorResult> {
   try {
     if (!ctx.options.gated) await assertConfigured(ctx, `settings for ${name}`);
     await ctx.lease(`hypervisor ${name}`, 'drains and reboots it');
@@ -68,7 +71,10 @@ export async function rebootHypervisor(ctx: Context<Settings>, name: string): Pr
   }
 }
 
-async function checkAndProceed(ctx: Context<Settings>, name: string): Promise<Ended> {
+async function checkAndProceed(
+  ctx: Context<RebootHypervisorSettings>,
+  name: string,
+): Promise<HypervisorResult> {
   const look = await lookBefore(ctx, name, `look at ${name}`);
   const at = ctx.now();
   if (!('go' in look)) return look;
@@ -99,10 +105,10 @@ async function checkAndProceed(ctx: Context<Settings>, name: string): Promise<En
 
 /** Starts nothing. Records what only a person can fix, so that the hypervisor does not take another's place on later nights. */
 async function leaveAlone(
-  ctx: Context<Settings>,
+  ctx: Context<RebootHypervisorSettings>,
   name: string,
   { why, before }: { readonly why: string; readonly before: Parameters<typeof memorable>[1] | undefined },
-): Promise<Ended> {
+): Promise<HypervisorResult> {
   if (before !== undefined) await recordOutcome(ctx, name, memorable({ verdict: 'given back', why }, before));
   return { name, verdict: 'held', why };
 }
@@ -111,7 +117,11 @@ async function leaveAlone(
  * Waits until no other run is draining or rebooting a hypervisor. Returns why this run may still not start: a signal
  * of the health gate that has turned red since it queued. Null when it may.
  */
-async function takeTurn(ctx: Context<Settings>, name: string, guests = 1): Promise<string | null> {
+async function takeTurn(
+  ctx: Context<RebootHypervisorSettings>,
+  name: string,
+  guests = 1,
+): Promise<string | null> {
   const queue = () => queueFor(ctx, guests);
   if (ctx.options.gated) {
     await queue();
@@ -124,7 +134,7 @@ async function takeTurn(ctx: Context<Settings>, name: string, guests = 1): Promi
 }
 
 /** Several empty hypervisors may go at a time. One with guests, or possible guests, goes alone. */
-async function queueFor(ctx: Context<Settings>, guests: number): Promise<void> {
+async function queueFor(ctx: Context<RebootHypervisorSettings>, guests: number): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
   try {
     if (guests === 0 && atOnce > 1)
@@ -138,10 +148,10 @@ async function queueFor(ctx: Context<Settings>, guests: number): Promise<void> {
 
 /** The result of the check, or the outcome if there is nothing to do. */
 async function lookBefore(
-  ctx: Context<Settings>,
+  ctx: Context<RebootHypervisorSettings>,
   name: string,
   key: string,
-): Promise<Ended | Exclude<Recheck, { go: false }>> {
+): Promise<HypervisorResult | Exclude<Recheck, { go: false }>> {
   const look = await tryStep(() => recheck(ctx, name, key));
   if (!look.ok) return { name, verdict: 'held', why: `it cannot be checked: ${look.error.message}` };
   if (look.value.go === false) return { name, verdict: look.value.verdict, why: look.value.why };
@@ -150,14 +160,14 @@ async function lookBefore(
 
 /** Waits, possibly for days. The hypervisor is disabled, so that no new servers replace those that end. */
 async function waitFirst(
-  ctx: Context<Settings>,
+  ctx: Context<RebootHypervisorSettings>,
   name: string,
   pinned: Extract<Recheck, { go: 'waits' }>,
-): Promise<Ended> {
+): Promise<HypervisorResult> {
   try {
     const waited = await waitForServers(ctx, name, pinned);
-    if ('inVain' in waited) {
-      const ended = await retreat(ctx, name, { why: waited.inVain, moved: [] });
+    if ('gaveUp' in waited) {
+      const ended = await retreat(ctx, name, { why: waited.gaveUp, moved: [] });
       const isKnown = ended.verdict === 'given back' && pinned.before !== undefined;
       if (isKnown) await recordOutcome(ctx, name, memorable(ended, pinned.before));
       return ended;
@@ -176,13 +186,21 @@ async function waitFirst(
 }
 
 /** Like `drainAndReboot`, and records the outcome. */
-async function empty(ctx: Context<Settings>, name: string, before: Before): Promise<Ended> {
+async function empty(
+  ctx: Context<RebootHypervisorSettings>,
+  name: string,
+  before: Before,
+): Promise<HypervisorResult> {
   const ended = await drainAndReboot(ctx, name, before);
   await recordOutcome(ctx, name, memorable(ended, { ...before, next: ended.kernel ?? before.next }));
   return ended;
 }
 
-async function drainAndReboot(ctx: Context<Settings>, name: string, before: Before): Promise<Ended> {
+async function drainAndReboot(
+  ctx: Context<RebootHypervisorSettings>,
+  name: string,
+  before: Before,
+): Promise<HypervisorResult> {
   const since = ctx.now().getTime();
   const touched = new Map<string, Moved>();
   const held: HeldOff = { silenced: false, acts: [] };
@@ -194,7 +212,7 @@ async function drainAndReboot(ctx: Context<Settings>, name: string, before: Befo
     return retreat(ctx, name, { why, moved: [...touched.values()] });
   };
   /** Starts stopped servers even if the hypervisor is left to a person, provided the host is up. */
-  const restartServers = async (ended: Ended): Promise<Ended> => {
+  const restartServers = async (ended: HypervisorResult): Promise<HypervisorResult> => {
     const stopped = await startAllAgain(ctx, name, [...touched.values()]);
     return stopped === undefined ? ended : { ...ended, why: `${ended.why}; ${messageOf(stopped)}` };
   };
@@ -230,12 +248,16 @@ async function drainAndReboot(ctx: Context<Settings>, name: string, before: Befo
 }
 
 /** Why it would not be back in time if it were rebooted at `now`; undefined when it would. */
-function whyLate(ctx: Context<Settings>, { backSeconds }: Before, now: Date): string | undefined {
+function whyLate(
+  ctx: Context<RebootHypervisorSettings>,
+  { backSeconds }: Before,
+  now: Date,
+): string | undefined {
   return whyTooLate(ctx, now, (backSeconds ?? longestBootTimeout(ctx.options) * 60) * 1000);
 }
 
 async function comeBack(
-  ctx: Context<Settings>,
+  ctx: Context<RebootHypervisorSettings>,
   name: string,
   {
     checks,
@@ -244,7 +266,7 @@ async function comeBack(
     tookMs,
     moved,
   }: Extract<Through, { end: 'proved' }> & { readonly tookMs: number; readonly moved: readonly Moved[] },
-): Promise<Ended> {
+): Promise<HypervisorResult> {
   const why = `rebooted in ${formatDuration(bootMs)}, ${kernel}, ${checks.length} of ${checks.length} checks`;
   const stopped = await startAllAgain(ctx, name, moved);
   if (stopped !== undefined) return failed(name, stopped, why);
@@ -260,7 +282,7 @@ async function comeBack(
 }
 
 /** Tests an enabled hypervisor with a canary and a soak. Returns a remark for the report. Disabled again on failure. */
-async function watch(ctx: Context<Settings>, name: string): Promise<string> {
+async function watch(ctx: Context<RebootHypervisorSettings>, name: string): Promise<string> {
   await sendCanary(ctx, name);
   try {
     const said = await soak(ctx, name);
@@ -274,10 +296,10 @@ async function watch(ctx: Context<Settings>, name: string): Promise<string> {
 
 /** Gives the hypervisor back without a reboot, unless a guest is broken. */
 async function retreat(
-  ctx: Context<Settings>,
+  ctx: Context<RebootHypervisorSettings>,
   name: string,
   { why, moved }: { why: string; moved: readonly Moved[] },
-): Promise<Ended> {
+): Promise<HypervisorResult> {
   const stopped = await startAllAgain(ctx, name, moved);
   if (stopped !== undefined) return failed(name, stopped, why);
   const back = await tryStep(() => giveBack(ctx, name, moved));
@@ -291,7 +313,7 @@ function formatAll(said: string | undefined, left: Error | undefined): string | 
   return parts.length === 0 ? undefined : parts.join('; ');
 }
 
-function failed(name: string, error: Error, before?: string): Ended {
+function failed(name: string, error: Error, before?: string): HypervisorResult {
   const why = before === undefined ? messageOf(error) : `${before}; ${messageOf(error)}`;
   return { name, verdict: 'failed', why, error };
 }

@@ -140,5 +140,5 @@ function onlyOf(reservations: Reservations, name: string): Reservations {
 /** Breakers and futile reboots do not apply when a person has named this one hypervisor. */
 async function relevantExclusions(ctx: Context<LookSettings>, scope: StepScope): Promise<Exclusions> {
   const holds = await readExclusions(ctx, scope);
-  return ctx.trigger.kind === 'run' ? holds : { ...holds, breakers: {}, inVain: {} };
+  return ctx.trigger.kind === 'run' ? holds : { ...holds, breakers: {}, futileReboots: {} };
 }

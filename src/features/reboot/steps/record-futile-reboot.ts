@@ -4,15 +4,15 @@ import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context } from '../../../context.ts';
 import { askNeed } from '../../hosts/steps/ask-host.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
-import { IN_VAIN, isFutile } from '../reboot-loop-guard.ts';
+import { FUTILE_REBOOTS, isFutile } from '../reboot-loop-guard.ts';
 
 /** Kept until its next boot, or until the need changes. Returns a remark for the report, empty if there is no such need. */
 export async function recordFutileReboot(ctx: Context<NeedSettings>, name: string): Promise<string> {
   const noted = await tryStep(() =>
     ctx.step(`need of ${name} afterwards`, { effect: 'read' }, async ({ signal, table, now }) => {
       const futile = isFutile(await askNeed(ctx, name, signal), now());
-      if (futile === undefined) table(IN_VAIN).delete(name);
-      else table(IN_VAIN).set(name, futile);
+      if (futile === undefined) table(FUTILE_REBOOTS).delete(name);
+      else table(FUTILE_REBOOTS).set(name, futile);
       return futile?.why ?? null;
     }),
   );

@@ -8,13 +8,13 @@ import { rebootReason } from '../../hosts/disable-reason.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import { type Baseline, NOTHING_WRONG } from '../health-gate.ts';
 import { batchesOf } from '../parallel-batches.ts';
-import { describeNight, type Night, nightMail, type RebootOutcome } from '../reboot-report.ts';
+import { type CampaignResult, describeNight, nightMail, type RebootOutcome } from '../reboot-report.ts';
 import { takeBaseline, whyUnhealthy } from './await-health.ts';
 import { type Campaign, childFor, ruleOf } from './campaign-options.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
 import { updateBreakers } from './update-breakers.ts';
 
-type Stop = Pick<Night, 'stopped' | 'broken' | 'red' | 'cancelled'>;
+type CampaignStop = Pick<CampaignResult, 'stopped' | 'broken' | 'red' | 'cancelled'>;
 
 /**
  * Each hypervisor gets its own run. Reports and mails the result. Throws when a hypervisor was left disabled for a
@@ -22,7 +22,7 @@ type Stop = Pick<Night, 'stopped' | 'broken' | 'red' | 'cancelled'>;
  */
 export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<void> {
   const outcomes: RebootOutcome[] = [];
-  const report = (how: Stop = {}): Night => {
+  const report = (how: CampaignStop = {}): CampaignResult => {
     const night = { plan, limit: ctx.options.limit, outcomes, at: ctx.now(), ...how };
     ctx.progress(outcomes.length, plan.order.length, 'hypervisors');
     ctx.report(describeNight(night));
@@ -44,7 +44,7 @@ async function runBatches(
   plan: CampaignPlan,
   outcomes: RebootOutcome[],
   report: () => void,
-): Promise<Stop & { readonly error?: Error }> {
+): Promise<CampaignStop & { readonly error?: Error }> {
   try {
     // Stores the breakers opened by past failures, so that people can see them.
     if (plan.stopped !== null) {

@@ -11,7 +11,7 @@ export interface SoakSettings {
   readonly soakMinutes?: number;
 }
 
-type Health =
+type SoakHealth =
   | { readonly is: 'well' }
   | { readonly is: 'sick'; readonly why: string }
   /** Disabled by somebody else. */
@@ -37,7 +37,7 @@ export async function soak(ctx: Context<SoakSettings>, name: string): Promise<st
     withinMs: soakMs + BLIND_MS,
     everyMs: Math.min(LOOK_EVERY_MS, soakMs / 4),
   };
-  const seen = await ctx.waitUntil<Health>(`soak of ${name}`, wait, async ({ since, now }) => {
+  const seen = await ctx.waitUntil<SoakHealth>(`soak of ${name}`, wait, async ({ since, now }) => {
     const health = await healthOf(ctx, name, known);
     const isOver = now().getTime() - since.getTime() >= soakMs;
     return isOver || health.is !== 'well' ? health : undefined;
@@ -67,7 +67,7 @@ async function disableUnhealthy(
   return undefined;
 }
 
-async function healthOf(ctx: Context<unknown>, name: string, known: readonly string[]): Promise<Health> {
+async function healthOf(ctx: Context<unknown>, name: string, known: readonly string[]): Promise<SoakHealth> {
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
   if (disabled !== undefined && disabled !== rebootReason(ctx.runId))
     return { is: 'theirs', why: describeCordon(disabled) };

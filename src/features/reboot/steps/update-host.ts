@@ -7,7 +7,7 @@ import { needProbe, parseNeed, whyUnfit } from '../../hosts/reboot-need.ts';
 import { kernelRules } from '../../hosts/steps/ask-host.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 
-export interface UpdateSettings extends NeedSettings {
+export interface HostUpdateSettings extends NeedSettings {
   /** How long the update may take. */
   readonly updateWithinMinutes?: number;
 }
@@ -28,7 +28,11 @@ const POLL_MS = 5000;
  * next. Without a command `next` is returned unchanged. Permanent error when the update fails, because it leaves the
  * host in an unknown state.
  */
-export async function updateHost(ctx: Context<UpdateSettings>, name: string, next: string): Promise<Updated> {
+export async function updateHost(
+  ctx: Context<HostUpdateSettings>,
+  name: string,
+  next: string,
+): Promise<Updated> {
   const { update: command } = ctx.options;
   if (command === undefined) return { next };
   await runUpdate(ctx, name, command);
@@ -37,7 +41,7 @@ export async function updateHost(ctx: Context<UpdateSettings>, name: string, nex
   );
 }
 
-async function runUpdate(ctx: Context<UpdateSettings>, name: string, command: string): Promise<void> {
+async function runUpdate(ctx: Context<HostUpdateSettings>, name: string, command: string): Promise<void> {
   const { updateProbe, updateWithinMinutes: withinMinutes = 60 } = ctx.options;
   const argv = ['sh', '-c', command];
   const { act, verify } = remoteStep(ctx, {
@@ -80,7 +84,7 @@ async function runUpdate(ctx: Context<UpdateSettings>, name: string, command: st
   );
 }
 
-async function isDone(ctx: Context<UpdateSettings>, name: string, signal: AbortSignal): Promise<boolean> {
+async function isDone(ctx: Context<HostUpdateSettings>, name: string, signal: AbortSignal): Promise<boolean> {
   const { updateProbe } = ctx.options;
   if (updateProbe === undefined) return false;
   const { exit } = await ctx.host(name).run(['sh', '-c', updateProbe], { timeoutMs: PROBE_MS, signal });
@@ -88,7 +92,7 @@ async function isDone(ctx: Context<UpdateSettings>, name: string, signal: AbortS
 }
 
 async function askNext(
-  ctx: Context<UpdateSettings>,
+  ctx: Context<HostUpdateSettings>,
   name: string,
   { signal }: Pick<StepScope, 'signal'>,
 ): Promise<Updated> {

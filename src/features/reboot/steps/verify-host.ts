@@ -4,12 +4,12 @@ import { messageOf, PermanentError } from '../../../common/errors.ts';
 import { poll } from '../../../common/steps/pause.ts';
 import type { Context } from '../../../context.ts';
 import { askChecks, askState, type StateSettings } from '../../drain/steps/ask-state.ts';
-import { type HostState, judgeState } from '../../hosts/host-state.ts';
+import { checkState, type HostState } from '../../hosts/host-state.ts';
 import {
+  type BootObservation,
   type Check,
-  type Expected as ExpectedBoot,
+  type ExpectedAfterBoot,
   evaluateChecks,
-  type Look,
   rememberAgents,
   rememberHeard,
   whyWontRecover,
@@ -24,13 +24,13 @@ export interface ProveSettings extends StateSettings {
   readonly pollMs: number;
 }
 
-export interface Expected extends ExpectedBoot {
+export interface ExpectedHost extends ExpectedAfterBoot {
   /** The state of the host before the reboot. If absent, its state is not compared. */
   readonly state?: HostState;
 }
 
 /** One observation, with the checks on the host itself. Those are empty until it has rebooted. */
-interface Observation extends Look {
+interface HostObservation extends BootObservation {
   readonly host: readonly Check[];
 }
 
@@ -42,17 +42,17 @@ const NEVER_WENT_DOWN =
 export async function verifyHost(
   ctx: Context<ProveSettings>,
   name: string,
-  expected: Expected,
+  expected: ExpectedHost,
 ): Promise<readonly Check[]> {
   const { backWithinMinutes, stopWithinSeconds, pollMs } = ctx.options;
   const withinMs = backWithinMinutes * 60_000;
   const options = { effect: 'read', timeoutMs: withinMs + 5 * 60_000 } as const;
   return ctx.step(`prove ${name}`, options, async ({ signal, timers }) => {
     const stopBy = timers.after(stopWithinSeconds * 1000);
-    let look: Observation | undefined;
-    let boot: Look['boot'] | undefined;
+    let look: HostObservation | undefined;
+    let boot: BootObservation['boot'] | undefined;
     const boots = new Set<string | undefined>();
-    const observeIn = (now: Look['boot']) =>
+    const observeIn = (now: BootObservation['boot']) =>
       observe(ctx, { name, expected, before: look, boot: now }, signal);
     const ended = await poll(
       async () => {
@@ -77,15 +77,15 @@ export async function verifyHost(
   });
 }
 
-function allChecks(expected: Expected, seen: Observation): readonly Check[] {
+function allChecks(expected: ExpectedHost, seen: HostObservation): readonly Check[] {
   return [...evaluateChecks(expected, seen), ...seen.host];
 }
 
-function hasRebooted({ bootId }: Expected, boot: Look['boot']): boolean {
+function hasRebooted({ bootId }: ExpectedHost, boot: BootObservation['boot']): boolean {
   return !('away' in boot) && boot.bootId !== bootId;
 }
 
-function bootOf({ boot }: Pick<Look, 'boot'>): string | undefined {
+function bootOf({ boot }: Pick<BootObservation, 'boot'>): string | undefined {
   return 'away' in boot ? undefined : boot.bootId;
 }
 
@@ -97,9 +97,14 @@ async function observe(
     expected,
     before,
     boot,
-  }: { name: string; expected: Expected; before: Look | undefined; boot: Look['boot'] },
+  }: {
+    name: string;
+    expected: ExpectedHost;
+    before: BootObservation | undefined;
+    boot: BootObservation['boot'];
+  },
   signal: AbortSignal,
-): Promise<Observation> {
+): Promise<HostObservation> {
   const service = await ctx.cloud.service(name).catch((error: unknown) => ({ away: messageOf(error) }));
   const rebooted = hasRebooted(expected, boot);
   const agents = await readAgents(ctx, name, expected);
@@ -118,17 +123,17 @@ async function observe(
 async function readAgents(
   { cloud }: Context<unknown>,
   name: string,
-  { agents = [] }: Expected,
-): Promise<Look['agents']> {
+  { agents = [] }: ExpectedHost,
+): Promise<BootObservation['agents']> {
   if (agents.length === 0) return [];
   return cloud.agents(name).catch((error: unknown) => ({ away: messageOf(error) }));
 }
 
 async function checkHost(
   ctx: Context<ProveSettings>,
-  { name, expected: { state } }: { name: string; expected: Expected },
+  { name, expected: { state } }: { name: string; expected: ExpectedHost },
   signal: AbortSignal,
 ): Promise<readonly Check[]> {
-  const stateChecks = state === undefined ? [] : judgeState(state, await askState(ctx, name, signal));
+  const stateChecks = state === undefined ? [] : checkState(state, await askState(ctx, name, signal));
   return [...stateChecks, ...(await askChecks(ctx, name, signal))];
 }

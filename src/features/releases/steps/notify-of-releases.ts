@@ -5,7 +5,7 @@ import { installedFor, isUnwantedPreRelease } from '../needed-releases.ts';
 import { notificationDue } from '../release-notifications.ts';
 import { RELEASES, type ReleaseRecord, releaseKey } from '../release-record.ts';
 import type { ReleaseSite } from '../release-site.ts';
-import { type PlanFacts, planRelease } from './plan-release.ts';
+import { planRelease, type ReleasePlanInput } from './plan-release.ts';
 import { siteViewOf } from './site-view.ts';
 
 type Ctx = Context<unknown>;
@@ -22,7 +22,7 @@ export async function notifyOfReleases(ctx: Ctx, site: ReleaseSite): Promise<rea
     const facts = { ...(await siteViewOf(scope, site)), matrix: await site.matrix() };
     const told: SentNotification[] = [];
     for (const known of facts.cases) {
-      const { release, mail } = await tellOf(ctx, scope, { known, facts, site });
+      const { release, mail } = await notifyOfRelease(ctx, scope, { known, facts, site });
       if (release !== known) scope.table(RELEASES).set(releaseKey(release), release);
       if (mail !== undefined) told.push(mail);
     }
@@ -30,14 +30,14 @@ export async function notifyOfReleases(ctx: Ctx, site: ReleaseSite): Promise<rea
   });
 }
 
-async function tellOf(
+async function notifyOfRelease(
   ctx: Ctx,
   scope: StepScope,
   {
     known,
     facts,
     site,
-  }: { readonly known: ReleaseRecord; readonly facts: PlanFacts; readonly site: ReleaseSite },
+  }: { readonly known: ReleaseRecord; readonly facts: ReleasePlanInput; readonly site: ReleaseSite },
 ): Promise<{ readonly release: ReleaseRecord; readonly mail?: SentNotification }> {
   const { release, plan } = await planRelease(scope, known, facts);
   if (isUnwantedPreRelease(release, facts)) return { release };

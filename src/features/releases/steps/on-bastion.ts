@@ -20,7 +20,7 @@ export type DeliveredBundle = {
   readonly sha256: string;
 };
 
-export interface Release {
+export interface DeliveredRelease {
   readonly bundle: DeliveredBundle;
   readonly envFile: string;
 }
@@ -98,7 +98,7 @@ export async function unpackThere(
 /** Prerequisites of the release that are missing on the bastion, for a person to fix. Changes nothing. */
 export async function missingThere(
   ctx: Context<unknown>,
-  { bundle, envFile }: Release,
+  { bundle, envFile }: DeliveredRelease,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const argv = ['sh', '-c', MISSING, 'missing', envFile, folderOf(bundle), bundle.archive];
@@ -109,7 +109,7 @@ export async function missingThere(
 }
 
 /** Wraps a command to run in the folder of the release, with the settings of the site in its environment. */
-export function inRelease({ bundle, envFile }: Release, argv: readonly string[]): readonly string[] {
+export function inRelease({ bundle, envFile }: DeliveredRelease, argv: readonly string[]): readonly string[] {
   return ['sh', '-c', RUN, 'release', envFile, folderOf(bundle), ...argv];
 }
 
@@ -117,7 +117,7 @@ export function inRelease({ bundle, envFile }: Release, argv: readonly string[])
 export async function firstFailedCheck(
   ctx: Context<unknown>,
   part: PlanStep,
-  { bundle, envFile, signal }: Release & { readonly signal: AbortSignal },
+  { bundle, envFile, signal }: DeliveredRelease & { readonly signal: AbortSignal },
 ): Promise<string | undefined> {
   for (const check of checksOf(part)) {
     if (check.by !== 'look') continue;

@@ -32,7 +32,7 @@ const READ_AGAIN_MS = 24 * 3_600_000;
 const TRY_AGAIN_MS = 3_600_000;
 
 /** The current inputs for plans. */
-export interface PlanFacts extends SiteView {
+export interface ReleasePlanInput extends SiteView {
   readonly matrix: DowntimeMatrix;
 }
 
@@ -72,7 +72,7 @@ export async function readGuides(ctx: Ctx, site: ReleaseSite): Promise<void> {
 export async function planRelease(
   scope: Pick<StepScope, 'table' | 'now'>,
   known: ReleaseRecord,
-  facts: PlanFacts,
+  facts: ReleasePlanInput,
 ): Promise<{ readonly release: ReleaseRecord; readonly plan: UpdatePlan | undefined }> {
   const at = scope.now().toISOString();
   const release = mergeInstalled(known, installedFor(known, facts), at);
@@ -88,7 +88,7 @@ export async function planRelease(
 export async function planOf(
   scope: Pick<StepScope, 'table'>,
   release: ReleaseRecord,
-  { inventory, matrix, names, cases }: PlanFacts,
+  { inventory, matrix, names, cases }: ReleasePlanInput,
 ): Promise<UpdatePlan> {
   const guide = await knownGuide(scope, release);
   return planUpdate({ release, cases, matrix, inventory, guide, names });

@@ -12,7 +12,7 @@ import { RELEASE_UPDATES, reusableProgress, type UpdateProgress } from '../updat
 import { type BastionState, previewReport } from '../update-report.ts';
 import { type UpdateSteps, updateStepsOf, whyNotUpdate } from '../update-steps.ts';
 import { startTimesOf, type Times, whyNoWindow } from '../update-times.ts';
-import { type DeliveredBundle, firstFailedCheck, missingThere, type Release } from './on-bastion.ts';
+import { type DeliveredBundle, type DeliveredRelease, firstFailedCheck, missingThere } from './on-bastion.ts';
 import { planOf } from './plan-release.ts';
 import { siteOf, siteViewOf } from './site-view.ts';
 
@@ -95,7 +95,7 @@ export async function previewUpdate(ctx: Ctx, update: Update): Promise<void> {
 async function lookThere(
   ctx: Ctx,
   { parts }: UpdateSteps,
-  there: Release & { readonly signal: AbortSignal },
+  there: DeliveredRelease & { readonly signal: AbortSignal },
 ): Promise<BastionState> {
   const missing = await missingThere(ctx, there, there.signal);
   const unwell = new Set<string>();

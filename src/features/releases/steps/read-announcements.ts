@@ -10,7 +10,7 @@ import {
   type Announcements,
   type SourceCursor,
 } from '../announcement-source.ts';
-import { type Change, mergeAnnouncement, releasesIn } from '../merge-announcements.ts';
+import { mergeAnnouncement, type ReleaseChange, releasesIn } from '../merge-announcements.ts';
 import { RELEASES, type ReleaseRecord, type ReleaseSource, releaseKey } from '../release-record.ts';
 
 const LIMITS = { most: 40, maxBytes: 1024 * 1024 };
@@ -22,14 +22,14 @@ const MOST_NEWS = 20;
 type Ctx = Pick<Context<unknown>, 'step'>;
 
 /** New information about a release. */
-export type News = { readonly release: string; readonly change: Change; readonly why: string };
+export type ReleaseNews = { readonly release: string; readonly change: ReleaseChange; readonly why: string };
 
 /** Results of one or more pages. */
-export type Reading = {
+export type SourceSummary = {
   readonly mails: number;
   /** Number of mails by kind. */
   readonly kinds: { readonly [kind: string]: number };
-  readonly news: readonly News[];
+  readonly news: readonly ReleaseNews[];
   /** The first mails that claim to be announcements but are not trusted. */
   readonly rejected: readonly { readonly subject: string; readonly why: string }[];
 };
@@ -42,8 +42,8 @@ export async function readAnnouncements(
   ctx: Ctx,
   announcements: Announcements,
   sources: readonly AnnouncementSource[],
-): Promise<{ readonly reading: Reading; readonly errors: readonly Error[] }> {
-  const readings: Reading[] = [];
+): Promise<{ readonly reading: SourceSummary; readonly errors: readonly Error[] }> {
+  const readings: SourceSummary[] = [];
   const errors: Error[] = [];
   for (const source of sources) {
     const read = await tryStep(() =>
@@ -57,7 +57,10 @@ export async function readAnnouncements(
 async function readSource(
   ctx: Ctx,
   announcements: Announcements,
-  { source, learnt }: { readonly source: AnnouncementSource; readonly learnt: (reading: Reading) => void },
+  {
+    source,
+    learnt,
+  }: { readonly source: AnnouncementSource; readonly learnt: (reading: SourceSummary) => void },
 ): Promise<void> {
   for (let page = 1; page <= MOST_PAGES; page += 1) {
     const { more, ...reading } = await ctx.step(
@@ -68,19 +71,19 @@ async function readSource(
         const cursors = scope.table(ANNOUNCEMENT_CURSORS);
         const after = await cursors.get<SourceCursor>(source.name);
         const { items, cursor, more } = await source.read(after, { ...LIMITS, signal: scope.signal });
-        const judged: Announcement[] = [];
+        const evaluated: Announcement[] = [];
         for (const item of items) {
           scope.signal.throwIfAborted();
-          judged.push(await announcements.judge(item));
+          evaluated.push(await announcements.judge(item));
         }
-        const news = await storeAnnouncements(scope, judged, source);
+        const news = await storeAnnouncements(scope, evaluated, source);
         if (JSON.stringify(after) !== JSON.stringify(cursor)) cursors.set(source.name, cursor);
-        const kinds = Map.groupBy(judged, ({ kind }) => kind);
+        const kinds = Map.groupBy(evaluated, ({ kind }) => kind);
         return {
-          mails: judged.length,
+          mails: evaluated.length,
           kinds: Object.fromEntries([...kinds].map(([kind, those]) => [kind, those.length])),
           news: news.slice(0, MOST_NEWS),
-          rejected: judged
+          rejected: evaluated
             .filter(({ kind }) => kind === 'reject')
             .slice(0, MOST_NEWS)
             .map(({ subject, why }) => ({ subject: plainName(subject), why })),
@@ -98,11 +101,11 @@ export async function storeAnnouncements(
   scope: Pick<StepScope, 'table' | 'now'>,
   announcements: readonly Announcement[],
   { name, kind }: ReleaseSource,
-): Promise<readonly News[]> {
+): Promise<readonly ReleaseNews[]> {
   const source = { name, kind };
   const at = scope.now().toISOString();
   const releases = scope.table(RELEASES);
-  const news: News[] = [];
+  const news: ReleaseNews[] = [];
   for (const one of announcements.flatMap(releasesIn)) {
     const key = releaseKey(one);
     const known = await releases.get<ReleaseRecord>(key);
@@ -113,7 +116,7 @@ export async function storeAnnouncements(
   return news;
 }
 
-function addReadings(readings: readonly Reading[]): Reading {
+function addReadings(readings: readonly SourceSummary[]): SourceSummary {
   const kinds: Record<string, number> = {};
   for (const reading of readings)
     for (const [kind, count] of Object.entries(reading.kinds)) kinds[kind] = (kinds[kind] ?? 0) + count;

@@ -6,7 +6,7 @@ import { neededReleases } from '../needed-releases.ts';
 import { type ReleaseRecord, releaseKey } from '../release-record.ts';
 import type { ReleaseSite } from '../release-site.ts';
 import type { SentNotification } from './notify-of-releases.ts';
-import type { Reading } from './read-announcements.ts';
+import type { SourceSummary } from './read-announcements.ts';
 import { siteViewOf } from './site-view.ts';
 
 type Ctx = Context<unknown>;
@@ -30,7 +30,11 @@ export async function reportReleases(
     reading,
     told,
     site,
-  }: { readonly reading: Reading; readonly told: readonly SentNotification[]; readonly site: ReleaseSite },
+  }: {
+    readonly reading: SourceSummary;
+    readonly told: readonly SentNotification[];
+    readonly site: ReleaseSite;
+  },
 ): Promise<number> {
   const open = await ctx.step('report', { effect: 'read' }, async (scope) =>
     neededReleases(await siteViewOf(scope, site)).map(summaryOf),
@@ -74,7 +78,7 @@ function summaryOf(known: ReleaseRecord): ReleaseSummary {
   };
 }
 
-function headlineOf({ mails, kinds, news }: Reading, told: readonly SentNotification[]): string {
+function headlineOf({ mails, kinds, news }: SourceSummary, told: readonly SentNotification[]): string {
   const passed = (kinds.ignore ?? 0) + (kinds.reject ?? 0);
   const parts = [
     `${formatCount(mails, 'announcement')} read`,

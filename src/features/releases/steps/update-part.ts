@@ -109,7 +109,7 @@ async function takeTurn(ctx: Ctx, part: PlanStep): Promise<void> {
   }
 }
 
-interface Command {
+interface UpdateCommand {
   readonly key: string;
   readonly argv: readonly string[];
   readonly bundle: DeliveredBundle;
@@ -117,7 +117,7 @@ interface Command {
   readonly isCheck: boolean;
 }
 
-async function run(ctx: Ctx, part: PlanStep, { key, argv, bundle, isCheck }: Command): Promise<void> {
+async function run(ctx: Ctx, part: PlanStep, { key, argv, bundle, isCheck }: UpdateCommand): Promise<void> {
   const { envFile, pollSeconds } = ctx.options;
   const called = asTyped(argv);
   await runRemotely(ctx, `${key}: ${called}`, {

@@ -7,12 +7,12 @@ import { runRemotely } from '../../../common/steps/remote-command.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { CommandResult } from '../../fleet/cloud.ts';
 import { lastWords } from '../../reboot/health-gate.ts';
-import { COMPONENTS, type ComponentHosts, type Part, partsOf } from '../backend-ai.ts';
+import { COMPONENTS, type ComponentHosts, type InstalledComponent, partsOf } from '../backend-ai.ts';
 import type { HealthUrls } from '../backend-ai-health.ts';
 import { componentsAt } from '../backend-ai-replacements.ts';
-import type { Minutes } from '../backend-ai-words.ts';
+import type { UpgradeDurations } from '../backend-ai-words.ts';
 
-interface BackendAiSettings extends WindowSettings, Minutes {
+interface BackendAiSettings extends WindowSettings, UpgradeDurations {
   readonly components: ComponentHosts;
   /** Folder of the Python environments; `{{ package }}` in it stands for the package name. */
   readonly environment: string;
@@ -111,15 +111,15 @@ export function withComponents(ctx: Ctx, components: ComponentHosts): Ctx {
   return { ...ctx, options: { ...ctx.options, components } };
 }
 
-export function partsIn({ options }: Ctx): readonly Part[] {
+export function partsIn({ options }: Ctx): readonly InstalledComponent[] {
   return partsOf(options.components, options.environment);
 }
 
 /** The manager from which the database is migrated. */
-export function managerOf(ctx: Ctx): Part {
+export function managerOf(ctx: Ctx): InstalledComponent {
   return partsIn(ctx)[0]!;
 }
 
-export function unitOf({ component }: Part): string {
+export function unitOf({ component }: InstalledComponent): string {
   return COMPONENTS[component].unit;
 }

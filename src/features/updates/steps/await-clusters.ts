@@ -25,12 +25,12 @@ export function awaitHealthyClusters(
   before?: UnitInvocations,
 ): Promise<UnitInvocations> {
   return pollClusters(ctx, { key, why: 'all clusters to be healthy' }, async (scope) => {
-    const sight = await inspectClusters(ctx, scope);
-    const stirred = before && whyUnexpectedRestarts(ctx, before, sight);
+    const observed = await inspectClusters(ctx, scope);
+    const stirred = before && whyUnexpectedRestarts(ctx, before, observed);
     if (stirred !== undefined) throw new PermanentError(stirred);
-    const sick = sickIn(ctx.options.clusters, sight);
+    const sick = sickIn(ctx.options.clusters, observed);
     return sick.length === 0
-      ? { seen: invocationsOf(sight) }
+      ? { seen: invocationsOf(observed) }
       : { fault: `nothing is started, because not all clusters are healthy: ${formatHeld(sick)}` };
   });
 }
@@ -39,11 +39,11 @@ export function awaitHealthyClusters(
 export function whyUnexpectedRestarts(
   { options }: Ctx,
   starts: UnitInvocations,
-  sight: ClusterState,
+  observed: ClusterState,
 ): string | undefined {
-  const stirred = restartedSince(starts, sight);
+  const stirred = restartedSince(starts, observed);
   if (stirred.length === 0) return undefined;
-  const sick = sickIn(options.clusters, sight);
+  const sick = sickIn(options.clusters, observed);
   const now = sick.length === 0 ? 'All clusters are healthy now' : `Not healthy now: ${formatHeld(sick)}`;
   return `nothing more is started, because services restart before it is their turn: ${formatHeld(stirred)}. ${now}. All machines were offered packages at once (option before), and something restarts services although they refuse it; a command with {{ machine }} offers packages to one machine at a time. Once all clusters are healthy, a new run continues from there`;
 }

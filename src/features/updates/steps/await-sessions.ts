@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { waitForWindow, whyOutside, whyTooLate } from '../../../common/steps/maintenance-window.ts';
 import type { StepScope } from '../../../context.ts';
 import { asRoot } from '../as-root.ts';
-import { formatSessions, LIST_SESSIONS, readSessions, type Session } from '../backend-ai.ts';
+import { type ComputeSession, formatSessions, LIST_SESSIONS, readSessions } from '../backend-ai.ts';
 import { downMs } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asManager, type Ctx, managerOf, onEach, outputOf, partsIn, SUBJECT } from './ask-backend-ai.ts';
@@ -81,12 +81,12 @@ export async function hasNewSessions(
   );
 }
 
-async function seeHindering(ctx: Ctx, scope: StepScope, consent: string): Promise<readonly Session[]> {
+async function seeHindering(ctx: Ctx, scope: StepScope, consent: string): Promise<readonly ComputeSession[]> {
   const said = await scope.answer(consent);
   return said?.answer === 'yes' ? [] : listSessions(ctx, scope);
 }
 
-export async function listSessions(ctx: Ctx, scope: StepScope): Promise<readonly Session[]> {
+export async function listSessions(ctx: Ctx, scope: StepScope): Promise<readonly ComputeSession[]> {
   const agents = partsIn(ctx).filter(({ component }) => component === 'agent');
   const found = await onEach(agents, async ({ host }) =>
     readSessions(host, await outputOf(ctx, { host, argv: asRoot(LIST_SESSIONS), scope })),

@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
 import { poll } from '../../../common/steps/pause.ts';
 import type { StepScope } from '../../../context.ts';
-import { isSamePart, type Part } from '../backend-ai.ts';
+import { type InstalledComponent, isSamePart } from '../backend-ai.ts';
 import { formatHealthFault, type HealthFault, healthFaultOf, healthRequest } from '../backend-ai-health.ts';
 import { type Ctx, onEach, partsIn, runShort } from './ask-backend-ai.ts';
 
@@ -33,7 +33,7 @@ export async function findUnreachable(
 export async function awaitAnswers(
   ctx: Ctx,
   scope: StepScope,
-  except: readonly Part[],
+  except: readonly InstalledComponent[],
 ): Promise<readonly HealthFault[]> {
   const { pollSeconds, answerWithinSeconds } = ctx.options;
   const parts = partsIn(ctx).filter((part) => !except.some((one) => isSamePart(one, part)));
@@ -47,7 +47,11 @@ export async function awaitAnswers(
   return faults;
 }
 
-async function ask(ctx: Ctx, scope: StepScope, parts: readonly Part[]): Promise<readonly HealthFault[]> {
+async function ask(
+  ctx: Ctx,
+  scope: StepScope,
+  parts: readonly InstalledComponent[],
+): Promise<readonly HealthFault[]> {
   const { health } = ctx.options;
   const faults = await onEach(parts, async (part) =>
     healthFaultOf(

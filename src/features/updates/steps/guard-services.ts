@@ -8,11 +8,11 @@ import type { Context, StepScope } from '../../../context.ts';
 import { whyOf } from '../../hosts/steps/ask-host.ts';
 import { isForOneMachine, LATE_MACHINES, type PackageOffer } from '../offers.ts';
 import { END_GUARD_COMMAND, endGuardRequest, guardRequest } from '../restart-guard.ts';
-import { formatHeld, machinesOf, type Services } from '../rolling.ts';
+import { type ClusteredServices, formatHeld, machinesOf } from '../rolling.ts';
 import type { HeldMachine } from '../rolling-order.ts';
 
 interface GuardSettings {
-  readonly clusters: Services;
+  readonly clusters: ClusteredServices;
   readonly before: readonly PackageOffer[];
   readonly update?: string | undefined;
   readonly updateProbe?: string | undefined;

@@ -3,9 +3,9 @@
 import { PermanentError } from '../../../common/errors.ts';
 import type { StepScope } from '../../../context.ts';
 import {
+  type InstalledComponent,
   type InstalledPart,
   isSamePart,
-  type Part,
   type PythonEnvironment,
   packageOf,
 } from '../backend-ai.ts';
@@ -66,7 +66,7 @@ export async function inspectParts(ctx: Ctx, scope: StepScope): Promise<readonly
   return looks.flat();
 }
 
-function readLook(part: Part, text: string): InspectedPart {
+function readLook(part: InstalledComponent, text: string): InspectedPart {
   const runs = /^ActiveState=active$/m.test(text);
   const isSteady = runs && !/^NRestarts=[1-9]/m.test(text);
   return { ...part, ...readInstalled(text, packageOf(part.component)), runs, isSteady };
@@ -76,7 +76,7 @@ function readLook(part: Part, text: string): InspectedPart {
 export async function readPublishedReleases(
   ctx: Ctx,
   scope: StepScope,
-  { host, environment }: Part = managerOf(ctx),
+  { host, environment }: InstalledComponent = managerOf(ctx),
   name = packageOf('manager'),
 ): Promise<readonly string[]> {
   const versions = ['index', 'versions', '--ignore-requires-python', name];

@@ -6,11 +6,16 @@ import { LIST_DOMAINS } from '../../hosts/host-guests.ts';
 import { askBoot, askGuests, askNeed, whyOf } from '../../hosts/steps/ask-host.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 import { NAMES_PROBE, whyWrongHost } from '../../hosts/verify-host-name.ts';
-import { type MemberState, memberProbe, parseMember, type Service } from '../cluster-member-probe.ts';
-import { type ClusterState, type MachineNeed, machinesOf, type Services } from '../rolling.ts';
+import {
+  type ClusteredService,
+  type MemberState,
+  memberProbe,
+  parseMember,
+} from '../cluster-member-probe.ts';
+import { type ClusteredServices, type ClusterState, type MachineNeed, machinesOf } from '../rolling.ts';
 
 export interface InspectSettings extends NeedSettings {
-  readonly clusters: Services;
+  readonly clusters: ClusteredServices;
   /** Machines are never rebooted, even if they need it. */
   readonly restartsOnly: boolean;
 }
@@ -75,7 +80,7 @@ export async function isUpdated(ctx: Ctx, name: string, signal: AbortSignal): Pr
 async function askMember(
   ctx: Ctx,
   name: string,
-  { service, signal }: { readonly service: Service; readonly signal: AbortSignal },
+  { service, signal }: { readonly service: ClusteredService; readonly signal: AbortSignal },
 ): Promise<MemberState> {
   const argv = ['sh', '-c', `${NAMES_PROBE}; exec "$@"`, 'names', ...memberProbe(service)];
   try {

@@ -2,7 +2,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { StepScope } from '../../../context.ts';
-import type { Part } from '../backend-ai.ts';
+import type { InstalledComponent } from '../backend-ai.ts';
 import {
   type Gap,
   migrationMethodFor,
@@ -93,6 +93,6 @@ function alembic(ctx: Ctx, args: readonly string[]) {
   };
 }
 
-function coordinatorOf(ctx: Ctx): Part | undefined {
+function coordinatorOf(ctx: Ctx): InstalledComponent | undefined {
   return partsIn(ctx).find(({ component }) => component === COORDINATOR);
 }

@@ -27,7 +27,7 @@ import {
 } from './ask-backend-ai.ts';
 import { LONG_READ } from './inspect-backend-ai.ts';
 
-export interface Migration {
+export interface SchemaMigration {
   readonly hop: Hop;
   readonly published: readonly string[];
   /** The history that the old release has applied. */
@@ -48,7 +48,7 @@ export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly 
  * command does not know what is missing, the missing revisions are applied first, provided that they are consecutive.
  * Otherwise this fails before anything is migrated.
  */
-export async function migrate(ctx: Ctx, migration: Migration): Promise<void> {
+export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
   const { to } = migration.hop;
   const lack = await ctx.step(`${to}: see what the database lacks`, LONG_READ, (scope) =>
     findLack(ctx, migration, scope),
@@ -78,7 +78,11 @@ export async function upgradeToHead(
 }
 
 /** The release whose history tells `apply-missing-revisions` what is missing, or the missing revisions; null if none are. */
-async function findLack(ctx: Ctx, migration: Migration, scope: StepScope): Promise<string | Gap | null> {
+async function findLack(
+  ctx: Ctx,
+  migration: SchemaMigration,
+  scope: StepScope,
+): Promise<string | Gap | null> {
   const { hop, published, had } = migration;
   const { host } = managerOf(ctx);
   const now = await runShort(ctx, { host, argv: asManager(ctx, 'alembic', UP_TO_NOW), scope });
@@ -113,7 +117,7 @@ async function findLack(ctx: Ctx, migration: Migration, scope: StepScope): Promi
  */
 async function refusal(
   ctx: Ctx,
-  { hop: { from, to }, had }: Migration,
+  { hop: { from, to }, had }: SchemaMigration,
   { scope, why }: { readonly scope: StepScope; readonly why: string },
 ): Promise<PermanentError> {
   const { host, environment } = managerOf(ctx);

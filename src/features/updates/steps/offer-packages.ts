@@ -80,10 +80,10 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
   const whyNot = async (scope: StepScope) => {
     const late = whyTooLate(ctx, scope.now(), ctx.options.backWithinMinutes * 60_000);
     if (late !== undefined && !scope.resumed) return late;
-    const sight = await inspectClusters(ctx, scope);
-    const sick = sickIn(clusters, sight);
+    const observed = await inspectClusters(ctx, scope);
+    const sick = sickIn(clusters, observed);
     return (
-      whyUnexpectedRestarts(ctx, starts, sight) ??
+      whyUnexpectedRestarts(ctx, starts, observed) ??
       (sick.length === 0 ? undefined : `not healthy: ${formatHeld(sick)}`) ??
       whyNotGuarded(ctx, scope)
     );

@@ -3,7 +3,7 @@
  * its own container is replaced, although the play continues.
  */
 
-import type { Judge } from '../../../common/steps/remote-command.ts';
+import type { ClassifyResult } from '../../../common/steps/remote-command.ts';
 import type { Host } from '../../fleet/cloud.ts';
 import { faultsIn, stateOf, taskIn } from '../osism-output.ts';
 
@@ -12,8 +12,8 @@ const SHORT_MS = 60_000;
 const MISSED_LOOKS = 3;
 const HISTORY = '/share/ansible-execution-history.json';
 
-/** Judge for one `osism apply` on the manager. */
-export function playResult(manager: Host): Judge {
+/** Classifies the result of one `osism apply` on the manager. */
+export function playResult(manager: Host): ClassifyResult {
   let missed = 0;
   return async (seen, { signal, log }) => {
     const ask = (...argv: readonly string[]) => manager.run(argv, { timeoutMs: SHORT_MS, signal });

@@ -23,14 +23,14 @@ type Ctx = Context<OfferSettings>;
 export type ServicePlan = RollingPlan & Partial<Lateness>;
 
 /** Table: `MACHINE ACT`, in older releases `MACHINE` → `markOf` the action that did not help. */
-export const IN_VAIN = 'restarts-in-vain';
+export const FUTILE_ACTIONS = 'restarts-in-vain';
 
 /** `offered`: machines that this run has already offered their packages. */
 export async function planServices(
   ctx: Ctx,
   scope: StepScope,
   offered: readonly string[] = [],
-): Promise<{ readonly plan: ServicePlan; readonly sight: ClusterState }> {
+): Promise<{ readonly plan: ServicePlan; readonly observed: ClusterState }> {
   const { clusters, snapshot } = ctx.options;
   // Before the clusters, so that the restarts that new packages require are seen.
   const { late, caughtUp } = await inspectLateMachines(ctx, scope);
@@ -39,21 +39,22 @@ export async function planServices(
     scope,
     machinesOf(clusters).filter((name) => !offered.includes(name)),
   );
-  const [sight, locked] = await Promise.all([inspectClusters(ctx, scope), inspectSnapshots(ctx, scope)]);
+  const [observed, locked] = await Promise.all([inspectClusters(ctx, scope), inspectSnapshots(ctx, scope)]);
   // A late machine is offered the wanted snapshot even if it is on it, in case another one was selected for it.
   const again = late.flatMap(({ name }) => (offered.includes(name) || open.includes(name) ? [] : name));
   const offers = planOffers(ctx.options, [...open, ...again], { locked, late });
-  const inVain = await scope.table(IN_VAIN).all<string>();
+  const futileActions = await scope.table(FUTILE_ACTIONS).all<string>();
   const claimed = await readClaims(ctx, scope);
   const whyHeld = (turn: MachineAction) => {
     const { name, act, why } = turn;
     const mark = markOf(turn);
-    const isVain = mark !== undefined && mark === (inVain.get(`${name} ${act}`) ?? inVain.get(name));
-    return claimed(name) ?? (isVain ? `${why}, even after its last ${act}: needs manual work` : undefined);
+    const wasFutile =
+      mark !== undefined && mark === (futileActions.get(`${name} ${act}`) ?? futileActions.get(name));
+    return claimed(name) ?? (wasFutile ? `${why}, even after its last ${act}: needs manual work` : undefined);
   };
-  const plan = planRolling(clusters, sight, whyHeld, { ...offers, late });
+  const plan = planRolling(clusters, observed, whyHeld, { ...offers, late });
   return {
-    sight,
+    observed,
     plan: { ...plan, late, caughtUp, snapshots: describeSnapshots(clusters, locked, snapshot) },
   };
 }

@@ -2,7 +2,7 @@
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { StepScope } from '../../../context.ts';
-import { type Component, packageOf } from '../backend-ai.ts';
+import { type BackendAiComponent, packageOf } from '../backend-ai.ts';
 import {
   likelyDumps,
   migrationMethodFor,
@@ -52,7 +52,7 @@ async function askShipped(
   ctx: Ctx,
   scope: StepScope,
   release: string,
-  component: Component = 'manager',
+  component: BackendAiComponent = 'manager',
 ): Promise<ShippedPackage> {
   const { host, environment } = managerOf(ctx);
   const argv = asOwner(ctx, [
@@ -80,7 +80,7 @@ async function askShipped(
 export function packageReader(
   ctx: Ctx,
   scope: StepScope,
-  component: Component,
+  component: BackendAiComponent,
 ): (release: string) => Promise<ShippedPackage> {
   const known = new Map<string, Promise<ShippedPackage>>();
   return (release) => {

@@ -23,7 +23,7 @@ import { guardAgain, knowsWhenInstalled } from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
 import { awaitLateMachines, updateGuards } from './late-machines.ts';
 import { type OfferSettings, offerMinutes, offerTo } from './offer-packages.ts';
-import { IN_VAIN, planServices, readClaims, type ServicePlan } from './plan-services.ts';
+import { FUTILE_ACTIONS, planServices, readClaims, type ServicePlan } from './plan-services.ts';
 
 interface RollSettings extends OfferSettings, WindowSettings {
   /** Shell command on a machine that reboots it. */
@@ -97,11 +97,11 @@ async function nextPlan(
   { offered, before }: { readonly offered: readonly string[]; readonly before: UnitInvocations | undefined },
 ): Promise<ServicePlan & { readonly starts?: UnitInvocations }> {
   return pollClusters(ctx, { key: `turn ${nth}`, why: 'all clusters to be healthy' }, async (scope) => {
-    const { plan, sight } = await planServices(ctx, scope, offered);
-    const stirred = before && whyUnexpectedRestarts(ctx, before, sight);
+    const { plan, observed } = await planServices(ctx, scope, offered);
+    const stirred = before && whyUnexpectedRestarts(ctx, before, observed);
     if (stirred !== undefined) throw new PermanentError(stirred);
     if (plan.order.length > 0 || plan.waits.length + plan.sick.length === 0)
-      return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(sight) } };
+      return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(observed) } };
     if (plan.waits.length > 0) return { fault: `nothing more is started: ${formatHeld(plan.waits)}` };
     return { fault: `not all clusters are healthy: ${formatHeld(plan.sick)}` };
   });
@@ -119,9 +119,9 @@ async function begin(ctx: Ctx, turn: MachineAction, nth: number): Promise<void> 
     return;
   }
   await ctx.step(key, { effect: 'idempotent', disruptive: true }, async (scope) => {
-    const sight = await inspectClusters(ctx, scope);
-    if (whyNotDone(sight, turn) === undefined) return scope.skipped('it is already done');
-    const changed = await whyChanged(ctx, turn, scope, sight);
+    const observed = await inspectClusters(ctx, scope);
+    if (whyNotDone(observed, turn) === undefined) return scope.skipped('it is already done');
+    const changed = await whyChanged(ctx, turn, scope, observed);
     if (changed !== undefined) throw new PermanentError(`${name} is left as it is: ${changed}`);
     if (act === 'restart') return restart(ctx, name, turn.units, scope);
     const asked = await requestReboot(ctx, turn, scope);
@@ -146,29 +146,29 @@ async function whyChanged(
   ctx: Ctx,
   turn: MachineAction,
   scope: StepScope,
-  sight: ClusterState,
+  observed: ClusterState,
 ): Promise<string | undefined> {
   const { name } = turn;
   // If a person resumed the run after a refusal, nothing has been started yet.
   const begun = scope.attempt > 1 && !scope.resumed;
   const late = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), needMs(ctx, turn));
   const claimed = await readClaims(ctx, scope);
-  return late ?? claimed(name) ?? whyNotNow(ctx.options.clusters, sight, { name, begun });
+  return late ?? claimed(name) ?? whyNotNow(ctx.options.clusters, observed, { name, begun });
 }
 
 async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<void> {
   const { name, act, why } = turn;
   const wait = { key: `${name} back in turn ${nth}`, why: `${name} and its clusters to be healthy again` };
-  const inVain = await pollClusters(ctx, wait, async (scope) => {
-    const sight = await inspectClusters(ctx, scope);
-    const fault = whyNotBack(ctx.options.clusters, sight, turn);
+  const hadNoEffect = await pollClusters(ctx, wait, async (scope) => {
+    const observed = await inspectClusters(ctx, scope);
+    const fault = whyNotBack(ctx.options.clusters, observed, turn);
     if (fault !== undefined) return { fault: `${name} is not back from its ${act}: ${fault}` };
-    const next = act === 'restart' ? restartFor(sight, name) : nextActionFor(sight, name);
+    const next = act === 'restart' ? restartFor(observed, name) : nextActionFor(observed, name);
     if (next?.act !== act || next.why !== why) return { seen: false };
     const mark = markOf(next);
-    if (mark !== undefined) scope.table(IN_VAIN).set(`${name} ${act}`, mark);
+    if (mark !== undefined) scope.table(FUTILE_ACTIONS).set(`${name} ${act}`, mark);
     return { seen: true };
   });
-  if (inVain)
+  if (hadNoEffect)
     throw new PermanentError(`the ${act} of ${name} did not help: ${why}; the others are left as they are`);
 }

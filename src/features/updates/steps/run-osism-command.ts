@@ -56,7 +56,7 @@ export async function runOsismCommand(
     withinMinutes: commandWithinHours * 60,
     pollMs: pollSeconds * 1000,
     ...(role !== undefined && {
-      judge: playResult(ctx.host(manager)),
+      classify: playResult(ctx.host(manager)),
       after: runningPlay(ctx, manager, role),
     }),
   });

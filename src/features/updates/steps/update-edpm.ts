@@ -14,12 +14,12 @@ import { type EdpmState, edpmStateOf, KINDS, oc } from '../edpm.ts';
 import { isOver, selectJobs } from '../edpm-deployments.ts';
 import {
   type DeploymentEnd,
+  type EdpmAction,
   endOf,
   formatNextAction,
   formatWait,
   LABELS,
   lastProgress,
-  type NextAction,
 } from '../edpm-update.ts';
 
 interface EdpmSettings extends WindowSettings {
@@ -33,10 +33,10 @@ interface EdpmSettings extends WindowSettings {
 }
 
 type Ctx = Context<EdpmSettings>;
-type Deploy = Extract<NextAction, { act: 'deploy' }>;
+type Deploy = Extract<EdpmAction, { act: 'deploy' }>;
 
 /** Decides what to do in a given state of the cluster. */
-export type Next = (edpm: EdpmState) => NextAction;
+export type Next = (edpm: EdpmState) => EdpmAction;
 
 const FLEET = 'fleet';
 /** Shown if Jobs are needed but cannot be listed. */
@@ -80,7 +80,7 @@ interface Stage {
 }
 
 /** Waits until there is something to do. Fails inside the step if a person is needed, so that a resumed run checks again. */
-function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<NextAction> {
+function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAction> {
   const { stageWithinHours, blockedAfterMinutes, pollSeconds } = ctx.options;
   const subject = `update ${version}`;
   let waitsFor = 'the control plane to do its part of the update';
@@ -89,7 +89,7 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<NextAct
     ctx.note({ subject, verdict: 'stopped', why: 'it cannot continue without a person' });
     throw new PermanentError(why);
   };
-  return ctx.waitUntil<NextAction>(`stage ${stage}`, wait, async (scope) => {
+  return ctx.waitUntil<EdpmAction>(`stage ${stage}`, wait, async (scope) => {
     const edpm = await readEdpmState(ctx, scope);
     const act = next(edpm);
     if (act.act === 'none') stop(act.why);

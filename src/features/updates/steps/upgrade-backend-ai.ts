@@ -7,8 +7,8 @@ import type { StepScope } from '../../../context.ts';
 import { asRoot } from '../as-root.ts';
 import {
   formatParts,
+  type InstalledComponent,
   type InstalledPart,
-  type Part,
   type PythonEnvironment,
   releaseOf,
 } from '../backend-ai.ts';
@@ -51,7 +51,7 @@ export interface Upgrade extends SessionDrain {
 
 type Checked = {
   /** Parts that are not asked for their health. */
-  readonly unasked: readonly Part[];
+  readonly unasked: readonly InstalledComponent[];
   /** Absent if the app-proxy database stays as it is. */
   readonly appProxy?: AppProxyMigration;
 };
@@ -65,7 +65,7 @@ const UNITS = { effect: 'idempotent', timeoutMs: 30 * 60_000 } as const;
  * way back: the run fails at the step that needs a person, and continues there when it is resumed. Returns the parts
  * that could not be asked for their health.
  */
-export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly Part[]> {
+export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly InstalledComponent[]> {
   const { hop, published, parts } = upgrade;
   const { to } = hop;
   const { had, unasked, appProxy } = await stopWhenIdle(ctx, upgrade);
@@ -159,7 +159,7 @@ async function prepare(ctx: Ctx, upgrade: Upgrade): Promise<void> {
 async function orStartAgain<T>(
   ctx: Ctx,
   hop: Hop,
-  unasked: readonly Part[],
+  unasked: readonly InstalledComponent[],
   act: () => Promise<T>,
 ): Promise<T> {
   const { from, to } = hop;
@@ -221,7 +221,7 @@ async function install(ctx: Ctx, release: string, places: readonly PythonEnviron
 async function start(
   ctx: Ctx,
   key: string,
-  { release, unasked }: { readonly release: string; readonly unasked: readonly Part[] },
+  { release, unasked }: { readonly release: string; readonly unasked: readonly InstalledComponent[] },
 ): Promise<void> {
   await ctx.step(key, UNITS, async (scope) => {
     await systemctl(ctx, 'start', scope);

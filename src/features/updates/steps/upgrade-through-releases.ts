@@ -1,7 +1,7 @@
 /** Upgrades a Backend.AI cluster release by release. A person has to agree before the first and before each major upgrade. */
 import { isPermanent } from '../../../common/errors.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
-import { formatParts, type Part } from '../backend-ai.ts';
+import { formatParts, type InstalledComponent } from '../backend-ai.ts';
 import { askToBegin, backMail, byHandFor, downtimeMail } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
 import type { Ctx } from './ask-backend-ai.ts';
@@ -42,7 +42,7 @@ async function upgradeEach(
 ): Promise<string> {
   const { forecast } = found;
   let consent = '';
-  let unasked: readonly Part[] = [];
+  let unasked: readonly InstalledComponent[] = [];
   for (const [i, hop] of hops.entries()) {
     const python = i === 0 ? first : await findRequiredPython(ctx, hop, found.parts);
     const byHand = byHandFor(hop, python, takesBack, forecast);

@@ -3,7 +3,7 @@ import { randomFrom } from '../../../../src/common/random.ts';
 import { loadSolver } from '../../../../src/features/defragment/planner/highs.ts';
 import {
   Entries,
-  type Program,
+  type LinearProgram,
   ProgramDraft,
   restrictedTo,
 } from '../../../../src/features/defragment/planner/program.ts';
@@ -11,7 +11,7 @@ import {
 const solve = await loadSolver();
 
 /** A knapsack problem: value and weight of items. */
-function bag(things: readonly (readonly [worth: number, weight: number])[], room: number): Program {
+function bag(things: readonly (readonly [worth: number, weight: number])[], room: number): LinearProgram {
   const draft = new ProgramDraft();
   const weights = new Entries();
   for (const [worth, weight] of things) weights.add(draft.column(-worth, 1), weight);
@@ -34,7 +34,7 @@ function bestBag(things: readonly (readonly [number, number])[], room: number): 
 }
 
 /** Splits several sums in half at once: easy to approximate, hard to prove optimal. */
-function hard(): Program {
+function hard(): LinearProgram {
   const random = randomFrom(3);
   const draft = new ProgramDraft();
   const columns = Array.from({ length: 40 }, () => draft.column(0, 1));

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Limits } from '../../../../src/features/defragment/move-order.ts';
+import type { ConcurrencyLimits } from '../../../../src/features/defragment/move-order.ts';
 import { type Model, modelOf } from '../../../../src/features/defragment/planner/model.ts';
 import { Placement } from '../../../../src/features/defragment/planner/placement.ts';
 import { type Sequence, sequence } from '../../../../src/features/defragment/planner/sequence.ts';
@@ -8,8 +8,8 @@ import type { FleetFile } from '../../../../src/features/fleet/fleet-file.ts';
 import { replayed, said } from './support/replay.ts';
 import { fleetOf, type Given, hypervisor, server, smallFleets } from './support/small-fleets.ts';
 
-const ALONE: Limits = { parallel: 1, outPerHypervisor: 1, inPerHypervisor: 1 };
-const FEW: Limits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
+const ALONE: ConcurrencyLimits = { parallel: 1, outPerHypervisor: 1, inPerHypervisor: 1 };
+const FEW: ConcurrencyLimits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
 const POLICY = { coolDownHours: 0, maxGibPerHypervisor: Number.POSITIVE_INFINITY };
 
 function targetOf({ servers, hypervisors }: FleetFile, wishes: Readonly<Record<string, string>>): Int32Array {
@@ -19,7 +19,7 @@ function targetOf({ servers, hypervisors }: FleetFile, wishes: Readonly<Record<s
 }
 
 /** The sequence, replayed by the checker and formatted. */
-function tried(fleet: FleetFile, wishes: Readonly<Record<string, string>>, limits: Limits) {
+function tried(fleet: FleetFile, wishes: Readonly<Record<string, string>>, limits: ConcurrencyLimits) {
   const model = modelOf(fleet, POLICY);
   const found = sequence(model, model.home, targetOf(fleet, wishes), limits);
   expect(replayed(fleet, found.waves, limits).complaints).toEqual([]);

@@ -1,19 +1,19 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomFrom } from '../../../../src/common/random.ts';
-import type { Limits } from '../../../../src/features/defragment/move-order.ts';
+import type { ConcurrencyLimits } from '../../../../src/features/defragment/move-order.ts';
 import {
   makespanBound,
   migrationSeconds,
   wavesBound,
 } from '../../../../src/features/defragment/planner/makespan.ts';
 import type { UnitMove } from '../../../../src/features/defragment/planner/moves.ts';
-import type { Move } from '../../../../src/features/defragment/planner/timetable.ts';
+import type { ScheduledMove } from '../../../../src/features/defragment/planner/timetable.ts';
 import { wavesOf } from '../../../../src/features/defragment/planner/waves.ts';
 import { fleetOf, hypervisor, server } from './support/small-fleets.ts';
 
-const FEW: Limits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
-const ANY: Limits = { parallel: Infinity, outPerHypervisor: Infinity, inPerHypervisor: Infinity };
+const FEW: ConcurrencyLimits = { parallel: 20, outPerHypervisor: 1, inPerHypervisor: 2 };
+const ANY: ConcurrencyLimits = { parallel: Infinity, outPerHypervisor: Infinity, inPerHypervisor: Infinity };
 
 /** A leg of servers with the given durations in seconds. */
 interface Timed {
@@ -23,7 +23,7 @@ interface Timed {
   readonly waits?: readonly number[];
 }
 
-function wavesFor(timed: readonly Timed[], limits: Limits): readonly (readonly Move[])[] {
+function wavesFor(timed: readonly Timed[], limits: ConcurrencyLimits): readonly (readonly ScheduledMove[])[] {
   const seconds = timed.flatMap((leg) => leg.seconds);
   let next = 0;
   const legs: UnitMove[] = timed.map(({ from, to, seconds }) => ({
@@ -41,7 +41,7 @@ function wavesFor(timed: readonly Timed[], limits: Limits): readonly (readonly M
   });
 }
 
-const lengths = (waves: readonly (readonly Move[])[]) =>
+const lengths = (waves: readonly (readonly ScheduledMove[])[]) =>
   waves.map((wave) => wave.map(({ seconds }) => seconds).toSorted((a, b) => b - a));
 
 const move = (from: number, to: number, seconds: number) => ({ from, to, seconds });
@@ -169,11 +169,11 @@ describe('wavesOf', () => {
 });
 
 /** Duration of the waves if each waits for the whole previous one. */
-function oneByOne(waves: readonly (readonly Move[])[]): number {
+function oneByOne(waves: readonly (readonly ScheduledMove[])[]): number {
   return lengths(waves).reduce((sum, [longest = 0]) => sum + longest, 0);
 }
 
-function isWithin(wave: readonly Move[], limits: Limits): boolean {
+function isWithin(wave: readonly ScheduledMove[], limits: ConcurrencyLimits): boolean {
   const most = (ends: readonly number[]) =>
     Math.max(
       ...Map.groupBy(ends, (h) => h)
@@ -189,7 +189,7 @@ function isWithin(wave: readonly Move[], limits: Limits): boolean {
 }
 
 /** First and last wave with servers of each leg. */
-function wavesOfLegs(timed: readonly Timed[], waves: readonly (readonly Move[])[]) {
+function wavesOfLegs(timed: readonly Timed[], waves: readonly (readonly ScheduledMove[])[]) {
   const waveOf = new Map(waves.flatMap((wave, w) => wave.map(({ server }) => [server, w] as const)));
   let next = 0;
   return timed.map(({ seconds }) => {

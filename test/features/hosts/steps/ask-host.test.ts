@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { SshError, sshHosts } from '../../../../src/clients/ssh.ts';
 import type { Context } from '../../../../src/context.ts';
 import { askBoot, askGuests, askNeed } from '../../../../src/features/hosts/steps/ask-host.ts';
-import { openTestTwin } from '../../../support/simulator.ts';
+import { openTestSimulator } from '../../../support/simulator.ts';
 
 const options = { nextKernel: 'true', listDomains: 'true' };
 const { signal } = new AbortController();
@@ -37,7 +37,7 @@ describe('a host that does not answer', () => {
   });
 
   it('is named once where the connection’s own words name it', async () => {
-    const world = await openTestTwin();
+    const world = await openTestSimulator();
     const nowhere = sshHosts({ ...world.ssh, addresses: { hv03: '127.0.0.1:1' } });
     try {
       const ctx = { options, host: (name: string) => nowhere.host(name) } as unknown as Context<

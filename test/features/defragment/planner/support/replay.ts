@@ -1,8 +1,8 @@
 /** Replays waves with the plan checker, and returns violations and the final placement. */
 import type { PlannedMove } from '../../../../../src/features/defragment/defragment-plan.ts';
-import type { Limits } from '../../../../../src/features/defragment/move-order.ts';
+import type { ConcurrencyLimits } from '../../../../../src/features/defragment/move-order.ts';
 import { openReplay, replayWave } from '../../../../../src/features/defragment/plan-replay.ts';
-import type { Move } from '../../../../../src/features/defragment/planner/timetable.ts';
+import type { ScheduledMove } from '../../../../../src/features/defragment/planner/timetable.ts';
 import type { FleetFile } from '../../../../../src/features/fleet/fleet-file.ts';
 
 export interface Replayed {
@@ -11,7 +11,11 @@ export interface Replayed {
   readonly homes: ReadonlyMap<string, string>;
 }
 
-export function replayed(fleet: FleetFile, waves: readonly (readonly Move[])[], limits: Limits): Replayed {
+export function replayed(
+  fleet: FleetFile,
+  waves: readonly (readonly ScheduledMove[])[],
+  limits: ConcurrencyLimits,
+): Replayed {
   const replay = openReplay(fleet);
   const planned = waves.map((wave) => wave.map((move) => named(fleet, move)));
   const complaints = planned.flatMap((wave, w) =>
@@ -21,7 +25,7 @@ export function replayed(fleet: FleetFile, waves: readonly (readonly Move[])[], 
 }
 
 /** `a hv1>hv2`, wave by wave. */
-export function said(fleet: FleetFile, waves: readonly (readonly Move[])[]): string[][] {
+export function said(fleet: FleetFile, waves: readonly (readonly ScheduledMove[])[]): string[][] {
   return waves.map((wave) =>
     wave.map((move) => {
       const { server, from, to, toCells } = named(fleet, move);
@@ -33,7 +37,7 @@ export function said(fleet: FleetFile, waves: readonly (readonly Move[])[]): str
 /** In the format of a plan. */
 export function named(
   { servers, hypervisors }: FleetFile,
-  { server, from, to, cells, seconds }: Move,
+  { server, from, to, cells, seconds }: ScheduledMove,
 ): PlannedMove {
   const toCells = [...Array(8).keys()].filter((cell) => (cells >>> cell) & 1);
   return {

@@ -6,7 +6,7 @@ import type { Figure } from './figures.ts';
 const MOST_S = 3;
 const MOST_MB = 500;
 
-export async function measureTwin({ large }: { readonly large: boolean }): Promise<Figure[]> {
+export async function measureSimulator({ large }: { readonly large: boolean }): Promise<Figure[]> {
   const sizes = [{ hypervisors: 1000, servers: 20_000, isAsked: true }];
   if (large) sizes.push({ hypervisors: 10_000, servers: 200_000, isAsked: false });
   const figures: Figure[] = [];
@@ -35,7 +35,7 @@ export async function measureTwin({ large }: { readonly large: boolean }): Promi
 
 /** Runs in a separate process to measure its memory. */
 async function start(hypervisors: number, servers: number): Promise<{ ms: number; rssBytes: number }> {
-  const program = new URL('twin-process.ts', import.meta.url).pathname;
+  const program = new URL('simulator-process.ts', import.meta.url).pathname;
   const argv = [program, String(hypervisors), String(servers)];
   const { stdout } = await promisify(execFile)(process.execPath, argv);
   return JSON.parse(stdout) as { ms: number; rssBytes: number };

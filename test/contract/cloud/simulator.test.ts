@@ -5,7 +5,7 @@ import { machineOf } from '../../../src/simulator/machine.ts';
 import { networkAgents } from '../../../src/simulator/network-agents.ts';
 import { NEWEST_MINOR } from '../../../src/simulator/nova-call.ts';
 import type { Simulator } from '../../../src/simulator/simulator.ts';
-import { openTestTwin } from '../../support/simulator.ts';
+import { openTestSimulator } from '../../support/simulator.ts';
 import { cloudContract } from './contract.ts';
 import type { Side } from './side.ts';
 
@@ -21,8 +21,8 @@ const PACE = {
 };
 const KERNELS = { old: '6.1.0-18-amd64', next: '6.1.0-28-amd64' };
 
-async function openTwinSide(): Promise<Side & { simulator: Simulator }> {
-  const opened = await openTestTwin({ pace: PACE });
+async function openSimulatorSide(): Promise<Side & { simulator: Simulator }> {
+  const opened = await openTestSimulator({ pace: PACE });
   const { simulator, settings, ssh } = opened;
   const { state } = simulator.world;
   const hypervisors = Object.values(state.hypervisors);
@@ -72,10 +72,10 @@ async function openTwinSide(): Promise<Side & { simulator: Simulator }> {
   }
 }
 
-cloudContract('the simulator', openTwinSide);
+cloudContract('the simulator', openSimulatorSide);
 
 // Authentication is tested over the network only, because it needs a proxy in front of Keystone.
 cloudContract('the simulator in process', async () => {
-  const side = await openTwinSide();
+  const side = await openSimulatorSide();
   return { ...side, inProcess: side.simulator.inProcess };
 }, ['signing in']);

@@ -25,7 +25,7 @@ beforeAll(async () => {
   site = await openSite({ settings: ssh });
   mkdirSync(join(site.dir, 'jobs'));
   site.write('jobs/leave-word.yaml', JOB);
-  site.write('runbook.yaml', settingsWith('jobs', ssh));
+  site.write('yaml-job.yaml', settingsWith('jobs', ssh));
   mkdirSync(join(site.dir, 'faulty'));
   site.write(
     'faulty/leave-word.yaml',
@@ -46,7 +46,7 @@ function settingsWith(folder: string, ssh: string): string {
 }
 
 it('is listed with its options like any job', async () => {
-  const { out } = await site.nightshift('-c', 'runbook.yaml', 'jobs', 'leave-word');
+  const { out } = await site.nightshift('-c', 'yaml-job.yaml', 'jobs', 'leave-word');
 
   expect(out.replaceAll(/ +/g, ' ')).toContain(
     [
@@ -61,7 +61,7 @@ it('is listed with its options like any job', async () => {
 });
 
 it('shows what it would do, and does it with --go', async () => {
-  const args = ['-c', 'runbook.yaml', 'run', 'leave-word', '-o', 'word=9.10'];
+  const args = ['-c', 'yaml-job.yaml', 'run', 'leave-word', '-o', 'word=9.10'];
   const dry = await site.nightshift(...args);
   const real = await site.nightshift(...args, '--go');
 
@@ -78,7 +78,7 @@ it('shows what it would do, and does it with --go', async () => {
 it('reports invalid options like any job', async () => {
   const { err, exit } = await site.nightshift(
     '-c',
-    'runbook.yaml',
+    'yaml-job.yaml',
     'run',
     'leave-word',
     '-o',

@@ -74,7 +74,7 @@ async function runDaemon(common: GlobalOptions): Promise<number> {
     },
     close: (daemon) => closeQuietly(daemon, terminal),
     readOnly: false,
-  }).finally(() => hangups.return?.());
+  }).finally(() => void hangups.return?.());
 }
 
 interface Reloaded {

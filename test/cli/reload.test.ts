@@ -95,7 +95,8 @@ it('applies nothing if the new port is taken', async () => {
   const other = await startSmtp({ disabledCommands: ['STARTTLS'] });
   configure({ listen: other.port });
 
-  const ended = await site.nightshift('reload').finally(() => other.close());
+  const ended = await site.nightshift('reload');
+  await other.close();
 
   expect(ended).toMatchObject({ exit: 78, err: expect.stringContaining('EADDRINUSE') });
   expect(await accepts(second)).toBe(true);

@@ -32,6 +32,7 @@ operators: { mail: [ops@example.org] }`,
   function until(id: string, is = (_: RunRecord) => false): Promise<RunRecord> {
     const look = async () => {
       const run = await site.json<RunRecord>('show', id);
+      if (run.id !== id) throw new Error(`run ${id} cannot be shown: ${JSON.stringify(run)}`);
       return isOver(run.state) || is(run) ? run : pause(POLL_MS, undefined);
     };
     return eventually(`run ${id}`, look, PLATFORM_MS);

@@ -471,7 +471,8 @@ export class FakeCloud implements Cloud {
 
   #usedOn(name: string): Resources {
     const booked = [...this.allocations.values()].filter(({ on }) => on === name).map(({ size }) => size);
-    const sum = (kind: keyof Resources): number => booked.reduce((total, size) => total + size[kind], 0);
+    const sum = (kind: keyof Resources): number =>
+      booked.reduce((total, size) => total + (size[kind] ?? 0), 0);
     return { vcpus: sum('vcpus'), ramMb: sum('ramMb'), diskGb: sum('diskGb') };
   }
 

@@ -58,10 +58,10 @@ async function checkNova(session: Session) {
   let hypervisor: string | undefined;
   let names: string[] = [];
   const nova = await runCheck(serviceCheck('Nova', 'compute'), async () => {
-    const hostsUp = new Set(
-      (await needServices(session)).filter(({ state }) => state === 'up').map(({ host }) => host),
-    );
-    const nodes = await listNodes(session);
+    const services = await needServices(session);
+    const hosts = services.map(({ host }) => host);
+    const hostsUp = new Set(services.filter(({ state }) => state === 'up').map(({ host }) => host));
+    const nodes = (await listNodes(session, hosts)).filter(({ isBareMetal }) => !isBareMetal);
     const up = nodes.filter(({ serviceHost }) => hostsUp.has(serviceHost));
     names = nodes.map(({ name }) => name);
     hypervisor = up[0]?.name;

@@ -419,7 +419,7 @@ describe('a run that waits', () => {
     );
   }
 
-  it('for longer than its job should is told once, and again when it waits again', async () => {
+  it('for longer than its job should is told once, and again for a new wait', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 25);

@@ -608,9 +608,9 @@ describe('a deadline', () => {
       async (ctx) => {
         const options = { effect: 'idempotent', disruptive: true } as const;
         try {
-          await ctx.step('migrate', options, ({ revoked }) =>
-            Promise.all([until(revoked), passDeadline(ctx.runId)]).then(() => {}),
-          );
+          await ctx.step('migrate', options, async ({ revoked }) => {
+            await Promise.all([until(revoked), passDeadline(ctx.runId)]);
+          });
         } finally {
           const next = ctx.step('next', options, async () => void did.push('next'));
           await next.catch((error: Error) => did.push(error.name));

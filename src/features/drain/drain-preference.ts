@@ -5,7 +5,7 @@ export const DRAIN_PREFERENCES = ['live', 'cold', 'stop', 'ask', 'never'] as con
 export type DrainPreference = (typeof DRAIN_PREFERENCES)[number];
 
 /** Metadata key of a server for its owner's drain preference. */
-export const DRAIN_KEY = 'nightshift:drain';
+const DRAIN_KEY = 'nightshift:drain';
 
 const MOSK_TAG = 'openstack.lcm.mirantis.com:maintenance_action=';
 

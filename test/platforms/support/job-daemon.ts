@@ -29,7 +29,7 @@ operators: { mail: [ops@example.org] }`,
   }
 
   /** Waits until the run has ended, or `is` holds. */
-  function until(id: string, is = (_: RunRecord) => false): Promise<RunRecord> {
+  function until(id: string, is: (run: RunRecord) => boolean = () => false): Promise<RunRecord> {
     const look = async () => {
       const run = await site.json<RunRecord>('show', id);
       if (run.id !== id) throw new Error(`run ${id} cannot be shown: ${JSON.stringify(run)}`);

@@ -54,8 +54,10 @@ export async function openControls({ path, access, logTo }: ControlOptions): Pro
   const secrets = redisUrl === undefined ? [] : [new Secret(redisUrl)];
   const log = createLog({ secrets, ...(logTo && { destination: logTo }) });
   const idle = () => Promise.reject(new Error('this command cannot execute runs'));
+  const redis = await reachRedis({ url: redisUrl, ca: settings.redisCa, stateDir, acceptUnsafe: true }, log);
+  for (const setting of redis.unsafe) log.warn(`Redis ${redis.name}: ${setting}`);
   const engine = await Engine.open<Clients>({
-    redis: await reachRedis({ url: redisUrl, ca: settings.redisCa, stateDir }, log),
+    redis,
     stateDir,
     jobs: new Map(),
     clientsFor: idle,

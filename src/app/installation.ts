@@ -200,7 +200,7 @@ function longWaitsOf({ jobs }: Config): Record<string, number> {
 
 /** Throws `RedisAway`. */
 export async function reachRedis(
-  place: Pick<RedisPlace, 'url' | 'stateDir'> & { readonly ca: string | undefined },
+  place: Pick<RedisPlace, 'url' | 'stateDir' | 'acceptUnsafe'> & { readonly ca: string | undefined },
   log: DaemonLog,
 ): Promise<RedisAccess> {
   const onError = connectionErrorLogger(log);

@@ -16,12 +16,25 @@ export function parseInfo(text: string): RedisInfo {
   return Object.fromEntries(text.split('\r\n').map((line) => line.split(':', 2)));
 }
 
-/** Why runs must not be stored on this server. `volatile`: it need not keep them across a restart. */
-export function unmetRequirements(info: RedisInfo, { volatile }: { readonly volatile?: true }): string[] {
+/** Whether the server need not keep data across a restart, and whether it may lose data at any time. */
+interface Tolerance {
+  readonly volatile?: true;
+  readonly acceptUnsafe?: true;
+}
+
+/** Why runs must not be stored on this server. */
+export function unmetRequirements(info: RedisInfo, tolerance: Tolerance): string[] {
   const unsupported = unsupportedProduct(info) ?? unsupportedMode(info);
   if (unsupported !== undefined) return [unsupported];
   return [
-    info.role !== 'master' && 'it is a replica; a primary is needed',
+    ...(info.role === 'master' ? [] : ['it is a replica; a primary is needed']),
+    ...(tolerance.acceptUnsafe ? [] : unsafeSettings(info, tolerance)),
+  ];
+}
+
+/** The settings with which the server works, but may lose data. */
+export function unsafeSettings(info: RedisInfo, { volatile }: Tolerance): string[] {
+  return [
     info.maxmemory_policy !== 'noeviction' &&
       `maxmemory-policy is ${info.maxmemory_policy}, so it may drop data; set it to noeviction`,
     info.aof_enabled !== '1' && !volatile && 'appendonly is off, so a crash loses runs; set appendonly yes',

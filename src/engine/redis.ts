@@ -4,7 +4,13 @@ import { messageOf } from '../common/errors.ts';
 import { RefusedError } from './errors.ts';
 import { ensurePrivateRedis, leavePrivateRedis } from './private-redis.ts';
 import { addressOptions, formatAddress } from './redis-address.ts';
-import { parseInfo, type RedisInfo, storageProblems, unmetRequirements } from './redis-requirements.ts';
+import {
+  parseInfo,
+  type RedisInfo,
+  storageProblems,
+  unmetRequirements,
+  unsafeSettings,
+} from './redis-requirements.ts';
 
 export interface RedisPlace {
   /** `redis://…`, `rediss://…` or a socket path. Default: a private server in `stateDir`. */
@@ -14,6 +20,8 @@ export interface RedisPlace {
   readonly stateDir: string;
   /** Accept a Redis without persistence: for rehearsals and tests only. */
   readonly volatile?: true;
+  /** Accept settings that may lose data. They can change under a running daemon, which must still be stoppable. */
+  readonly acceptUnsafe?: true;
   readonly onError: (error: Error) => void;
 }
 
@@ -24,6 +32,8 @@ export interface RedisAccess {
   readonly isPrivate: boolean;
   /** A risk in its settings that is no reason to refuse it. */
   readonly warning: string | undefined;
+  /** What was accepted because of `acceptUnsafe`. */
+  readonly unsafe: readonly string[];
   /** Why the server behind one of its connections does not store runs reliably now; undefined if it does. */
   problemOf(connection: Redis): Promise<string | undefined>;
   /** Opens a connection, which waits while Redis is down. The caller closes it. */
@@ -61,8 +71,11 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
   };
   const first = connect();
   let warning: string | undefined;
+  let unsafe: string[];
   try {
-    const unmet = unmetRequirements(await readInfo(first, name), place);
+    const info = await readInfo(first, name);
+    unsafe = unsafeSettings(info, place);
+    const unmet = unmetRequirements(info, place);
     if (unmet.length > 0) throw new RefusedError(`Redis ${name} cannot be used: ${unmet.join('; ')}`);
     if (socket === undefined) warning = await fsyncWarning(first, name);
   } finally {
@@ -72,6 +85,7 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
     name,
     isPrivate: socket !== undefined,
     warning,
+    unsafe,
     async problemOf(connection) {
       const info = parseInfo(await connection.info());
       const problems = [...unmetRequirements(info, place), ...storageProblems(info)];

@@ -1,7 +1,6 @@
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
+import { freePort } from '../support/sshd.ts';
 
 async function site(settings = ''): Promise<Site> {
   const opened = await openSite({ settings });
@@ -9,19 +8,9 @@ async function site(settings = ''): Promise<Site> {
   return opened;
 }
 
-/** A closed port. */
-async function closedPort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
-
 describe('an unreachable Redis', () => {
   it.each(['runs', 'daemon'])('ends %s quickly with one sentence and exit code 69', async (command) => {
-    const away = await site(`redis: { url: "redis://127.0.0.1:${await closedPort()}" }`);
+    const away = await site(`redis: { url: "redis://127.0.0.1:${await freePort()}" }`);
 
     const { exit, out, err } = await away.nightshift(command);
 
@@ -30,6 +19,23 @@ describe('an unreachable Redis', () => {
     );
     expect(out).toBe('');
     expect(exit).toBe(69);
+  });
+});
+
+describe('a Redis whose settings have become unsafe', () => {
+  it('starts no run, but takes a freeze with a warning', async () => {
+    const { nightshift, ring, redis } = await site();
+    await ring();
+    await redis.config('SET', 'maxmemory-policy', 'allkeys-lru');
+
+    const started = await nightshift('run', 'ring-bell', '--go');
+    const frozen = await nightshift('freeze', '--reason', 'Redis may drop data');
+
+    expect(started.exit).toBe(69);
+    expect(frozen).toMatchObject({
+      exit: 0,
+      err: expect.stringContaining('maxmemory-policy is allkeys-lru'),
+    });
   });
 });
 

@@ -162,8 +162,8 @@ export async function closeQuietly(
     .catch((error: unknown) => terminal.warn(`Error while closing: ${messageOf(error)}`));
 }
 
-/** Time limit for the check: a secret may be read by a command that hangs. */
-const CHECK_WITHIN_MS = 5000;
+/** Time limit for the check, which follows the command's own work: a secret may be read by a command that hangs. */
+const CHECK_WITHIN_MS = 15_000;
 
 /** Warns, in one line, about configuration faults that did not affect this command. */
 async function warnOfFaults(path: string | undefined, terminal: Terminal): Promise<void> {

@@ -115,7 +115,7 @@ function formatUnscheduled({ job, why }: Unscheduled): MailContent {
     subject: `${job} is not started by its schedule`,
     lines: [
       `Nightshift cannot tell when ${job} is due: ${sentence(why)}`,
-      `To fix it, correct jobs.${job}.schedule in the configuration and restart the daemon. Other jobs are not affected.`,
+      `To fix it, correct jobs.${job}.schedule in the configuration and reload the daemon. Other jobs are not affected.`,
       '',
       `  now     nightshift run ${job}    with --go to act`,
     ],

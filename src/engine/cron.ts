@@ -92,7 +92,7 @@ export class Cron {
     if (!this.#logged.has(fault.job))
       log.error('invalid schedule: the job is not started', {
         ...fault,
-        next: 'correct its schedule in the configuration and restart the daemon',
+        next: 'correct its schedule in the configuration and reload the daemon',
       });
     this.#logged.add(fault.job);
     await call('unschedule', { ...fault, cursor });

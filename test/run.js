@@ -63,10 +63,9 @@ async function check() {
 /** @param {readonly string[]} args */
 async function test(args) {
   await installTestPrerequisites();
-  // A file that is named runs in any case.
-  const projects = args.some((arg) => !arg.startsWith('-'))
-    ? []
-    : ['--project=rules', '--project=nightshift'];
+  const projects = ['--project=rules', '--project=nightshift'];
+  // Crash tests run only if they are named.
+  if (args.some((arg) => !arg.startsWith('-'))) projects.push('--project=crash');
   return await vitest('test', [...projects, ...args], environment());
 }
 

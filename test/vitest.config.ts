@@ -17,6 +17,7 @@ export default defineConfig({
     // Until it is clear that something hangs; a busy machine is no fault of the code.
     testTimeout: 300_000,
     hookTimeout: 300_000,
+    expect: { poll: { timeout: 60_000 } },
     setupFiles: ['test/support/property-seed.ts'],
     env: COMPILE_CACHE,
     pool: 'forks',

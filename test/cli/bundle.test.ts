@@ -336,7 +336,7 @@ describe('nightshift bundle fetch', () => {
     ];
     const child = spawn(process.execPath, [BINARY, ...args], {
       cwd: dir,
-      env: { PATH: process.env.PATH, HOME: dir },
+      env: { PATH: process.env.PATH, HOME: dir, ...COMPILE_CACHE },
       stdio: 'pipe',
     });
     let err = '';

@@ -482,7 +482,7 @@ describe('a run that needs a decision', () => {
   it('is told where it has no question of its own', async () => {
     const { engine: maker } = await alertingEngine();
     const run = await maker.create({ job: 'try', ...CLI });
-    const { engine } = await testBed.engine({}, { alertMail: tell });
+    const { engine } = await testBed.engine({}, { alertMail: tell, timings: { declineMs: 0 } });
     expect(await engine.work(run)).toBe('needs-decision');
     await engine.sendMails();
 

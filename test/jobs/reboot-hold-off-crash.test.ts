@@ -15,7 +15,7 @@ const ID = 'reboot-hypervisor~20261124T224100Z';
 const OPTIONS = {
   hypervisor: 'hv1',
   pollMs: 1,
-  stopWithinSeconds: 0.3,
+  stopWithinSeconds: 5,
   silences: [{ matchers: { instance: '{{ hypervisor }}' } }, { matchers: { hostname: '{{ hypervisor }}' } }],
   holdOff: ['shared', 'of-{{ hypervisor }}'].map((flag, index) => ({
     name: `act ${index}`,

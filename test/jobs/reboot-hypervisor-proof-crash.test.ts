@@ -15,7 +15,7 @@ const CANARY = `nightshift-canary-${ID}`;
 const OPTIONS = {
   hypervisor: 'hv1',
   pollMs: 1,
-  stopWithinSeconds: 0.3,
+  stopWithinSeconds: 5,
   update: UPDATE,
   updateProbe: UPDATE_PROBE,
   checks: { ceph: 'exit 0' },

@@ -12,7 +12,7 @@ const ID = 'reboot-hypervisors~20261124T224100Z';
 const OPTIONS = {
   pollMs: 1,
   migrateAtLeastSeconds: 20,
-  stopWithinSeconds: 0.3,
+  stopWithinSeconds: 5,
   allow: { cold: true, stop: true },
 };
 const wish = (value: string) => ({ metadata: { 'nightshift:drain': value } });

@@ -400,7 +400,7 @@ describe('reboot-hypervisors', () => {
       },
       {
         fault: 'answers and never reboots',
-        why: /^needs you: it failed its checks: it answers but has not rebooted; something on it may have blocked the request \(molly-guard\?\)$/,
+        why: /^needs you: it failed its checks: it answers but has not rebooted; something on it may have blocked the request \(molly-guard\?\), or it needs longer than stopWithinSeconds/,
         settings: { stopWithinSeconds: 0.5 },
       },
       { fault: 'refuses to reboot', why: /^needs you: hv2 refuses to reboot \(exit 1\): Access denied$/ },

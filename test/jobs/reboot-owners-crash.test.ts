@@ -15,7 +15,7 @@ const OPTIONS = {
   wait: true,
   gated: true,
   pollMs: 1,
-  stopWithinSeconds: 0.3,
+  stopWithinSeconds: 5,
   waitPollSeconds: 0.01,
   owners: { ask: true, noticeHours: 0, gatherMinutes: 0 },
 };

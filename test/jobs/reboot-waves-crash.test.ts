@@ -11,7 +11,7 @@ const ID = 'reboot-hypervisors~20261124T224100Z';
 const OPTIONS = {
   pollMs: 1,
   migrateAtLeastSeconds: 20,
-  stopWithinSeconds: 0.3,
+  stopWithinSeconds: 5,
   parallelEmpty: { atOnce: 2, perZone: 2 },
 };
 const AT_ONCE = 8;

@@ -8,8 +8,13 @@ const PURE = [
   'test/features/defragment/planner/*.test.ts',
 ];
 
-/** Runs killed at every boundary of their journals, and daemons killed at random: minutes of work. */
-const CRASH = ['test/**/*crash.test.ts', 'test/**/*-killed.test.ts', 'test/engine/soak.test.ts'];
+/** Crash and soak tests: kills at every boundary of a journal or at random, long outages, random requests. */
+const CRASH = [
+  'test/**/*crash.test.ts',
+  'test/**/*-killed.test.ts',
+  'test/engine/{soak,processes,quarantine,redis-away}.test.ts',
+  'test/server/fuzz.test.ts',
+];
 
 export default defineConfig({
   test: {

@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -317,8 +318,8 @@ describe('nightshift bundle fetch', () => {
 
   it('keeps partial downloads when interrupted', async () => {
     mirror.odd(path, (_request, response) => {
-      response.writeHead(200, { 'content-length': 1_000_000, etag: '"x"' });
-      response.write(archive);
+      response.writeHead(200, { 'content-length': 20_000_000, etag: '"x"' });
+      response.write(Buffer.alloc(10_000_000));
     });
     mkdirSync(into, { recursive: true });
     const args = [
@@ -341,9 +342,7 @@ describe('nightshift bundle fetch', () => {
     });
     let err = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
-    await expect
-      .poll(() => existsSync(join(into, '2.4.0', `${NAME}.part.json`)), { timeout: 20_000 })
-      .toBe(true);
+    await expect.poll(() => statSync(join(into, '2.4.0', `${NAME}.part`)).size).toBeGreaterThan(0);
     child.kill('SIGINT');
     const [exit] = (await once(child, 'close')) as [number | null];
 

@@ -96,7 +96,10 @@ describe('a step that may not act any more', () => {
         after.resolve(post().catch((error: unknown) => error));
       }),
     );
-    const { engine } = await testBed.engine({ act: job }, { around: silent });
+    const { engine } = await testBed.engine(
+      { act: job },
+      { around: silent, timings: { leaseMs: 2000, renewMs: 500 } },
+    );
 
     const outcome = await engine.work(await engine.create({ job: 'act', ...CLI }));
 

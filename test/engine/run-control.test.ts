@@ -985,7 +985,7 @@ describe('a hand-over', () => {
         under.open();
         await new Promise<void>(() => {});
       });
-    const timings = { renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 100 };
+    const timings = { leaseMs: 2000, renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 100 };
     const { engine: leaving } = await testBed.engine({ try: jobOf(run) }, { timings });
     const staying = await engineFor(run);
     const id = await create(leaving);

@@ -1,4 +1,4 @@
-import { validate } from '@apidevtools/swagger-parser';
+import SwaggerParser from '@apidevtools/swagger-parser';
 import { OpenAPIClientAxios } from 'openapi-client-axios';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -27,7 +27,8 @@ afterAll(() => testServer.close());
 
 describe('the OpenAPI document', () => {
   it('is valid', async () => {
-    const validated = await validate(structuredClone(document));
+    // oxlint-disable-next-line import/no-named-as-default-member -- Node finds no named exports in this package
+    const validated = await SwaggerParser.validate(structuredClone(document));
 
     expect(validated.info.title).toBe('Nightshift');
   });

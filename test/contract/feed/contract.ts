@@ -134,7 +134,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       await side.breakDown();
 
       await expect(side.feed.poll(never)).rejects.toMatchObject({
-        name: expect.stringMatching(/^(Pakiti|Monitoring|Drop)Error$/),
+        name: expect.stringMatching(/^(Http|Drop)Error$/),
         retryable: expect.any(Boolean),
         message: expect.stringMatching(/\S+ \S+ \S+/),
       });

@@ -9,10 +9,10 @@ const DB_ID = '91cdc0ee-9a83-415d-9b38-645ecdd0d804';
 const web = named(WEB_ID, 'web-1', { addresses: ['172.16.105.23', '192.0.2.7', '2001:db8::17'] });
 const db = named(DB_ID, 'My DB_2', { addresses: ['172.16.105.40'], projectId: 'beta' });
 const dotted = named('c', 'front.alpha', { addresses: ['10.0.0.5'] });
-const twin1 = named('t1', 'twin', { addresses: ['10.0.0.6'] });
-const twin2 = named('t2', 'Twin', { addresses: ['10.0.0.6'], projectId: 'beta' });
+const namesake1 = named('t1', 'namesake', { addresses: ['10.0.0.6'] });
+const namesake2 = named('t2', 'Namesake', { addresses: ['10.0.0.6'], projectId: 'beta' });
 const lone = named('l', 'lone', { addresses: ['10.0.0.6'] });
-const SERVERS = [web, db, dotted, twin1, twin2, lone];
+const SERVERS = [web, db, dotted, namesake1, namesake2, lone];
 const HOSTS = { 'Old.example.org': DB_ID, 'gone.example.org': 'no-such-id' };
 
 function named(id: string, name: string, more: Partial<Server>): Server {
@@ -25,7 +25,7 @@ function match(host: Partial<ReportedHost>) {
 
 describe('matcherOf', () => {
   it.each([
-    { by: 'the id that the feed knows', host: { serverId: WEB_ID, hostname: 'twin' }, id: WEB_ID },
+    { by: 'the id that the feed knows', host: { serverId: WEB_ID, hostname: 'namesake' }, id: WEB_ID },
     { by: 'the id as its name', host: { hostname: WEB_ID.toUpperCase() }, id: WEB_ID },
     { by: 'the id with a domain', host: { hostname: `${WEB_ID}.novalocal` }, id: WEB_ID },
     { by: 'what the policy says', host: { hostname: 'old.EXAMPLE.org' }, id: DB_ID },
@@ -49,7 +49,7 @@ describe('matcherOf', () => {
       host: { hostname: 'front-alpha.novalocal' },
       id: 'c',
     },
-    { by: 'its name within its project', host: { hostname: 'twin', projectId: 'beta' }, id: 't2' },
+    { by: 'its name within its project', host: { hostname: 'namesake', projectId: 'beta' }, id: 't2' },
     { by: 'its address within its project', host: { addresses: ['10.0.0.6'], projectId: 'beta' }, id: 't2' },
     {
       by: 'its name among those that share its address',
@@ -63,13 +63,13 @@ describe('matcherOf', () => {
   it.each([
     {
       what: 'a name',
-      host: { hostname: 'site.example.org' },
+      host: { hostname: 'namesake.example.org' },
       candidates: ['t1', 't2'],
-      why: '2 servers are called twin',
+      why: '2 servers are called namesake',
     },
     {
       what: 'an address and a name',
-      host: { hostname: 'twin', addresses: ['10.0.0.6'] },
+      host: { hostname: 'namesake', addresses: ['10.0.0.6'] },
       candidates: ['t1', 't2', 'l'],
       why: '3 servers have the address 10.0.0.6',
     },

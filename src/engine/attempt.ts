@@ -2,53 +2,21 @@
  * Tries of steps: journalled before the effect, run within their time limit until they finish or are stopped,
  * and journalled with their outcome.
  */
-import type { Redis } from 'ioredis';
 import { isPermanent } from '../common/errors.ts';
 import { guarded } from '../common/step-guard.ts';
 import { backoffMs } from './backoff.ts';
-import { type Clock, REAL_TIMERS, type Timers } from './clock.ts';
+import { REAL_TIMERS, type Timers } from './clock.ts';
 import { Blocked, Cancelled, FenceLost, Halted, TimedOut } from './errors.ts';
-import type { Answered, ChildEnd, Mail, Retry, StepOptions, StepScope } from './job.ts';
+import type { Retry, StepOptions, StepScope } from './job.ts';
 import { pack, type StepRecord } from './journal.ts';
-import { type Lease, withCheck } from './lease.ts';
-import type { RunLog } from './run-log.ts';
-import type { ScriptName, ScriptResult } from './scripts.ts';
-import { type AttemptScope, scopeOf } from './step-scope.ts';
+import { withCheck } from './lease.ts';
+import { type AttemptScope, type StepDependencies, scopeOf } from './step-scope.ts';
 import type { TableWrite } from './tables.ts';
 
 export const RETRY: Retry = { tries: 5, firstMs: 1000, maxMs: 60_000 };
 export const STEP_TIMEOUT_MS = 600_000;
 /** The journal already has it, so the run does not wait for its log. */
 const SOON = { soon: true };
-
-/** What steps need from their run. */
-export interface StepDependencies {
-  readonly runId: string;
-  readonly resumes: number;
-  readonly acting: boolean;
-  readonly journal: Map<string, StepRecord>;
-  /** The version of the job, if the job has changed since the run began. */
-  readonly changedTo: number | undefined;
-  /** Calls a script on this run, with its fence. */
-  readonly call: (name: ScriptName, args: object, blob?: Buffer) => Promise<ScriptResult>;
-  /** No step runs without it. */
-  readonly lease: Pick<Lease, 'isOver' | 'held'>;
-  /** The clock that the job sees. */
-  readonly clock: Clock;
-  /** For reads only: blobs and tables. */
-  readonly redis: Redis;
-  readonly prefix: string;
-  readonly mailHost: string;
-  readonly runLog: RunLog;
-  /** Prepares text from outside, such as an error message, for storage: removes secrets and truncates it. */
-  readonly sayable: (text: string) => string;
-  /** The mail that asks operators about a step whose outcome is unknown. */
-  readonly askOperators: (step: string, evidence: string) => Mail | undefined;
-  /** The answer to a question of this or another run, if there is one. */
-  readonly answerTo: (key: string, run?: string) => Promise<Answered | undefined>;
-  /** How a run ended; undefined if it has not. */
-  readonly endOf: (run: string) => Promise<ChildEnd | undefined>;
-}
 
 /** A step and its tries so far. */
 export interface Attempt<T> {

@@ -5,7 +5,7 @@
 import type { Redis } from 'ioredis';
 import type { z } from 'zod';
 import { messageOf } from '../common/errors.ts';
-import type { AcquiredRun } from './execution.ts';
+import type { AcquiredRun } from './acquired-run.ts';
 import type { Job, Json } from './job.ts';
 import { unknownPartOf } from './journal.ts';
 import type { Registry } from './registry.ts';

@@ -1,6 +1,16 @@
 /** Errors by which the engine stops working on something. Jobs never need to catch them. */
 import { PermanentError } from '../common/errors.ts';
-import type { StepConflict } from './replay-check.ts';
+import type { Effect } from './job.ts';
+
+/** A step that the job calls, and the journalled step that may be its earlier form. */
+export interface StepConflict {
+  readonly key: string;
+  readonly effect: Effect;
+  /** Digest of the declared inputs. */
+  readonly inputs: string | undefined;
+  /** Key of the journalled step; equal to `key` if its effect or inputs differ. */
+  readonly earlier: string;
+}
 
 /** The run has another owner or has ended: write nothing more. */
 export class FenceLost extends Error {

@@ -7,7 +7,8 @@
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import { messageOf } from '../common/errors.ts';
-import { HANDED_OVER, type StepDependencies } from './attempt.ts';
+import type { AcquiredRun } from './acquired-run.ts';
+import { HANDED_OVER } from './attempt.ts';
 import type { Continuation } from './definition.ts';
 import {
   type Block,
@@ -18,40 +19,11 @@ import {
   RedisDistrusted,
   StepFailed,
 } from './errors.ts';
-import type { ChildEnd, EngineContext, Json, Mail, Trigger } from './job.ts';
-import type { StepRecord } from './journal.ts';
+import type { ChildEnd, EngineContext, Json, Mail } from './job.ts';
 import { ReplayCheck } from './replay-check.ts';
-import type { OptionValues } from './run-options.ts';
 import { Steps } from './step.ts';
+import type { StepDependencies } from './step-scope.ts';
 import { type WaitDependencies, Waits } from './waits.ts';
-
-/** A run as the script `acquire-run` returns it. */
-export interface AcquiredRun {
-  readonly id: string;
-  readonly fence: string;
-  readonly job: string;
-  /** Digest of the definition that the run began with. */
-  readonly definition: string;
-  /** The highest version of the job that has created or advanced it. */
-  readonly jobVersion: number;
-  /** Another definition has added steps to its journal. */
-  readonly jobChanged: boolean;
-  /** Digest of a definition that would have ended it too early, about which a person was asked. */
-  readonly endQuestioned: string | undefined;
-  readonly options: Json;
-  /** The defaults that applied when it was created. */
-  readonly defaults: OptionValues;
-  readonly trigger: Trigger;
-  readonly acting: boolean;
-  /** How often a person resumed it. */
-  readonly resumes: number;
-  /** It exceeded its time limit: it cleans up and ends. */
-  readonly expired: boolean;
-  readonly cancel: string | undefined;
-  /** Only one run of the job is active at a time; the others wait for their turn. */
-  readonly alone: boolean;
-  readonly journal: Map<string, StepRecord>;
-}
 
 /** `lost`: another owner has the run, or Redis is not trusted; nothing more was written. */
 export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'waiting' | 'needs-decision' | 'queued' | 'lost';

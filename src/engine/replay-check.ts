@@ -2,18 +2,9 @@
  * The comparison of a run's journal with the steps that its job calls today. After a job has changed, no new
  * effect begins while a journalled one has not been reached, because the two may be one step under two names.
  */
-import type { Effect, Job, Json, StepOptions } from './job.ts';
+import type { StepConflict } from './errors.ts';
+import type { Job, Json, StepOptions } from './job.ts';
 import type { StepRecord } from './journal.ts';
-
-/** A step that the job calls, and the journalled step that may be its earlier form. */
-export interface StepConflict {
-  readonly key: string;
-  readonly effect: Effect;
-  /** Digest of the declared inputs. */
-  readonly inputs: string | undefined;
-  /** Key of the journalled step; equal to `key` if its effect or inputs differ. */
-  readonly earlier: string;
-}
 
 type Journal = ReadonlyMap<string, StepRecord>;
 

@@ -5,13 +5,13 @@
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { redisNow } from './clock.ts';
-import { RefusedError } from './errors.ts';
+import { RefusedError, type StepConflict } from './errors.ts';
 import type { Answered, Json } from './job.ts';
 import { parseJournal, type StepRecord } from './journal.ts';
 import { type Reception, waitForReception } from './reception.ts';
 import type { Mode } from './records.ts';
 import type { RedisTrust } from './redis-trust.ts';
-import { type StepConflict, settleConflict } from './replay-check.ts';
+import { settleConflict } from './replay-check.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 import type { CallScript } from './scripts.ts';
 import { tableIn } from './tables.ts';

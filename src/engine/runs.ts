@@ -1,5 +1,6 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
+import type { StepConflict } from './errors.ts';
 import type { Json, Note, Report, Trigger } from './job.ts';
 import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
 import {
@@ -11,7 +12,7 @@ import {
   type StepView,
   type SubjectNote,
 } from './records.ts';
-import { describeConflict, type StepConflict } from './replay-check.ts';
+import { describeConflict } from './replay-check.ts';
 
 export type { ChildView, LeaseTurn, RunRecord, RunSummary, StepView, SubjectNote } from './records.ts';
 export { RUN_STATES } from './records.ts';

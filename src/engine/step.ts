@@ -3,19 +3,21 @@
  * its owner died during it, and retried where that can help.
  */
 import { isPermanent, isRetryable, messageOf } from '../common/errors.ts';
+import { type Attempt, Attempts, HANDED_OVER, RETRY, STEP_TIMEOUT_MS } from './attempt.ts';
 import {
-  type Attempt,
-  Attempts,
-  HANDED_OVER,
-  RETRY,
-  STEP_TIMEOUT_MS,
-  type StepDependencies,
-} from './attempt.ts';
-import { Blocked, Cancelled, CancelledInDoubt, Halted, MisuseError, StepFailed } from './errors.ts';
+  Blocked,
+  Cancelled,
+  CancelledInDoubt,
+  Halted,
+  MisuseError,
+  type StepConflict,
+  StepFailed,
+} from './errors.ts';
 import type { Json, Retry, StepOptions, StepScope, Verdict } from './job.ts';
 import { digestOf, type StepRecord, unpack } from './journal.ts';
 import { messageIdOf, toOutboxItems } from './outbox.ts';
-import { describeConflict, type ReplayCheck, type StepConflict } from './replay-check.ts';
+import { describeConflict, type ReplayCheck } from './replay-check.ts';
+import type { StepDependencies } from './step-scope.ts';
 
 /** A dry run is watched by a person and easily repeated, so it retries less. */
 const DRY_RUN_TRIES = 2;

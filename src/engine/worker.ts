@@ -1,17 +1,17 @@
 /** Executes runs in this process: acquires them, renews their leases, and passes on cancel, halt and deadline. */
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
+import { type AcquiredRun, parseAcquired } from './acquired-run.ts';
 import type { Clock } from './clock.ts';
 import { type Continuation, continuationOf, type Revive } from './definition.ts';
 import { type ClockReading, momentNow } from './elapsed.ts';
 import { FenceLost, RedisDistrusted } from './errors.ts';
-import { type AcquiredRun, type ChildRun, Execution, type Outcome } from './execution.ts';
-import type { Answered, ChildEnd, Json, Log, Mail, Question, Trigger } from './job.ts';
-import { parseJournal } from './journal.ts';
+import { type ChildRun, Execution, type Outcome } from './execution.ts';
+import type { Answered, ChildEnd, Log, Mail, Question } from './job.ts';
 import { Lease } from './lease.ts';
 import type { Registry } from './registry.ts';
 import type { RunLogs } from './run-log.ts';
-import type { CallScript, ScriptResult } from './scripts.ts';
+import type { CallScript } from './scripts.ts';
 
 export interface WorkerOptions<Clients extends object> {
   /** Unique id of this process. */
@@ -251,29 +251,4 @@ export class Worker<Clients extends object> {
     };
     return new Lease({ ...timings, renew, onOver: () => executionOf().lapse() }, acquiredAt);
   }
-}
-
-/** Parses the reply of the script `acquire-run`. */
-function parseAcquired(id: string, answer: ScriptResult): AcquiredRun {
-  const [fence, flat, journal] = answer.rest as [string, string[], string[]];
-  const fields = new Map<string, string>();
-  for (let i = 0; i + 1 < flat.length; i += 2) fields.set(flat[i] as string, flat[i + 1] as string);
-  return {
-    id,
-    fence,
-    job: fields.get('job') ?? '',
-    definition: fields.get('definition') ?? '',
-    jobVersion: Number(fields.get('jobVersion') ?? 1),
-    jobChanged: fields.has('jobChanged'),
-    endQuestioned: fields.get('endQuestioned'),
-    defaults: JSON.parse(fields.get('defaults') ?? '{}') as AcquiredRun['defaults'],
-    options: JSON.parse(fields.get('options') ?? '{}') as Json,
-    trigger: JSON.parse(fields.get('trigger') ?? '{}') as Trigger,
-    acting: fields.get('acting') === '1',
-    resumes: Number(fields.get('resumes') ?? 0),
-    expired: fields.has('expiredAt'),
-    cancel: fields.get('cancel'),
-    alone: fields.has('alone'),
-    journal: parseJournal(journal),
-  };
 }

@@ -76,7 +76,8 @@ async function test(args) {
  */
 async function crash(args) {
   await installTestPrerequisites();
-  return await vitest('crash', ['--project=crash', ...args], environment());
+  // Each of these files runs many nights or daemons at once.
+  return await vitest('crash', ['--project=crash', '--maxWorkers=3', ...args], environment());
 }
 
 /**

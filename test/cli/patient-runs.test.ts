@@ -72,7 +72,7 @@ describe('a daemon with its API', { timeout: 120_000 }, () => {
       `dryRun: false
 stateDir: state
 http: { listen: '127.0.0.1:0', ${TOKENS} }
-engine: { leaseMs: 1000, renewMs: 200, reconcileMs: 200 }
+engine: { leaseMs: 3000, renewMs: 200, reconcileMs: 200 }
 jobsDir: ${join(import.meta.dirname, 'patient-jobs')}
 jobs:
   ask-first: { armed: true, ${file} }

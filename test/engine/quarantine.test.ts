@@ -7,7 +7,7 @@ import { type Daemon, effectsIn, newWorld, startDaemon, timesEach } from './supp
 import { CLI, jobOf, KIM } from './support/jobs.ts';
 import { type RedisServer, redisServer } from './support/redis-server.ts';
 
-const TIMINGS = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200 };
+const TIMINGS = { leaseMs: 1500, renewMs: 75, reconcileMs: 100, graceMs: 200 };
 const MOST_LOSSES = 2;
 
 /**

@@ -61,7 +61,7 @@ it('has the same result if the daemon is killed during a play, which continues',
     settings: `  upgrade-osism: { armed: true, options: { pollSeconds: 0.1 } }
 ssh: { user: ${sshd.user}, key: file:key, knownHosts: known_hosts, addresses: { manager1: "127.0.0.1:${sshd.port}" } }
 osism: { manager: manager1, sequence: osism.yaml }
-engine: { leaseMs: 1000, renewMs: 200, reconcileMs: 200 }`,
+engine: { leaseMs: 3000, renewMs: 200, reconcileMs: 200 }`,
   });
   onTestFinished(async () => {
     await site.close();

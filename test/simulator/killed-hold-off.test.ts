@@ -20,7 +20,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification',
     const settings = [
       `ssh: { user: ${ssh.user}, key: file:key, knownHosts: known_hosts, addresses: ${JSON.stringify(ssh.addresses)} }`,
       `alertmanager: { url: "${monitor.url}" }`,
-      'engine: { leaseMs: 1000, renewMs: 200, reconcileMs: 200 }',
+      'engine: { leaseMs: 3000, renewMs: 200, reconcileMs: 200 }',
     ].join('\n');
     site = await openSite({ settings, env });
     site.write('known_hosts', ssh.knownHosts);

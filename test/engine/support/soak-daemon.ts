@@ -27,7 +27,7 @@ const engine = await Engine.open<object>({
     info: () => {},
     warn: (message, fields) => {
       const run = fields !== undefined && 'run' in fields ? String(fields.run) : undefined;
-      if (message.includes('lost ownership') && run !== undefined) {
+      if (/lost ownership|lease was not renewed/.test(message) && run !== undefined) {
         addLine(world.losses, `${process.pid} ${run}`);
       }
     },

@@ -82,8 +82,6 @@ describe('daemons in processes of their own', () => {
   /** Decides as a person would after checking the effects. */
   async function decideWhatWaits(run: string): Promise<void> {
     const record = await control.runs.get(run);
-    // Random kills can hit one step several times in a row.
-    if (record?.state === 'quarantined') await control.control.resume(run, KIM);
     const step = record?.steps.find(({ state }) => state === 'unknown')?.key;
     if (record?.state !== 'needs-decision' || step === undefined) return;
     const happened = effectsOf(run).some((effect) => effect.step === step) ? 'yes' : 'no';

@@ -90,7 +90,12 @@ describe('learnConstraints', () => {
   );
 
   /** Whether a snapshot with the learned constraints allows the move. */
-  function judge(aggregates: Aggregates, told: readonly string[], ways: readonly TriedMove[], heeds = true) {
+  function moveChecker(
+    aggregates: Aggregates,
+    told: readonly string[],
+    ways: readonly TriedMove[],
+    heeds = true,
+  ) {
     const { isolated, closed, stay } = learnConstraints(heeds ? ways : [], site(aggregates, told));
     const { fleet } = snapshotOf(
       {
@@ -126,7 +131,7 @@ describe('learnConstraints', () => {
     fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);
-        const may = judge(aggregates, told, ways);
+        const may = moveChecker(aggregates, told, ways);
         for (const way of ways) if (way.refused !== undefined) expect(may(way.server, way)).toBe(false);
       }),
     );
@@ -136,7 +141,10 @@ describe('learnConstraints', () => {
     fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);
-        const [before, after] = [judge(aggregates, told, ways, false), judge(aggregates, told, ways)];
+        const [before, after] = [
+          moveChecker(aggregates, told, ways, false),
+          moveChecker(aggregates, told, ways),
+        ];
         for (const { server: id, from } of ways)
           for (const to of hosts)
             if (to !== from && after(id, { from, to })) expect(before(id, { from, to })).toBe(true);

@@ -9,11 +9,14 @@ import { readEnvironmentFile } from '../config/environment-file.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
+import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
@@ -33,7 +36,6 @@ import { registerQueryCommands } from './query-commands.ts';
 import { registerRehearseCommand } from './rehearse-command.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
-import { registerRunControlCommands } from './run-control-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
 import { registerTokenCommand } from './token-command.ts';
 
@@ -57,7 +59,7 @@ export function commandLine(): Command {
     ['Get started:', registerCheckConfigCommand],
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
-    ['Control runs:', registerRunControlCommands],
+    ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', registerReportCommands],
     ['Inspect:', registerMailCommands],
@@ -72,6 +74,7 @@ export function commandLine(): Command {
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
     ['Installation:', registerDaemonCommands],
+    ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
     ['Installation:', registerHealthCommand],

@@ -4,6 +4,7 @@ import { InvalidArgumentError } from 'commander';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import type { Json } from '../engine/job.ts';
+import { parseValue } from '../operator-actions/parse-value.ts';
 
 /** The raw values of each option, in the order given. */
 export type RawOptions = Readonly<Record<string, readonly string[]>>;
@@ -85,14 +86,4 @@ export function nonDefaultOptions(options: Json, schema: z.ZodType | undefined):
 
 function isRecord(value: unknown): value is Record<string, Json> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** Parses YAML: 2 is a number, true a boolean, [a, b] a list. Anything else is a string, with or without quotes. */
-export function parseValue(typed: string): Json {
-  try {
-    const value = (parse(typed, { logLevel: 'error' }) ?? typed) as Json;
-    return typeof value === 'string' && !/^(["']).*\1$/s.test(typed) ? typed : value;
-  } catch {
-    return typed;
-  }
 }

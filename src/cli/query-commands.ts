@@ -5,6 +5,7 @@ import { optionsIn } from '../config/control-settings.ts';
 import { RUN_STATES, type RunState } from '../engine/runs.ts';
 import { explainPatching, whyClaimed } from '../operator-actions/explain.ts';
 import { whyRelease } from '../operator-actions/releases.ts';
+import { findRun, findSubject } from '../operator-actions/resolve-name.ts';
 import { findJob } from '../operator-actions/start-run.ts';
 import { type CommandContext, type RedisContext, withInstallation, withRedis } from './command-context.ts';
 import { codeOfState, EXIT } from './exit-codes.ts';
@@ -14,7 +15,6 @@ import { type JobRow, optionsOf, renderJob, renderJobs } from './render-jobs.ts'
 import { renderRun } from './render-run.ts';
 import { renderRuns, renderWhy } from './render-runs.ts';
 import { renderSchedule } from './render-schedule.ts';
-import { findRun, findSubject } from './resolve-name.ts';
 
 /** The job whose options hold the patch policy. */
 const POLICY_JOB = 'patch-compliance';

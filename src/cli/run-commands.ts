@@ -3,7 +3,11 @@ import type { Command } from 'commander';
 import type { Installation } from '../app/installation.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { formatMode } from '../operator-actions/describe-runs.ts';
+import { formatReception } from '../operator-actions/format-reception.ts';
+import { findRun } from '../operator-actions/resolve-name.ts';
+import { RESUME_RUN } from '../operator-actions/run-control.ts';
 import { findJob, startRun } from '../operator-actions/start-run.ts';
+import { declareCommand, redisActionContext } from './action-commands.ts';
 import {
   type CommandContext,
   currentUser,
@@ -13,12 +17,8 @@ import {
   withRedis,
 } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
-import { formatReception } from './format-reception.ts';
 import { parseOptions, type RawOptions, valuesOf } from './job-options.ts';
-import { findRun } from './resolve-name.ts';
 import { runInForeground } from './run-in-foreground.ts';
-
-const REASON = ['--reason <text>', 'recorded in the audit log', 'no reason given'] as const;
 
 export function registerRunCommands(program: Command): void {
   program
@@ -35,14 +35,7 @@ export function registerRunCommands(program: Command): void {
     .addHelpText('after', '\nExample: nightshift run reboot-hypervisors --option limit=2 --go --follow')
     .action(withInstallation(run));
 
-  program
-    .command('resume <run>')
-    .summary('resume a run from its last completed step')
-    .description(
-      'Resumes a run that failed, was killed, needs a decision, or lost its process. Completed steps are not repeated. ' +
-        'The run is executed by a daemon if one is running, otherwise by this command.',
-    )
-    .option(...REASON)
+  declareCommand(program, RESUME_RUN)
     .option('-f, --follow', 'print the log until the run ends or waits')
     .action(withRedis('changes', resume));
 }
@@ -80,7 +73,7 @@ async function resume(
   const daemon = await engine.daemonLives();
   // A run that lost its process needs no decision, only a process that continues it.
   const isOrphaned = !daemon && (state === 'queued' || state === 'running' || state === 'waiting');
-  if (!isOrphaned) await engine.control.resume(id, { by: currentUser(), why: reason });
+  if (!isOrphaned) await RESUME_RUN.run({ id, why: reason }, redisActionContext(context));
   terminal.print(`${id} resumed.`);
   if (daemon && follow === undefined) {
     const daemons = await engine.control.reception(id);

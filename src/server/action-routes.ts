@@ -1,14 +1,15 @@
 /** Routes generated from the definitions of operator actions. */
 import { z } from 'zod';
-import type { OperatorAction } from '../operator-actions/action.ts';
+import { actionContext, type OperatorAction } from '../operator-actions/action.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
+import { Problem } from './problem.ts';
 
 export function addActionRoute(
   app: App,
   { engine, config, ask }: ServerContext,
   action: OperatorAction,
 ): void {
-  const { id, params, body, result } = action;
+  const { id, params, body, query, result } = action;
   const [method, path, summary] = action.route;
   const isList = result instanceof z.ZodArray;
   const response: z.ZodType = isList ? z.object({ [id]: result }) : result;
@@ -20,12 +21,17 @@ export function addActionRoute(
       summary,
       ...(params && { params }),
       ...(body && { body }),
+      ...(query && { querystring: query }),
       response: { 200: response, ...ERROR_RESPONSES },
     },
     handler: async (request) => {
-      const input = { ...(request.params as object), ...(request.body as object | undefined) };
-      const context = { control: engine.control, config, by: userOf(request), zone: config.timezone };
-      const value = await ask(() => action.run(input, { ...context, now: new Date() }));
+      const input = {
+        ...(request.params as object),
+        ...((query ? request.query : body && request.body) as object | undefined),
+      };
+      const value = await ask(() => action.run(input, actionContext({ engine, config }, userOf(request))));
+      const conflict = action.conflict?.(value, input);
+      if (conflict !== undefined) throw new Problem('refused', conflict);
       return isList ? { [id]: value } : value;
     },
   });

@@ -11,7 +11,7 @@ import {
   RunSummarySchema,
   ScheduleFaultSchema,
 } from '../engine/records.ts';
-import { OptionalWhy } from '../operator-actions/action.ts';
+import { integerUpTo } from '../operator-actions/action.ts';
 
 export const StartedRunSchema = RunSchema.extend({
   dryRunBecause: z.string().optional().describe('Why it is a dry run, if it is one'),
@@ -28,14 +28,6 @@ export const RunPageSchema = z
       ),
   })
   .meta({ id: 'RunPage' });
-
-/** An integer >= 1 in a query string. */
-function integerUpTo(max: number, defaultValue: number) {
-  return z.preprocess(
-    (text) => (typeof text === 'string' && /^\d{1,9}$/.test(text) ? Number(text) : text),
-    z.int().min(1).max(max).default(defaultValue),
-  );
-}
 
 export const RunQuery = z.strictObject({
   job: z.string().min(1).optional(),
@@ -92,21 +84,6 @@ export const JobSchema = z
     health: HealthSchema.optional().describe('Missing while Redis does not respond'),
   })
   .meta({ id: 'Job' });
-
-export const DecisionBody = z.strictObject({
-  step: z.string().min(1).max(1000),
-  happened: z
-    .enum(['yes', 'no', 'failed'])
-    .describe('yes: it took effect. no: run it again. failed: it did not, do not retry'),
-  value: AnyJson.optional().describe('Result of the step, if the job needs it'),
-  why: OptionalWhy,
-});
-
-export const ApprovalBody = z.strictObject({
-  key: z.string().min(1).max(1000).describe('Key of the question; it can be answered before it is asked'),
-  answer: z.enum(['yes', 'no']),
-  why: OptionalWhy,
-});
 
 export const ScheduleFaults = z
   .array(ScheduleFaultSchema)

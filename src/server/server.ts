@@ -9,11 +9,14 @@ import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
+import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { addActionRoute } from './action-routes.ts';
 import { isReadOnly, registerAuth } from './auth.ts';
 import { checkRequest } from './check-request.ts';
@@ -29,7 +32,6 @@ import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
 import { addPages } from './pages/routes.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
-import { addRunControlRoutes } from './run-control-routes.ts';
 import { addRunRoutes } from './run-routes.ts';
 import { addServiceRoutes } from './service-routes.ts';
 
@@ -55,6 +57,8 @@ class ServerError extends PermanentError {
 }
 
 const ACTIONS = [
+  [CANCEL_RUN, KILL_RUN, RESUME_RUN, DECIDE_RUN, APPROVE_RUN],
+  MODE_ACTIONS,
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
   ADDRESS_ACTIONS,
@@ -143,7 +147,6 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addServiceRoutes(app, context);
   addRunRoutes(app, context);
   addLogRoute(app, context);
-  addRunControlRoutes(app, context);
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
   addPreviewRoute(app, context);
   addPages(app, context);

@@ -1,10 +1,27 @@
 /** Resolves runs and subjects from a prefix of their name. Throws `RefusedError` if it is unknown or ambiguous. */
 import { didYouMean } from '../common/did-you-mean.ts';
 import { formatList } from '../common/format.ts';
+import { UserError } from '../common/user-error.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
+import type { RunRecord } from '../engine/runs.ts';
 
 const MAX_MATCHES = 5;
+
+/** Whether the id has a valid form. Other strings could reach other Redis keys, or files that are not logs. */
+export function isValidRunId(id: string): boolean {
+  return /^[\w.~@+-]{1,300}$/.test(id);
+}
+
+/** The run with exactly this id. Throws `UserError` if there is none. */
+export async function getRun(
+  engine: Pick<Engine, 'runs' | 'describeMissingRun'>,
+  id: string,
+): Promise<RunRecord> {
+  const run = isValidRunId(id) ? await engine.runs.get(id) : undefined;
+  if (run === undefined) throw new UserError(engine.describeMissingRun(id));
+  return run;
+}
 
 /** Finds a run by its id or any unambiguous prefix. */
 export async function findRun(

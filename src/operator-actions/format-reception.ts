@@ -1,7 +1,19 @@
-/** Formats which daemons received a request, such as a cancellation. */
+/** Reports of which daemons received a request, such as a cancellation. */
 import { formatList } from '../common/format.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Reception } from '../engine/reception.ts';
+import { isOver } from '../engine/runs.ts';
+
+/** Waits for the daemons to receive a request about a run. There are none if it has ended or does not exist yet. */
+export async function awaitReception(
+  engine: Engine,
+  id: string,
+): Promise<{ lines: string[]; daemons?: Reception }> {
+  const state = await engine.runs.state(id);
+  if (state === undefined || isOver(state)) return { lines: [] };
+  const daemons = await engine.control.reception(id);
+  return { lines: formatReception(daemons, engine, { id, state }), daemons };
+}
 
 /** `run`: the run that the request concerned; without a daemon, the text says how to resume it. */
 export function formatReception(

@@ -1,0 +1,85 @@
+/** The operator action that answers a question of a run. The first answer counts. */
+import { z } from 'zod';
+import { UserError } from '../common/user-error.ts';
+import { AnsweredSchema } from '../engine/records.ts';
+import { defineRedisAction, OptionalWhy, REASON_OPTION, type RedisActionContext } from './action.ts';
+import { questionsOf } from './describe-runs.ts';
+import { awaitReception } from './format-reception.ts';
+import { findRun, isValidRunId } from './resolve-name.ts';
+
+const ApprovalBody = z.strictObject({
+  key: z.string().min(1).max(1000).describe('Key of the question; it can be answered before it is asked'),
+  answer: z.enum(['yes', 'no']),
+  why: OptionalWhy,
+});
+
+/** The id of a past or future scheduled run: `job~20261124T224100Z`. */
+const SCHEDULED_RUN = /^[^~]+~\d{8}T\d{6}Z$/;
+
+export const APPROVE_RUN = defineRedisAction({
+  id: 'approveRun',
+  redis: 'changes',
+  route: [
+    'POST',
+    '/runs/:id/approve',
+    'Answer a question of a run, even before it is asked or the run exists; the first answer counts',
+  ],
+  params: z.object({ id: z.string() }),
+  body: ApprovalBody,
+  result: AnsweredSchema.extend({
+    stillOpen: z
+      .string()
+      .optional()
+      .describe('Key of the question that the run waits for, if it is another one'),
+  }),
+  async run({ id, key, answer, why }, context) {
+    const { engine, by } = context;
+    if (!(await isOfKnownJob(id, context))) throw new UserError(engine.describeMissingRun(id));
+    const run = await engine.runs.get(id);
+    const [open = key] = run === undefined ? [] : questionsOf(run);
+    const first = await engine.control.approve(id, { key, answer, by, why });
+    return open === key ? first : { ...first, stillOpen: open };
+  },
+  conflict: (first, { answer }) =>
+    first.answer === answer
+      ? undefined
+      : `${first.by} has already answered ${first.answer} (${first.why}), and the first answer counts`,
+  command: [
+    'approve <run> <question>',
+    'answer a question of a run',
+    'Answers a question of a run, given by its key as in the mail and in `show`. A question can be answered before it ' +
+      'is asked, even for a scheduled run that does not exist yet. The first answer counts.',
+  ],
+  options: {
+    answer: { flag: '--answer <answer>', help: 'your answer', choices: ['yes', 'no'] },
+    why: REASON_OPTION,
+  },
+  async resolve([run = '', key = ''], body, context) {
+    const isScheduled = SCHEDULED_RUN.test(run) && (await isOfKnownJob(run, context));
+    return { ...body, key, id: isScheduled ? run : await findRun(context.engine, run) };
+  },
+  print({ stillOpen, ...first }, { by }, { id, key, answer }) {
+    const said =
+      first.by === by && first.answer === answer
+        ? `${id}: answered "${key}" with ${answer}.`
+        : `${id}: ${first.by} had already answered "${key}" with ${first.answer}; that answer counts.`;
+    return [
+      stillOpen === undefined ? said : `${said} The run is still waiting for an answer to "${stillOpen}".`,
+    ];
+  },
+  async confirm(first, { engine }, { id, key }) {
+    const { lines, ...reception } = await awaitReception(engine, id);
+    const state = reception.daemons === undefined ? await engine.runs.state(id) : undefined;
+    return {
+      lines: state === undefined ? lines : [`The run has continued and ended: ${state}.`],
+      json: { run: id, key, ...first, ...reception },
+    };
+  },
+});
+
+async function isOfKnownJob(id: string, { engine, hasJob }: RedisActionContext): Promise<boolean> {
+  if (!isValidRunId(id)) return false;
+  const [job = ''] = id.split('~');
+  if ((await engine.runs.state(id)) !== undefined) return true;
+  return (await engine.runs.list({ job, limit: 1 })).length > 0 || hasJob(job);
+}

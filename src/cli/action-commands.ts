@@ -31,7 +31,10 @@ export function actionCommands(
               execute(action, redisActionContext(opened), { ...opened, command }),
             )
           : withInstallation((opened) =>
-              execute(action, actionContext(opened.installation, currentUser()), { ...opened, command }),
+              execute(action, actionContext(opened.installation, currentUser(), 'cli'), {
+                ...opened,
+                command,
+              }),
             ),
       );
     }
@@ -50,7 +53,7 @@ export function redisActionContext({ engine, settings, view }: RedisContext): Re
   const hasJob = async (name: string) => name in (await availableJobs(settings.jobsDir));
   return {
     engine,
-    control: engine.control,
+    control: engine.control.via('cli'),
     stateDir: settings.stateDir,
     hasJob,
     by: currentUser(),
@@ -64,7 +67,7 @@ async function execute<Context>(
   context: Context,
   { command, terminal, view }: Pick<RedisContext, 'terminal' | 'view'> & { readonly command: Command },
 ): Promise<number> {
-  const given = inputOf(command, action);
+  const given = inputOf(command, action.resolve === undefined ? action : { options: action.options ?? {} });
   const input = (await action.resolve?.(command.args, given, context)) ?? given;
   const result = await action.run(input, context);
   for (const part of action.print(result, context, input)) {
@@ -109,12 +112,16 @@ function optionOf({ flag, help, default: fallback, optional, choices, parse }: A
     .default(fallback)
     .makeOptionMandatory(fallback === undefined && !optional);
   if (choices !== undefined) return option.choices(choices);
-  if (parse === undefined) return option;
-  return option.argParser((text, previous) => {
+  return parse === undefined ? option : option.argParser(optionParser(parse));
+}
+
+/** Lets commander report the errors of `parse` together with the flag. */
+export function optionParser<T>(parse: (text: string, previous: unknown) => T): typeof parse {
+  return (text, previous) => {
     try {
       return parse(text, previous);
     } catch (error) {
       throw new InvalidArgumentError(messageOf(error));
     }
-  });
+  };
 }

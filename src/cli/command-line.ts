@@ -8,15 +8,18 @@ import { findConfigFile } from '../config/config-file.ts';
 import { readEnvironmentFile } from '../config/environment-file.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { RedisDistrusted } from '../engine/errors.ts';
+import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
+import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
@@ -61,6 +64,7 @@ export function commandLine(): Command {
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
     ['Inspect:', registerQueryCommands],
+    ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
     ['Inspect:', registerMailCommands],
     ['Plan and rehearse:', registerFleetCommand],
@@ -70,6 +74,7 @@ export function commandLine(): Command {
     ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],
     ['Holds and exceptions:', actionCommands(CLAIM_ACTIONS)],
+    ['Holds and exceptions:', actionCommands([PAUSE_SCHEDULE, UNPAUSE_SCHEDULE])],
     ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],

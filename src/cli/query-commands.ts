@@ -1,20 +1,23 @@
 /** Read-only commands: `jobs`, `runs`, `schedule`, `show`, `log` and `why`. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { availableJobs } from '../app/check-config.ts';
 import { optionsIn } from '../config/control-settings.ts';
 import { RUN_STATES, type RunState } from '../engine/runs.ts';
-import { explainPatching, whyClaimed } from '../operator-actions/explain.ts';
-import { whyRelease } from '../operator-actions/releases.ts';
-import { findRun, findSubject } from '../operator-actions/resolve-name.ts';
+import { explainSubject } from '../operator-actions/explain.ts';
+import { parseCount } from '../operator-actions/parse-value.ts';
+import { findRunToRead, findSubject } from '../operator-actions/resolve-name.ts';
+import { LIST_SCHEDULE } from '../operator-actions/schedules.ts';
+import { SEARCH_LOG } from '../operator-actions/search-log.ts';
 import { findJob } from '../operator-actions/start-run.ts';
+import { actionCommands, optionParser } from './action-commands.ts';
 import { type CommandContext, type RedisContext, withInstallation, withRedis } from './command-context.ts';
 import { codeOfState, EXIT } from './exit-codes.ts';
 import { interruptSignal } from './exit-handling.ts';
+import { withChildren } from './fold-runs.ts';
 import { followRun, isSettled, type RunObserver, showLog } from './follow.ts';
 import { type JobRow, optionsOf, renderJob, renderJobs } from './render-jobs.ts';
 import { renderRun } from './render-run.ts';
 import { renderRuns, renderWhy } from './render-runs.ts';
-import { renderSchedule } from './render-schedule.ts';
 
 /** The job whose options hold the patch policy. */
 const POLICY_JOB = 'patch-compliance';
@@ -30,10 +33,13 @@ export function registerQueryCommands(program: Command): void {
   program
     .command('runs')
     .summary('list runs, newest first')
-    .description('Lists runs, newest first.')
+    .description(
+      'Lists runs, newest first. Runs that another run started are counted in its line, unless they failed or need a decision.',
+    )
     .option('--job <job>', 'only runs of this job')
     .addOption(new Option('--state <state>', 'only runs in this state').choices(RUN_STATES))
-    .option('--limit <n>', 'maximum number of runs to list', parseLimit, 50)
+    .option('--limit <n>', 'maximum number of runs to list', optionParser(parseCount), 50)
+    .option('--children', 'also list the runs that other runs started')
     .action(
       withRedis('reads', runs, (terminal, where) => {
         terminal.print(`No runs: no state found in ${where}`);
@@ -41,31 +47,22 @@ export function registerQueryCommands(program: Command): void {
         return EXIT.done;
       }),
     );
-  program
-    .command('schedule')
-    .summary('list scheduled jobs with their next and latest runs')
-    .description(
-      'Lists the next runs of every scheduled job, and the outcome of the latest ones with the reason for any that was ' +
-        'skipped.',
-    )
-    .option('--next <n>', 'number of upcoming runs to show per job', parseLimit, 3)
-    .action(withInstallation(showSchedule));
+  actionCommands([LIST_SCHEDULE])(program);
   program
     .command('show <run>')
     .summary('show a run: report, notes, steps, pending decisions')
     .description(
-      'Shows a run: its options, report, notes and steps, and what it needs from you. Name a run by its id or any ' +
-        'unambiguous prefix.',
+      'Shows a run: its options, report, notes and steps, and what it needs from you. Name a run by its id, its start ' +
+        'or its end. The name of a job stands for its latest run.',
     )
     .action(withRedis('reads', show));
   program
     .command('log <run>')
     .summary('print the log of a run')
-    .description(
-      'Prints the log of a run, as far as it ran on this machine. With --json, prints one JSON object per line.',
-    )
+    .description('Prints the log of a run. With --json, prints one JSON object per line.')
     .option('-f, --follow', 'keep printing until the run ends or waits')
     .action(withRedis('reads', log));
+  actionCommands([SEARCH_LOG])(program);
   program
     .command('why <subject...>')
     .summary('explain the state of a hypervisor, server, owner or release')
@@ -107,20 +104,21 @@ async function jobs(
 }
 
 async function runs(
-  { engine, settings, terminal, view }: RedisContext,
-  filter: { job?: string; state?: RunState; limit: number },
+  { engine, settings, terminal, view, common }: RedisContext,
+  { children, ...filter }: { job?: string; state?: RunState; limit: number; children?: true },
 ): Promise<number> {
-  const found = await engine.runs.list(filter);
+  const folds = !children && !common.json && filter.job === undefined && filter.state === undefined;
+  const found = await engine.runs.list({ ...filter, topLevel: folds });
   // A removed job may still have runs; an unknown name without runs is a typo.
   if (found.length === 0 && filter.job !== undefined)
     findJob(new Map(Object.entries(await availableJobs(settings.jobsDir))), filter.job);
-  terminal.print(...renderRuns(found, view));
+  terminal.print(...renderRuns(folds ? await withChildren(engine.runs, found) : found, view));
   terminal.json(found);
   return EXIT.done;
 }
 
 async function show({ engine, settings, terminal, view }: RedisContext, prefix: string): Promise<number> {
-  const run = await engine.runs.get(await findRun(engine, prefix));
+  const run = await engine.runs.get(await findRunToRead(engine, prefix));
   if (run === undefined) return EXIT.badInput;
   const jobs = await availableJobs(settings.jobsDir);
   terminal.print(...renderRun(run, view, jobs[run.job]?.options));
@@ -133,7 +131,7 @@ async function log(
   prefix: string,
   { follow }: { follow?: true },
 ): Promise<number> {
-  const id = await findRun(engine, prefix);
+  const id = await findRunToRead(engine, prefix);
   let lines = 0;
   const shown = common.json === true ? rawLog : showLog(terminal, view.zone);
   const listener: RunObserver = {
@@ -164,37 +162,15 @@ async function why(
   const subject = words.join(' ');
   const { [POLICY_JOB]: job } = await availableJobs(settings.jobsDir);
   const options = job && optionsIn(settings, POLICY_JOB, job.options);
-  const config = { timezone: settings.timezone, jobs: { [POLICY_JOB]: { options: options ?? {} } } };
-  const patching = await explainPatching(engine, subject, { config, now: view.now });
-  if (patching !== undefined && options === undefined)
+  const config = { ...settings, jobs: { [POLICY_JOB]: { options: options ?? {} } } };
+  const stored = await explainSubject(engine, subject, { config, now: view.now });
+  if (options === undefined && /^(owner|server) /.test(stored?.note.subject ?? ''))
     terminal.warn(
       'The options of patch-compliance in the configuration are not valid; dates below use the default policy.',
     );
-  const known =
-    (await whyRelease(engine, subject, settings)) ??
-    patching ??
-    (await whyClaimed(engine, subject, view.now)) ??
-    (await engine.runs.why(await findSubject(engine, subject)));
+  const known = stored ?? (await engine.runs.why(await findSubject(engine, subject)));
   if (known === undefined) return EXIT.badInput;
   terminal.print(...renderWhy(known, view));
   terminal.json(known);
-  return EXIT.done;
-}
-
-function parseLimit(typed: string): number {
-  if (/^[1-9]\d{0,5}$/.test(typed)) return Number(typed);
-  throw new InvalidArgumentError('Must be an integer >= 1.');
-}
-
-async function showSchedule(
-  { engine, terminal, view }: CommandContext,
-  { next }: { next: number },
-): Promise<number> {
-  const ahead = engine.cron.forecast(view.now, next);
-  const past = await engine.cron.ledger();
-  const held = await engine.heldSchedules();
-  const faults = engine.cron.faults(view.now);
-  terminal.print(...renderSchedule({ ahead, past, held, faults }, view));
-  terminal.json({ ahead, past, held, ...(faults.length === 0 ? {} : { scheduleFaults: faults }) });
   return EXIT.done;
 }

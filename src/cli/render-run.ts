@@ -1,4 +1,4 @@
-/** Formats a single run as lines for people: options, report, notes, steps, child runs and pending actions. */
+/** Formats a single run as lines for people: errors and pending actions first, then report, notes, steps and child runs. */
 import type { z } from 'zod';
 import { formatInstant } from '../common/format.ts';
 import { byName } from '../common/names.ts';
@@ -9,6 +9,7 @@ import type { ChildView, RunRecord } from '../engine/runs.ts';
 import {
   formatRequest,
   formatRuntime,
+  needsAttention,
   type PendingAction,
   pendingActions,
   runFacts,
@@ -36,11 +37,11 @@ export function renderRun(run: RunRecord, view: View, schema?: z.ZodType): strin
   ];
   const sections = [
     [`${run.id}  ${run.state}`, ...renderFacts(facts)],
+    pendingActions(run).flatMap(renderNeed),
     run.report === undefined ? [] : renderReport(run.report, view),
     notesOf(run, view),
     stepsOf(run, view),
     childrenOf(run.children, view),
-    pendingActions(run).flatMap(renderNeed),
   ];
   return sections
     .filter((lines) => lines.length > 0)
@@ -101,7 +102,8 @@ function stepsOf({ steps, error }: RunRecord, { width, now }: View): string[] {
 function childrenOf(children: readonly ChildView[], { width, zone }: View): string[] {
   if (children.length === 0) return [];
   const at = (time: string) => formatInstant(new Date(time), zone);
-  const rows = children.map((child) => [
+  const failedFirst = children.toSorted((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
+  const rows = failedFirst.map((child) => [
     child.id,
     child.state,
     at(child.since),

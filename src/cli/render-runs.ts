@@ -5,6 +5,7 @@ import { stripControlChars, toSingleLine } from '../common/strip-control-chars.t
 import type { Report } from '../engine/job.ts';
 import type { LeaseTurn, RunSummary, SubjectNote } from '../engine/runs.ts';
 import { formatProgress, formatRuntime, inZone } from '../operator-actions/describe-runs.ts';
+import type { ListedRun } from './fold-runs.ts';
 import { renderRows, renderTable } from './table.ts';
 
 /** Time zone, terminal width and current time for formatting. */
@@ -31,7 +32,7 @@ export function renderReport(
 }
 
 /** One line per run, in the order given; on a narrow terminal the outcome is on a second line. */
-export function renderRuns(runs: readonly RunSummary[], { zone, width, now }: View): string[] {
+export function renderRuns(runs: readonly ListedRun[], { zone, width, now }: View): string[] {
   if (runs.length === 0) return ['No runs.'];
   // A narrow terminal omits the start time, because the id contains the time of creation.
   const hasRoom = width >= MIN_WIDTH_FOR_TIMES;
@@ -95,13 +96,14 @@ export function renderFacts(facts: readonly (readonly [label: string, text: stri
 }
 
 /** Progress and outcome of a run in one line. */
-function formatWhere({ acting, progress, waiting, cancel, error }: RunSummary): string {
+function formatWhere({ acting, progress, waiting, cancel, error, headline, folded }: ListedRun): string {
   const words = [
     acting ? '' : 'dry run',
     progress === undefined ? '' : formatProgress(progress),
     waiting === undefined ? '' : `waits for ${waiting.for}`,
     cancel === undefined || error?.includes(cancel) ? '' : `cancelled by ${cancel}`,
-    error ?? '',
+    error ?? headline?.replace(/\.$/, '') ?? '',
+    folded ?? '',
   ];
   return words.filter((word) => word !== '').join('; ');
 }

@@ -17,7 +17,7 @@ export function registerServiceCommands(program: Command): void {
 
 async function acceptRedis({ engine, terminal }: CommandContext): Promise<number> {
   const { doubt } = engine;
-  const parked = await engine.control.acceptRedis({ by: currentUser() });
+  const parked = await engine.control.via('cli').acceptRedis({ by: currentUser() });
   terminal.print(
     `Accepted: ${doubt}.`,
     parked === 0

@@ -43,7 +43,7 @@ export class DemoWatcher {
     for (;;) {
       const runs = await this.#update(() => this.#next());
       if (stop.aborted) return { how: 'interrupted' };
-      const ledger = await engine.cron.ledger();
+      const ledger = await engine.cron.history();
       const allDue = due.every((job) => ledger.some((row) => row.job === job));
       const isFrozen = (await engine.control.mode()).mode !== '';
       if (allDue && this.#isOver(runs, { isFrozen, atMs: performance.now() })) {

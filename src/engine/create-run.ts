@@ -1,6 +1,7 @@
 /** Creates runs, for people, programs, schedules and other runs. Never creates the same run twice. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import type { FrontEnd } from './audit-trail.ts';
 import type { Clock } from './clock.ts';
 import { Cancelled, RefusedError } from './errors.ts';
 import type { ChildRun } from './execution.ts';
@@ -17,6 +18,8 @@ import { appliedDefaults } from './run-options.ts';
 import type { CallScript } from './scripts.ts';
 
 export interface NewRun {
+  /** For the audit trail, if a person starts it. */
+  readonly audit?: { readonly via: FrontEnd; readonly why: string };
   readonly job: string;
   readonly options: Json;
   readonly trigger: Trigger;
@@ -87,7 +90,7 @@ export class RunFactory<Clients> {
   }
 
   /** The fields of a new run, as the scripts expect them. */
-  fieldsOf({ job: name, options, trigger, acting }: Omit<NewRun, 'id' | 'request'>): object {
+  fieldsOf({ job: name, options, trigger, acting, audit }: Omit<NewRun, 'id' | 'request'>): object {
     const { definition, source, job } = this.#job(name);
     return {
       job: name,
@@ -100,6 +103,7 @@ export class RunFactory<Clients> {
       defaults: JSON.stringify(appliedDefaults(job.options, options)),
       ...(source === undefined ? {} : { source }),
       by: trigger.by ?? trigger.kind,
+      ...audit,
       ...(job.timeoutMs === undefined ? {} : { timeoutMs: job.timeoutMs }),
     };
   }

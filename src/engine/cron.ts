@@ -12,6 +12,9 @@ import type { CallScript } from './scripts.ts';
 
 export type { Instant, ScheduleFault } from './records.ts';
 
+/** The table of pauses by job, which the script `fire-schedule` reads. */
+export const PAUSED_SCHEDULES = 'paused schedules';
+
 /** When and how a scheduled job runs. */
 export interface CronJob extends Schedule {
   readonly job: string;
@@ -98,8 +101,12 @@ export class Cron {
     await call('unschedule', { ...fault, cursor });
   }
 
+  has(job: string): boolean {
+    return this.#options.jobs.some((one) => one.job === job);
+  }
+
   /** Past instants and what became of them, newest first. */
-  async ledger(limit = 50): Promise<Instant[]> {
+  async history(limit = 50): Promise<Instant[]> {
     const { redis, prefix, jobs } = this.#options;
     const rows = await Promise.all(
       jobs.map(async ({ job }) => {

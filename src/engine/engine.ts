@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
 import { type FormatAlert, type JobHealth, readHealth } from './alerts.ts';
+import { AuditTrail } from './audit-trail.ts';
 import { type Clock, REAL_CLOCK, redisNow } from './clock.ts';
 import { type HeldSchedules, heldSchedules } from './clock-guard.ts';
 import { type NewRun, RunFactory } from './create-run.ts';
@@ -123,6 +124,7 @@ export class Engine<Clients extends object = object> {
   readonly runs: Runs;
   readonly control: RunControl;
   readonly cron: Cron;
+  readonly audit: AuditTrail;
   readonly logs: RunLogs;
   readonly jobs: Registry<Clients>;
   readonly redisName: string;
@@ -156,6 +158,7 @@ export class Engine<Clients extends object = object> {
     const call = scriptsOn(this.#redis, this.#prefix, this.#trust);
     this.#call = options.around?.(call) ?? call;
     this.runs = new Runs(this.#redis, this.#prefix);
+    this.audit = new AuditTrail(this.#redis, this.#prefix);
     const { redact = (text) => text } = options;
     const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
     this.logs = new RunLogs(join(options.stateDir, 'logs'), redact, { shared, log: options.log });

@@ -47,6 +47,7 @@ const summary = {
     .optional()
     .describe('What it waits for, completing "waits for …"'),
   parent: z.string().optional().describe('The run that started it'),
+  headline: z.string().optional().describe('The first line of its report'),
   cancel: z.string().optional().describe('Who cancelled it, and why'),
   error: z.string().optional(),
   failedStep: z.string().optional(),

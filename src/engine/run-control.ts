@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import type { FrontEnd } from './audit-trail.ts';
 import { redisNow } from './clock.ts';
 import { RefusedError, type StepConflict } from './errors.ts';
 import type { Answered, Json } from './job.ts';
@@ -53,6 +54,15 @@ export class RunControl {
 
   constructor(options: RunControlOptions) {
     this.#options = options;
+  }
+
+  /** The same control for a person: the audit trail records which front end they used. */
+  via(frontEnd: FrontEnd): RunControl {
+    const { call } = this.#options;
+    return new RunControl({
+      ...this.#options,
+      call: (name, args, blob) => call(name, { ...args, via: frontEnd }, blob),
+    });
   }
 
   /** Asks a run to clean up and stop. Returns its current state. Safe to repeat. */

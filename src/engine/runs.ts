@@ -30,6 +30,8 @@ export interface RunFilter {
   readonly job?: string | undefined;
   readonly state?: RunState | undefined;
   readonly limit?: number;
+  /** Without the runs that other runs started. */
+  readonly topLevel?: boolean;
 }
 
 /** Position in the list of runs: creation time, in ms since the epoch, and id. */
@@ -132,11 +134,11 @@ export class Runs {
   }
 
   /** Newest first, starting after a position. Reads a bounded number of runs, however few match. */
-  async page({ job, state, limit = 50 }: RunFilter, after?: RunPlace): Promise<RunPage> {
+  async page({ job, state, topLevel, limit = 50 }: RunFilter, after?: RunPlace): Promise<RunPage> {
     const index = job === undefined ? `${this.#prefix}:runs` : `${this.#prefix}:runs:${job}`;
     const runs: RunSummary[] = [];
     let place = after;
-    const batch = state === undefined ? Math.min(limit, BATCH) : BATCH;
+    const batch = state === undefined && !topLevel ? Math.min(limit, BATCH) : BATCH;
     for (let reads = 0; reads < MAX_READS; reads += batch) {
       const places = await this.#after(index, place, batch);
       const rows = await Promise.all(
@@ -147,6 +149,7 @@ export class Runs {
         place = places[i];
         if (fields.state === undefined || (state !== undefined && knownState(fields.state) !== state))
           continue;
+        if (topLevel && fields.parent !== undefined) continue;
         runs.push(summaryOf(id, fields));
         if (runs.length === limit) return withNext(runs, place);
       }
@@ -198,6 +201,31 @@ export class Runs {
     return held.run !== undefined && first !== undefined && isOpen(first)
       ? { held: first, queue }
       : { queue };
+  }
+
+  /** For each lease, the run that holds it. */
+  async holders(leases: readonly string[]): Promise<(string | undefined)[]> {
+    const replies = await this.#redis
+      .pipeline(leases.map((name) => ['hget', `${this.#prefix}:lease:${name}`, 'run']))
+      .exec();
+    return (replies ?? []).map(([error, run]) => {
+      if (error !== null) throw error;
+      return typeof run === 'string' ? run : undefined;
+    });
+  }
+
+  /** Ids of the runs that this one started, in order. */
+  async childIds(id: string): Promise<string[]> {
+    return this.#redis.lrange(`${this.#prefix}:run:${id}:children`, '0', '-1');
+  }
+
+  /** The runs that this one started, each followed by its own. */
+  async descendants(id: string): Promise<RunSummary[]> {
+    const families = (await this.childIds(id)).map(async (child) => {
+      const fields = await this.#redis.hgetall(`${this.#prefix}:run:${child}`);
+      return fields.state === undefined ? [] : [summaryOf(child, fields), ...(await this.descendants(child))];
+    });
+    return (await Promise.all(families)).flat();
   }
 
   /** Every subject with a note. */
@@ -312,6 +340,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
           },
         }),
     ...(parent === undefined ? {} : { parent }),
+    ...(fields.report === undefined ? {} : { headline: (JSON.parse(fields.report) as Report).headline }),
     ...(cancel === undefined ? {} : { cancel }),
     ...(error === undefined ? {} : { error }),
     ...(failedStep === undefined ? {} : { failedStep }),

@@ -4,6 +4,7 @@ import { DEADLINE_FORMATS, deadlineFrom } from '../common/parse-deadline.ts';
 import type { RecordOf } from '../common/record-type.ts';
 import { UserError } from '../common/user-error.ts';
 import type { Config } from '../config/read-config.ts';
+import type { FrontEnd } from '../engine/audit-trail.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Sheet } from '../engine/job.ts';
 import type { Access } from '../engine/redis-trust.ts';
@@ -12,6 +13,7 @@ import type { RunControl } from '../engine/run-control.ts';
 /** What is available even if the configuration is invalid. */
 export interface RedisActionContext {
   readonly engine: Engine;
+  /** Unlike `engine.control`, it records changes as those of a person. */
   readonly control: RunControl;
   readonly stateDir: string;
   readonly hasJob: (name: string) => Promise<boolean>;
@@ -28,10 +30,11 @@ export interface ActionContext extends RedisActionContext {
 export function actionContext(
   { engine, config }: Pick<ActionContext, 'engine' | 'config'>,
   by: string,
+  via: FrontEnd,
 ): ActionContext {
   const { stateDir, timezone: zone } = config;
   const hasJob = async (name: string) => engine.jobs.has(name);
-  return { engine, control: engine.control, config, stateDir, hasJob, by, now: new Date(), zone };
+  return { engine, control: engine.control.via(via), config, stateDir, hasJob, by, now: new Date(), zone };
 }
 
 export interface OperatorAction<
@@ -61,7 +64,7 @@ export interface OperatorAction<
   readonly epilog?: string;
   /** The option that sets each field of the body. */
   readonly options?: { readonly [Field in keyof NoInfer<Body>]?: ActionOption };
-  /** For a command whose arguments are not the parameters: turns them and the options into the input. */
+  /** For a command whose arguments are not the parameters: turns them and the options into the input, in place of `query`. */
   resolve?(words: readonly string[], options: Body, context: Context): Promise<NoInfer<Params & Body>>;
   /** The lines and tables that the command prints without `--json`. */
   print(
@@ -101,7 +104,7 @@ export interface ActionOption {
 /** Checks the functions of an action against its schemas. */
 export function defineAction<Params, Body, Result extends z.ZodType>(
   action: OperatorAction<Params, Body, Result>,
-): OperatorAction {
+): OperatorAction<Params, Body, Result> {
   return action;
 }
 
@@ -130,6 +133,11 @@ export const REASON_OPTION = {
   help: 'recorded in the audit log',
   default: NO_REASON,
 };
+/** `--flag` on the command line, `flag=true` in a query string. */
+export const QueryFlag = z.preprocess(
+  (text) => (text === 'true' || text === 'false' ? text === 'true' : text),
+  z.boolean().default(false),
+);
 export const Until = z
   .string()
   .min(1)

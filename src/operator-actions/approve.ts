@@ -37,7 +37,7 @@ export const APPROVE_RUN = defineRedisAction({
     if (!(await isOfKnownJob(id, context))) throw new UserError(engine.describeMissingRun(id));
     const run = await engine.runs.get(id);
     const [open = key] = run === undefined ? [] : questionsOf(run);
-    const first = await engine.control.approve(id, { key, answer, by, why });
+    const first = await context.control.approve(id, { key, answer, by, why });
     return open === key ? first : { ...first, stillOpen: open };
   },
   conflict: (first, { answer }) =>

@@ -72,6 +72,10 @@ export function inZone({ columns, rows }: Sheet, zone: string) {
   return { columns, rows: formatted };
 }
 
+export function needsAttention({ state }: Pick<RunSummary, 'state'>): boolean {
+  return state === 'failed' || state === 'quarantined' || state === 'needs-decision';
+}
+
 /** Something that a run needs from a person. */
 export interface PendingAction {
   /** Completes "Needs you: …". */

@@ -8,8 +8,22 @@ import type { OwnerStatus } from '../features/patching/owner-status.ts';
 import { PATCH_OWNERS } from '../features/patching/tables.ts';
 import { listClaims } from './claims.ts';
 import { type PolicySettings, readOwnerRecords } from './owner-records.ts';
+import { whyRelease } from './releases.ts';
 
 type EngineAccess = Pick<Engine, 'control' | 'runs'>;
+
+/** Explains a release, an owner, a server or a claim. Undefined for subjects that only runs know about. */
+export async function explainSubject(
+  engine: EngineAccess,
+  words: string,
+  when: { readonly config: PolicySettings & Parameters<typeof whyRelease>[2]; readonly now: Date },
+): Promise<SubjectNote | undefined> {
+  return (
+    (await whyRelease(engine, words, when.config)) ??
+    (await explainPatching(engine, words, when)) ??
+    whyClaimed(engine, words, when.now)
+  );
+}
 
 /**
  * Explains `owner alice@…`, an address alone, `server` with its id, or the name of a server with findings. Undefined

@@ -2,6 +2,7 @@
 
 import { formatDuration, formatInstant } from '../common/format.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
+import type { Json } from '../engine/job.ts';
 
 interface ParsedLogLine {
   readonly time: string;
@@ -48,9 +49,9 @@ export function renderLogLine(json: string, zone = 'UTC'): string {
     .join('  ');
 }
 
-function parseLine(json: string): (ParsedLogLine & Record<string, unknown>) | undefined {
+export function parseLine(json: string): (ParsedLogLine & Record<string, Json>) | undefined {
   try {
-    const line = JSON.parse(json) as ParsedLogLine & Record<string, unknown>;
+    const line = JSON.parse(json) as ParsedLogLine & Record<string, Json>;
     return Number.isNaN(Date.parse(line.time)) ? undefined : line;
   } catch {
     return undefined;

@@ -11,3 +11,8 @@ export function parseValue(typed: string): Json {
     return typed;
   }
 }
+
+export function parseCount(typed: string): number {
+  if (/^[1-9]\d{0,5}$/.test(typed)) return Number(typed);
+  throw new Error('Must be an integer >= 1.');
+}

@@ -62,7 +62,7 @@ export const PERSON_ACTIONS = [
     command: [
       'erase <address>',
       'delete the stored data about a person',
-      'Deletes all records about the address, and removes the address from other records. Runs, logs and mails that ' +
+      'Deletes all records about the address, and removes the address from other records. Runs, logs, audit entries and mails that ' +
         'contain it are deleted when their retention ends. If the person still owns servers in the cloud, new records ' +
         'will be created.',
     ],

@@ -4,7 +4,7 @@ import { formatList } from '../common/format.ts';
 import { UserError } from '../common/user-error.ts';
 import type { Engine } from '../engine/engine.ts';
 import { RefusedError } from '../engine/errors.ts';
-import type { RunRecord } from '../engine/runs.ts';
+import type { RunRecord, RunSummary } from '../engine/runs.ts';
 
 const MAX_MATCHES = 5;
 
@@ -38,6 +38,22 @@ export async function findRun(
     several.length > 1
       ? `several runs begin with ${prefix}: ${formatList(several, MAX_MATCHES)}`
       : `${engine.describeMissingRun(prefix)}; to list all runs: nightshift runs`,
+  );
+}
+
+/** Like `findRun`, but a job or the end of an id stands for the latest such run. Too loose for changing a run. */
+export async function findRunToRead(
+  engine: Pick<Engine, 'runs' | 'describeMissingRun'>,
+  name: string,
+): Promise<string> {
+  const { runs } = engine;
+  const [ofJob] = isValidRunId(name) ? await runs.list({ job: name, limit: 1 }) : [];
+  const endsWithName = ({ id }: RunSummary): boolean => id.endsWith(`~${name}`) || id.endsWith(`-${name}`);
+  return (
+    ofJob?.id ??
+    (await runs.find(name)) ??
+    (await runs.list({ limit: 1000 })).find(endsWithName)?.id ??
+    findRun(engine, name)
   );
 }
 

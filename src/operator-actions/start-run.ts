@@ -5,6 +5,7 @@ import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { optionFaults } from '../config/options.ts';
 import type { Config } from '../config/read-config.ts';
+import type { FrontEnd } from '../engine/audit-trail.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { IdempotentRequest } from '../engine/idempotency-key.ts';
 import type { Json, Trigger } from '../engine/job.ts';
@@ -16,6 +17,9 @@ export interface RunRequest {
   readonly trigger: Trigger;
   /** Whether the requester allows changes. */
   readonly go: boolean;
+  /** For the audit trail. Default: the command line or the API, according to the trigger. */
+  readonly via?: FrontEnd;
+  readonly why?: string;
   /** Idempotency key: the same request within a day returns the same run. */
   readonly request?: IdempotentRequest;
 }
@@ -41,6 +45,7 @@ export async function startRun<Clients extends object>(
     options,
     trigger: request.trigger,
     acting: acting.acting,
+    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why: request.why ?? '' },
     ...(request.request === undefined ? {} : { request: request.request }),
   });
   return { id, acting };

@@ -29,7 +29,9 @@ export function addActionRoute(
         ...(request.params as object),
         ...((query ? request.query : body && request.body) as object | undefined),
       };
-      const value = await ask(() => action.run(input, actionContext({ engine, config }, userOf(request))));
+      const value = await ask(() =>
+        action.run(input, actionContext({ engine, config }, userOf(request), 'api')),
+      );
       const conflict = action.conflict?.(value, input);
       if (conflict !== undefined) throw new Problem('refused', conflict);
       return isList ? { [id]: value } : value;

@@ -2,16 +2,8 @@
 import { z } from 'zod';
 import { Timestamp } from '../common/record-type.ts';
 import type { JobHealth } from '../engine/alerts.ts';
-import {
-  AnyJson,
-  HeldSchedulesSchema,
-  InstantSchema,
-  RUN_STATES,
-  RunSchema,
-  RunSummarySchema,
-  ScheduleFaultSchema,
-} from '../engine/records.ts';
-import { integerUpTo } from '../operator-actions/action.ts';
+import { AnyJson, RUN_STATES, RunSchema, RunSummarySchema } from '../engine/records.ts';
+import { integerUpTo, QueryFlag } from '../operator-actions/action.ts';
 
 export const StartedRunSchema = RunSchema.extend({
   dryRunBecause: z.string().optional().describe('Why it is a dry run, if it is one'),
@@ -32,6 +24,7 @@ export const RunPageSchema = z
 export const RunQuery = z.strictObject({
   job: z.string().min(1).optional(),
   state: z.enum(RUN_STATES).optional(),
+  topLevel: QueryFlag.describe('Without the runs that other runs started'),
   limit: integerUpTo(200, 50),
   cursor: z.string().optional().describe('`next` of the previous page'),
 });
@@ -84,23 +77,5 @@ export const JobSchema = z
     health: HealthSchema.optional().describe('Missing while Redis does not respond'),
   })
   .meta({ id: 'Job' });
-
-export const ScheduleFaults = z
-  .array(ScheduleFaultSchema)
-  .describe('Jobs that are not started by their schedule, because the schedule is not valid');
-
-export const ScheduleSchema = z
-  .object({
-    ahead: z.array(InstantSchema).describe('Upcoming runs of each job, soonest first'),
-    past: z.array(InstantSchema).describe('Outcome of the latest scheduled runs, newest first'),
-    held: z.array(HeldSchedulesSchema).describe('Daemons that have paused their schedules'),
-    scheduleFaults: ScheduleFaults.optional(),
-  })
-  .meta({ id: 'Schedule' });
-
-export const ScheduleQuery = z.strictObject({
-  next: integerUpTo(100, 3).describe('Number of upcoming runs per job'),
-  limit: integerUpTo(1000, 50).describe('Number of past runs'),
-});
 
 export const RunParams = z.object({ id: z.string() });

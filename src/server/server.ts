@@ -8,15 +8,19 @@ import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
+import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
+import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
+import { SEARCH_LOG } from '../operator-actions/search-log.ts';
 import { addActionRoute } from './action-routes.ts';
 import { isReadOnly, registerAuth } from './auth.ts';
 import { checkRequest } from './check-request.ts';
@@ -59,6 +63,8 @@ class ServerError extends PermanentError {
 const ACTIONS = [
   [CANCEL_RUN, KILL_RUN, RESUME_RUN, DECIDE_RUN, APPROVE_RUN],
   MODE_ACTIONS,
+  [LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE],
+  [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
   ADDRESS_ACTIONS,

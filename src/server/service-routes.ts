@@ -1,13 +1,12 @@
-/** Routes for the installation: liveness, readiness, schedule, and explanations of a subject's state. */
+/** Routes for the installation: liveness, readiness, and explanations of a subject's state. */
 import { z } from 'zod';
 import type { ScheduleFault } from '../engine/cron.ts';
 import { WhySchema } from '../engine/records.ts';
 import type { SubjectNote } from '../engine/runs.ts';
-import { explainPatching } from '../operator-actions/explain.ts';
-import { whyRelease } from '../operator-actions/releases.ts';
+import { explainSubject } from '../operator-actions/explain.ts';
+import { ScheduleFaults } from '../operator-actions/schedules.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
-import { ScheduleFaults, ScheduleQuery, ScheduleSchema } from './schemas.ts';
 
 const LIVES = z.object({ status: z.literal('lives') });
 const READY = z.object({
@@ -20,23 +19,6 @@ const READY = z.object({
 });
 
 export function addServiceRoutes(app: App, { engine, config, ask }: ServerContext): void {
-  app.route({
-    method: 'GET',
-    url: '/api/v1/schedule',
-    schema: {
-      operationId: 'schedule',
-      summary: 'List upcoming runs of scheduled jobs, and the outcome of the latest ones',
-      querystring: ScheduleQuery,
-      response: { 200: ScheduleSchema, ...ERROR_RESPONSES },
-    },
-    handler: async ({ query: { next, limit } }) => ({
-      ahead: engine.cron.forecast(new Date(), next),
-      past: await ask(() => engine.cron.ledger(limit)),
-      held: await ask(() => engine.heldSchedules()),
-      ...scheduleFaults(),
-    }),
-  });
-
   app.route({
     method: 'GET',
     url: '/healthz',
@@ -102,10 +84,10 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
   }
 
   async function explain(subject: string): Promise<SubjectNote> {
-    const known =
-      (await ask(() => whyRelease(engine, subject, config))) ??
-      (await ask(() => explainPatching(engine, subject, { config, now: new Date() }))) ??
-      (await ask(() => engine.runs.why(subject)));
+    const known = await ask(
+      async () =>
+        (await explainSubject(engine, subject, { config, now: new Date() })) ?? engine.runs.why(subject),
+    );
     if (known === undefined)
       throw new Problem('not-found', `No run has recorded anything about "${subject}"`);
     return known;

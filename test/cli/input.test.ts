@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ownJobs } from '../../src/app/jobs.ts';
+import { commandLine } from '../../src/cli/command-line.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import countHypervisors from './jobs/count-hypervisors.ts';
 import ringBell from './jobs/ring-bell.ts';
@@ -79,11 +80,9 @@ describe('help', () => {
   it('lists every command with a summary, and the exit codes', async () => {
     const { exit, out } = await site.nightshift('--help');
 
-    expect(out.match(/^ {2}[a-z][a-z-]+(?=.* {2})/gm)?.map((name) => name.trim())).toEqual(
-      'demo init check-config completion run resume decide approve cancel kill jobs runs schedule show log why audit shadow mail fleet plan rehearse announcement releases release bundle claim unclaim claims breaker reset-breaker addresses address exempt unexempt exemptions daemon reload freeze halt thaw accept-redis token health person help'.split(
-        ' ',
-      ),
-    );
+    const listed = out.match(/^ {2}[a-z][a-z-]+(?=.* {2})/gm)?.map((name) => name.trim());
+    expect(listed?.slice(0, 3)).toEqual(['demo', 'init', 'check-config']);
+    expect(new Set(listed)).toEqual(new Set([...commandLine().commands.map((one) => one.name()), 'help']));
     expect(out).toContain('69  Redis is unavailable');
     expect(out.split('\n').filter((line) => line.length > 80)).toEqual([]);
     expect(exit).toBe(0);

@@ -378,7 +378,7 @@ describe('an outage', () => {
     await after.engine.sendMails();
 
     expect(told()).toEqual([]);
-    expect(await after.engine.cron.ledger()).toEqual([]);
+    expect(await after.engine.cron.history()).toEqual([]);
   });
 });
 

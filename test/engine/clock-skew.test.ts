@@ -85,9 +85,9 @@ describe('the clock of a daemon', () => {
 
       await wrong.engine.start();
       const held = await eventually('it to say so', async () => (await right.engine.heldSchedules())[0]);
-      const before = await right.engine.cron.ledger();
+      const before = await right.engine.cron.history();
       await right.engine.start();
-      const after = await right.engine.cron.ledger();
+      const after = await right.engine.cron.history();
       clock.set(0);
       await eventually('all to hear of it', async () => (await right.engine.heldSchedules()).length === 0);
 
@@ -119,7 +119,7 @@ describe('the clock of a daemon', () => {
 
     await engine.start();
 
-    expect(await engine.cron.ledger()).toEqual([
+    expect(await engine.cron.history()).toEqual([
       { job: 'try', at: '2031-06-01T12:00:00.000Z', run: 'try~20310601T120000Z' },
     ]);
     expect(engine.schedulesHeld).toBeUndefined();
@@ -152,7 +152,7 @@ describe('daemons whose clocks differ', () => {
       else for (const tick of chance.shuffled(ticks)) await tick();
     }
 
-    const ledger = (await daemons[0]?.engine.cron.ledger(1000)) ?? [];
+    const ledger = (await daemons[0]?.engine.cron.history(1000)) ?? [];
     const instants = Array.from({ length: ledger.length }, (_, i) =>
       new Date(start + 30_000 + i * MINUTE_MS).toISOString(),
     );

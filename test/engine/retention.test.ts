@@ -340,10 +340,10 @@ describe('the ledger', () => {
     for (let minute = 0; minute <= 60; minute += 1) await tick(engine, minute);
     const cursors = await redis.hgetall('{nightshift}:cursor');
     const runs = await redis.zcard('{nightshift}:runs');
-    expect([runs, (await engine.cron.ledger(100)).length]).toEqual([60, 60]);
+    expect([runs, (await engine.cron.history(100)).length]).toEqual([60, 60]);
 
     expect((await engine.forget()).instants).toBe(60);
-    expect(await engine.cron.ledger(100)).toEqual([]);
+    expect(await engine.cron.history(100)).toEqual([]);
     // A daemon that read the cursor long ago, and one that never saw any.
     for (const cursor of Object.keys(cursors)) {
       for (const seen of [DAYS_AGO_500, DAYS_AGO_500 - 30 * 60_000]) {
@@ -353,7 +353,7 @@ describe('the ledger', () => {
     }
 
     expect(await redis.zcard('{nightshift}:runs')).toBe(runs);
-    expect(await engine.cron.ledger(100)).toEqual([]);
+    expect(await engine.cron.history(100)).toEqual([]);
     // Later instants still run.
     await tick(engine, 61);
     expect(await redis.zcard('{nightshift}:runs')).toBe(runs + 1);
@@ -364,6 +364,6 @@ describe('the ledger', () => {
     for (const minute of [0, 1, 2]) await tick(engine, minute);
 
     expect((await engine.forget()).instants).toBe(0);
-    expect(await engine.cron.ledger()).toHaveLength(2);
+    expect(await engine.cron.history()).toHaveLength(2);
   });
 });

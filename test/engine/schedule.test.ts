@@ -212,7 +212,7 @@ describe('cron', () => {
 
     for (const minute of [0, 1, 2]) await engine.cron.tick(new Date(start + minute * 60_000));
 
-    expect(await engine.cron.ledger()).toEqual([
+    expect(await engine.cron.history()).toEqual([
       { job: 'try', at: '2027-01-01T00:02:00.000Z', leftOut: 'skipped: try~20270101T000100Z had not ended' },
       { job: 'try', at: '2027-01-01T00:01:00.000Z', run: 'try~20270101T000100Z' },
     ]);
@@ -251,7 +251,7 @@ describe('cron', () => {
 
     await engine.cron.tick(new Date(start + 5 * 60_000));
 
-    const [last, ...missed] = await engine.cron.ledger();
+    const [last, ...missed] = await engine.cron.history();
     expect(last?.run).toBe('try~20270101T000500Z');
     expect(missed.map(({ leftOut }) => leftOut?.split(':')[0])).toEqual([
       'missed',

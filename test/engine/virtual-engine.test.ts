@@ -87,7 +87,7 @@ it('makes runs of a schedule at its instants, and leaves out those that find one
 
   await play({ upTo: START + 4 * 24 * HOUR_MS });
 
-  const ledger = await engine.cron.ledger();
+  const ledger = await engine.cron.history();
   expect(began).toEqual(['2026-11-24T22:00:00.000Z', '2026-11-26T22:00:00.000Z']);
   expect(ledger.map(({ at, leftOut }) => [at, leftOut?.split(':')[0]])).toEqual([
     ['2026-11-27T22:00:00.000Z', 'skipped'],

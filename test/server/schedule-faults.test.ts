@@ -34,7 +34,7 @@ it('an invalid schedule delays no other job, and is reported everywhere', async 
   for (const minute of [0, 1, 2]) await testServer.engine.cron.tick(new Date(start + minute * 60_000));
   await testServer.engine.sendMails();
 
-  expect((await testServer.engine.cron.ledger()).map(({ job }) => job)).toEqual(['often', 'often']);
+  expect((await testServer.engine.cron.history()).map(({ job }) => job)).toEqual(['often', 'often']);
   expect(testServer.testBed.sent.map(({ subject }) => subject)).toEqual(['unscheduled broken']);
   expect(
     testServer.testBed.logged.filter((line) => line.includes('invalid schedule: the job is not started')),

@@ -49,7 +49,11 @@ describe('GET /schedule', () => {
     const run = (first as { run: string }).run;
     expect(middle).toMatchObject({ job: 'often', leftOut: `skipped: ${run} had not ended` });
     expect(last).toMatchObject({ at: new Date(MINUTE).toISOString() });
-    expect(json).toEqual({ ahead: expect.anything(), past: await testServer.engine.cron.ledger(), held: [] });
+    expect(json).toEqual({
+      ahead: expect.anything(),
+      past: await testServer.engine.cron.history(),
+      held: [],
+    });
   });
 
   it('lists as many as requested, upcoming soonest first and past newest first', async () => {
@@ -67,4 +71,38 @@ describe('GET /schedule', () => {
       expect((await testServer.ask(`/api/v1/schedule?${query}`)).status).toBe(422);
     },
   );
+});
+
+describe('a paused schedule', () => {
+  const tick = async (minutes: number) => {
+    await testServer.engine.cron.tick(new Date(MINUTE + minutes * 60_000 + 1000));
+    return (await testServer.engine.cron.history()).find(({ job }) => job === 'often');
+  };
+  const endRuns = async () => {
+    for (const id of await testServer.engine.runs.open()) await testServer.engine.work(id);
+  };
+
+  it('starts no run until it is resumed, and says who paused it', async () => {
+    await endRuns();
+    await testServer.post('/api/v1/jobs/often/pause', { why: 'storage work' });
+
+    expect(await tick(1)).toMatchObject({ leftOut: 'paused by kim: storage work' });
+    expect((await testServer.ask('/api/v1/schedule?next=1')).json).toMatchObject({
+      paused: [{ job: 'often', by: 'kim' }],
+      ahead: [{ leftOut: 'paused by kim: storage work' }, { job: 'yearly' }],
+    });
+    await testServer.post('/api/v1/jobs/often/unpause');
+    expect(await tick(2)).toHaveProperty('run');
+    expect((await testServer.post('/api/v1/jobs/often/unpause')).status).toBe(409);
+  });
+
+  it('resumes by itself at the given time', async () => {
+    await endRuns();
+    await testServer.post('/api/v1/jobs/often/pause', {
+      until: new Date(MINUTE + 30 * 60_000).toISOString(),
+    });
+
+    expect(await tick(29)).toMatchObject({ leftOut: expect.stringMatching(/^paused/) });
+    expect(await tick(30)).toHaveProperty('run');
+  });
 });

@@ -16,10 +16,13 @@ for _, run in ipairs(redis.call('ZREVRANGE', key('runs', args.job), 0, 99)) do
   local state = redis.call('HGET', run_key(run), 'state')
   if state and not terminal[state] then open = run end
 end
+local pause = cjson.decode(redis.call('HGET', key('table', 'paused schedules'), args.job) or '{}')
+local paused = pause.by and (not pause['until'] or args.instant < pause['until'])
 local why = args.missed and 'missed: ' .. args.missed
+if paused then why = 'paused by ' .. pause.by .. ': ' .. pause.why end
 if not why and open and args.overlap == 'skip' then why = 'skipped: ' .. open .. ' had not ended' end
 -- The first missed instant of an outage raises one alert for all of them.
-local outage = args.outage
+local outage = not paused and args.outage
 if args.missed and outage and tonumber(args.instantMs) > tonumber(redis.call('HGET', key('missed'), args.job) or '0') then
   redis.call('HSET', key('missed'), args.job, text(outage.last))
   raise('missed', { job = args.job, first = outage.first, last = outage.last, missed = outage.missed, late = outage.late })

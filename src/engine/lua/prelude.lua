@@ -23,8 +23,11 @@ end
 
 local function next_seq() return redis.call('HINCRBY', key('meta'), 'seq', 1) end
 
+-- What people did is also kept apart, for a year, so that the events of busy runs cannot displace it.
 local function audit(run, act, by, why)
-  redis.call('XADD', key('audit'), 'MAXLEN', '~', 100000, '*', 'run', run, 'act', act, 'by', by or '', 'why', why or '')
+  local entry = { 'run', run, 'act', act, 'by', by or '', 'why', why or '', 'via', args.via or '' }
+  redis.call('XADD', key('audit'), 'MAXLEN', '~', 100000, '*', unpack(entry))
+  if args.via then redis.call('XADD', key('activity'), 'MINID', text(now_ms - 365 * 86400000), '*', unpack(entry)) end
 end
 
 local terminal = { succeeded = true, failed = true, cancelled = true, quarantined = true }
@@ -211,7 +214,7 @@ local function create_run()
   redis.call('ZADD', key('runs'), now_ms, args.run)
   redis.call('ZADD', key('runs', args.job), now_ms, args.run)
   wake(args.run)
-  audit(args.run, 'create', args.by, '')
+  audit(args.run, args.acting == '1' and 'create' or 'dry run', args.by, args.why)
 end
 
 -- Raises an alert for operators: kept until a daemon has turned it into a mail.

@@ -21,9 +21,13 @@ export function isOver({ until }: Claim, now: Date): boolean {
   return Date.parse(until) <= now.getTime();
 }
 
+export function claimOn(claims: Claims, hypervisor: string): Claim | undefined {
+  return claims[hypervisor] ?? claims[shortName(hypervisor)];
+}
+
 /** `claimed by kim until Fri 27 Nov 2026 17:00 GMT: disk swap`; undefined while nobody claims it. */
 export function whyClaimed(claims: Claims, hypervisor: string, { now, zone }: When): string | undefined {
-  const claim = claims[hypervisor] ?? claims[shortName(hypervisor)];
+  const claim = claimOn(claims, hypervisor);
   if (claim === undefined || isOver(claim, now)) return undefined;
   return `claimed by ${claim.by} until ${formatInstant(new Date(claim.until), zone)}: ${claim.reason}`;
 }

@@ -10,6 +10,7 @@ import type { Server } from '../../fleet/cloud.ts';
 import { isFinal } from '../../fleet/is-final.ts';
 import { describeCordon, rebootReason, removalReason, wayBack } from '../disable-reason.ts';
 import { RESERVED, type Reserved, reservedReason } from '../reservations.ts';
+import { recordDisabled } from './record-seen.ts';
 
 /** A server that a drain has tried to move or stop. */
 export type Moved = {
@@ -52,6 +53,7 @@ export async function cordon(
       return { ours: false, why };
     }
     if (kept !== undefined) scope.table(RESERVED).delete(name);
+    await recordDisabled(scope, name, reason);
     if (isOurs) return { ours: true };
     await ctx.handback.write(subjectOf(name), wayBack(name, reason));
     await ctx.cloud.cordon(name, reason);
@@ -74,6 +76,7 @@ export async function giveBack(
     await assertWhole(ctx, moved, scope);
     const { disabled } = await ctx.cloud.service(name);
     if (disabled === reason) await ctx.cloud.uncordon(name);
+    await recordDisabled(scope, name, disabled === reason ? undefined : disabled);
     await ctx.handback.clear(subjectOf(name));
     if (disabled === undefined || disabled === reason) return { to: 'service' };
     const why = describeCordon(disabled);

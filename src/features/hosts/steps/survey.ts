@@ -6,6 +6,7 @@ import type { RebootNeed } from '../reboot-need.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../unchecked.ts';
 import { askNeed } from './ask-host.ts';
 import type { NeedSettings } from './need-options.ts';
+import { recordSurvey } from './record-seen.ts';
 
 export interface SurveySettings extends NeedSettings {
   /** Hypervisors to ask. Empty: all. */
@@ -20,7 +21,9 @@ const AT_ONCE = 8;
  */
 export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Record<string, RebootNeed>>> {
   return ctx.step('needs', { effect: 'read', timeoutMs: 30 * 60_000 }, async (scope) => {
-    const all = (await ctx.cloud.fleet()).hypervisors.map(({ name }) => name);
+    const at = scope.now().toISOString();
+    const fleet = await ctx.cloud.fleet();
+    const all = fleet.hypervisors.map(({ name }) => name);
     const queue = chosen(all, ctx.options.hosts);
     const needs: Record<string, RebootNeed> = {};
     const askNext = async (): Promise<void> => {
@@ -29,6 +32,7 @@ export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Rec
       }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, askNext));
+    await recordSurvey(scope, { fleet, needs, at });
     const unchecked = noneChecked(needs);
     if (unchecked === undefined) return needs;
     for (const note of notesOnUnchecked(unchecked)) ctx.note(note);

@@ -1,0 +1,17 @@
+/** A list of runs in which children are counted with their parent. Those that failed or need a person stay visible. */
+import type { RunSummary, Runs } from '../engine/runs.ts';
+import { needsAttention } from '../operator-actions/describe-runs.ts';
+
+export type ListedRun = RunSummary & { readonly folded?: string };
+
+export async function withChildren(runs: Runs, parents: readonly RunSummary[]): Promise<ListedRun[]> {
+  const families = parents.map(async (parent) => {
+    const children = await runs.descendants(parent.id);
+    if (children.length === 0) return [parent];
+    const counts = [...Map.groupBy(children, ({ state }) => state)].map(
+      ([state, { length }]) => `${length} ${state}`,
+    );
+    return [{ ...parent, folded: `its runs: ${counts.join(', ')}` }, ...children.filter(needsAttention)];
+  });
+  return (await Promise.all(families)).flat();
+}

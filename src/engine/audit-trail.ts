@@ -1,0 +1,63 @@
+/** The audit trail that the scripts write together with each change. Read-only; one page reads a bounded amount. */
+import type { Redis } from 'ioredis';
+
+export type FrontEnd = 'cli' | 'api' | 'console' | 'link';
+
+/** Fields that do not apply are empty. */
+export interface AuditEntry {
+  readonly at: string;
+  readonly run: string;
+  readonly act: string;
+  readonly by: string;
+  readonly why: string;
+  readonly via: string;
+}
+
+interface AuditQuery {
+  /** Also the events of daemons and runs. */
+  readonly all: boolean;
+  readonly matches: (entry: AuditEntry) => boolean;
+  readonly limit: number;
+  readonly cursor?: string | undefined;
+}
+
+const BATCH = 250;
+const MAX_READS = 10_000;
+
+export class AuditTrail {
+  readonly #redis: Redis;
+  readonly #prefix: string;
+
+  constructor(redis: Redis, prefix: string) {
+    this.#redis = redis;
+    this.#prefix = prefix;
+  }
+
+  /** Newest first. `next` is the cursor of the following page; a short page need not be the last. */
+  async page({ all, matches, limit, cursor }: AuditQuery): Promise<{ entries: AuditEntry[]; next?: string }> {
+    const stream = `${this.#prefix}:${all ? 'audit' : 'activity'}`;
+    const entries: AuditEntry[] = [];
+    let next = cursor ?? '';
+    for (let reads = 0; reads < MAX_READS; reads += BATCH) {
+      const batch = await this.#redis.xrevrange(stream, next === '' ? '+' : `(${next}`, '-', 'COUNT', BATCH);
+      for (const [id, fields] of batch) {
+        const entry = entryOf(id, fields);
+        if (matches(entry)) {
+          if (entries.length === limit) return { entries, next };
+          entries.push(entry);
+        }
+        next = id;
+      }
+      if (batch.length < BATCH) return { entries };
+    }
+    return { entries, next };
+  }
+}
+
+/** Names and values alternate, in the order of `audit` in prelude.lua. */
+function entryOf(
+  id: string,
+  [, run = '', , act = '', , by = '', , why = '', , via = '']: readonly string[],
+): AuditEntry {
+  return { at: new Date(Number.parseInt(id, 10)).toISOString(), run, act, by, why, via };
+}

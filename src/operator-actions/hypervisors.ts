@@ -1,0 +1,88 @@
+/** The list of all hypervisors as jobs last saw them. It asks neither the cloud nor the hosts. */
+import { z } from 'zod';
+import { formatInstant } from '../common/format.ts';
+import { byName } from '../common/names.ts';
+import type { Engine } from '../engine/engine.ts';
+import { LAST_SEEN, type SeenHypervisor } from '../features/hosts/last-seen.ts';
+import { claimOn } from '../features/reboot/claims.ts';
+import {
+  HYPERVISOR_STATES,
+  type HypervisorStatus,
+  HypervisorStatusSchema,
+  hypervisorStatus,
+} from '../features/reboot/hypervisor-status.ts';
+import { REBOOTS, type RebootRecord } from '../features/reboot/reboot-record.ts';
+import { defineRedisAction } from './action.ts';
+import { listClaims } from './claims.ts';
+
+export const LIST_HYPERVISORS = defineRedisAction({
+  id: 'hypervisors',
+  redis: 'reads',
+  route: [
+    'GET',
+    '/hypervisors',
+    'List hypervisors with state and kernel, as jobs last saw them; problems first',
+  ],
+  query: z.strictObject({ state: z.enum(HYPERVISOR_STATES).optional(), zone: z.string().optional() }),
+  result: z.array(HypervisorStatusSchema),
+  run: async ({ state, zone }, { engine, now }) =>
+    (await listHypervisors(engine, now)).filter(
+      (one) => (state === undefined || one.state === state) && (zone === undefined || one.zone === zone),
+    ),
+  command: [
+    'hypervisors',
+    'list hypervisors with state and kernel',
+    'Lists hypervisors as jobs last saw them, problems first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',
+  ],
+  options: {
+    state: {
+      flag: '--state <state>',
+      help: 'only those in this state',
+      choices: HYPERVISOR_STATES,
+      optional: true,
+    },
+    zone: { flag: '--zone <zone>', help: 'only those in this availability zone', optional: true },
+  },
+  print(hypervisors, { zone }) {
+    const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
+    const [first] = hypervisors;
+    if (first === undefined) return [`No such hypervisor is known. ${refresh}`];
+    const rows = hypervisors.map((one) => [
+      one.name,
+      one.state,
+      one.zone ?? null,
+      one.servers ?? null,
+      one.kernel ?? null,
+      one.why,
+    ]);
+    return [
+      { columns: ['hypervisor', 'state', 'zone', 'servers', 'kernel', 'why'], rows },
+      '',
+      `Read from the cloud on ${formatInstant(new Date(first.seenAt), zone)}. ${refresh}`,
+    ];
+  },
+});
+
+/** Problems first, then by name. */
+export async function listHypervisors(
+  { control, runs }: Pick<Engine, 'control' | 'runs'>,
+  now: Date,
+): Promise<HypervisorStatus[]> {
+  const rows = [...(await control.rows<SeenHypervisor>(LAST_SEEN))];
+  const reboots = await control.rows<RebootRecord>(REBOOTS);
+  const claims = Object.fromEntries(
+    (await listClaims(control, now)).map((claim) => [claim.hypervisor, claim]),
+  );
+  const holders = await runs.holders(rows.map(([name]) => `hypervisor ${name}`));
+  const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
+  return rows
+    .map(([name, seen], i) =>
+      hypervisorStatus(name, {
+        seen,
+        reboot: reboots.get(name),
+        claim: claimOn(claims, name),
+        holder: holders[i],
+      }),
+    )
+    .toSorted((a, b) => rank(a) - rank(b) || byName(a.name, b.name));
+}

@@ -6,6 +6,15 @@ import type { Exemption } from './exemptions.ts';
 import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
 import type { ComplianceState, FindingKind, Policy, Rule } from './policy.ts';
 
+/**
+ * Why a finding was closed.
+ * - `fixed`: a newer report of the server is without it.
+ * - `unlisted`: a trusted list of vulnerable servers no longer has it. Patched servers leave such a list, but so do
+ *   those that an administrator deletes from it.
+ * - `withdrawn`: the feed or the policy no longer checks for it. The server may be as vulnerable as before.
+ */
+export type FindingOutcome = 'fixed' | 'unlisted' | 'withdrawn';
+
 /** One finding on one server. Kept from when it is first seen until it can no longer reopen with its old due date. */
 export type TrackedFinding = {
   /** The finding's id; unique on a server across feeds. */
@@ -29,7 +38,9 @@ export type TrackedFinding = {
   readonly missed?: Readonly<Record<string, MissedPolls>>;
   /** Derived from a count or a flag of the host: if that is missing, the finding is not resolved. */
   readonly counted?: true;
+  /** When it was closed, and why. Release 15c17ac stored no outcome, which counts as `unlisted`. */
   readonly resolvedAt?: string;
+  readonly outcome?: FindingOutcome;
 };
 
 type MissedPolls = {
@@ -100,6 +111,8 @@ export interface EvaluatedFinding {
   readonly worseAt?: string;
   readonly reopenedAt?: string;
   readonly resolvedAt?: string;
+  /** Why it was closed; set together with `resolvedAt`. */
+  readonly outcome?: FindingOutcome;
   /** The rule that applies; absent if the policy no longer has it and no poll has matched another. */
   readonly rule?: Rule;
   /** As this poll shows it; absent if it does not. Owners are asked only about findings that are shown. */

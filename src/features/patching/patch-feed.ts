@@ -9,6 +9,8 @@ export interface Finding {
   /** CVSS base score, 0–10. */
   readonly score?: number;
   readonly package?: string;
+  /** All affected packages, if there are several and the feed does not say which of them the machine has. */
+  readonly packages?: readonly string[];
   readonly installed?: string;
   /** The first version that is not affected. */
   readonly fixed?: string;
@@ -48,6 +50,8 @@ export interface Poll {
   readonly warnings: readonly string[];
   /** True: machines without findings are listed, too. False: only machines with findings are (Pakiti). */
   readonly listsClean: boolean;
+  /** The program on the machines that sends their reports, if it is known: `pakiti-client`. */
+  readonly reporter?: string;
   readonly hosts: readonly ReportedHost[];
 }
 

@@ -32,7 +32,7 @@ function evaluatedFinding(
   known: TrackedFinding,
   { shown, terms, grantOf }: FindingContext,
 ): EvaluatedFinding {
-  const { id, kind, since, worseAt, reopenedAt, resolvedAt } = known;
+  const { id, kind, since, worseAt, reopenedAt, resolvedAt, outcome = 'unlisted' } = known;
   const grant = grantOf(id);
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
   const rule = (shown?.term ?? terms.find(({ key }) => key === known.rule))?.rule;
@@ -44,7 +44,7 @@ function evaluatedFinding(
     due: granted > known.due ? granted : known.due,
     ...(worseAt !== undefined && { worseAt }),
     ...(reopenedAt !== undefined && { reopenedAt }),
-    ...(resolvedAt !== undefined && { resolvedAt }),
+    ...(resolvedAt !== undefined && { resolvedAt, outcome }),
     ...(rule && { rule }),
     ...(shown && { shown: shown.finding }),
     ...(grant?.stands && { exempt: grant.exemption, exemptUntil: granted }),

@@ -61,6 +61,7 @@ windows:
 #  listen: 127.0.0.1:7460                    # any address other than loopback needs one of the next two
 #  #tls: { cert: /etc/nightshift/tls.pem, key: file:/etc/nightshift/tls-key.pem }
 #  #insecure: true                           # instead of tls, behind a proxy that encrypts
+#  #publicUrl: https://nightshift.example.org   # where browsers reach the daemon; default: mails contain no links to it
 #  # Default: no access. `nightshift token kim --may operate` creates a token and prints its entry, which contains only
 #  # its hash. `may` is read or operate.
 #  #tokens: [{ name: kim, may: operate, sha256: "64 digits that it prints" }]

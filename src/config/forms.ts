@@ -101,6 +101,14 @@ export function webFault(given: string): string | undefined {
   return isOpen ? `${quoteValue(given)} is not encrypted: https://…, or http://… on this machine` : undefined;
 }
 
+/** The address under which people open the daemon's pages. Links are made by appending a path to it. */
+export function publicUrlFault(given: string): string | undefined {
+  const url = URL.parse(given);
+  if (url && (url.username !== '' || url.password !== '' || /[?#]/.test(given)))
+    return 'must not contain a user, a query or a fragment (https://nightshift.example.org)';
+  return webFault(given);
+}
+
 /** A URL without a secret, which may be unencrypted. */
 export function httpFault(given: string): string | undefined {
   const fault = urlFault(given, ['http:', 'https:']);

@@ -178,6 +178,10 @@ export const Listen = text(form.listenFault).transform(form.parseListen).prefaul
 function httpSchema(site: SchemaContext) {
   const keys = z.strictObject({
     listen: Listen,
+    /** Never ends with a slash. */
+    publicUrl: text(form.publicUrlFault)
+      .transform((url) => new URL(url).href.replace(/\/+$/, ''))
+      .optional(),
     tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
     insecure: z.boolean().default(false),
     tokens: z

@@ -13,10 +13,8 @@ import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
 import { type WaitSettings, waitForServers } from '../../drain/steps/wait-for-servers.ts';
 import { cordon, giveBack, type Moved } from '../../hosts/steps/cordon.ts';
 import { longestBootTimeout } from '../boot-timeout.ts';
-import type { ParallelEmpty } from '../parallel-batches.ts';
 import type { RebootOutcome } from '../reboot-report.ts';
 import { assertConfigured } from './assert-configured.ts';
-import { type GateSettings, takeBaseline, whyUnhealthy } from './await-health.ts';
 import { type CanarySettings, sendCanary } from './canary.ts';
 import { type HeldOff, type HoldOffSettings, holdOff, letGo, stillHeldOff } from './hold-off.ts';
 import { rebootEmptyHost, type Through, type ThroughSettings } from './reboot-empty-host.ts';
@@ -24,21 +22,19 @@ import { type Before, type LookSettings, type Recheck, recheck, whyChanged } fro
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import { memorable, recordOutcome } from './record-outcome.ts';
 import { type SoakSettings, soak } from './soak.ts';
+import { type TurnSettings, takeTurn } from './take-turn.ts';
 
 export type RebootHypervisorSettings = LookSettings &
   MigrateSettings &
   ThroughSettings &
   CanarySettings &
   SoakSettings &
-  GateSettings &
+  TurnSettings &
   HoldOffSettings &
   WaitSettings &
   WindowSettings & {
     /** Wait for servers that cannot be moved, with the hypervisor out of service. */
     readonly wait: boolean;
-    readonly parallelEmpty: ParallelEmpty;
-    /** The calling campaign has just found the health gate green. */
-    readonly gated?: boolean;
   };
 
 /** `error` ends the run: a failed step, from which it can be resumed, or the cancellation. */
@@ -111,39 +107,6 @@ async function leaveAlone(
 ): Promise<HypervisorResult> {
   if (before !== undefined) await recordOutcome(ctx, name, memorable({ verdict: 'given back', why }, before));
   return { name, verdict: 'held', why };
-}
-
-/**
- * Waits until no other run is draining or rebooting a hypervisor. Returns why this run may still not start: a signal
- * of the health gate that has turned red since it queued. Null when it may.
- */
-async function takeTurn(
-  ctx: Context<RebootHypervisorSettings>,
-  name: string,
-  guests = 1,
-): Promise<string | null> {
-  const queue = () => queueFor(ctx, guests);
-  if (ctx.options.gated) {
-    await queue();
-    return null;
-  }
-  const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`));
-  if (!baseline.ok) return `nothing started: ${messageOf(baseline.error)}`;
-  await queue();
-  return (await whyUnhealthy(ctx, name, baseline.value)).red;
-}
-
-/** Several empty hypervisors may go at a time. One with guests, or possible guests, goes alone. */
-async function queueFor(ctx: Context<RebootHypervisorSettings>, guests: number): Promise<void> {
-  const { atOnce } = ctx.options.parallelEmpty;
-  try {
-    if (guests === 0 && atOnce > 1)
-      await ctx.slot('reboot empty', atOnce, `${atOnce} empty hypervisors at a time`);
-    else await ctx.slot('drain and reboot', 1, 'one hypervisor at a time');
-  } catch (error) {
-    // The next step reports the cancellation, unless it was already done before the run was last parked.
-    if (!isCancelled(error)) throw error;
-  }
 }
 
 /** The result of the check, or the outcome if there is nothing to do. */

@@ -1,0 +1,41 @@
+/** The queue of runs that drain or reboot a hypervisor, and the health gate at its end. */
+import { messageOf } from '../../../common/errors.ts';
+import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
+import type { Context } from '../../../context.ts';
+import type { ParallelEmpty } from '../parallel-batches.ts';
+import { type GateSettings, takeBaseline, whyUnhealthy } from './await-health.ts';
+
+export interface TurnSettings extends GateSettings {
+  readonly parallelEmpty: ParallelEmpty;
+  /** The calling campaign has just found the health gate green. */
+  readonly gated?: boolean;
+}
+
+/**
+ * Waits until no other run is draining or rebooting a hypervisor. Returns why this run may still not start: a signal
+ * of the health gate that has turned red since it queued. Null when it may.
+ */
+export async function takeTurn(ctx: Context<TurnSettings>, name: string, guests = 1): Promise<string | null> {
+  const queue = () => queueFor(ctx, guests);
+  if (ctx.options.gated) {
+    await queue();
+    return null;
+  }
+  const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`));
+  if (!baseline.ok) return `nothing started: ${messageOf(baseline.error)}`;
+  await queue();
+  return (await whyUnhealthy(ctx, name, baseline.value)).red;
+}
+
+/** Several empty hypervisors may go at a time. One with guests, or possible guests, goes alone. */
+async function queueFor(ctx: Context<TurnSettings>, guests: number): Promise<void> {
+  const { atOnce } = ctx.options.parallelEmpty;
+  try {
+    if (guests === 0 && atOnce > 1)
+      await ctx.slot('reboot empty', atOnce, `${atOnce} empty hypervisors at a time`);
+    else await ctx.slot('drain and reboot', 1, 'one hypervisor at a time');
+  } catch (error) {
+    // The next step reports the cancellation, unless it was already done before the run was last parked.
+    if (!isCancelled(error)) throw error;
+  }
+}

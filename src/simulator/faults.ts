@@ -13,7 +13,7 @@ export type MigrationFault = Exclude<FailureOn<'migration'>, 'slow'> | number;
 export type RebootFault = FailureOn<'reboot'>;
 
 export interface ApiFault {
-  readonly service: 'identity' | 'compute' | 'placement' | 'network';
+  readonly service: 'identity' | 'compute' | 'placement' | 'network' | 'image' | 'volume';
   /** Default: every method. */
   readonly method?: string;
   /** Prefix of the path below the service. Default: every path. */

@@ -80,7 +80,8 @@ export function createRequestHandler(
   { before, after }: { before: () => void; after: () => void },
 ): RequestHandler {
   return async ({ method, url, headers, body }) => {
-    const [, service, path = ''] = /^\/(identity|compute|placement|network)(\/.*)?$/.exec(url.pathname) ?? [];
+    const [, service, path = ''] =
+      /^\/(identity|compute|placement|network|image|volume)(\/.*)?$/.exec(url.pathname) ?? [];
     const requestId = { 'x-openstack-request-id': `req-${randomUUID()}` };
     before();
     if (url.pathname === '/twin/log') return logFrom(world, url.searchParams);
@@ -145,7 +146,7 @@ export async function openHttp(
 }
 
 function isService(name: string | undefined): name is SimulatedService {
-  return name === 'identity' || name === 'compute' || name === 'placement' || name === 'network';
+  return ['identity', 'compute', 'placement', 'network', 'image', 'volume'].includes(name ?? '');
 }
 
 function send(response: http.ServerResponse, { status, body, headers }: ServiceResponse): void {

@@ -148,6 +148,8 @@ function catalog({ url }: ServiceRequest): object[] {
     ['compute', 'nova', `${base}/compute/v2.1`],
     ['placement', 'placement', `${base}/placement`],
     ['network', 'neutron', `${base}/network`],
+    ['image', 'glance', `${base}/image`],
+    ['volumev3', 'cinderv3', `${base}/volume/v3`],
   ] as const;
   return services.map(([type, name, address]) => ({
     type,

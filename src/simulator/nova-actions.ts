@@ -6,7 +6,7 @@ import { beginLiveMigration } from './live-migration.ts';
 import { type NovaRequest, needAdmin, needCells, refused, type SignedIn } from './nova-call.ts';
 import { recordAction } from './nova-instance-actions.ts';
 import { needServer, reachServer } from './nova-servers.ts';
-import { hasTpm } from './scheduler.ts';
+import { encryptionOf } from './scheduler.ts';
 import { startServer, stopServer } from './servers.ts';
 import type { SimulatedMigration, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
@@ -99,8 +99,12 @@ function liveMigrate({ world, call, server, details }: ActionRequest): ServiceRe
     );
   }
   if (host === '') throw refused(400, "Invalid input for field/attribute host. Value: . '' is too short");
-  if (hasTpm(world.flavorOf(server)))
-    throw refused(400, `Operation 'live-migration' not supported for vTPM-enabled instance (${server.id}).`);
+  const encryption = encryptionOf(world.flavorOf(server), server);
+  if (encryption !== undefined)
+    throw refused(
+      400,
+      `Operation 'live-migration' not supported for ${encryption}-enabled instance (${server.id}).`,
+    );
   needState(server, 'os-migrateLive', ['active', 'paused']);
   needHost(world, host);
   beginLiveMigration(world, server, typeof host === 'string' ? host : null);

@@ -48,7 +48,7 @@ export function wholeServer(world: World, call: NovaRequest, server: SimulatedSe
     metadata: server.metadata,
     ...(call.minor >= 26 && { tags: server.tags ?? [] }),
     hostId: host === null ? '' : hash('sha224', projectId + host),
-    image: image(world, call),
+    image: image(world, call, server),
     flavor: flavorIn(world.flavorOf(server), call),
     created: shortTime(server.createdAt),
     updated: shortTime(server.updatedAt),
@@ -67,7 +67,9 @@ export function wholeServer(world: World, call: NovaRequest, server: SimulatedSe
     'OS-EXT-STS:task_state': server.task,
     'OS-EXT-STS:vm_state': server.vmState,
     'OS-EXT-STS:power_state': server.power,
-    'os-extended-volumes:volumes_attached': [],
+    'os-extended-volumes:volumes_attached':
+      server.source?.kind === 'volume' ? [{ id: server.source.id, delete_on_termination: false }] : [],
+    'OS-EXT-SRV-ATTR:root_device_name': '/dev/vda',
     locked: server.locked,
     locked_reason: null,
     ...(server.vmState === 'error' && host === null && { fault: noPlace(server) }),
@@ -103,7 +105,7 @@ export function unknownServer(call: NovaRequest, server: SimulatedServer): objec
 export function wholeUnknownServer(world: World, call: NovaRequest, server: SimulatedServer): object {
   return {
     ...unknownServer(call, server),
-    image: image(world, call),
+    image: image(world, call, server),
     flavor: flavorIn(world.flavorOf(server), call),
     'OS-EXT-AZ:availability_zone': 'UNKNOWN',
     'OS-EXT-STS:power_state': 0,
@@ -116,11 +118,13 @@ export function domainName({ number }: SimulatedServer): string {
   return `instance-${number.toString(16).padStart(8, '0')}`;
 }
 
-function image({ state }: World, { url, minor }: NovaRequest): object {
+function image({ state }: World, { url, minor }: NovaRequest, { source }: SimulatedServer): object | '' {
+  if (source?.kind === 'volume') return '';
+  const { id = state.image, properties = {} } = source ?? {};
   return {
-    id: state.image,
-    ...(minor >= 98 && { properties: {} }),
-    links: [{ rel: 'bookmark', href: `${url}/images/${state.image}` }],
+    id,
+    ...(minor >= 98 && { properties }),
+    links: [{ rel: 'bookmark', href: `${url}/images/${id}` }],
   };
 }
 

@@ -15,9 +15,14 @@ export function hasDevice({ extraSpecs }: SimulatedFlavor): boolean {
   return extraSpecs['pci_passthrough:alias'] !== undefined;
 }
 
-/** Whether the flavor requests a vTPM, for which Nova refuses live migration. */
-export function hasTpm({ extraSpecs }: SimulatedFlavor): boolean {
-  return extraSpecs['hw:tpm_version'] !== undefined;
+/** The encryption feature, requested by flavor or image, for which Nova refuses live migration. */
+export function encryptionOf(
+  { extraSpecs }: SimulatedFlavor,
+  { source }: SimulatedServer,
+): 'vTPM' | 'SEV' | undefined {
+  const requested = (name: string) => extraSpecs[`hw:${name}`] ?? source?.properties[`hw_${name}`];
+  if (requested('mem_encryption')?.toLowerCase() === 'true') return 'SEV';
+  return requested('tpm_version') === undefined ? undefined : 'vTPM';
 }
 
 /** Placement's floor((total - reserved) × allocation ratio). */

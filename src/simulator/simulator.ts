@@ -5,6 +5,7 @@ import type { InjectedFaults } from './faults.ts';
 import { type FleetSeed, worldOf } from './from-fleet.ts';
 import { type Hosts, makeSshKeys, openHosts, type SshAccess } from './hosts.ts';
 import { createRequestHandler, openHttp, type RequestHandler } from './http.ts';
+import { openCinder, openGlance } from './images.ts';
 import { type InProcess, openInProcess } from './in-process.ts';
 import { openKeystone } from './keystone.ts';
 import { openNeutron } from './neutron.ts';
@@ -114,6 +115,8 @@ function openServices(world: World, hooks: { before: () => void; after: () => vo
     compute: openNova(world, keystone),
     placement: openPlacement(world, keystone),
     network: openNeutron(world, keystone),
+    image: openGlance(world, keystone),
+    volume: openCinder(world, keystone),
   };
   return createRequestHandler(world, services, hooks);
 }

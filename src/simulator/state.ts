@@ -32,7 +32,7 @@ export interface SimulatorState {
   providers?: ChildProvider[];
   /** Page size of Nova's lists. */
   readonly rowsPerPage: number;
-  /** Id of the only image. */
+  /** Id of the default image, which has no properties. */
   readonly image: string;
   /** Scheduled events, sorted by time, then by when they were scheduled. */
   readonly events: Event[];
@@ -163,6 +163,12 @@ export interface SimulatedServer {
   readonly flavor: string;
   readonly metadata: Record<string, string>;
   tags?: readonly string[];
+  /** What it boots from, with the image properties of that. Absent for the default image. */
+  source?: {
+    readonly kind: 'image' | 'volume';
+    readonly id: string;
+    readonly properties: Readonly<Record<string, string>>;
+  };
   /** Addresses on its only network; absent if it has none. */
   readonly addresses?: readonly string[];
   readonly createdAt: number;

@@ -4,7 +4,7 @@ import type { FleetFile, FleetHypervisor, FleetServer } from '../features/fleet/
 import { PCPU } from '../features/fleet/resources.ts';
 import { statusOf } from './nova-rows.ts';
 import { isUp } from './power.ts';
-import { hasDevice, hasTpm, sizesOf } from './scheduler.ts';
+import { encryptionOf, hasDevice, sizesOf } from './scheduler.ts';
 import type { SimulatedHypervisor, SimulatedServer } from './state.ts';
 import type { World } from './world.ts';
 
@@ -68,7 +68,8 @@ function serverIn(world: World, server: SimulatedServer, extraOf: ExtraOf): Flee
   const flavor = world.flavorOf(server);
   const { aggregate, extraSpecs } = flavor;
   const { vcpus, pcpus, ramMb, diskGb } = sizesOf(flavor);
-  const isPinned = hasDevice(flavor) || hasTpm(flavor);
+  const encryption = encryptionOf(flavor, server)?.replace('SEV', 'SEV memory encryption');
+  const pinned = hasDevice(flavor) ? DEVICE : encryption;
   const required = Object.entries(extraSpecs).filter(([, value]) => value === 'required');
   return {
     id,
@@ -77,7 +78,7 @@ function serverIn(world: World, server: SimulatedServer, extraOf: ExtraOf): Flee
     ramMb,
     diskGb,
     movable: !isPinned,
-    ...(isPinned && { pinned: hasDevice(flavor) ? DEVICE : 'vTPM' }),
+    ...(pinned !== undefined && { pinned }),
     ...(zone !== undefined && { az: zone }),
     requiredTraits: required.map(([key]) => key.replace(/^trait:/, '')),
     ...(aggregate !== undefined && { aggregate }),

@@ -156,7 +156,19 @@ describe('the configuration of init, with mail and a feed added', () => {
     expect(await connect()).toEqual({
       exit: 0,
       failures: [],
-      ok: ['Redis', 'Keystone', 'Nova', 'Placement', 'Neutron', 'SSH', 'guests', 'mail relay', 'feed scan'],
+      ok: [
+        'Redis',
+        'Keystone',
+        'Nova',
+        'Placement',
+        'Neutron',
+        'Glance',
+        'Cinder',
+        'SSH',
+        'guests',
+        'mail relay',
+        'feed scan',
+      ],
     });
     expect(relay.received).toEqual([]);
   });

@@ -72,6 +72,13 @@ it('does not take bare-metal nodes for hypervisors', async () => {
   await expect(cloud.cordon('node1', 'test')).rejects.toThrow('node1 is a bare-metal node');
 });
 
+it('finds a vTPM that only the image requests', async () => {
+  const { windows } = await createServers({ windows: { on: HV01, image: 'vtpm' } });
+
+  expect(await cloud.server(windows)).toMatchObject({ pinned: 'vTPM' });
+  await expect(cloud.liveMigrate(windows)).rejects.toThrow('vTPM');
+});
+
 it('counts dedicated CPUs that only the image requests', async () => {
   const { nfv } = await createServers({ nfv: { on: HV01, image: 'dedicated' } });
 

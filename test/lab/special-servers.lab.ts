@@ -1,7 +1,7 @@
 /** A campaign on a cloud with dedicated CPUs, a vTPM and a soft-deleted server. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { cloud, createServers, disabled, setMetadata, softDelete, standing } from './support/cloud.ts';
-import { HYPERVISORS, kernelOf, NEW_KERNEL, RELEASE, resetLab, until } from './support/lab.ts';
+import { HYPERVISORS, kernelOf, NEW_KERNEL, resetLab, until } from './support/lab.ts';
 import { runOf, Site } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
@@ -15,8 +15,7 @@ beforeAll(async () => {
   resetLab();
   servers = await createServers({
     nfv: { on: HV01, flavor: 'p1.dedicated' },
-    // Zed does not show the properties of a server's image.
-    windows: RELEASE === 'zed' ? { on: HV03, flavor: 't1.vtpm' } : { on: HV03, image: 'vtpm' },
+    windows: { on: HV03, image: 'vtpm' },
     deleted: { on: HV04 },
   });
   await setMetadata(servers.windows, { 'nightshift:owner': 'alice@alpha.example' });

@@ -34,3 +34,18 @@ it('blames nobody for a migration that Nova accepted and never recorded', async 
 
   expect(says('hv01')).toContain('Nova shows it as migrating, but has no record of the migration');
 });
+
+it('knows of a vTPM that only a boot volume requests when it plans', async () => {
+  const { says } = await night({
+    options: { maxWaiting: 0 },
+    prepare(world) {
+      guestsOn(world, 'hv01')[0].source = {
+        kind: 'volume',
+        id: 'root',
+        properties: { hw_tpm_version: '2.0' },
+      };
+    },
+  });
+
+  expect(says('hv01')).toMatch(/^held.*vTPM/);
+});

@@ -1,9 +1,11 @@
 /** Connection checks of an OpenStack cloud. Each service gets a request that needs the rights that jobs need. */
+
+import { z } from 'zod';
 import { listAgents } from '../../clients/openstack/agents.ts';
 import { listNodes, needServices } from '../../clients/openstack/hypervisors.ts';
 import { Trees } from '../../clients/openstack/placement.ts';
 import { INTERACTIVE_TIMING } from '../../clients/openstack/retry.ts';
-import { openSession, type Session } from '../../clients/openstack/session.ts';
+import { openSession, type ServiceCall, type Session } from '../../clients/openstack/session.ts';
 import { formatCount } from '../../common/format.ts';
 import type { Config } from '../../config/read-config.ts';
 import type { Secret } from '../../config/secret.ts';
@@ -50,8 +52,10 @@ export async function checkCloud(
     checkNova(session),
     checkPlacement(session),
     checkNeutron(session),
+    checkIfPresent(session, 'Glance', { service: 'image', path: '/images' }),
+    checkIfPresent(session, 'Cinder', { service: 'block_storage', path: '/volumes/detail' }),
   ]);
-  return { connections: [keystone, nova, ...others], hypervisor, names };
+  return { connections: [keystone, nova, ...others.flat()], hypervisor, names };
 }
 
 async function checkNova(session: Session) {
@@ -90,6 +94,20 @@ async function checkNeutron(session: Session): Promise<Connection> {
       throw new Error('it lists no agents, which is also its answer to users without the admin role');
     return formatCount(length, 'agent');
   });
+}
+
+async function checkIfPresent(
+  session: Session,
+  name: string,
+  list: Pick<ServiceCall, 'service' | 'path'>,
+): Promise<Connection[]> {
+  if (!(await session.has(list.service))) return [];
+  const fix = `Check that the user has the admin role. Without ${name}, a vTPM or SEV may be noticed only when Nova refuses a migration.`;
+  const connection = await runCheck({ ...serviceCheck(name, list.service), fix }, async () => {
+    await session({ ...list, method: 'GET', query: { limit: '1' } }, z.object({}));
+    return 'answers';
+  });
+  return [connection];
 }
 
 function serviceCheck(name: string, type: string): ConnectionTarget {

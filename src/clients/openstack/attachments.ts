@@ -1,7 +1,8 @@
-/** Lookups of what Nova's rows of servers do not show: Manila shares, and devices of custom resource classes. */
+/** Lookups of what Nova's rows of servers do not show: image properties, Manila shares, and devices of custom resource classes. */
 import { z } from 'zod';
 import { mapWithLimit } from '../../common/concurrency-limit.ts';
 import { OpenStackError } from './error.ts';
+import { openImageProperties } from './image-properties.ts';
 import { type Attachments, classesOf } from './migration-obstacles.ts';
 import { isOnChildProvider } from './placement.ts';
 import type { ServerRow } from './servers.ts';
@@ -19,18 +20,20 @@ const PARALLEL = 8;
 /** Blazar's reservations are on child providers as well, but are not devices. */
 const CUSTOM_CLASS = /^CUSTOM_(?!RESERVATION_)/;
 
-/** Makes no calls on a cloud without Manila and custom classes, and caches the others. */
+/** Looks up only what a server may have, and caches it. */
 export function openAttachments(session: Session): ReadAttachments {
+  const readImages = openImageProperties(session);
   const devices = new Map<string, boolean>();
   const shares = new Map<string, { readonly updated: string; readonly hasShares: boolean }>();
 
   return async (rows, traitsOf) => {
     const found = new Map<string, Attachments>();
+    for (const [id, image] of await readImages(rows)) found.set(id, { image });
     for (const { id, flavor } of rows) {
       const deviceClasses: string[] = [];
       for (const name of flavor ? classesOf(flavor) : [])
         if (CUSTOM_CLASS.test(name) && (await isDevice(id, name))) deviceClasses.push(name);
-      if (deviceClasses.length > 0) found.set(id, { deviceClasses });
+      if (deviceClasses.length > 0) found.set(id, { ...found.get(id), deviceClasses });
     }
     if (!(await session.hasManila())) return found;
     const candidates = rows.filter((row) => mayHaveShares(row, traitsOf?.(row)));

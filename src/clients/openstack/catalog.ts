@@ -14,7 +14,16 @@ export const Catalog = z.array(
 );
 export type Catalog = z.infer<typeof Catalog>;
 
-export const SERVICES = ['compute', 'placement', 'network', 'identity'] as const;
+/** Spelled as in the keys of clouds.yaml. */
+export const SERVICES = [
+  'compute',
+  'placement',
+  'network',
+  'identity',
+  'image',
+  'block_storage',
+  'baremetal',
+] as const;
 export type ServiceType = (typeof SERVICES)[number];
 
 export type Interface = 'public' | 'internal' | 'admin';
@@ -66,6 +75,14 @@ export function hasService(
 ): boolean {
   const endpoints = catalog.filter((service) => service.type === type).flatMap(({ endpoints }) => endpoints);
   return endpoints.some((endpoint) => region === undefined || regionOf(endpoint) === region);
+}
+
+const CINDER_TYPES = ['block-storage', 'volumev3', 'block-store', 'volume'] as const;
+
+/** The type under which the catalog lists a service. Cinder has had several. */
+export function catalogTypeOf(catalog: Catalog, service: ServiceType): string {
+  if (service !== 'block_storage') return service;
+  return CINDER_TYPES.find((type) => hasService(catalog, { type })) ?? CINDER_TYPES[0];
 }
 
 /** Keystone's URL is given with or without its version. */

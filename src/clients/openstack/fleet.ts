@@ -35,8 +35,8 @@ export async function readFleet(session: Session, readAttachments: ReadAttachmen
 }
 
 /**
- * Allocated CPUs by server id, on hypervisors whose dedicated CPUs do not add up. Nova does not show the CPU policy of
- * a boot volume, nor that of an image before 2025.1, and pins guests to `VCPU` on hosts without `cpu_dedicated_set`.
+ * Allocated CPUs by server id, on hypervisors whose dedicated CPUs do not add up. An image may have been changed or
+ * deleted since a server was built from it, and Nova pins guests to `VCPU` on hosts without `cpu_dedicated_set`.
  */
 async function readDivergentCpus(
   session: Session,

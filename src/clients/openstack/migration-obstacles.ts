@@ -7,6 +7,8 @@ export interface Attachments {
   /** Custom resource classes in its flavor that stand for devices. */
   readonly deviceClasses?: readonly string[];
   readonly hasShares?: boolean;
+  /** From Glance, or from Cinder for a boot volume. */
+  readonly image?: ImageProperties;
 }
 
 const STANDARD_DEVICES = new Map([

@@ -5,7 +5,7 @@ import { nameOf, type ServiceCall, type Session } from './session.ts';
 
 export interface List<T> {
   /** Key of the list in the response. The link to the next page is under this key plus `_links`. */
-  readonly key: 'servers' | 'hypervisors' | 'migrations' | 'agents';
+  readonly key: 'volumes' | 'servers' | 'hypervisors' | 'migrations' | 'agents';
   readonly row: z.ZodType<T>;
 }
 

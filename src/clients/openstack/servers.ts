@@ -26,6 +26,8 @@ const Row = z
     image: z
       .union([z.literal(''), z.object({ id: z.string(), properties: ImageProperties.optional() })])
       .optional(),
+    'OS-EXT-SRV-ATTR:root_device_name': z.string().nullish(),
+    'os-extended-volumes:volumes_attached': z.array(z.object({ id: z.string() })).default([]),
     locked: z.boolean().default(false),
     metadata: z.record(z.string(), z.string()).default({}),
     tags: z.array(z.string()).default([]),
@@ -45,7 +47,7 @@ const Row = z
 export type ServerRow = z.infer<typeof Row>;
 
 export function toServer(row: ServerRow, attachments?: Attachments): Server {
-  const image = row.image ? row.image.properties : undefined;
+  const image = attachments?.image ?? (row.image ? row.image.properties : undefined);
   const task = row['OS-EXT-STS:task_state'];
   const addresses = Object.values(row.addresses).flatMap((ports) => ports.map(({ addr }) => addr));
   return {

@@ -1,7 +1,15 @@
-/** Authenticated calls to Nova, Placement, Neutron and Keystone, with endpoints from the catalog and a common microversion. */
+/** Authenticated calls to OpenStack services, with endpoints from the catalog and a common microversion. */
 import type { z } from 'zod';
 import { openHttpClient, type SendHttpRequest } from '../http/client.ts';
-import { type EndpointQuery, findEndpoint, hasService, identityV3, type ServiceType } from './catalog.ts';
+import {
+  type Catalog,
+  catalogTypeOf,
+  type EndpointQuery,
+  findEndpoint,
+  hasService,
+  identityV3,
+  type ServiceType,
+} from './catalog.ts';
 import { OpenStackError } from './error.ts';
 import {
   chooseMicroversion,
@@ -20,6 +28,9 @@ const NAMES: Record<ServiceType, string> = {
   placement: 'Placement',
   network: 'Neutron',
   identity: 'Keystone',
+  image: 'Glance',
+  block_storage: 'Cinder',
+  baremetal: 'Ironic',
 };
 
 export interface ServiceCall {
@@ -33,6 +44,9 @@ export interface ServiceCall {
   readonly aboutServers?: boolean;
   /** Nova queries all cells, and waits long for a silent one. */
   readonly everyCell?: boolean;
+  /** Repeating it has an effect, whatever its method. */
+  readonly once?: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -43,6 +57,8 @@ export interface Session {
   <T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T>;
   /** Keystone's id of the authenticated user; undefined if Keystone does not return it. */
   userId(): Promise<string | undefined>;
+  /** Whether an endpoint of the service is configured or in the catalog. */
+  has(service: ServiceType): Promise<boolean>;
   /** Whether the cloud has Neutron. */
   hasNetwork(): Promise<boolean>;
   /** Whether the catalog lists Manila. */
@@ -51,7 +67,7 @@ export interface Session {
 
 interface ServiceEndpoint {
   readonly url: string;
-  /** Absent for Keystone and Neutron, which have no microversions. */
+  /** Only for Nova and Placement. */
   readonly microversion?: string;
   readonly microversionOfServers?: string;
 }
@@ -67,7 +83,12 @@ export function openSession(
   // Discovered again with every token, so that upgrades of the cloud are noticed.
   const endpoints = new WeakMap<KeystoneLogin, Map<ServiceType, Promise<ServiceEndpoint>>>();
 
-  return Object.assign(session, { userId: async () => (await currentLogin()).userId, hasNetwork, hasManila });
+  return Object.assign(session, {
+    userId: async () => (await currentLogin()).userId,
+    has,
+    hasNetwork,
+    hasManila,
+  });
 
   async function session<T>(call: ServiceCall, schema: z.ZodType<T>): Promise<T> {
     const name = nameOf(call);
@@ -81,9 +102,13 @@ export function openSession(
   }
 
   async function hasNetwork(): Promise<boolean> {
-    if (settings.hasNetwork === false) return false;
-    if (settings.endpoints.network !== undefined) return true;
-    return hasService((await currentLogin()).catalog, placeOf('network'));
+    return settings.hasNetwork !== false && has('network');
+  }
+
+  async function has(service: ServiceType): Promise<boolean> {
+    if (settings.endpoints[service] !== undefined) return true;
+    const { catalog } = await currentLogin();
+    return hasService(catalog, placeOf(catalog, service));
   }
 
   async function hasManila(): Promise<boolean> {
@@ -93,7 +118,7 @@ export function openSession(
   }
 
   async function make<T>(
-    { service, method, path, query, body, everyCell, aboutServers }: ServiceCall,
+    { service, method, path, query, body, everyCell, aboutServers, once, headers }: ServiceCall,
     schema: z.ZodType<T>,
     { name, login }: { name: string; login: KeystoneLogin },
   ): Promise<T> {
@@ -106,10 +131,11 @@ export function openSession(
       ...(query && { query }),
       ...(body && { body }),
       headers: {
+        ...headers,
         'x-auth-token': login.token,
         ...(microversion && { 'openstack-api-version': `${service} ${microversion}` }),
       },
-      idempotent: method !== 'POST',
+      idempotent: method !== 'POST' && !once,
       answerMs: everyCell ? timing.listMs : timing.answerMs,
     });
     return parseResponse(name, answer, schema);
@@ -129,10 +155,16 @@ export function openSession(
   async function discover(login: KeystoneLogin, service: ServiceType): Promise<ServiceEndpoint> {
     // The authentication URL is known to be reachable, so the catalog is asked for Keystone only on request.
     const usual = service === 'identity' && !settings.lookups?.identity ? settings.authUrl : undefined;
-    const listed = settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(service));
+    const listed =
+      settings.endpoints[service] ?? usual ?? findEndpoint(login.catalog, placeOf(login.catalog, service));
     if (service === 'identity') return { url: identityV3(listed) };
     const url = withoutProject(listed, login.projectId);
     if (service === 'network') return { url: `${url.replace(/\/v2\.0$/, '')}/v2.0` };
+    if (service === 'image') return { url: `${url.replace(/\/v2$/, '')}/v2` };
+    if (service === 'baremetal') return { url: `${url.replace(/\/v1$/, '')}/v1` };
+    // Every Cinder accepts the project in the path; only newer ones do without it.
+    if (service === 'block_storage')
+      return { url: [url.replace(/\/v3$/, ''), 'v3', login.projectId ?? []].flat().join('/') };
     const name = `${NAMES[service]}: GET ${url}/`;
     const answer = await send({
       name,
@@ -155,9 +187,10 @@ export function openSession(
     };
   }
 
-  function placeOf(type: ServiceType): EndpointQuery {
+  function placeOf(catalog: Catalog, service: ServiceType): EndpointQuery {
+    const type = catalogTypeOf(catalog, service);
     const { interface: face, region } = settings;
-    return { type, interface: face, ...(region !== undefined && { region }), ...settings.lookups?.[type] };
+    return { type, interface: face, ...(region !== undefined && { region }), ...settings.lookups?.[service] };
   }
 }
 

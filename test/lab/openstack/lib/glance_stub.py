@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """The part of Glance that Nova needs with a fake driver: records of images, in memory and without data.
 
-Nightshift itself never calls Glance.
     glance_stub.py PORT
 """
 import json

@@ -27,6 +27,7 @@ import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
 import { registerInitCommand } from './init-command.ts';
+import { registerJobTestCommands } from './job-test-commands.ts';
 import { registerMailCommands } from './mail-commands.ts';
 import { registerPlanCommands } from './plan-commands.ts';
 import { registerQueryCommands } from './query-commands.ts';
@@ -64,6 +65,7 @@ export function commandLine(): Command {
     ['Plan and rehearse:', registerFleetCommand],
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
+    ['Write jobs:', registerJobTestCommands],
     ['Releases:', registerAnnouncementCommand],
     ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],

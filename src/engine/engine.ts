@@ -397,6 +397,11 @@ export class Engine<Clients extends object = object> {
     }
   }
 
+  /** Stops executing its runs at once and records nothing about them, as if this process had died. */
+  abandonRuns(): void {
+    this.#worker.loseAll();
+  }
+
   /** True once this process hands its runs over. */
   get leaving(): boolean {
     return this.#worker.leaving;

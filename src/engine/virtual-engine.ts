@@ -29,6 +29,8 @@ export interface VirtualTime {
 export interface Goal {
   readonly upTo?: number;
   readonly run?: string;
+  /** Also stops when this holds and no run can continue without time passing. */
+  readonly when?: () => boolean;
   /** Rejects with the signal's reason when it aborts. */
   readonly signal?: AbortSignal;
 }
@@ -128,7 +130,9 @@ export async function openVirtualEngine<Clients extends object>(
 
   async function work(id: string): Promise<void> {
     try {
-      const outcome = await engine.work(id);
+      let outcome = await engine.work(id);
+      // No other process would take over an abandoned run.
+      while (outcome === 'lost') outcome = await engine.work(id);
       if (ENDS.has(outcome)) ended.add(id);
     } catch (error) {
       failure ??= { error };
@@ -162,14 +166,14 @@ export async function openVirtualEngine<Clients extends object>(
   return {
     engine,
     clock,
-    async play({ upTo = Number.POSITIVE_INFINITY, run, signal }) {
+    async play({ upTo = Number.POSITIVE_INFINITY, run, when, signal }) {
       for (;;) {
         await settle();
         signal?.throwIfAborted();
         if (failure !== undefined) throw failure.error;
         if (await startDue()) continue;
         if (run !== undefined && ended.has(run) && !active.has(run)) return;
-        if (!(await jump(upTo))) return;
+        if (when?.() || !(await jump(upTo))) return;
       }
     },
   };

@@ -6,7 +6,7 @@ import { openStackCloud } from '../clients/openstack/cloud.ts';
 import { readOpenStackSettings } from '../clients/openstack/settings.ts';
 import type { Clients } from '../context.ts';
 import type { CronJob } from '../engine/cron.ts';
-import type { Engine } from '../engine/engine.ts';
+import type { Engine, EngineOptions } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
 import type { OutgoingMail } from '../engine/outbox.ts';
 import type { RedisAccess } from '../engine/redis.ts';
@@ -24,8 +24,12 @@ export interface EnvironmentOptions {
   readonly prefix: string;
   readonly stateDir: string;
   readonly schedules?: readonly CronJob[];
+  readonly engine?: Pick<EngineOptions<Clients>, 'around' | 'askApproval' | 'mostLosses'>;
   /** Further clients for the runs of a job. */
-  readonly more: (job: string) => Pick<Clients, 'letter'> & Partial<Clients>;
+  readonly more: (
+    job: string,
+    run: { cloud: Clients['cloud']; acting: boolean },
+  ) => Pick<Clients, 'letter'> & Partial<Clients>;
 }
 
 export interface Environment {
@@ -49,6 +53,7 @@ export async function openEnvironment({
   prefix,
   stateDir,
   schedules,
+  engine,
   more,
 }: EnvironmentOptions): Promise<Environment> {
   const { world, inProcess, env } = simulator;
@@ -73,8 +78,10 @@ export async function openEnvironment({
       prefix,
       stateDir,
       jobs,
-      clientsFor: ({ job }) => Promise.resolve(clientsOver({ ...seen, ...more(job) })),
+      clientsFor: ({ job, acting }) =>
+        Promise.resolve(clientsOver({ ...seen, ...more(job, { cloud: seen.cloud, acting }) })),
       deliver: async (mail) => void sent.push(mail),
+      ...engine,
       log: SILENT,
       mailHost: 'rehearsal.invalid',
       ...(schedules === undefined ? {} : { schedules }),

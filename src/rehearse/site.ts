@@ -32,15 +32,7 @@ const OPERATORS = ['operators@rehearsal.invalid'];
  */
 export async function readSite(config?: string, wanted?: readonly string[]): Promise<RehearsedSite> {
   const ours = await ownJobs();
-  const read = (path: string | undefined): Promise<JobSettings> =>
-    readJobSettings({
-      path,
-      env: process.env,
-      cwd: process.cwd(),
-      jobs: byName(ours),
-      siteJobs: async (folder) => byName(await siteJobs(folder)),
-    });
-  const [own, example] = await Promise.all([read(config), read(EXAMPLE)]);
+  const [own, example] = await Promise.all([readSettingsOfJobs(config), readSettingsOfJobs(EXAMPLE)]);
   const theirs = own.jobsDir === undefined ? [] : await siteJobs(own.jobsDir);
   const jobs = new Map([...ours, ...theirs]);
   const settings = new Map(
@@ -85,6 +77,17 @@ export async function readSite(config?: string, wanted?: readonly string[]): Pro
       };
     },
   };
+}
+
+/** The part of a configuration that concerns jobs. Its secrets are not read. */
+export async function readSettingsOfJobs(path: string | undefined): Promise<JobSettings> {
+  return readJobSettings({
+    path,
+    env: process.env,
+    cwd: process.cwd(),
+    jobs: byName(await ownJobs()),
+    siteJobs: async (folder) => byName(await siteJobs(folder)),
+  });
 }
 
 /** A job without a schedule uses that of the example, and the example's options unless the site sets any. */

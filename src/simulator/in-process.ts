@@ -7,7 +7,7 @@ import { shellQuote } from '../common/shell-quote.ts';
 import type { CommandOptions, CommandResult, Host } from '../features/fleet/cloud.ts';
 import { USER } from './hosts.ts';
 import type { RequestHandler } from './http.ts';
-import { machineOf } from './machine.ts';
+import { machineOf, type OnMachineChange } from './machine.ts';
 import { runShell } from './shell.ts';
 import type { SimulatedHypervisor } from './state.ts';
 import type { World } from './world.ts';
@@ -35,7 +35,8 @@ export interface InProcess {
   readonly authUrl: string;
   /** Sends a request to one of the services. Throws ECONNRESET or ETIMEDOUT like a real network. */
   exchange(asked: ClientRequest): Promise<ClientResponse>;
-  host(hypervisor: string): Host;
+  /** `onChange` is called when a command reboots the machine, or starts or stops a service. */
+  host(hypervisor: string, onChange?: OnMachineChange): Host;
 }
 
 interface RequestHooks {
@@ -66,7 +67,9 @@ export function openInProcess(world: World, handle: RequestHandler, hooks: Reque
       };
     },
 
-    host: (name) => ({ run: (argv, options) => run(world, name, { argv, options, hooks }) }),
+    host: (name, onChange) => ({
+      run: (argv, options) => run(world, name, { argv, options, hooks, onChange }),
+    }),
   };
 }
 
@@ -74,13 +77,14 @@ interface InProcessCommand {
   readonly argv: readonly string[];
   readonly options: CommandOptions;
   readonly hooks: RequestHooks;
+  readonly onChange: OnMachineChange | undefined;
 }
 
 /** Behaves like a command over SSH: refused while the machine is off, interrupted when it goes down. */
 async function run(
   world: World,
   name: string,
-  { argv, options, hooks }: InProcessCommand,
+  { argv, options, hooks, onChange }: InProcessCommand,
 ): Promise<CommandResult> {
   const { timeoutMs, signal, onLine } = options;
   hooks.before();
@@ -90,7 +94,7 @@ async function run(
   if (hypervisor.power === 'off') throw notSent(name, 'connect ECONNREFUSED');
 
   const stop = new AbortController();
-  const ended = execute(world, hypervisor, { argv, stop: stop.signal });
+  const ended = execute(world, hypervisor, { argv, onChange, stop: stop.signal });
   // The result of an interrupted command is ignored.
   ended.catch(() => undefined);
   const cut = interruptionOf(world, hypervisor, { timeoutMs, signal });
@@ -110,12 +114,12 @@ async function run(
 async function execute(
   world: World,
   hypervisor: SimulatedHypervisor,
-  { argv, stop }: { argv: readonly string[]; stop: AbortSignal },
+  { argv, onChange, stop }: Pick<InProcessCommand, 'argv' | 'onChange'> & { stop: AbortSignal },
 ): Promise<CommandResult> {
   let stdout = '';
   let stderr = '';
   const session = {
-    machine: machineOf(world, hypervisor),
+    machine: machineOf(world, hypervisor, onChange),
     user: USER,
     streams: {
       in: '',

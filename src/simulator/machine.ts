@@ -26,7 +26,13 @@ export interface SimulatedMachine {
   sleep(ms: number, signal: AbortSignal): Promise<void>;
 }
 
-export function machineOf(world: World, hypervisor: SimulatedHypervisor): SimulatedMachine {
+export type OnMachineChange = (what: 'reboot' | 'service') => void;
+
+export function machineOf(
+  world: World,
+  hypervisor: SimulatedHypervisor,
+  onChange?: OnMachineChange,
+): SimulatedMachine {
   const networkAgent = (name: string) => networkAgents(hypervisor).find(({ binary }) => binary === name);
   const domains = () =>
     world.aboard(hypervisor.host).map((server) => ({
@@ -64,16 +70,21 @@ export function machineOf(world: World, hypervisor: SimulatedHypervisor): Simula
       return process && (process.since === null ? 'inactive' : 'active');
     },
     start: (name) => {
+      onChange?.('service');
       const agent = networkAgent(name);
       if (name === 'nova-compute') startAgent(world, hypervisor);
       if (agent !== undefined) startNetworkAgent(world, agent);
     },
     stop: (name) => {
+      onChange?.('service');
       const agent = networkAgent(name);
       if (name === 'nova-compute') stopAgent(world, hypervisor);
       if (agent !== undefined) stopNetworkAgent(world, agent);
     },
-    reboot: () => reboot(world, hypervisor),
+    reboot: () => {
+      onChange?.('reboot');
+      return reboot(world, hypervisor);
+    },
     async sleep(ms, signal) {
       const end = world.now + ms;
       await world.until(() => signal.aborted || world.now >= end, end);

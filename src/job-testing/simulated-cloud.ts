@@ -1,0 +1,57 @@
+/** The simulated cloud of a job test, and a client for it that records each request for a change. */
+import type { Cloud } from '../features/fleet/cloud.ts';
+import { readOnly } from '../features/fleet/read-only.ts';
+import { drawUuid } from '../simulator/random.ts';
+import { type InProcessSimulator, openInProcessSimulator } from '../simulator/simulator.ts';
+import type { World } from '../simulator/world.ts';
+import { currentCaller, type Recorder } from './recorder.ts';
+import type { JobTest } from './test-file.ts';
+
+/** Requests that set a state, so that a second one changes nothing. */
+const REPEATABLE: ReadonlySet<string> = new Set<keyof Cloud>([
+  'cordon',
+  'uncordon',
+  'deleteServer',
+  'abortMigration',
+]);
+
+export function simulatorFor({ cloud: { faults, aggregates, ...size }, at }: JobTest): InProcessSimulator {
+  const simulator = openInProcessSimulator({ ...size, at: Date.parse(at) });
+  const { state } = simulator.world;
+  simulator.faults.rules.push(...faults.map((what) => ({ what })));
+  for (const [name, hosts] of Object.entries(aggregates)) {
+    const number = state.aggregates.length + 1;
+    state.aggregates.push({
+      number,
+      uuid: drawUuid(state),
+      name,
+      zone: null,
+      hosts: [...hosts],
+      createdAt: state.at,
+    });
+  }
+  return simulator;
+}
+
+/** Effects read like `cloud: liveMigrate web-1`. A request that the cloud refuses is no effect. */
+export function recordingCloud(cloud: Cloud, world: World, recorder: Recorder): Cloud {
+  const reading = readOnly(cloud);
+  const changing = (Object.keys(cloud) as (keyof Cloud)[]).filter(
+    (method) => reading[method] !== cloud[method],
+  );
+  const recording = changing.map((method) => {
+    const request = cloud[method] as (...args: unknown[]) => Promise<unknown>;
+    const call = async (
+      subject: string | { readonly name: string },
+      ...rest: unknown[]
+    ): Promise<unknown> => {
+      currentCaller();
+      const name = typeof subject === 'string' ? (world.server(subject)?.name ?? subject) : subject.name;
+      const result = await request(subject, ...rest);
+      recorder.record(`cloud: ${method} ${name}`, { repeatable: REPEATABLE.has(method) });
+      return result;
+    };
+    return [method, call] as const;
+  });
+  return { ...cloud, ...Object.fromEntries(recording) };
+}

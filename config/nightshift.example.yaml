@@ -185,6 +185,7 @@ windows:
 #      tags: [Critical, High]                # worst first; default: as for Pakiti
 #      complete: true                        # false: it lists only new findings, so it never resolves one
 #      listsClean: false                     # true: it also lists clean machines, so a missing one is not reporting
+#      dateOrder: dayFirst                   # or monthFirst: how to read 03/12/2026; default: as other dates in the file prove
 #      staleAfter: 7d                        # an older file counts as a broken feed: operators are alerted, owners get no mail
 
 # Release announcements and bundles, for watch-announcements. Default: none.

@@ -204,9 +204,9 @@ function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<str
   return new Map(
     Object.entries(feeds).map(([name, feed]) => {
       const secrets = secretsIn(feed);
-      const poll: PatchFeed['poll'] = async (signal) => {
+      const poll: PatchFeed['poll'] = async (signal, request) => {
         await Promise.all(secrets.map((secret) => secret.refresh()));
-        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal);
+        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal, request);
       };
       return [name, { name, poll }];
     }),

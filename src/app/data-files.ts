@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzipSync } from 'node:zlib';
 import { DataFileError } from '../common/data-file.ts';
+import { decodeText } from '../common/decode-text.ts';
 import { messageOf, readingFault } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 
@@ -15,19 +16,14 @@ export async function readDataFile(path: string): Promise<string> {
   const bytes = await readFile(path).catch((error: unknown) => {
     throw new DataFileError(path, [{ path: [], message: `the file ${readingFault(error)}` }]);
   });
-  if (!GZIP.every((byte, i) => bytes[i] === byte)) return textOf(bytes);
+  if (!GZIP.every((byte, i) => bytes[i] === byte)) return decodeText(bytes);
   try {
-    return textOf(await promisify(gunzip)(bytes));
+    return decodeText(await promisify(gunzip)(bytes));
   } catch (error) {
     throw new DataFileError(path, [
       { path: [], message: `the file cannot be decompressed: ${messageOf(error)}` },
     ]);
   }
-}
-
-/** Decodes UTF-8 and removes a byte order mark. */
-function textOf(bytes: Buffer): string {
-  return new TextDecoder().decode(bytes);
 }
 
 /**

@@ -4,6 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
+import { decodeText } from '../common/decode-text.ts';
 import { PermanentError, readingFault } from '../common/errors.ts';
 import type { Fault } from '../common/validation-messages.ts';
 import { JobFilesError } from '../config/job-files.ts';
@@ -86,7 +87,7 @@ async function loadYamlJob(
     return fault('the file name of a job must have only lower-case letters, digits and -, and end in .yaml');
   if (scripts.has(name))
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
-  const read = readYamlJob(name, await readFile(file, 'utf8'));
+  const read = readYamlJob(name, decodeText(await readFile(file)));
   if ('faults' in read) return { name, faults: read.faults.map((one) => ({ ...one, file })) };
   const { job, source } = read;
   return { name, job, source, definition: `sha256:${createHash('sha256').update(source).digest('hex')}` };

@@ -22,6 +22,7 @@ export async function openFeed(name: string, feed: Feed, { zone, now }: FeedSite
     return openPakiti(name, {
       ...plain,
       timezone,
+      now,
       ...(tags && { tags }),
       ...(hostGroup !== undefined && { hostGroup }),
       ...(await signInOf({ token, login, ca })),
@@ -36,10 +37,22 @@ export async function openFeed(name: string, feed: Feed, { zone, now }: FeedSite
     return openPrometheusFeed(name, { ...plain, ...(await signInOf({ token, login, ca })) });
   }
   const { openFileFeed } = await import('../clients/file-feed/feed.ts');
-  const { token, login, ca, tags, listsClean, timezone = zone, complete, staleMs, ...place } = drop!;
+  const {
+    token,
+    login,
+    ca,
+    tags,
+    listsClean,
+    timezone = zone,
+    dateOrder,
+    complete,
+    staleMs,
+    ...place
+  } = drop!;
   return openFileFeed(name, {
     place: placeOf(place),
     timezone,
+    dateOrder,
     complete,
     staleMs,
     now,

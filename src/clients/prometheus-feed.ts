@@ -66,6 +66,8 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
           ...formatSilent(silent),
         ],
         listsClean: true,
+        countsOnly: true,
+        endVerified: true,
         hosts,
       } satisfies Poll;
     },

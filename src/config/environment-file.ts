@@ -1,6 +1,7 @@
 /** The file `environment` beside the configuration: systemd gives it to the service, and commands read it themselves. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { decodeText } from '../common/decode-text.ts';
 
 export function environmentFileOf(configFile: string): string {
   return join(dirname(configFile), 'environment');
@@ -9,7 +10,7 @@ export function environmentFileOf(configFile: string): string {
 /** Its variables; none if it is missing or this user may not read it. A secret that is then missing is reported. */
 export function readEnvironmentFile(configFile: string): Record<string, string> {
   try {
-    return parseEnvironment(readFileSync(environmentFileOf(configFile), 'utf8'));
+    return parseEnvironment(decodeText(readFileSync(environmentFileOf(configFile))));
   } catch {
     return {};
   }

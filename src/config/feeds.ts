@@ -99,6 +99,7 @@ function dropSchema(site: ResolveContext) {
       ...signInKeys(site),
       timezone: text(form.zoneFault).optional(),
       tags: Tags,
+      dateOrder: z.enum(['dayFirst', 'monthFirst']).optional(),
       complete: z.boolean().default(true),
       listsClean: z.boolean().optional(),
       staleAfter: Span.prefault('7d'),

@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import type { z } from 'zod';
+import { decodeText } from '../common/decode-text.ts';
 import { messageOf, readingFault } from '../common/errors.ts';
 import { type Fault, issuesOf, zodMessage } from '../common/validation-messages.ts';
 import { findConfigFile } from './config-file.ts';
@@ -132,7 +133,7 @@ export async function readFirst({ path, env, cwd }: Pick<ConfigOptions, 'path' |
   if (file === undefined) return { file, place: 'configuration', text: '' };
   const place = placeOf(file, cwd);
   try {
-    return { file, place, text: await readFile(file, 'utf8') };
+    return { file, place, text: decodeText(await readFile(file)) };
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'EACCES') throw new WrongUser(file);
     throw new ConfigError(place, [{ path: [], message: `the file ${readingFault(error)}` }]);

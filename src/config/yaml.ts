@@ -13,7 +13,16 @@ export interface YamlFile {
   placeOf(path: readonly PropertyKey[]): { readonly line: number; readonly column: number } | undefined;
 }
 
-export function parseYaml(text: string): YamlFile {
+export function parseYaml(source: string): YamlFile {
+  // The parser does not take a lone CR for a line end, so a comment would run to the end of the file.
+  const text = source.replaceAll(/\r(?!\n)/g, '\n');
+  const file = parseText(text);
+  if (file.faults.length === 0) return file;
+  // Text copied from a web page has no-break spaces in its indentation and after its keys.
+  return parseText(text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' ')));
+}
+
+function parseText(text: string): YamlFile {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
   const placeAt = (offset: number) => {

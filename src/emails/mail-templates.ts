@@ -2,6 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Liquid, LiquidError } from 'liquidjs';
+import { decodeText } from '../common/decode-text.ts';
 import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
 import { formatDay, formatInstant } from '../common/format.ts';
 import {
@@ -72,7 +73,7 @@ async function filesIn(folder: string): Promise<string[]> {
 
 async function readOne(folder: string, file: string): Promise<string> {
   try {
-    return await readFile(join(folder, file), 'utf8');
+    return decodeText(await readFile(join(folder, file)));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || folder === OUR_TEMPLATES) throw error;
     return readFile(join(OUR_TEMPLATES, file), 'utf8');

@@ -1,6 +1,7 @@
 /** Offline check of the access to clouds: their entries in clouds.yaml, and the SSH settings for their hypervisors. */
 import { readFile } from 'node:fs/promises';
 import { cloudChoiceOf } from '../app/cloud-choice.ts';
+import { decodeText } from '../common/decode-text.ts';
 import { messageOf } from '../common/errors.ts';
 import type { Fault } from '../common/validation-messages.ts';
 import { type Config, ConfigError } from '../config/read-config.ts';
@@ -23,7 +24,7 @@ export async function checkClouds({ file, clouds, ssh }: Config): Promise<string
     }
   }
   if (file === undefined || faults.length === 0) return notes;
-  const yaml = parseYaml(await readFile(file, 'utf8'));
+  const yaml = parseYaml(decodeText(await readFile(file)));
   throw new ConfigError(
     file,
     faults.map((fault) => ({ ...fault, line: yaml.lineOf(fault.path) ?? 1 })),

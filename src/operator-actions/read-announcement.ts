@@ -38,7 +38,9 @@ export async function readAnnouncementFile({
     throw new DataFileError(file, [{ path: [], message: `the file ${readingFault(error)}` }]);
   });
   const read = mailReader(channel, dns === undefined ? {} : await answersOf(dns));
-  const mail = await read({ raw });
+  // A saved mail may begin with empty lines, which would end its header.
+  const start = raw.findIndex((byte) => byte !== 0x0a && byte !== 0x0d);
+  const mail = await read({ raw: raw.subarray(Math.max(0, start)) });
   if (!isMail(mail))
     throw new DataFileError(file, [
       { path: [], message: 'is not a mail: it has no sender, subject or date' },

@@ -94,11 +94,11 @@ describe('a run', () => {
     expect(run.report?.lines).toContain('since Fri 20 Nov 2026  nothing changed');
   });
 
-  it('with a replaced feed resolves findings that only the old feed had', async () => {
+  it('with a replaced feed withdraws findings that only the old feed had', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     site.feedName = 'wazuh';
-    site.feed = [];
+    site.feed = [host('stranger', ['CVE-2'])];
 
     for (const day of [3, 4]) {
       site.now = dayAfter(day);
@@ -182,7 +182,7 @@ describe('a run', () => {
       site.now = dayAfter(day);
       await look(process);
     }
-    site.feed = [];
+    site.feed = [host('web', [])];
     for (const day of [20, 21, 24]) {
       site.now = dayAfter(day);
       await look(process);

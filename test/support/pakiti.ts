@@ -99,7 +99,7 @@ export async function startPakiti({
     for (const { host, site, os, arch, at, cves } of [...hosts.values()].toSorted(byHost)) {
       // An unknown group has the id -1, which is no filter.
       if ((isKnown && site !== group) || !since(at)) continue;
-      for (const cve of cves)
+      for (const cve of cves.filter((id) => id === (query.get('cveName') ?? id)))
         for (const { tag } of enabled(cve))
           if (['', tag].includes(query.get('tag') ?? ''))
             yield csvLine([tag, cve, site, host, os, arch, local(at)]);

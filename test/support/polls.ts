@@ -3,6 +3,7 @@ import type { Server } from '../../src/features/fleet/cloud.ts';
 import { evaluatePoll } from '../../src/features/patching/evaluate-poll.ts';
 import type { Exemption } from '../../src/features/patching/exemptions.ts';
 import type {
+  FeedBaseline,
   Histories,
   PollEvaluation,
   ServerHistory,
@@ -80,6 +81,7 @@ export class Memory {
   #rows: Histories = new Map();
   /** Of the latest poll: each is reported. */
   #reportedAt = '';
+  readonly #baselines = new Map<string, FeedBaseline>();
   readonly site: Site;
 
   constructor(site: Site) {
@@ -95,9 +97,16 @@ export class Memory {
     one: Poll,
     { now = new Date(one.takenAt), ...site }: Partial<Site> & { now?: Date } = {},
   ): PollEvaluation {
-    const told = { poll: one, reportedAt: this.#reportedAt, zone: 'UTC', now };
+    const told = {
+      poll: one,
+      baseline: this.#baselines.get(one.feed),
+      reportedAt: this.#reportedAt,
+      zone: 'UTC',
+      now,
+    };
     const evaluation = evaluatePoll(this.#rows, { ...this.site, ...site, ...told });
     this.#reportedAt = toIsoSeconds(new Date(one.takenAt));
+    if (evaluation.baseline) this.#baselines.set(one.feed, evaluation.baseline);
     const rows = new Map(this.#rows);
     for (const [id, row] of evaluation.next)
       if (row === null) rows.delete(id);

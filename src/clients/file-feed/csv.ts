@@ -2,116 +2,92 @@
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../common/errors.ts';
 import { formatCount } from '../../common/format.ts';
-import { didYouMeanMessage, quoteValue } from '../../common/validation-messages.ts';
 import { readRows } from '../csv-rows.ts';
 import { inOneLine } from '../http/body.ts';
-import { DropError } from './error.ts';
-import { CUT_OFF, type FeedLines, type LineReader, lineCollector } from './gather.ts';
-import type { ReadReport } from './host-schema.ts';
-
-const HOST_COLUMNS = [
-  'host',
-  'serverId',
-  'projectId',
-  'addresses',
-  'os',
-  'lastReport',
-  'rebootRequired',
-  'securityUpdates',
-];
-const FINDING_COLUMNS = [
-  'id',
-  'tags',
-  'score',
-  'package',
-  'installed',
-  'fixed',
-  'needsReboot',
-  'advisedAt',
-  'url',
-];
-const COLUMNS = [...HOST_COLUMNS, ...FINDING_COLUMNS];
-
-const LISTS = new Set(['addresses', 'tags']);
-const NUMBERS = new Set(['score', 'securityUpdates']);
-const FLAGS = new Set(['rebootRequired', 'needsReboot']);
-const YES_OR_NO = new Map([
-  ...['true', 'yes', '1'].map((word) => [word, true] as const),
-  ...['false', 'no', '0'].map((word) => [word, false] as const),
-]);
-
-/** Cell separators: spreadsheets use different ones, depending on the locale. */
-const SEPARATOR = /[,;\t]/;
+import { FINDING_FIELDS, HOST_FIELDS } from './columns.ts';
+import { type CsvHeader, findHeader } from './csv-header.ts';
+import { ANY_CVE, CUT_OFF, type FeedLines, type LineReader, lineCollector } from './gather.ts';
+import type { HostRecord } from './read-host.ts';
 
 /** `head` is the beginning of the file. @throws DropError if the header is not valid, or no row can be read */
 export async function readCsv(source: Readable, head: string, tools: LineReader): Promise<FeedLines> {
-  const gathered = lineCollector({ ...tools, read: (row) => inColumns(tools.read(row)) });
-  let columns: readonly string[] | undefined;
+  const header = findHeader(head);
+  const { names, fields, delimiter } = header;
+  const gathered = lineCollector(tools);
+  for (const [at, name] of names.entries())
+    if (fields[at] === undefined && name.trim() !== '') gathered.ignore(name);
+  const finish = (faults: readonly string[]): FeedLines => ({
+    ...gathered.finish(faults),
+    ...(!fields.includes('id') && { countsOnly: true }),
+  });
+
   let row = 0;
-  const take = (cells: readonly string[]) => {
-    row += 1;
-    if (cells.every((cell) => cell.trim() === '')) return;
-    if (columns === undefined) columns = columnsOf(cells);
-    else if (cells.length === columns.length) gathered.take(`row ${row}`, rowOf(columns, cells));
-    else
-      gathered.fault(
-        `row ${row}`,
-        `has ${formatCount(cells.length, 'cell')}, but the header has ${columns.length}`,
-      );
+  /** A row is used once the next has come, because the last one may be cut off. */
+  let last: readonly string[] = [];
+  const advance = (next: readonly string[] = []) => {
+    if (isData(last, row, header)) {
+      const fault = row < header.row ? 'is above the header' : faultIn(last, header);
+      if (fault === undefined) gathered.take(`row ${row}`, recordOf(last, header));
+      else gathered.fault(`row ${row}`, fault);
+    }
+    [last, row] = [next, row + 1];
   };
-  const [delimiter] = SEPARATOR.exec(head) ?? [','];
   try {
-    const isWhole = await readRows(source, take, { byHand: true, delimiter });
-    return gathered.told(isWhole ? [] : [CUT_OFF]);
+    const isWhole = await readRows(source, advance, { byHand: true, delimiter });
+    if (isWhole || last.length >= names.length) advance();
+    else gathered.fault(`row ${row}`, widthFault(last, header));
+    return finish(isWhole ? [] : [CUT_OFF]);
   } catch (error) {
     if (!isCsvError(error)) throw error;
     // The rows before the error are complete; the rest is unreadable.
-    gathered.fault(`after row ${row}`, inOneLine(messageOf(error)));
-    return gathered.told([]);
+    advance();
+    gathered.fault(`after row ${row - 1}`, inOneLine(messageOf(error)));
+    return finish([]);
   }
 }
 
-/** Names the column in messages: a row has a single finding instead of a list. */
-function inColumns(report: ReturnType<ReadReport>): ReturnType<ReadReport> {
-  if (!('faults' in report)) return report;
-  return { faults: report.faults.map((fault) => fault.replace('findings[0].', '')) };
+/** False for empty rows, titles, comments, totals and the header, which joined files repeat. */
+function isData(cells: readonly string[], row: number, header: CsvHeader): boolean {
+  const filled = cells.filter((cell) => cell.trim() !== '');
+  const hasFinding = ANY_CVE.test(cells[header.fields.indexOf('id')] ?? '');
+  // Sorting a sheet can move the header below findings.
+  if (row <= header.row) return hasFinding && filled.length > 1;
+  if (hasFinding) return true;
+  const [first] = filled;
+  if (first === undefined || /^(?:# |```|(?:Grand )?Totals?:?$)/.test(first)) return false;
+  return cells.some((cell, at) => cell.trim() !== header.names[at]?.trim());
+}
+
+/** Why the cells may not be in their columns. Empty cells at the end may be missing, or too many. */
+function faultIn(cells: readonly string[], header: CsvHeader): string | undefined {
+  const { names, fields, delimiter } = header;
+  if (cells.slice(names.length).some((cell) => cell.trim() !== ''))
+    return `${widthFault(cells, header)}: quote cells that contain the separator`;
+  const hasSwallowedRows = (cell: string, at: number) =>
+    fields[at] !== 'id' &&
+    /[\r\n]/.test(cell) &&
+    cell.includes(delimiter) &&
+    (cell.startsWith('"') || cell.split(delimiter).length >= names.length);
+  if (cells.some(hasSwallowedRows)) return 'has a quote that is not closed until a later row';
+  const id = fields.indexOf('id');
+  if (ANY_CVE.test(cells[id] ?? '')) return undefined;
+  // In a row that fits the header, a comment or a link may mention a CVE.
+  const isSuspect = id === -1 || cells.length !== names.length;
+  return isSuspect && cells.some((cell) => ANY_CVE.test(cell) && !cell.includes('://'))
+    ? 'has a CVE outside the column id'
+    : undefined;
+}
+
+function widthFault(cells: readonly string[], { names }: CsvHeader): string {
+  return `has ${formatCount(cells.length, 'cell')}, but the header has ${names.length}`;
+}
+
+function recordOf(cells: readonly string[], { fields }: CsvHeader): HostRecord {
+  const valuesOf = (wanted: readonly string[]) =>
+    Object.fromEntries(wanted.map((field) => [field, cells[fields.indexOf(field)]]));
+  return { host: valuesOf(HOST_FIELDS), findings: [valuesOf(FINDING_FIELDS)] };
 }
 
 function isCsvError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && String(error.code).startsWith('CSV_');
-}
-
-/** Ignores case, spaces, hyphens and underscores: `last_report` is `lastReport`. Columns without a name must be empty. */
-function columnsOf(head: readonly string[]): string[] {
-  const plain = (name: string) => name.replaceAll(/[\s_-]/g, '').toLowerCase();
-  const known = new Map(COLUMNS.map((name) => [plain(name), name]));
-  const columns = head.map((name) => known.get(plain(name)) ?? name);
-  const faults = columns
-    .filter((name) => name !== '' && !COLUMNS.includes(name))
-    .map((name) => `column ${quoteValue(name)}: ${didYouMeanMessage('column', name, COLUMNS)}`);
-  const doubled = columns.find((name, at) => name !== '' && columns.indexOf(name) < at);
-  if (doubled !== undefined) faults.push(`column ${quoteValue(doubled)}: occurs twice`);
-  if (!['host', 'serverId', 'addresses'].some((name) => columns.includes(name)))
-    faults.push('there must be a column host, serverId or addresses');
-  if (faults.length > 0) throw new DropError(faults.slice(0, 10).join('; '), { retryable: false });
-  return columns;
-}
-
-/** The row in the form of an NDJSON line. */
-function rowOf(columns: readonly string[], cells: readonly string[]): object {
-  const host: Record<string, unknown> = {};
-  const finding: Record<string, unknown> = {};
-  columns.forEach((name, at) => {
-    const cell = cells[at]?.trim() ?? '';
-    if (cell !== '') (HOST_COLUMNS.includes(name) ? host : finding)[name] = valueOf(name, cell);
-  });
-  return Object.keys(finding).length === 0 ? host : { ...host, findings: [finding] };
-}
-
-function valueOf(name: string, cell: string): unknown {
-  if (LISTS.has(name)) return cell.split(/[;,]/).map((part) => part.trim());
-  if (FLAGS.has(name)) return YES_OR_NO.get(cell.toLowerCase()) ?? cell;
-  // Scores are at most 10, so a comma is a decimal separator.
-  const number = NUMBERS.has(name) ? Number(name === 'score' ? cell.replace(',', '.') : cell) : Number.NaN;
-  return Number.isNaN(number) ? cell : number;
 }

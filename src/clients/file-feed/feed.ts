@@ -4,13 +4,14 @@ import { stat } from 'node:fs/promises';
 import { isRetryable, messageOf } from '../../common/errors.ts';
 import { formatDuration, formatInstant } from '../../common/format.ts';
 import type { PatchFeed, Poll } from '../../features/patching/patch-feed.ts';
+import { latestTime } from '../../features/patching/report-times.ts';
 import { inOneLine, readExcerpt } from '../http/body.ts';
 import { type HttpSettings, openHttpClient } from '../http/client.ts';
 import { statusError } from '../http/error.ts';
 import { futureFault, USUAL_TAGS } from '../parse-feed-values.ts';
+import type { DateOrder } from './dates.ts';
 import { DropError } from './error.ts';
 import type { FeedLines, LineReader } from './gather.ts';
-import { reportReader } from './host-schema.ts';
 import { readLines } from './lines.ts';
 import { readMachineFiles } from './machine-files.ts';
 
@@ -24,6 +25,8 @@ export interface FileFeedSettings extends HttpSettings {
   readonly place: FileFeedSource;
   /** Time zone of times without an offset: `Europe/London`. */
   readonly timezone: string;
+  /** How to read 03/12/2026. Default: as other dates in the list prove. */
+  readonly dateOrder?: DateOrder | undefined;
   /** Order of tags, worst first. Unlisted tags come last. */
   readonly tags?: readonly string[];
   /** False if the list holds only new findings, so that a missing finding is not resolved. */
@@ -54,27 +57,25 @@ export function openFileFeed(name: string, settings: FileFeedSettings): PatchFee
   const { place, timezone, tags: order = USUAL_TAGS, complete, listsClean, staleMs } = settings;
   const { now: clock = () => new Date() } = settings;
   const listsAll = 'machineFiles' in place || listsClean === true;
-  const tools: LineReader = { read: reportReader({ zone: timezone, order }), order };
+  const tools: LineReader = { zone: timezone, dateOrder: settings.dateOrder, order };
   return {
     name,
     async poll(signal) {
       const now = clock().getTime();
-      const { hosts, faults, writtenAt = now } = await readSource(settings, tools, signal);
+      const { hosts, faults, notes, writtenAt = now, ...traits } = await readSource(settings, tools, signal);
       if (hosts.length === 0 && listsAll)
         throw new DropError(`${formatPlace(place)}: ${NO_MACHINES}`, { retryable: true });
       if (now - writtenAt > staleMs)
         throw new DropError(formatStale(settings, writtenAt), { retryable: false });
       const takenAt = new Date(Math.min(writtenAt, now)).toISOString();
-      const newest = hosts.reduce<string | undefined>(
-        (newest, { lastReport }) => ((lastReport ?? '') > (newest ?? '') ? lastReport : newest),
-        undefined,
-      );
+      const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
       return {
         feed: name,
         takenAt,
         complete: complete && faults.length === 0,
-        warnings: [...faults, ...futureFault(newest, new Date(now).toISOString())],
+        warnings: [...faults, ...notes, ...futureFault(newest, new Date(now).toISOString())],
         listsClean: listsAll,
+        ...traits,
         hosts,
       } satisfies Poll;
     },

@@ -3,6 +3,7 @@ import { open, readdir } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { mapWithLimit } from '../../common/concurrency-limit.ts';
+import { decodeText } from '../../common/decode-text.ts';
 import { messageOf } from '../../common/errors.ts';
 import { formatCount, formatList } from '../../common/format.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
@@ -42,6 +43,8 @@ export async function readMachineFiles(folder: string, signal: AbortSignal): Pro
   return {
     hosts: read.flatMap(({ host }) => host ?? []),
     faults: faults.length === 0 ? [] : [`${formatCount(faults.length, 'machine file')} left out: ${said}`],
+    notes: [],
+    endVerified: true,
     writtenAt: Math.max(...read.map(({ writtenAt }) => writtenAt)),
   };
 }
@@ -62,7 +65,7 @@ async function readMachine(folder: string, name: string): Promise<MachineFile> {
     try {
       const { size, mtimeMs } = await file.stat();
       if (size > MOST_BYTES) return { fault: `${quoteValue(name)} is larger than ${MOST_BYTES} bytes` };
-      const host = parseMachine(await file.readFile('utf8'));
+      const host = parseMachine(decodeText(await file.readFile()));
       return { writtenAt: mtimeMs, ...(host && { host }) };
     } finally {
       await file.close();

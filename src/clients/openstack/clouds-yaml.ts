@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
+import { decodeText } from '../../common/decode-text.ts';
 import { codeOf, readingFault } from '../../common/errors.ts';
 import type { SettingFaults } from './faults.ts';
 
@@ -81,7 +82,7 @@ function readFirst(name: string, environment: ProcessEnvironment, faults: Settin
 }
 
 function readFile(path: string, faults: SettingFaults): { path: string; content: Entry } {
-  return { path, content: parse(path, readFileSync(path, 'utf8'), faults) };
+  return { path, content: parse(path, decodeText(readFileSync(path)).replaceAll(/\r\n?/g, '\n'), faults) };
 }
 
 /** Leaves out the parser's messages, which can quote a password. */

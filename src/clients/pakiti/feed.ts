@@ -2,15 +2,17 @@
 
 import { formatCount, formatInstant, formatList } from '../../common/format.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
-import type { PatchFeed, Poll } from '../../features/patching/patch-feed.ts';
+import type { PatchFeed, Poll, PollRequest } from '../../features/patching/patch-feed.ts';
+import { latestTime } from '../../features/patching/report-times.ts';
 import { readRows } from '../csv-rows.ts';
 import { HttpError } from '../http/error.ts';
 import { futureFault } from '../parse-feed-values.ts';
 import { readAdvice, readExceptions } from './exports.ts';
 import { type Listing, readListing } from './hosts.ts';
 import { emptyResponse, openPakitiApi, type PakitiApi, type PakitiServer, tryOptional } from './http.ts';
-import { readPackages } from './packages.ts';
-import { hostsOf, newestOf } from './reported.ts';
+import { pairsOf, readPackages } from './packages.ts';
+import { hostsOf } from './reported.ts';
+import { checkpointOf, findCut, findWithdrawn } from './verify.ts';
 
 export interface PakitiSettings extends PakitiServer {
   /** Time zone of the server, which returns local times: `Europe/London`. */
@@ -23,6 +25,8 @@ export interface PakitiSettings extends PakitiServer {
   readonly staleMs?: number;
   /** Look up which package fixes a CVE, with one call per CVE and operating system. */
   readonly packages?: boolean;
+  /** Default: the system clock. */
+  readonly now?: (() => Date) | undefined;
 }
 
 /**
@@ -32,11 +36,11 @@ export interface PakitiSettings extends PakitiServer {
 export function openPakiti(name: string, settings: PakitiSettings): PatchFeed {
   return {
     name,
-    async poll(signal) {
-      const takenAt = new Date().toISOString();
+    async poll(signal, request = { open: new Set() }) {
+      const takenAt = (settings.now?.() ?? new Date()).toISOString();
       const ask = openPakitiApi(settings, signal);
       try {
-        return pollOf(await askAll(ask, settings), settings, { feed: name, takenAt });
+        return pollOf(await askAll(ask, settings, request), settings, { feed: name, takenAt });
       } finally {
         ask.close();
       }
@@ -44,7 +48,11 @@ export function openPakiti(name: string, settings: PakitiSettings): PatchFeed {
   };
 }
 
-async function askAll(ask: PakitiApi, { hostGroup, packages = true }: PakitiSettings) {
+async function askAll(
+  ask: PakitiApi,
+  { hostGroup, packages: wanted = true }: PakitiSettings,
+  request: PollRequest,
+) {
   const listing = await askHosts(ask, hostGroup);
   // Read after the list: a response proves that the database was up until the list was complete.
   const advice = await tryOptional(() => ask.readText('exportCvesTags.php', {}, readAdvice), []);
@@ -52,41 +60,73 @@ async function askAll(ask: PakitiApi, { hostGroup, packages = true }: PakitiSett
     () => ask.readText('exportCvesExceptions.php', {}, readExceptions),
     [],
   );
-  return { listing, advice, exceptions, packages: await readPackages(ask, listing, packages) };
+  const pairs = pairsOf(listing);
+  const packages = await readPackages(ask, wanted ? pairs : []);
+  const answers = { listing, pairs, tags: advice.got, exceptions: exceptions.got, packages: packages.got };
+  const cut = await tryOptional(
+    () => findCut(listing, request, (cveName) => askHosts(ask, hostGroup, { cveName })),
+    [],
+  );
+  const withdrawn = await tryOptional(() => findWithdrawn(ask, answers, request), []);
+  const unverified = [
+    ...cut.faults,
+    ...withdrawn.faults,
+    ...(request.open.size > 0 ? exceptions.faults : []),
+  ];
+  const doubts = [
+    ...advice.faults.map((fault) => `the list may be cut off, and the dates of tags are unknown: ${fault}`),
+    ...cut.got,
+    ...unverified.map((fault) => `nothing counts as resolved, because the list cannot be verified: ${fault}`),
+  ];
+  const checkpoint = checkpointOf(answers, request);
+  return { listing, advice, exceptions, packages, doubts, checkpoint, withdrawn: withdrawn.got };
 }
 
 function pollOf(
-  { listing, advice, exceptions, packages }: Awaited<ReturnType<typeof askAll>>,
+  {
+    listing,
+    advice,
+    exceptions,
+    packages,
+    doubts,
+    checkpoint,
+    withdrawn,
+  }: Awaited<ReturnType<typeof askAll>>,
   { timezone, tags: order, staleMs = Infinity }: PakitiSettings,
   { feed, takenAt }: Pick<Poll, 'feed' | 'takenAt'>,
 ): Poll {
   const hosts = hostsOf(listing, { timezone, order, advice: advice.got, packages: packages.got });
-  const stale = staleFault(newestOf(hosts), takenAt, { timezone, staleMs });
-  const cut = advice.faults.map(
-    (fault) => `the list may be cut off, and the dates of tags are unknown: ${fault}`,
-  );
+  const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
+  const stale = staleFault(newest, takenAt, { timezone, staleMs });
   return {
     feed,
     takenAt,
-    complete: cut.length === 0 && stale.length === 0,
+    complete: doubts.length === 0 && stale.length === 0,
     warnings: [
-      ...cut,
+      ...doubts,
       ...stale,
-      ...futureFault(newestOf(hosts), takenAt),
+      ...futureFault(newest, takenAt),
       ...formatUnclear(listing),
       ...exceptions.faults.map((fault) => `the exceptions are unknown: ${fault}`),
       ...formatExceptions(exceptions.got),
       ...packages.faults,
     ],
     listsClean: false,
+    reporter: 'pakiti-client',
+    withdrawn,
+    checkpoint,
     hosts,
   };
 }
 
-/** The whole list. `activity` would leave out silent machines, and `tag` other tags of the same CVE. */
-async function askHosts(ask: PakitiApi, hostGroup: string | undefined): Promise<Listing> {
+/** The whole list, or that of one CVE. `activity` would leave out silent machines, and `tag` other tags of the same CVE. */
+async function askHosts(
+  ask: PakitiApi,
+  hostGroup: string | undefined,
+  filter: { cveName?: string } = {},
+): Promise<Listing> {
   const rows = readListing(hostGroup);
-  const query = hostGroup === undefined ? {} : { hostGroup };
+  const query = hostGroup === undefined ? filter : { ...filter, hostGroup };
   const listing = await ask.read('hosts.php', query, async (answer, called) => {
     let isEmpty = true;
     const isWhole = await readRows(answer.body, (cells) => {

@@ -1,4 +1,5 @@
 /** Reads Pakiti's list of machines and findings row by row, in little memory. */
+import { quoteValue } from '../../common/validation-messages.ts';
 import { bounded, unescapeHtml } from '../parse-feed-values.ts';
 
 /** One machine with the rows of its newest report. */
@@ -8,6 +9,8 @@ export interface ListedHost {
   os: string;
   /** In the server's local time. */
   lastReport: string;
+  /** The time of its next older report, from another address. */
+  supersedes?: string;
   /** One number per row, which encodes the CVE and its tag. */
   marks: number[];
 }
@@ -35,6 +38,7 @@ export function readListing(hostGroup: string | undefined) {
   const texts = new Map<string, string>();
   const groups = new Map<string, boolean>();
   const counts = { rows: 0, ofOthers: 0, unclear: 0 };
+  let width = 0;
   let columns: readonly number[] | undefined;
 
   /** Returns the same string object for equal texts, which saves memory. */
@@ -52,10 +56,16 @@ export function readListing(hostGroup: string | undefined) {
   };
 
   function take(cells: readonly string[]): void {
+    // PHP prints a line break before a message.
+    if (cells.length === 1 && ['', '<br />'].includes(cells[0]!)) return;
+    assertNoPhpMessage(cells);
     if (columns === undefined) {
       columns = columnsOf(cells);
+      width = cells.length;
       return;
     }
+    if (cells.length !== width)
+      throw new Error(`a row has ${cells.length} of ${width} cells: ${quoteValue(cells.join())}`);
     const [tag = '', cve = '', site = '', host = '', os = '', lastReport = ''] = columns.map(
       (at) => cells[at],
     );
@@ -85,7 +95,9 @@ export function readListing(hostGroup: string | undefined) {
     } else if (lastReport === known.lastReport) {
       known.marks.push(mark);
     } else if (lastReport > known.lastReport) {
-      Object.assign(known, { os, lastReport: kept(lastReport), marks: [mark] });
+      Object.assign(known, { os, supersedes: known.lastReport, lastReport: kept(lastReport), marks: [mark] });
+    } else if (lastReport > (known.supersedes ?? '')) {
+      known.supersedes = lastReport;
     }
   }
 
@@ -108,6 +120,13 @@ export function marksByCve(marks: readonly number[]): Map<number, number[]> {
     else known.push(tag);
   }
   return byCve;
+}
+
+/** The list may end at such a message, so it is not used. */
+function assertNoPhpMessage([first = '']: readonly string[]): void {
+  if (!/^(?:<b>|PHP )?(?:Deprecated|Notice|Warning|Fatal error|Parse error)(?:<\/b>)?:/.test(first)) return;
+  const message = quoteValue(first.replaceAll(/<\/?b>/g, ''));
+  throw new Error(`PHP printed ${message} into it: set display_errors = Off on the Pakiti server`);
 }
 
 function columnsOf(head: readonly string[]): readonly number[] {

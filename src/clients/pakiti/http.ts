@@ -42,7 +42,7 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
       throw noAnswer(called, error, target.protocol === 'https:' && settings.certificate === undefined);
     }
     try {
-      await assertData(called, answer);
+      await assertData(called, answer, target);
       return await read(answer, called);
     } catch (error) {
       signal.throwIfAborted();
@@ -73,8 +73,20 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
 }
 
 /** Throws for responses that are not data. Without its database, Pakiti returns 200 and an empty web page. */
-async function assertData(called: string, answer: StreamedResponse): Promise<void> {
+async function assertData(called: string, answer: StreamedResponse, target: URL): Promise<void> {
   const { status, headers } = answer;
+  const location =
+    status >= 300 && status < 400 && headers.location ? URL.parse(headers.location, target.href) : null;
+  if (location !== null) {
+    // The query of a login page may hold a token.
+    const where = inOneLine(`${location.origin}${location.pathname}`);
+    const advice =
+      'redirects are not followed, so configure the final URL, or credentials if that is a login page';
+    throw new HttpError(`${called} returned ${status}, a redirect to ${where}: ${advice}`, {
+      retryable: false,
+      status,
+    });
+  }
   if (status !== 200) throw statusError(called, status, await readExcerpt(answer));
   const [type = ''] = (headers['content-type'] ?? '').split(';');
   if (!WEB_PAGE.has(type.trim().toLowerCase())) return;

@@ -35,11 +35,12 @@ export function hostsOf(
       .toSorted(byBadness);
     const { since = '', url } = advised.get(`${id} ${tags[0]}`) ?? {};
     const advisedAt = timeOf(since);
-    const { name, fixed } = packages.get(pairKey(id, os)) ?? {};
+    const { name, names, fixed } = packages.get(pairKey(id, os)) ?? {};
     const finding = {
       id,
       tags,
       ...(name !== undefined && { package: name }),
+      ...(names && { packages: names }),
       ...(fixed !== undefined && { fixed }),
       ...(advisedAt !== undefined && { advisedAt }),
       ...(url !== undefined && { url }),
@@ -48,22 +49,16 @@ export function hostsOf(
     return finding;
   };
 
-  return Array.from(listing.hosts, ({ hostname, os, lastReport, marks }: ListedHost) => {
+  return Array.from(listing.hosts, ({ hostname, os, lastReport, supersedes: older, marks }: ListedHost) => {
     const system = bounded(unescapeHtml(os));
     const reported = timeOf(lastReport);
+    const supersedes = older && timeOf(older);
     return {
       hostname,
       ...(system !== undefined && { os: system }),
       ...(reported !== undefined && { lastReport: reported }),
+      ...(supersedes && { supersedes }),
       findings: Array.from(marksByCve(marks), ([cve, tags]) => findingOf(cve, tags, os)),
     };
   });
-}
-
-/** Time of the newest report. */
-export function newestOf(hosts: readonly ReportedHost[]): string | undefined {
-  let newest: string | undefined;
-  for (const { lastReport } of hosts)
-    if (lastReport !== undefined && (newest === undefined || lastReport > newest)) newest = lastReport;
-  return newest;
 }

@@ -163,7 +163,7 @@ function needsOf({ notices, doubted, ambiguous, unowned, bounced, ending, zone }
         candidates.map((id) => plainName(id)),
         3,
       );
-      return `host ${plainName(host)} may be ${servers} (${plainName(why, MAX_REASON_LENGTH)}): nobody is told of it`;
+      return `host ${plainName(host)} may be ${servers} (${plainName(why, MAX_REASON_LENGTH)}): no owner is notified until policy.hosts maps it to a server id, or to none`;
     }),
     ...listed(unowned, ({ id, name, why }) => {
       const server = serverName({ id: plainName(id), name: plainName(name) });
@@ -191,13 +191,16 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
   );
   const due = first === undefined ? '' : `, due ${formatInstant(new Date(first.finding.due), zone)}`;
   const ideas = propose.map((one) => PROPOSAL_LABELS[one]);
-  const could = ideas.length === 0 ? '' : `; could be done: ${ideas.join(', ')}`;
+  const could =
+    ideas.length === 0
+      ? '; contact the owner, or grant time with nightshift exempt'
+      : `; could be done: ${ideas.join(', ')}`;
   const name = serverName({ id: server.id, name: plainName(server.name) });
   return `server ${name} of ${plainName(owner.email)}: ${names}${due}${could}`;
 }
 
 function formatChange(
-  { opened, resolved, states, overdue }: Counts,
+  { opened, resolved, withdrawn, states, overdue }: Counts,
   before: ComplianceTrend | undefined,
 ): string {
   const findingChanges =
@@ -211,6 +214,9 @@ function formatChange(
         ].filter(([change]) => change !== 0);
   const parts = [
     ...findingChanges,
+    ...(withdrawn === undefined
+      ? []
+      : [`${formatCount(withdrawn, 'finding')} withdrawn without a known fix`]),
     ...changes.map(([change, words]) => `${change > 0 ? '+' : ''}${change} ${words}`),
   ];
   return parts.length === 0 ? 'nothing changed' : parts.join(', ');

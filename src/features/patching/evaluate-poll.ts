@@ -3,24 +3,29 @@
 import { type Cooperative, runToEnd } from '../../common/cooperative.ts';
 import { AT_REST } from '../drain/cluster-members.ts';
 import type { Server } from '../fleet/cloud.ts';
+import { resolveExemptNames } from './exemption-names.ts';
 import { grantsBy } from './exemptions.ts';
-import { type MatchedHosts, matchHosts } from './feed-match.ts';
+import { hostName, type MatchedHosts, matchHosts } from './feed-match.ts';
 import { detectOutage, withoutSilenced } from './feed-outage.ts';
 import type {
+  EvaluatedFinding,
   EvaluatedServer,
   EvaluationInput,
+  FeedBaseline,
   FeedShrinkage,
   Histories,
   PollEvaluation,
   ServerHistory,
 } from './finding-history.ts';
 import { createPollContext, type MatchedFinding, type PollContext } from './finding-lifecycle.ts';
+import { outcomeOf } from './finding-outcome.ts';
 import type { Poll, ReportedHost } from './patch-feed.ts';
-import { workingTimeOf } from './policy.ts';
+import { NOT_REPORTING, workingTimeOf } from './policy.ts';
 import { type CompiledRule, compileRules } from './policy-rules.ts';
 import { evidenceOf, type FeedTraits, feedTraitsOf, type PatchEvidence, silenceOf } from './read-poll.ts';
+import { findRenamed, withRenamed } from './renamed-hosts.ts';
 import { cachedEvaluation, stateOf, tally } from './server-status.ts';
-import { isSuspicious, shrinkageOf } from './shrunken-feed.ts';
+import { baselineOf, detectShrinkage } from './shrunken-feed.ts';
 import { nextHistory } from './update-history.ts';
 
 /** Servers evaluated before control is given back. */
@@ -40,7 +45,7 @@ export function* evaluatePollCooperatively(
   look: EvaluationInput,
 ): Cooperative<PollEvaluation> {
   const context = contextOf(previous, look);
-  const { matched, ambiguous, nobody, doubted } = context;
+  const { matched, ambiguous, nobody, doubted, baseline, exemptNames } = context;
   const next = new Map<string, ServerHistory | null>();
   const servers = new Map<string, EvaluatedServer>();
   for (const [n, server] of look.servers.entries()) {
@@ -57,14 +62,18 @@ export function* evaluatePollCooperatively(
     servers,
     counts: { ...tally(servers.values(), look.now, look.reportedAt), hosts },
     ...(doubted && { doubted }),
+    ...(baseline && { baseline }),
+    warnings: exemptNames.warnings,
     ambiguous,
-    nobody,
+    nobody: nobody.map(hostName),
   };
 }
 
 interface EvaluationContext extends MatchedHosts {
   readonly look: EvaluationInput;
   readonly doubted: FeedShrinkage | undefined;
+  readonly baseline: FeedBaseline | undefined;
+  readonly exemptNames: ReturnType<typeof resolveExemptNames>;
   readonly turn: PollContext;
   readonly terms: readonly CompiledRule[];
   readonly habits: FeedTraits;
@@ -74,10 +83,12 @@ interface EvaluationContext extends MatchedHosts {
 
 function contextOf(previous: Histories, input: EvaluationInput): EvaluationContext {
   const { policy, exemptions = [], zone, now } = input;
-  const listed = matchHosts(input.poll, input.servers, policy.hosts);
+  const matched = matchHosts(input.poll, input.servers, policy.hosts, previous);
+  const renamed = findRenamed(previous, input, matched);
+  const listed = withRenamed(matched, renamed, input.poll.feed);
   const outage = detectOutage(previous, input, listed);
   const placed = outage === undefined ? listed : withoutSilenced(listed, outage, input.poll.feed);
-  const doubted = outage?.shorter ?? doubtOf(previous, input, listed);
+  const doubted = outage?.shorter ?? detectShrinkage(previous, input, listed);
   const poll = { ...input.poll, complete: input.poll.complete && doubted === undefined };
   const look = { ...input, poll };
   const time = workingTimeOf(policy, zone);
@@ -85,6 +96,8 @@ function contextOf(previous: Histories, input: EvaluationInput): EvaluationConte
   return {
     look,
     doubted,
+    baseline: poll.complete ? baselineOf(poll, matched, renamed) : undefined,
+    exemptNames: resolveExemptNames(input),
     turn: createPollContext(look, time),
     terms,
     evaluated: cachedEvaluation(terms),
@@ -92,16 +105,6 @@ function contextOf(previous: Histories, input: EvaluationInput): EvaluationConte
     grantsOf: grantsBy([...policy.exemptions, ...exemptions], { now, zone: time.zone }),
     ...placed,
   };
-}
-
-function doubtOf(
-  previous: Histories,
-  { poll, servers, doubt }: EvaluationInput,
-  { hosts }: MatchedHosts,
-): FeedShrinkage | undefined {
-  if (doubt === undefined || !poll.complete) return undefined;
-  const shorter = shrinkageOf(previous, servers, { feed: poll.feed, isListed: (id) => hosts.has(id) });
-  return isSuspicious(shorter, doubt) ? shorter : undefined;
 }
 
 function evaluateServer(server: Server, before: ServerHistory | undefined, context: EvaluationContext) {
@@ -114,15 +117,22 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   const own = hosts.get(server.id) ?? [];
   const doubt = whyDoubted(server, own, context);
   const silentSince = before?.silentSince?.[turn.feed];
-  const evidence = evidenceOf(own, habits, { silentSince, doubtful: doubt !== undefined });
+  const superseded = before?.superseded?.[turn.feed];
+  const evidence = evidenceOf(own, habits, { silentSince, superseded, doubtful: doubt !== undefined });
   const shown = shownBy(server, evidence, context);
-  const row = nextHistory(before, { server, evidence, shown }, turn);
+  const exemptAs = context.exemptNames.byServer.get(server.id);
+  const about = { ...habits, rules: context.terms, isSilent: shown.has(NOT_REPORTING) };
+  const row = nextHistory(
+    before,
+    { server, evidence, shown, exemptAs, outcomeOf: (known) => outcomeOf(known, evidence, about) },
+    turn,
+  );
 
-  const grantOf = context.grantsOf(server);
+  const grantOf = context.grantsOf(server, exemptAs);
   const findings = (row?.cases ?? []).map((known) =>
     context.evaluated(known, { shown: shown.get(known.id), grantOf }),
   );
-  const unknown = doubt ?? whyUnknown(evidence, findings.length > 0, look.poll);
+  const unknown = doubt ?? whyUnknown(evidence, findings, look.poll);
   const state = stateOf(findings, unknown);
   const evaluated: EvaluatedServer = {
     id: server.id,
@@ -177,13 +187,17 @@ function whyDoubted(
     : doubts.get(id);
 }
 
-/** Why the state of a server is unknown, if it is. `known`: it has stored findings. */
-function whyUnknown({ host, heard }: PatchEvidence, known: boolean, poll: Poll): string | undefined {
+/** Why the state of a server is unknown, if it is. */
+function whyUnknown(
+  { host, heard }: PatchEvidence,
+  findings: readonly EvaluatedFinding[],
+  poll: Poll,
+): string | undefined {
   if (heard === 'yes') return undefined;
   if (heard === 'no')
     return host === undefined ? `${poll.feed} does not list it` : `${poll.feed} lists it without a report`;
   if (!poll.complete) return `${poll.feed} gave an incomplete list, and it is not in it`;
-  // Its findings are no longer listed, so they are resolved.
-  if (known) return undefined;
+  // Its findings are no longer listed, although the feed still checks for them.
+  if (findings.length > 0 && findings.every(({ outcome }) => outcome !== 'withdrawn')) return undefined;
   return `${poll.feed} lists only servers with findings: it has none, or it does not report`;
 }

@@ -8,8 +8,12 @@ import type { Server } from '../fleet/cloud.ts';
 /** Every exemption has an end. */
 export const ExemptionSchema = z
   .strictObject({
-    server: z.string().min(1).optional().describe('An id; if several of these are given, all must match'),
-    project: z.string().min(1).optional(),
+    server: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('An id or a unique name; if several of these are given, all must match'),
+    project: z.string().min(1).optional().describe('An id or a unique name'),
     image: z.string().min(1).optional().describe('Id of the image that a server was created from'),
     cve: z
       .string()
@@ -49,6 +53,9 @@ export interface Grant extends ExemptionEnd {
   readonly stands: boolean;
 }
 
+/** The names of a server and of its project that exemptions use instead of ids. */
+export type ExemptNames = { readonly server?: string; readonly project?: string };
+
 type ExemptableServer = Pick<Server, 'id' | 'projectId' | 'image'>;
 
 const END_FORMS = '2026-12-31 (that day included), 2026-12-31T17:00, or an instant in UTC';
@@ -62,16 +69,21 @@ const WARNED_MS = 7 * DAY_MS;
 export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now: Date; zone: string }) {
   const all = endingsOf(exemptions, zone).toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
   const byServer = Map.groupBy(all, ({ exemption }) => exemption.server);
-  return (server: ExemptableServer): ((findingId: string) => Grant | undefined) => {
-    const own = [...(byServer.get(server.id) ?? []), ...(byServer.get(undefined) ?? [])].filter(
-      ({ exemption: { project, image } }) =>
-        (project === undefined || project === server.projectId) &&
-        (image === undefined || image === server.image),
-    );
+  return (server: ExemptableServer, names: ExemptNames = {}): ((findingId: string) => Grant | undefined) => {
+    const named = names.server === undefined ? [] : [names.server];
+    const own = [server.id, ...named, undefined]
+      .flatMap((key) => byServer.get(key) ?? [])
+      .filter(
+        ({ exemption: { project, image } }) =>
+          (project === undefined || project === server.projectId || project === names.project) &&
+          (image === undefined || image === server.image),
+      );
     if (own.length === 0) return () => undefined;
     const latestFirst = own.toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
     return (id) => {
-      const found = latestFirst.find(({ exemption: { cve } }) => cve === undefined || cve === id);
+      const found = latestFirst.find(
+        ({ exemption: { cve } }) => cve === undefined || cve.toLowerCase() === id.toLowerCase(),
+      );
       return found && { ...found, stands: found.endsAt > now };
     };
   };

@@ -3,7 +3,7 @@
 import { formatCount } from '../../common/format.ts';
 import type { Server } from '../fleet/cloud.ts';
 import { addressesIn, canonicalAddress } from './addresses.ts';
-import type { AmbiguousHost } from './finding-history.ts';
+import type { AmbiguousHost, Histories } from './finding-history.ts';
 import type { Poll, ReportedHost } from './patch-feed.ts';
 
 /** A host that matches several servers belongs to none of them until a person has assigned it. */
@@ -20,8 +20,8 @@ export interface MatchedHosts {
   /** Number of hosts with exactly one server. */
   readonly matched: number;
   readonly ambiguous: readonly AmbiguousHost[];
-  /** Names of hosts that match no server. */
-  readonly nobody: readonly string[];
+  /** Hosts that match no server. */
+  readonly nobody: readonly ReportedHost[];
 }
 
 type MatchableServer = Pick<Server, 'id' | 'name' | 'projectId' | 'addresses' | 'createdAt'>;
@@ -38,10 +38,14 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
  * address, the name, the name without its domain. If the feed names the project, only servers of that project match.
  * A server created after the report never matches: feeds keep machines that are gone, and others get their names and
  * addresses. Ignores case. Each host costs a few lookups, however many servers there are.
+ *
+ * `earlier`: the servers that were listed under each host name. A guest keeps its host name when its server gets
+ * another name or address, so such a host stays with its server, and is ambiguous if it now matches another one.
  */
 export function createHostMatcher(
   servers: readonly MatchableServer[],
   hosts: Readonly<Record<string, string>>,
+  earlier: Index = new Map(),
 ): (host: ReportedHost) => Match {
   const known = new Map(servers.map((server) => [server.id, server]));
   const byAddress = indexOf(servers, ({ addresses = [] }) =>
@@ -61,6 +65,19 @@ export function createHostMatcher(
         const { projectId, createdAt } = known.get(id)!;
         return (host.projectId ?? projectId) === projectId && !(reportedAt < Date.parse(createdAt));
       });
+    const before = couldBe(earlier.get(name) ?? []);
+    const match = lookUp(host, name, couldBe);
+    if (before.length === 0) return match;
+    const current = match.is === 'server' ? [match.id] : match.is === 'ambiguous' ? match.candidates : [];
+    if (current.some((id) => before.includes(id))) return match;
+    return onlyOne([...before, ...current], [], 'have or had this name or address') ?? NOBODY;
+  };
+
+  function lookUp(
+    host: ReportedHost,
+    name: string,
+    couldBe: (ids: readonly string[]) => readonly string[],
+  ): Match {
     const withAddress = (addresses: readonly string[]) =>
       couldBe([...new Set(addresses.flatMap((each) => byAddress.get(each) ?? []))]);
     const withName = (text: string) => couldBe(byName.get(text) ?? []);
@@ -76,7 +93,7 @@ export function createHostMatcher(
       if (match !== undefined) return match;
     }
     return NOBODY;
-  };
+  }
 }
 
 /** Matches every host of a poll to its server; `known` is `hosts` of `createHostMatcher`. */
@@ -84,16 +101,18 @@ export function matchHosts(
   { feed, hosts: listed }: Pick<Poll, 'feed' | 'hosts'>,
   servers: readonly MatchableServer[],
   known: Readonly<Record<string, string>>,
+  previous: Histories = new Map(),
 ): MatchedHosts {
-  const matchOf = createHostMatcher(servers, known);
+  const earlier = indexOf(servers, ({ id }) => [previous.get(id)?.listedAs?.[feed] ?? []].flat());
+  const matchOf = createHostMatcher(servers, known, earlier);
   const hosts = new Map<string, ReportedHost[]>();
   const doubts = new Map<string, string>();
   const ambiguous: AmbiguousHost[] = [];
-  const nobody: string[] = [];
+  const nobody: ReportedHost[] = [];
   let matched = 0;
   for (const host of listed) {
     const match = matchOf(host);
-    if (match.is === 'nobody') nobody.push(hostName(host));
+    if (match.is === 'nobody') nobody.push(host);
     else if (match.is === 'server') {
       matched += 1;
       const placed = hosts.get(match.id);

@@ -2,8 +2,8 @@
 
 import { interner } from '../../common/intern.ts';
 import type { Server } from '../fleet/cloud.ts';
-import type { Exemption } from './exemptions.ts';
-import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
+import type { Exemption, ExemptNames } from './exemptions.ts';
+import type { FeedCheckpoint, Finding, Poll, ReportedHost } from './patch-feed.ts';
 import type { ComplianceState, FindingKind, Policy, Rule } from './policy.ts';
 
 /**
@@ -38,6 +38,8 @@ export type TrackedFinding = {
   readonly missed?: Readonly<Record<string, MissedPolls>>;
   /** Derived from a count or a flag of the host: if that is missing, the finding is not resolved. */
   readonly counted?: true;
+  /** Taken over from a feed that was removed, and not shown since: its successor may not check for it. */
+  readonly adopted?: true;
   /** When it was closed, and why. Release 15c17ac stored no outcome, which counts as `unlisted`. */
   readonly resolvedAt?: string;
   readonly outcome?: FindingOutcome;
@@ -55,6 +57,26 @@ export type ServerHistory = {
   readonly cases: readonly TrackedFinding[];
   /** By feed that lists clean servers too: since when the server is missing there. */
   readonly silentSince?: Readonly<Record<string, string>>;
+  /** By feed: the host name under which it was last listed. Kept while findings are open. */
+  readonly listedAs?: Readonly<Record<string, string>>;
+  /** By feed: the time of a report that the feed still lists although a newer one has replaced it. */
+  readonly superseded?: Readonly<Record<string, string>>;
+  /** The names by which exemptions refer to it. */
+  readonly exemptAs?: ExemptNames;
+};
+
+/** What is stored of the last trusted list of a feed, to compare the next one with. */
+export type FeedBaseline = {
+  /** Number of all hosts, including those that match no server. */
+  readonly hosts: number;
+  /** Names of its last hosts. */
+  readonly tail: readonly string[];
+  readonly newestReport?: string;
+  /** Names of the hosts that matched no server. */
+  readonly unmatched: readonly string[];
+  /** By server id: hosts that may be this server under a new name. */
+  readonly renamed: Readonly<Record<string, readonly string[]>>;
+  readonly checkpoint?: FeedCheckpoint;
 };
 
 /** Returns a function that makes equal findings of all rows share one object. A cloud has hundreds of thousands. */
@@ -68,7 +90,7 @@ export type Histories = ReadonlyMap<string, ServerHistory>;
 
 /** When a list that shrank since the last poll is suspicious. */
 export interface ShrinkageRule {
-  /** Lists of fewer servers are never suspicious. */
+  /** The percentage applies to lists of at least this many servers. */
   readonly servers: number;
   /** Percentage that may disappear from one complete poll to the next. */
   readonly vanishedPercent: number;
@@ -81,6 +103,8 @@ export interface FeedShrinkage {
   readonly still: number;
   /** Set if the others are silent rather than missing: for how long they have not reported. */
   readonly silentMs?: number;
+  /** Set if the list as a whole is suspicious; the numbers then count all its hosts. */
+  readonly symptom?: 'empty' | 'short' | 'cut off' | 'older';
 }
 
 /** Input of an evaluation. */
@@ -93,6 +117,9 @@ export interface EvaluationInput {
   readonly exemptions?: readonly Exemption[];
   /** When a shrunken list is suspicious. Left out: never, or a person has confirmed the list. */
   readonly doubt?: ShrinkageRule;
+  readonly baseline?: FeedBaseline | undefined;
+  /** By project id; needed for exemptions that name a project. */
+  readonly projectNames?: Readonly<Record<string, string>>;
   /** When the last reported poll was taken, to the second: later findings count as new. Left out: all do. */
   readonly reportedAt?: string;
   /** The site's time zone, for a policy that names none. */
@@ -142,6 +169,10 @@ export interface PollEvaluation {
   readonly counts: Counts;
   /** Set if the list shrank suspiciously: this poll resolves nothing. */
   readonly doubted?: FeedShrinkage;
+  /** The baseline for the next poll; absent if this list is incomplete or suspicious. */
+  readonly baseline?: FeedBaseline;
+  /** Exemptions that apply to no server, and why; for operators. */
+  readonly warnings: readonly string[];
   /** Hosts that match several servers, for operators. */
   readonly ambiguous: readonly AmbiguousHost[];
   /** Names of hosts that match no server. */
@@ -168,5 +199,7 @@ export interface Counts {
   /** Since the last report: findings opened or reopened, and findings resolved. */
   readonly opened: number;
   readonly resolved: number;
+  /** Findings withdrawn since then, which do not count as resolved; absent if there are none. */
+  readonly withdrawn?: number;
   readonly hosts: { readonly matched: number; readonly ambiguous: number; readonly nobody: number };
 }

@@ -2,7 +2,7 @@
 import { interner } from '../../common/intern.ts';
 import { parseSpan } from '../../common/time-forms.ts';
 import { endOfWork, parseGrace, type WorkingTime } from '../../common/working-time.ts';
-import type { EvaluationInput, TrackedFinding } from './finding-history.ts';
+import type { EvaluationInput, FindingOutcome, TrackedFinding } from './finding-history.ts';
 import type { Finding } from './patch-feed.ts';
 import { longestSilence } from './policy.ts';
 import type { CompiledRule, RuleSubject } from './policy-rules.ts';
@@ -72,9 +72,9 @@ export function onSeen(
   earliest: number,
 ): TrackedFinding {
   if (before === undefined || isOver(before, turn)) return opened(shown, turn, earliest);
-  const updated = withRule(before, shown, turn);
+  const updated = withRule(confirmed(before), shown, turn);
   if (updated.resolvedAt !== undefined) {
-    const { resolvedAt: _, ...open } = updated;
+    const { resolvedAt: _, outcome: _outcome, ...open } = updated;
     return { ...open, reopenedAt: turn.takenAt, seenBy: turn.seenBy };
   }
   const seen = withoutMissed(updated, turn);
@@ -82,10 +82,14 @@ export function onSeen(
 }
 
 /**
- * The finding after a complete poll that does not show it although it would. Several such polls in a row resolve it,
+ * The finding after a complete poll that does not show it although it would. Several such polls in a row close it,
  * once no other feed shows it; the same poll counts once. Returns `before` itself if nothing is new.
  */
-export function onMissing(before: TrackedFinding, turn: PollContext): TrackedFinding {
+export function onMissing(
+  before: TrackedFinding,
+  outcome: FindingOutcome,
+  turn: PollContext,
+): TrackedFinding {
   const { feed, takenAt, resolveAfter } = turn;
   const missed = before.missed?.[feed];
   const last = missed?.at ?? before.reopenedAt ?? before.since;
@@ -95,7 +99,7 @@ export function onMissing(before: TrackedFinding, turn: PollContext): TrackedFin
     return { ...before, missed: { ...before.missed, [feed]: { polls, at: takenAt } } };
   const others = before.seenBy.filter((each) => each !== feed);
   const over = withoutMissed(before, turn);
-  return { ...over, seenBy: others, ...(others.length === 0 && { resolvedAt: takenAt }) };
+  return { ...over, seenBy: others, ...(others.length === 0 && { resolvedAt: takenAt, outcome }) };
 }
 
 /** ISO 8601 without milliseconds, as stored in rows. */
@@ -103,8 +107,15 @@ export function toIsoSeconds(instant: Date): string {
   return `${instant.toISOString().slice(0, 19)}Z`;
 }
 
-/** Resolved too long ago to reopen. */
-function isOver({ resolvedAt }: TrackedFinding, { takenAt, reopenMs }: PollContext): boolean {
+function confirmed(known: TrackedFinding): TrackedFinding {
+  if (known.adopted === undefined) return known;
+  const { adopted: _, ...rest } = known;
+  return rest;
+}
+
+/** Cannot reopen with its old due date: it was closed too long ago, or its owner was released from it. */
+function isOver({ resolvedAt, outcome }: TrackedFinding, { takenAt, reopenMs }: PollContext): boolean {
+  if (outcome === 'withdrawn') return true;
   return resolvedAt !== undefined && Date.parse(takenAt) - Date.parse(resolvedAt) > reopenMs;
 }
 
@@ -141,12 +152,13 @@ function startOf(
 }
 
 /**
- * Applies a changed rule. A longer grace period counts from the original start; a shorter one counts from this poll,
+ * Applies a changed rule. A longer grace period counts from the start that the rule sets; a shorter one counts from this poll,
  * so that nothing becomes due in the past.
  */
 function withRule(before: TrackedFinding, { kind, term }: MatchedFinding, turn: PollContext): TrackedFinding {
   if (before.rule === term.key) return before.kind === kind ? before : { ...before, kind };
-  const more = turn.dueOf(before.start ?? before.since, term);
+  const start = term.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
+  const more = turn.dueOf(start, term);
   if (more >= before.due) return { ...before, kind, rule: term.key, due: more };
   const less = turn.dueOf(turn.takenAt, term);
   if (less >= before.due) return { ...before, kind, rule: term.key };

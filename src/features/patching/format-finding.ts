@@ -31,7 +31,9 @@ export function formatFinding(finding: EvaluatedFinding, zone: string): string {
   const day = (instant: string) => formatDay(new Date(instant), zone);
   const parts = [
     `first seen ${day(since)}`,
-    resolvedAt === undefined ? '' : `resolved ${day(resolvedAt)}`,
+    resolvedAt === undefined
+      ? ''
+      : `${finding.outcome === 'withdrawn' ? 'withdrawn' : 'resolved'} ${day(resolvedAt)}`,
     standing === 'open' ? `due by ${formatInstant(new Date(due), zone)}` : '',
     exempt
       ? `exempt until ${formatInstant(new Date(exemptUntil), zone)} (${exempt.reason}; ${exempt.approvedBy})`

@@ -33,6 +33,8 @@ export interface ReportedHost {
   readonly os?: string;
   /** When it last reported, ISO 8601 in UTC; absent if never or unknown. */
   readonly lastReport?: string;
+  /** Time of an older report that the feed keeps under the same name, such as one from an earlier address. */
+  readonly supersedes?: string;
   readonly findings: readonly Finding[];
   /** A patched kernel is installed but an older one is running; absent if unknown. */
   readonly rebootRequired?: boolean;
@@ -52,11 +54,39 @@ export interface Poll {
   readonly listsClean: boolean;
   /** The program on the machines that sends their reports, if it is known: `pakiti-client`. */
   readonly reporter?: string;
+  /** The list has only counts and flags, so it says nothing about advisories. */
+  readonly countsOnly?: true;
+  /** The list proves that its end is not cut off, for example with the number of its hosts. */
+  readonly endVerified?: true;
+  /** Those of `PollRequest.open` that the feed no longer checks on every machine. */
+  readonly withdrawn?: readonly string[];
+  readonly checkpoint?: FeedCheckpoint;
   readonly hosts: readonly ReportedHost[];
+}
+
+/** What a feed needs to remember of one list to verify the next. */
+export type FeedCheckpoint = {
+  /** The last host of each of the findings at the end of the list, the very last first. */
+  readonly ending: readonly { readonly id: string; readonly host: string }[];
+  /** Findings for which the feed knew the affected packages of an operating system. */
+  readonly definitions: readonly { readonly id: string; readonly os: string }[];
+};
+
+/** What earlier polls found. */
+export interface PollRequest {
+  /** Ids of the open advisories of this feed. */
+  readonly open: ReadonlySet<string>;
+  /** From the last trusted poll. */
+  readonly checkpoint?: FeedCheckpoint | undefined;
 }
 
 export interface PatchFeed {
   readonly name: string;
   /** Throws an error with `retryable` and a message for operators if the feed is broken. */
-  poll(signal: AbortSignal): Promise<Poll>;
+  poll(signal: AbortSignal, request?: PollRequest): Promise<Poll>;
+}
+
+/** CVE ids are in upper case. Other ids keep theirs: `GHSA-jfh8-c2jp-5v3q`. */
+export function canonicalFindingId(id: string): string {
+  return !id.startsWith('CVE-') && /^cve-/i.test(id) ? id.toUpperCase() : id;
 }

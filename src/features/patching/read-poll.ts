@@ -1,8 +1,8 @@
-/** Extracts from a poll what it says about one server: findings, silence, and whether it can resolve findings. */
-import type { TrackedFinding } from './finding-history.ts';
+/** Extracts from a poll what it says about one server: its findings, and whether it reports. */
 import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
 import { NOT_REPORTING, PENDING_UPDATES, REBOOT_REQUIRED } from './policy.ts';
 import type { RuleSubject } from './policy-rules.ts';
+import { isEarlierReport, latestTime } from './report-times.ts';
 
 /** What the feed reports in general, which decides what a missing value means. */
 export interface FeedTraits {
@@ -22,8 +22,10 @@ interface ReportingState {
 export interface PatchEvidence extends ReportingState {
   /** The server's findings, before rules are applied. */
   readonly subjects: readonly (RuleSubject & { readonly counted: boolean })[];
-  /** Whether the poll would show this finding if it still existed. */
-  readonly wouldShow: (known: TrackedFinding) => boolean;
+  /** Another host may be this server, or the server cannot report: a missing finding proves nothing. */
+  readonly doubtful: boolean;
+  /** See `ServerHistory.superseded`. */
+  readonly superseded: string | undefined;
 }
 
 export function feedTraitsOf(poll: Poll): FeedTraits {
@@ -55,24 +57,29 @@ export function reportingOf(
   return { ...(host && { host }), ...(silentFrom !== undefined && { silentFrom }), heard };
 }
 
-/** As `reportingOf`, with the server's findings. */
+/**
+ * As `reportingOf`, with the server's findings. Ignores reports up to `superseded`: Pakiti keeps the last report from
+ * an earlier name or address, which is the only one listed once the server is patched.
+ */
 export function evidenceOf(
   hosts: readonly ReportedHost[],
   habits: FeedTraits,
-  about: SilenceContext,
+  about: SilenceContext & Pick<PatchEvidence, 'superseded'>,
 ): PatchEvidence {
-  const { poll } = habits;
-  const hearing = reportingOf(hosts, habits, about);
-  const { host, silentFrom, heard } = hearing;
+  const current = hosts.filter(
+    ({ lastReport }) => lastReport === undefined || lastReport > (about.superseded ?? ''),
+  );
+  const reporting = reportingOf(current, habits, about);
+  const { host } = reporting;
+  const replaced = hosts
+    .flatMap(({ lastReport, supersedes }) => [lastReport, supersedes])
+    .filter((time) => time !== undefined && (host === undefined || isEarlierReport(time, host.lastReport)));
+  const isDeleted = current.length === hosts.length && habits.poll.complete && !about.doubtful;
   return {
-    ...hearing,
+    ...reporting,
     subjects: host === undefined ? [] : subjectsOf(host),
-    wouldShow: (known) => {
-      if (!poll.complete || about.doubtful) return false;
-      if (known.kind === 'silence') return silentFrom !== undefined || heard === 'yes';
-      if (host === undefined || heard !== 'yes') return !poll.listsClean;
-      return isRetracted(known, host, poll);
-    },
+    doubtful: about.doubtful,
+    superseded: latestTime(isDeleted ? replaced : [...replaced, about.superseded]),
   };
 }
 
@@ -84,17 +91,6 @@ export function silenceOf(
   if (silentFrom === undefined) return undefined;
   const silentMs = Date.parse(takenAt) - silentFrom;
   return { finding: { id: NOT_REPORTING, tags: [] }, kind: 'silence', silentMs, counted: true };
-}
-
-/** The entry shows that the finding is resolved: it is newer than the finding and covers this kind of finding. */
-function isRetracted(
-  { id, since, counted }: TrackedFinding,
-  host: ReportedHost,
-  { listsClean }: Poll,
-): boolean {
-  if (counted && id === REBOOT_REQUIRED) return host.rebootRequired === false;
-  if (counted && id === PENDING_UPDATES) return host.securityUpdates === 0;
-  return !listsClean || !isTime(host.lastReport) || Date.parse(host.lastReport) > Date.parse(since);
 }
 
 function subjectsOf({ findings, rebootRequired, securityUpdates }: ReportedHost): PatchEvidence['subjects'] {
@@ -120,23 +116,20 @@ function kindOf({ id, needsReboot }: Finding): Exclude<RuleSubject['kind'], 'sil
   return needsReboot === true || id === REBOOT_REQUIRED ? 'reboot' : 'advisory';
 }
 
-/** The latest entry of several for one server. Entries with the same time are merged. */
+/** The latest entry of several for one server. Entries of the same report are merged. */
 function newestOf(hosts: readonly ReportedHost[]): ReportedHost | undefined {
   if (hosts.length < 2) return hosts[0];
-  const newest = Math.max(...hosts.map(timeOf));
-  const [first, ...others] = hosts.filter((host) => timeOf(host) === newest);
+  const newest = latestTime(hosts.map(({ lastReport }) => lastReport));
+  const [first, ...others] = hosts.filter(({ lastReport }) => !isEarlierReport(lastReport, newest));
   return others.reduce((whole, host): ReportedHost => {
     const ids = new Set(whole.findings.map(({ id }) => id));
     return {
       ...host,
       ...whole,
+      ...(newest !== undefined && { lastReport: newest }),
       findings: [...whole.findings, ...host.findings.filter(({ id }) => !ids.has(id))],
     };
   }, first!);
-}
-
-function timeOf({ lastReport }: ReportedHost): number {
-  return isTime(lastReport) ? Date.parse(lastReport) : Number.NEGATIVE_INFINITY;
 }
 
 /** The entry has nothing but a name. */

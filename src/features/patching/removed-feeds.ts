@@ -3,7 +3,7 @@ import type { Histories, TrackedFinding } from './finding-history.ts';
 
 /**
  * Treats findings of removed feeds as shown by `feed`, which replaced them or was renamed. Otherwise they could never
- * be resolved. `isConfigured`: whether a feed is still configured.
+ * be closed. `isConfigured`: whether a feed is still configured.
  */
 export function adoptFindings(
   feed: string,
@@ -19,7 +19,11 @@ export function adoptFindings(
   const adopted = (known: TrackedFinding): TrackedFinding => {
     const { seenBy } = known;
     if (!seenBy.some((name) => gone.includes(name))) return known;
-    return { ...known, seenBy: [...new Set(seenBy.map((name) => (gone.includes(name) ? feed : name)))] };
+    return {
+      ...known,
+      seenBy: [...new Set(seenBy.map((name) => (gone.includes(name) ? feed : name)))],
+      ...(seenBy.every((name) => gone.includes(name)) && { adopted: true }),
+    };
   };
   return new Map([...cases].map(([id, row]) => [id, { ...row, cases: row.cases.map(adopted) }]));
 }

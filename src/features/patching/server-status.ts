@@ -80,13 +80,13 @@ function isAlike(a: EvaluatedFinding, b: EvaluatedFinding): boolean {
 
 /** Evaluates the stored findings of one server without a poll; none of them is `shown`. */
 export function evaluateRow(
-  { cases }: ServerHistory,
+  { cases, exemptAs }: ServerHistory,
   server: Pick<Server, 'id' | 'projectId' | 'image'>,
   about: { policy: Policy; exemptions: readonly Exemption[]; zone: string; now: Date },
 ): EvaluatedFinding[] {
   const { policy, exemptions, now } = about;
   const zone = policy.timezone ?? about.zone;
-  const grantOf = grantsBy([...policy.exemptions, ...exemptions], { now, zone })(server);
+  const grantOf = grantsBy([...policy.exemptions, ...exemptions], { now, zone })(server, exemptAs);
   const terms = compileRules(policy);
   return cases.map((known) => evaluatedFinding(known, { terms, grantOf }));
 }
@@ -102,18 +102,21 @@ export function stateOf(findings: readonly EvaluatedFinding[], unknown: string |
 export function tally(servers: Iterable<EvaluatedServer>, now: Date, reportedAt = ''): Omit<Counts, 'hosts'> {
   const states = Object.fromEntries(STATES.map((state) => [state, 0])) as Record<ComplianceState, number>;
   const counts = { servers: 0, leftAlone: 0, open: 0, overdue: 0, exempt: 0, opened: 0, resolved: 0 };
+  let withdrawn = 0;
   const at = toIsoSeconds(now);
   for (const { state, leftAlone, findings } of servers) {
     counts.servers += 1;
     states[state] += 1;
     if (leftAlone !== undefined) counts.leftAlone += 1;
-    for (const { standing, due, since, reopenedAt, resolvedAt } of findings) {
+    for (const { standing, due, since, reopenedAt, resolvedAt, outcome } of findings) {
       if (standing === 'open') counts.open += 1;
       if (standing === 'open' && due <= at) counts.overdue += 1;
       if (standing === 'exempt') counts.exempt += 1;
       if (standing !== 'resolved' && (reopenedAt ?? since) > reportedAt) counts.opened += 1;
-      if (resolvedAt !== undefined && resolvedAt > reportedAt) counts.resolved += 1;
+      if (resolvedAt === undefined || resolvedAt <= reportedAt) continue;
+      if (outcome === 'withdrawn') withdrawn += 1;
+      else counts.resolved += 1;
     }
   }
-  return { states, ...counts };
+  return { states, ...counts, ...(withdrawn > 0 && { withdrawn }) };
 }

@@ -2,6 +2,8 @@
 
 /** Server id → `ServerHistory`. */
 export const PATCH_CASES = 'patch-cases';
+/** Feed → `FeedBaseline`. */
+export const PATCH_FEEDS = 'patch-feeds';
 /** `ownerRow` or `contactRow` → `NoticeRow`. */
 export const PATCH_NOTICES = 'patch-notices';
 /** `mailKey` of an owner → `OwnerStatus`. */

@@ -2,8 +2,10 @@
 
 import { DAY_MS } from '../../common/local-time.ts';
 import type { Server } from '../fleet/cloud.ts';
-import type { ServerHistory, TrackedFinding } from './finding-history.ts';
+import type { ExemptNames } from './exemptions.ts';
+import type { FindingOutcome, ServerHistory, TrackedFinding } from './finding-history.ts';
 import { type MatchedFinding, onMissing, onSeen, type PollContext } from './finding-lifecycle.ts';
+import { canonicalFindingId } from './patch-feed.ts';
 import type { PatchEvidence } from './read-poll.ts';
 
 /** How long resolved findings are kept, so that their owners can be told. */
@@ -15,6 +17,9 @@ interface PolledServer {
   readonly evidence: PatchEvidence;
   /** By id: findings that a rule matches. */
   readonly shown: ReadonlyMap<string, MatchedFinding>;
+  /** What the poll proves about an open finding that is not in `shown`. */
+  readonly outcomeOf: (known: TrackedFinding) => FindingOutcome | undefined;
+  readonly exemptAs: ExemptNames | undefined;
 }
 
 /** Returns `before` itself if nothing is new, and undefined if nothing is left to store. */
@@ -23,30 +28,45 @@ export function nextHistory(
   seen: PolledServer,
   turn: PollContext,
 ): ServerHistory | undefined {
-  const old = before?.cases ?? [];
-  const cases = findingsAfter(old, seen, turn);
-  const silentSince = silenceAfter(before?.silentSince, seen.evidence, turn);
+  const { cases: old = [], ...oldFacts } = before ?? {};
+  const cases = findingsAfter(withCanonicalIds(old), seen, turn);
+  const { evidence, exemptAs } = seen;
+  const isOpen = cases.some(({ resolvedAt }) => resolvedAt === undefined);
+  const name = evidence.host?.hostname?.toLowerCase() ?? before?.listedAs?.[turn.feed];
+  const silentSince = silenceAfter(before?.silentSince, evidence, turn);
+  const listedAs = isOpen ? withFeed(before?.listedAs, turn.feed, name) : undefined;
+  const superseded = withFeed(before?.superseded, turn.feed, evidence.superseded);
+  if (cases.length === 0 && silentSince === undefined && superseded === undefined) return undefined;
+  const facts = {
+    ...(silentSince && { silentSince }),
+    ...(listedAs && { listedAs }),
+    ...(superseded && { superseded }),
+    ...(exemptAs && { exemptAs }),
+  };
   const isSame = cases.length === old.length && cases.every((each, i) => each === old[i]);
-  if (isSame && silentSince === before?.silentSince) return before;
-  if (cases.length === 0 && silentSince === undefined) return undefined;
-  return { cases, ...(silentSince && { silentSince }) };
+  return isSame && JSON.stringify(facts) === JSON.stringify(oldFacts) ? before : { cases, ...facts };
+}
+
+/** Release 15c17ac stored ids as a file had them. `cve-2026-1` must not count as fixed because `CVE-2026-1` is listed. */
+function withCanonicalIds(cases: readonly TrackedFinding[]): readonly TrackedFinding[] {
+  if (cases.every(({ id }) => id === canonicalFindingId(id))) return cases;
+  const byId = Map.groupBy(cases, ({ id }) => canonicalFindingId(id));
+  return Array.from(byId, ([id, [known]]) => ({ ...known!, id }));
 }
 
 function findingsAfter(
   old: readonly TrackedFinding[],
-  { server, evidence, shown }: PolledServer,
+  { server, shown, outcomeOf }: PolledServer,
   turn: PollContext,
 ): TrackedFinding[] {
   const bornAt = Date.parse(server.createdAt);
   const earliest = Number.isNaN(bornAt) ? 0 : bornAt + turn.minAgeMs;
-  const listed = new Set(evidence.subjects.map(({ finding }) => finding.id));
   const kept = old.map((known) => {
     const again = shown.get(known.id);
     if (again !== undefined) return onSeen(known, again, turn, earliest);
     if (known.resolvedAt !== undefined) return known;
-    // A finding that is listed but no longer matched by a rule is resolved, too.
-    const isOver = evidence.wouldShow(known) || (turn.complete && listed.has(known.id));
-    return isOver ? onMissing(known, turn) : known;
+    const outcome = outcomeOf(known);
+    return outcome === undefined ? known : onMissing(known, outcome, turn);
   });
   const fresh = [...shown]
     .filter(([id]) => !old.some((known) => known.id === id))
@@ -64,9 +84,16 @@ function silenceAfter(
   { heard }: PatchEvidence,
   { feed, takenAt, mindsSilence }: PollContext,
 ): ServerHistory['silentSince'] {
-  const isNoted = before?.[feed] !== undefined;
-  if (heard === 'no' && mindsSilence) return isNoted ? before : { ...before, [feed]: takenAt };
-  if (!isNoted || heard === 'unknown') return before;
-  const { [feed]: _, ...others } = before;
+  if (heard === 'unknown') return before;
+  return withFeed(before, feed, heard === 'no' && mindsSilence ? (before?.[feed] ?? takenAt) : undefined);
+}
+
+type ByFeed = Readonly<Record<string, string>> | undefined;
+
+/** Sets or removes the value of one feed. Undefined if none is left. */
+function withFeed(before: ByFeed, feed: string, value: string | undefined): ByFeed {
+  if (before?.[feed] === value) return before;
+  if (value !== undefined) return { ...before, [feed]: value };
+  const { [feed]: _, ...others } = before ?? {};
   return Object.keys(others).length === 0 ? undefined : others;
 }

@@ -155,17 +155,19 @@ describe('a CSV file', () => {
     ).toEqual([255, 128, 64, 255]);
   });
 
-  it('with invalid rows is read without them, is incomplete, and names them', async () => {
+  it('loses only invalid cells and rows without a machine, and names them', async () => {
     const { complete, hosts, warnings } = await poll(
       'host,id,score,last_report\na,CVE-1,11,\nb,CVE-2,7,\n,CVE-3,,\nd,CVE-4,,yesterday\ne,CVE-5,x,\n',
     );
 
     expect({ complete, names: hosts.map(({ hostname }) => hostname) }).toEqual({
       complete: false,
-      names: ['b'],
+      names: ['a', 'b', 'd', 'e'],
     });
     expect(warnings).toEqual([
-      '4 lines left out: row 2: score: 11 is too large: at most 10; row 4: does not name a machine: give host, serverId or addresses; row 5: lastReport: "yesterday" is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00',
+      '1 line left out: row 4: does not name a machine: give host, serverId or addresses',
+      '1 essential value left out: row 5: lastReport: "yesterday" is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00',
+      '2 values left out: row 2: score: "11" is not a number from 0 to 10; row 6: score: "x" is not a number from 0 to 10',
     ]);
   });
 
@@ -175,7 +177,7 @@ describe('a CSV file', () => {
       text: 'host,id\na,CVE-1\nb',
       words: 'row 3: has 1 cell, but the header has 2,its last line',
     },
-    { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,\n', words: 'row 3: has 3 cells' },
+    { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,CVE-3\n', words: 'row 3: has 3 cells' },
     { what: 'cut off at the end of a row', text: 'host,id\na,CVE-1\nb,CVE-2', words: 'may be cut off' },
     { what: 'with an unclosed quote', text: 'host,id\na,CVE-1\n"b,CVE-2\n', words: 'after row 2' },
   ])('$what is not complete', async ({ text, words }) => {
@@ -196,10 +198,10 @@ describe('a CSV file', () => {
       text: 'id,tags\nCVE-1,High\n',
       words: 'there must be a column host, serverId or addresses',
     },
-    { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'unknown column' },
+    { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'it has no header' },
     {
       what: 'of which no row can be read',
-      text: 'host,score,id\na,x,CVE\n',
+      text: 'host,score,id\n,7,CVE-1\n',
       words: 'none of its lines can be read: row 2',
     },
     { what: 'that is empty', text: '', words: 'it is empty' },
@@ -281,13 +283,13 @@ describe('an NDJSON file', () => {
 
   it.each([
     { what: 'invalid JSON', bad: '{"host":', words: 'line 2: "{\\"host\\":" is not valid JSON' },
-    { what: 'an unknown key', bad: '{"host":"b","lastreport":"x"}', words: 'did you mean `lastReport`?' },
+    { what: 'an unknown key', bad: '{"host":"b","lastReprot":"x"}', words: 'did you mean `lastReport`?' },
     { what: 'no machine', bad: '{"os":"Debian"}', words: 'line 2: does not name a machine' },
     { what: 'a list', bad: '[1]', words: 'line 2: must be a mapping' },
     {
-      what: 'an invalid address',
-      bad: '{"host":"b","addresses":["x"]}',
-      words: 'addresses[0]: "x" is not a valid IP address',
+      what: 'findings under another key',
+      bad: '{"host":"b","vulnerabilities":["CVE-1"]}',
+      words: 'key "vulnerabilities": may hold findings',
     },
   ])('with a line that is $what tells the others, and is not complete', async ({ bad, words }) => {
     const { complete, hosts, warnings } = await poll(`${line('a')}${bad}\n${line('c')}`);

@@ -63,6 +63,12 @@ describe('a poll of Pakiti', () => {
     const { takenAt, ...told } = await poll(server, { timezone: 'Europe/Prague' });
 
     expect(told).toEqual({
+      reporter: 'pakiti-client',
+      withdrawn: [],
+      checkpoint: {
+        definitions: [{ id: 'CVE-2023-4911', os: 'Ubuntu 22.04' }],
+        ending: [{ id: 'CVE-2023-4911', host: 'web-1' }],
+      },
       feed: 'pakiti',
       complete: true,
       warnings: [],
@@ -470,7 +476,7 @@ describe('an incomplete response of Pakiti', () => {
     {
       what: 'is cut off in a row',
       body: ROW.slice(0, 40),
-      error: { retryable: false, message: expect.stringContaining('expect 7, got') },
+      error: { retryable: false, message: expect.stringContaining('of 7 cells') },
     },
     {
       what: 'is cut off at the end of a row',

@@ -105,7 +105,7 @@ describe('the report', () => {
 
     expect(subject).toBe('[nightshift] Fri 20 Nov 2026: dry run, 0 overdue, 16 need you');
     for (const line of [
-      'may be web and db (both are called so): nobody is told of it',
+      'may be web and db (both are called so): no owner is notified until policy.hosts maps it',
       '  and 2 more like these',
       'when it does again: nightshift address clear)',
       'exemption of server web ends Tue 24 Nov 2026 23:59 GMT',

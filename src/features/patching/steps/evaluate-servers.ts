@@ -9,7 +9,9 @@ import { evaluatePollCooperatively } from '../evaluate-poll.ts';
 import type { ExemptionRow } from '../exempting.ts';
 import type { Exemption } from '../exemptions.ts';
 import {
+  type FeedBaseline,
   type FeedShrinkage,
+  type Histories,
   historyInterner,
   type PollEvaluation,
   type ServerHistory,
@@ -18,7 +20,7 @@ import type { Poll } from '../patch-feed.ts';
 import { workingTimeOf } from '../policy.ts';
 import { adoptFindings } from '../removed-feeds.ts';
 import { breakerFor, feedBreaker } from '../shrunken-feed.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_REPORTS } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
@@ -55,6 +57,7 @@ export type PollSummary = {
 
 /** Rows written per step, so that the Redis script stays short. */
 const ROWS_AT_ONCE = 5000;
+const NO_HOSTS = 'the list is empty: no machine has a finding, or none reports to this feed';
 const MAX_WARNINGS = 20;
 const MAX_WARNING_LENGTH = 300;
 
@@ -91,6 +94,7 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
   const standing = await ctx.step('look', { effect: 'read' }, async (scope) => {
     const observed = await polls.see(scope);
     await settleDoubt(scope, observed);
+    await storeBaseline(scope, observed);
     return standingOf(observed);
   });
   let left = standing.rows;
@@ -127,11 +131,13 @@ async function pollAndEvaluate(
   first: PollSummary | undefined,
 ): Promise<PollSnapshot> {
   const { policy, feed, doubtAt } = ctx.options;
-  const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal);
-  const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
-  const { servers } = await ctx.cloud.fleet();
   const rows = await scope.table(PATCH_CASES).all(historyInterner());
   const cases = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
+  const baseline = await scope.table(PATCH_FEEDS).get<FeedBaseline>(feed);
+  const request = { open: openAdvisories(cases, feed), checkpoint: baseline?.checkpoint };
+  const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal, request);
+  const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
+  const { servers } = await ctx.cloud.fleet();
   const exemptions = await exemptionsIn(scope);
   const zone = ctx.zone ?? 'UTC';
   const now = scope.now();
@@ -142,6 +148,8 @@ async function pollAndEvaluate(
     servers,
     policy,
     exemptions,
+    baseline,
+    projectNames: await projectNamesFor(ctx, [...policy.exemptions, ...exemptions], servers),
     zone,
     now,
     ...(!accepted && { doubt: doubtAt }),
@@ -149,7 +157,8 @@ async function pollAndEvaluate(
   };
   const { next, ...evaluation } = await runCooperatively(scope, evaluatePollCooperatively(cases, all));
   const { doubted } = evaluation;
-  const poll = { ...asked, complete: asked.complete && doubted === undefined };
+  const warnings = [...(hosts.length === 0 ? [NO_HOSTS] : []), ...asked.warnings, ...evaluation.warnings];
+  const poll = { ...asked, warnings, complete: asked.complete && doubted === undefined };
   return {
     poll,
     accepted,
@@ -159,6 +168,29 @@ async function pollAndEvaluate(
     zone: workingTimeOf(policy, zone).zone,
     unwritten: new Map(next),
   };
+}
+
+function openAdvisories(rows: Histories, feed: string): Set<string> {
+  const open = rows
+    .values()
+    .flatMap(({ cases }) => cases.filter(({ seenBy, counted }) => !counted && seenBy.includes(feed)));
+  return new Set(open.map(({ id }) => id));
+}
+
+/** Asks the cloud only if an exemption names a project by something other than its id. */
+async function projectNamesFor({ cloud }: Ctx, exemptions: readonly Exemption[], servers: readonly Server[]) {
+  const ids = new Set(servers.map(({ projectId }) => projectId));
+  const isNeeded = exemptions.some(({ project }) => project !== undefined && !ids.has(project));
+  return isNeeded ? await cloud.projectNames([...ids]) : {};
+}
+
+async function storeBaseline(
+  { table }: StepScope,
+  { poll, evaluation: { baseline } }: PollSnapshot,
+): Promise<void> {
+  if (baseline === undefined) return;
+  const stored = await table(PATCH_FEEDS).get<FeedBaseline>(poll.feed);
+  if (JSON.stringify(stored) !== JSON.stringify(baseline)) table(PATCH_FEEDS).set(poll.feed, baseline);
 }
 
 function hasFeed(ctx: Ctx, name: string): boolean {

@@ -46,8 +46,12 @@ export const PatchOptions = z.strictObject({
     ),
   doubtAt: z
     .strictObject({
-      servers: z.int().min(1).default(10).describe('Lists of fewer servers are never suspicious'),
-      vanishedPercent: Percent.default(50),
+      servers: z
+        .int()
+        .min(1)
+        .default(10)
+        .describe('The percentage applies to lists of at least this many servers'),
+      vanishedPercent: Percent.default(50).describe('100 trusts every list, even an empty one'),
     })
     .prefault({})
     .describe(

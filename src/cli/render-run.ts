@@ -1,4 +1,4 @@
-/** Formats a single run as lines for people: errors and pending actions first, then report, notes, steps and child runs. */
+/** Formats a single run as lines for people: error, report, notes, steps, child runs and pending actions. */
 import type { z } from 'zod';
 import { formatInstant } from '../common/format.ts';
 import { byName } from '../common/names.ts';
@@ -37,11 +37,12 @@ export function renderRun(run: RunRecord, view: View, schema?: z.ZodType): strin
   ];
   const sections = [
     [`${run.id}  ${run.state}`, ...renderFacts(facts)],
-    pendingActions(run).flatMap(renderNeed),
     run.report === undefined ? [] : renderReport(run.report, view),
     notesOf(run, view),
     stepsOf(run, view),
     childrenOf(run.children, view),
+    // Last, so that it stays on the screen.
+    pendingActions(run).flatMap(renderNeed),
   ];
   return sections
     .filter((lines) => lines.length > 0)

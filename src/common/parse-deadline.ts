@@ -31,7 +31,7 @@ export function parseDeadline(text: string, zone: string, now: Date): Date | und
   const [, amount, unit = ''] = /^(\d{1,4})([mhdw])$/.exec(text) ?? [];
   if (amount !== undefined) return new Date(now.getTime() + Number(amount) * UNITS[unit]!);
   const [, day, time = '23:59', utc] =
-    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::00)?(Z)?)?$/.exec(withDate(text, zone, now)) ?? [];
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::00(?:\.000)?)?(Z)?)?$/.exec(withDate(text, zone, now)) ?? [];
   if (day === undefined) return undefined;
   const wall = Date.parse(`${day}T${time}:00Z`);
   // Date.parse accepts 31 November as 1 December.

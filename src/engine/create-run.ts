@@ -49,14 +49,14 @@ export class RunFactory<Clients> {
   /** See `Engine.create`. */
   async create(wanted: NewRun): Promise<string> {
     const { call, clock, notify } = this.#options;
-    const { job: name, options, trigger, acting, id, request } = wanted;
+    const { job: name, options, id, request } = wanted;
     const checked = this.#job(name).job.options.safeParse(options);
     if (!checked.success) throw checked.error;
     const run = id ?? `${name}~${timestampForId(clock.now())}-${randomBytes(2).toString('hex')}`;
     const hashed = request === undefined ? undefined : hashRequest(request);
     const { verdict, rest } = await call('create-run', {
       run,
-      ...this.fieldsOf({ job: name, options, trigger, acting }),
+      ...this.fieldsOf(wanted),
       ...(hashed === undefined ? {} : { request: hashed }),
     });
     if (verdict === 'ASKED') {

@@ -53,6 +53,8 @@ export interface OperatorAction<
   /** In place of a body. Values arrive as text, from the query string or the command's options. */
   readonly query?: z.ZodType<Body>;
   readonly result: Result;
+  /** The part of the result that the API returns. Default: all of it. */
+  readonly response?: z.ZodType;
   run(input: Params & Body, context: Context): Promise<RecordOf<Result>>;
   /** Why the result is not what was requested, if so. The API then responds with 409; the command only says so. */
   conflict?(result: RecordOf<Result>, input: NoInfer<Params & Body>): string | undefined;

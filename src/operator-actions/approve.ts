@@ -26,6 +26,7 @@ export const APPROVE_RUN = defineRedisAction({
   ],
   params: z.object({ id: z.string() }),
   body: ApprovalBody,
+  response: AnsweredSchema,
   result: AnsweredSchema.extend({
     stillOpen: z
       .string()

@@ -15,9 +15,8 @@ import { awaitReception } from './format-reception.ts';
 import { parseValue } from './parse-value.ts';
 import { findRun, getRun } from './resolve-name.ts';
 
-const ChangedRun = RunSchema.extend({ said: z.string().describe('What was done, as a sentence') }).meta({
-  id: 'ChangedRun',
-});
+/** `said`: what was done, as a sentence. */
+const ChangedRun = RunSchema.extend({ said: z.string() });
 
 const DecisionBody = z.strictObject({
   step: z.string().min(1).max(1000),
@@ -46,6 +45,7 @@ function runAction<Body>({ name, summary, description, change, ...input }: RunCh
     route: ['POST', `/runs/:id/${name}`, summary.replace(/^./, (first) => first.toUpperCase())],
     params: z.object({ id: z.string() }),
     result: ChangedRun,
+    response: RunSchema,
     async run(request, context) {
       const said = await change(await getRun(context.engine, request.id), request, context);
       return { ...(await getRun(context.engine, request.id)), said };

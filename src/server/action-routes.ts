@@ -9,7 +9,7 @@ export function addActionRoute(
   { engine, config, ask }: ServerContext,
   action: OperatorAction,
 ): void {
-  const { id, params, body, query, result } = action;
+  const { id, params, body, query, response: result = action.result } = action;
   const [method, path, summary] = action.route;
   const isList = result instanceof z.ZodArray;
   const response: z.ZodType = isList ? z.object({ [id]: result }) : result;

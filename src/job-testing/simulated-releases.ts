@@ -25,7 +25,9 @@ export async function simulatedReleases(
   const { mailReader } = await import('../clients/announcements/read-mail.ts');
   const channel = await readChannel(`${EXAMPLES}channel.yaml`);
   const matrix = await readDowntimeMatrix(`${EXAMPLES}downtime-matrix.yaml`);
-  const read = mailReader(channel);
+  const read = mailReader(channel, {
+    resolve: () => Promise.reject(new Error('DNS is not available in a test')),
+  });
   return {
     announcements: {
       sources: [mailboxSource('announcements', mailbox)],

@@ -1,0 +1,3 @@
+tests:
+  - name: changes nothing
+    expect: { effects: [] }

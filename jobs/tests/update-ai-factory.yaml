@@ -1,0 +1,32 @@
+tests:
+  - name: installs a release that was delivered
+    before: [{ job: watch-announcements }]
+    options: { release: 2.4.0 }
+    answers: { update: yes }
+    releases:
+      site: example
+      installed: { AI Factory: 2.3.9 }
+      nodes: { control: [ctl1] }
+    mailboxes:
+      announcements:
+        - |
+          Authentication-Results: mx.bastion.example; dkim=pass header.d=ai-factory.example; dmarc=pass header.from=ai-factory.example
+          List-Id: <ai-factory-announce.lists.ai-factory.example>
+          From: release@ai-factory.example
+          Subject: AI Factory 2.4.0 released
+          Date: Tue, 24 Nov 2026 09:00:00 +0000
+          Message-ID: <240@ai-factory.example>
+
+          Minor release: iaas-console and observability. No downtime (rolling deployment).
+
+          https://downloads.ai-factory.example/releases/2.4.0/ai-factory-2.4.0.tar.gz
+          SHA256: b0eb32fc3f651fa65c9c00a0a06fb8dcb5a726900f923a322586cb56eeebb0d4
+    commands:
+      - { command: "* unpack /srv/*", effect: idempotent }
+      - { command: "* missing /etc/*", effect: read }
+      - { command: "*kubectl get *", stdout: "NAME  READY  STATUS\nconsole  1/1  Running\n" }
+      - { command: "*openstack image list *", stdout: "Name\nubuntu\n" }
+      - { command: "*platform-setup.sh *", takes: 10m }
+    expect:
+      inOrder: ["* unpack /srv/*", "*platform-setup.sh *"]
+      headline: "*2.4.0 is installed*"

@@ -1,0 +1,30 @@
+tests:
+  - name: stops, backs up, installs, migrates and starts
+    options: { release: 24.03.11, components: { manager: [m1], agent: [a1] }, backup: [backup-database] }
+    answers: { "upgrade to *": yes }
+    commands:
+      - {
+          command: "* look backendai-*",
+          after: "*pip install *",
+          effect: read,
+          stdout: "unit backendai\nActiveState=active\nVersion: 24.3.11\n",
+        }
+      - {
+          command: "* look backendai-*",
+          effect: read,
+          stdout: "unit backendai\nActiveState=active\nVersion: 24.3.10\n",
+        }
+      - { command: "*pip index versions *", stdout: "Available versions: 24.3.11, 24.3.10\n" }
+      - { command: "* shipped *==24.03.10", stdout: "<base> -> r1\n" }
+      - { command: "* shipped *==24.03.11", stdout: "<base> -> r1\nr1 -> r2\n" }
+      - { command: "*alembic history*", stdout: "<base> -> r1, create tables\n" }
+      - { command: "*curl *", effect: read, stdout: "200" }
+    expect:
+      inOrder:
+        [
+          "*systemctl stop *",
+          "m1: backup-database",
+          "*pip install *==24.03.11",
+          "*alembic upgrade head",
+          "*systemctl start *",
+        ]

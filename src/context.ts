@@ -1,4 +1,5 @@
 /** The type of `ctx` in jobs, and `defineJob`. Importing it in a job has no side effects. */
+
 import type { z } from 'zod';
 import type { Armed } from './common/dry-run.ts';
 import type { CallHttp } from './common/http-call.ts';
@@ -11,6 +12,7 @@ import type { Cloud, Host } from './features/fleet/cloud.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
+import type { VulnerabilitySources } from './features/patching/vulnerabilities.ts';
 import type { Announcements } from './features/releases/announcement-source.ts';
 import type { Bundles } from './features/releases/bundle.ts';
 import type { ReleaseSite } from './features/releases/release-site.ts';
@@ -33,6 +35,8 @@ export interface Clients {
   readonly osism?: OsismSite;
   /** The patch feed with this name. Throws a PermanentError if it is not configured. Sends no request before it is polled. */
   feed(name: string): PatchFeed;
+  /** The list of exploited vulnerabilities, and assessments of CVEs. */
+  readonly vulnerabilities?: VulnerabilitySources;
   /** The mailbox with this name. Throws a PermanentError if it is not configured. Opens no connection before it is read. */
   mailbox(name: string): Mailbox;
   /** Sources of release announcements. Absent if announcements are not configured. */

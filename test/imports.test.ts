@@ -31,7 +31,11 @@ const FEATURES = {
 const RULES_OF_FEATURES = Object.keys(FEATURES).map((name) => `features/${name}`);
 
 /** Packages that a feature's rules need beside zod: parsers and solvers that only compute. */
-const COMPUTING: Record<string, readonly string[]> = { defragment: ['highs'], releases: ['htmlparser2'] };
+const COMPUTING: Record<string, readonly string[]> = {
+  defragment: ['highs'],
+  patching: ['ipaddr.js'],
+  releases: ['htmlparser2'],
+};
 
 const RULES: Record<string, Rule> = {
   common: { parts: [], packages: ['zod', 'node:async_hooks'] },

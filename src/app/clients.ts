@@ -2,6 +2,7 @@
  * Creates all clients from the configuration, each on first use: an idle daemon stays small, and a job that needs no
  * cloud runs without one.
  */
+
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -24,6 +25,7 @@ import { handbackIn } from './handback.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
+import { openVulnerabilities } from './open-vulnerabilities.ts';
 import { ownServer } from './own-server.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
@@ -66,6 +68,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   });
   const apis = apisOf(config);
   const feeds = feedsOf(config, now);
+  const vulnerabilities = openVulnerabilities(config.vulnerabilities);
   const mailboxes = mailboxesOf(config);
   const releases = openAnnouncements({
     config,
@@ -82,6 +85,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
         run: async (argv, options) => (await hosts()).host(name).run(argv, options),
       }),
       ...apis,
+      vulnerabilities,
       feed: (name) => feedNamed(name, feeds),
       mailbox: (name) => mailboxNamed(name, mailboxes),
       ...releases,
@@ -308,6 +312,7 @@ function onDemand(open: () => Promise<Cloud>): Cloud {
   return {
     fleet: async () => (await open()).fleet(),
     service: async (...args) => (await open()).service(...args),
+    network: async () => (await open()).network(),
     agents: async (...args) => (await open()).agents(...args),
     cordon: async (...args) => (await open()).cordon(...args),
     uncordon: async (...args) => (await open()).uncordon(...args),

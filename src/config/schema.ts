@@ -1,4 +1,5 @@
 /** Schema of the configuration file: all settings, their valid values and their defaults. */
+
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
@@ -24,6 +25,7 @@ import {
   webUrl,
 } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
+import { vulnerabilitiesSchema } from './vulnerabilities.ts';
 
 /**
  * What the schema depends on: jobs by name, names of windows and mailboxes, and the context in which secrets
@@ -63,6 +65,7 @@ export function configSchema(site: SchemaContext) {
     kubernetes: kubernetesSchema(site).optional(),
     osism: z.strictObject({ manager: Word, sequence: file(site).optional() }).optional(),
     feeds: feedsSchema(site).default({}),
+    vulnerabilities: vulnerabilitiesSchema(site).optional(),
     announcements: announcementsSchema(site).optional(),
     jobs: jobsSchema(site).prefault({}),
     keep: KeepSchema.prefault({}),

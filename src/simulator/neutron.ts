@@ -1,4 +1,5 @@
-/** Neutron API, limited to agents. */
+/** Neutron API, limited to reading lists. */
+
 import { createHash } from 'node:crypto';
 import {
   dispatch,
@@ -9,6 +10,7 @@ import {
 } from './http.ts';
 import type { Keystone } from './keystone.ts';
 import { isAlive, networkAgents, reportedAt } from './network-agents.ts';
+import { defaultNetwork } from './network-resources.ts';
 import type { SimulatedHypervisor, SimulatedNetworkAgent } from './state.ts';
 import type { World } from './world.ts';
 
@@ -16,7 +18,25 @@ export function openNeutron(world: World, keystone: Keystone): ServiceHandler {
   const routes: readonly Route[] = [
     ['GET', /^\/?$/, ({ url }) => ({ status: 200, body: { versions: [version(url)] } })],
     ['GET', /^\/v2\.0\/agents(\.json)?$/, listAgents],
+    ['GET', /^\/v2\.0\//, listResources],
   ];
+
+  function listResources(ask: ServiceRequest): ServiceResponse {
+    const { user } = keystone.check(ask);
+    const { network, servers, rowsPerPage } = world.state;
+    const path = ask.path.replace('/v2.0/', '');
+    const lists = network ?? defaultNetwork(Object.values(servers));
+    if (!Object.hasOwn(lists, path)) return notHere(keystone, ask);
+    const rows = lists[path]!.filter((row) => user.role === 'admin' || row.project_id === user.projectId);
+    const marker = ask.query.get('marker');
+    const start = rows.findIndex(({ id }) => id === marker) + 1;
+    if (marker !== null && start === 0) return notHere(keystone, ask);
+    const limit = Math.min(Number(ask.query.get('limit') ?? rowsPerPage), rowsPerPage);
+    const page = rows.slice(start, start + limit);
+    const next = { rel: 'next', href: `${ask.url}${ask.path}?limit=${limit}&marker=${page.at(-1)?.id}` };
+    const key = path.replace(/.*\//, '').replace('-', '_');
+    return { status: 200, body: { [key]: page, [`${key}_links`]: page.length === limit ? [next] : [] } };
+  }
 
   function listAgents(ask: ServiceRequest): ServiceResponse {
     const { user } = keystone.check(ask);

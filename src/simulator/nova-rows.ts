@@ -1,6 +1,8 @@
 /** JSON representations of servers and migrations in Nova's API. */
+
 import { hash } from 'node:crypto';
 import { progressOf } from './live-migration.ts';
+import { floatingIpOf } from './network-resources.ts';
 import { type NovaRequest, novaTime, shortTime } from './nova-call.ts';
 import { isUp } from './power.ts';
 import type { SimulatedFlavor, SimulatedMigration, SimulatedServer } from './state.ts';
@@ -78,10 +80,13 @@ export function wholeServer(world: World, call: NovaRequest, server: SimulatedSe
   };
 }
 
-function addressesOf({ addresses = [] }: SimulatedServer): object {
+function addressesOf(server: SimulatedServer): object {
+  const { addresses = [] } = server;
   if (addresses.length === 0) return {};
   const ports = addresses.map((addr) => ({ addr, version: addr.includes(':') ? 6 : 4 }));
-  return { internal: ports.map((port) => ({ ...port, 'OS-EXT-IPS:type': 'fixed' })) };
+  const fixed = ports.map((port) => ({ ...port, 'OS-EXT-IPS:type': 'fixed' }));
+  const addr = floatingIpOf(server);
+  return { internal: addr ? [...fixed, { addr, version: 4, 'OS-EXT-IPS:type': 'floating' }] : fixed };
 }
 
 function noPlace({ updatedAt }: SimulatedServer): object {

@@ -30,7 +30,9 @@ export interface SimulatorState {
   countsDevices?: boolean;
   /** Resource providers created below hypervisors. Absent in state files of older versions. */
   providers?: ChildProvider[];
-  /** Page size of Nova's lists. */
+  /** Replaces the default network, which follows from the servers. */
+  network?: NeutronLists;
+  /** Page size of Nova's and Neutron's lists. */
   readonly rowsPerPage: number;
   /** Id of the only image. */
   readonly image: string;
@@ -39,6 +41,14 @@ export interface SimulatorState {
   /** Last assigned number of a server or migration. */
   serial: number;
 }
+
+/** By the path of their list below `/v2.0/`. A missing list belongs to an extension that is not loaded. */
+export type NeutronLists = Readonly<Record<string, readonly NeutronRow[]>>;
+export type NeutronRow = {
+  readonly id: string;
+  readonly project_id?: string;
+  readonly [field: string]: unknown;
+};
 
 /** Parameters of a log-normal distribution. */
 export interface Lifetimes {

@@ -68,6 +68,7 @@ export class FakeCloud implements Cloud {
   mayBeOut = 1;
   /** Called after each call that changed something. */
   onCall: (call: string) => void = () => {};
+  network: Cloud['network'] = () => Promise.resolve(undefined);
   /** Addresses of users, and contacts of projects, by id. */
   readonly users = new Map<string, string>();
   readonly contacts = new Map<string, Owner>();

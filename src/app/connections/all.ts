@@ -35,6 +35,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
       }),
       checkRelay(config),
       ...Object.keys(config.feeds).map((name) => checkFeed(name, clients)),
+      ...checkKev(clients),
       ...Object.keys(config.mailboxes).map((name) => checkMailbox(name, clients)),
       ...checkMonitoring(clients),
     ]);
@@ -111,6 +112,16 @@ function checkFeed(name: string, clients: Clients): Promise<Connection> {
       ...warnings.slice(0, 3),
     ].join('; ');
   });
+}
+
+function checkKev({ vulnerabilities: { kev } = {} }: Clients): Promise<Connection>[] {
+  if (kev === undefined) return [];
+  return [
+    runCheck(checkOf('KEV catalog', 'vulnerabilities.kev'), async (signal) => {
+      const { cves, releasedAt } = await kev(signal);
+      return `${formatCount(Object.keys(cves).length, 'CVE')}, released ${releasedAt.slice(0, 10)}`;
+    }),
+  ];
 }
 
 function checkMailbox(name: string, clients: Clients): Promise<Connection> {

@@ -11,6 +11,7 @@ import { readFleet } from './fleet.ts';
 import { readHealth } from './health.ts';
 import { needService, setService, toComputeService } from './hypervisors.ts';
 import { abort, forceComplete, listMigrations, readProgress } from './migrations.ts';
+import { readNetwork } from './network.ts';
 import { readOccupancy } from './occupancy.ts';
 import { readOwners, readProjectContacts, readProjectNames } from './owners.ts';
 import { listBookings, listProvidersOf } from './placement.ts';
@@ -42,6 +43,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     fleet: () => readFleet(session, readAttachments),
 
     service: async (hypervisor) => toComputeService(await needService(session, hypervisor)),
+    network: () => readNetwork(session),
     agents: (hypervisor) => readAgents(session, hypervisor),
 
     async cordon(hypervisor, reason) {

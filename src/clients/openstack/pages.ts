@@ -5,12 +5,12 @@ import { nameOf, type ServiceCall, type Session } from './session.ts';
 
 export interface List<T> {
   /** Key of the list in the response. The link to the next page is under this key plus `_links`. */
-  readonly key: 'servers' | 'hypervisors' | 'migrations' | 'agents';
+  readonly key: string;
   readonly row: z.ZodType<T>;
 }
 
 /**
- * All rows. Sends no limit, because Nova returns the servers of a silent cell only if there is neither a limit nor a
+ * All rows. Adds no limit, because Nova returns the servers of a silent cell only if there is neither a limit nor a
  * filter.
  */
 export async function readPages<T>(session: Session, call: ServiceCall, { key, row }: List<T>): Promise<T[]> {

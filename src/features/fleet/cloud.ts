@@ -4,6 +4,7 @@
  * Terms are those of the Compute API. Hypervisors are identified by their hypervisor hostname. Where Nova expects the
  * compute service's `host` instead, the client translates.
  */
+import type { NetworkTopology } from './network.ts';
 
 /** Amounts of resources as in Placement: vCPU, MiB of memory, GiB of disk. */
 export interface Resources {
@@ -222,6 +223,8 @@ export interface Cloud {
   service(hypervisor: string): Promise<ComputeService>;
   /** Neutron's agents on the hypervisor, never cached; none on a cloud without Neutron. Errors as for `service`. */
   agents(hypervisor: string): Promise<readonly NetworkAgent[]>;
+  /** The network configuration of all projects, never cached; undefined on a cloud without Neutron. */
+  network(): Promise<NetworkTopology | undefined>;
   /** Disables the compute service with `reason` (at most 255 characters). */
   cordon(hypervisor: string, reason: string): Promise<void>;
   /** Enables the compute service. */

@@ -36,6 +36,7 @@ export interface ComplianceDay {
   readonly feed: string;
   /** Why the feed's data is incomplete, and what was left out. */
   readonly warnings: readonly string[];
+  readonly riskWarnings?: readonly string[];
   /** Why nothing counts as resolved although the list is complete, and what a person can do. */
   readonly doubted?: string;
   readonly counts: Counts;
@@ -126,6 +127,7 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
         : [
             `no server here  ${formatCount(day.nobody.length, 'host')} of ${day.feed}: ${namesOf(day.nobody)}`,
           ]),
+      ...(day.riskWarnings ?? []).map((warning) => `deadlines  ${plainName(warning, 2 * MAX_REASON_LENGTH)}`),
       ...day.warnings
         .slice(0, MAX_LINES)
         .map((warning) => `${day.feed}  ${plainName(warning, MAX_REASON_LENGTH)}`),

@@ -17,7 +17,7 @@ import type {
 import { createPollContext, type MatchedFinding, type PollContext } from './finding-lifecycle.ts';
 import type { Poll, ReportedHost } from './patch-feed.ts';
 import { workingTimeOf } from './policy.ts';
-import { type CompiledRule, compileRules } from './policy-rules.ts';
+import { type CompiledRule, compileRules, ruleFor } from './policy-rules.ts';
 import { evidenceOf, type FeedTraits, feedTraitsOf, type PatchEvidence, silenceOf } from './read-poll.ts';
 import { cachedEvaluation, stateOf, tally } from './server-status.ts';
 import { isSuspicious, shrinkageOf } from './shrunken-feed.ts';
@@ -81,7 +81,7 @@ function contextOf(previous: Histories, input: EvaluationInput): EvaluationConte
   const poll = { ...input.poll, complete: input.poll.complete && doubted === undefined };
   const look = { ...input, poll };
   const time = workingTimeOf(policy, zone);
-  const terms = compileRules(policy);
+  const terms = compileRules(policy, input.risk);
   return {
     look,
     doubted,
@@ -127,6 +127,7 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   const evaluated: EvaluatedServer = {
     id: server.id,
     state,
+    ...(look.risk?.exposureOf && { exposure: look.risk.exposureOf(server) }),
     ...(evidence.host && { report: reportOf(evidence.host) }),
     ...(state === 'unknown' && unknown !== undefined && { unknown }),
     findings,
@@ -135,15 +136,16 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
 }
 
 function shownBy(
-  { status }: Server,
+  server: Server,
   evidence: PatchEvidence,
   { terms, look }: EvaluationContext,
 ): ReadonlyMap<string, MatchedFinding> {
   const shown = new Map<string, MatchedFinding>();
-  const silence = AT_REST.has(status) ? undefined : silenceOf(evidence, look.poll);
+  const risk = { exposure: look.risk?.exposureOf?.(server), kev: look.risk?.kev };
+  const silence = AT_REST.has(server.status) ? undefined : silenceOf(evidence, look.poll);
   for (const subject of silence === undefined ? evidence.subjects : [...evidence.subjects, silence]) {
     if (shown.has(subject.finding.id)) continue;
-    const term = terms.find(({ fits }) => fits(subject));
+    const term = ruleFor(subject, terms, risk);
     if (term !== undefined) shown.set(subject.finding.id, { ...subject, term });
   }
   return shown;

@@ -2,9 +2,12 @@
 
 import { interner } from '../../common/intern.ts';
 import type { Server } from '../fleet/cloud.ts';
+import type { ExposureLookup } from './compute-exposure.ts';
 import type { Exemption } from './exemptions.ts';
+import type { Exposure } from './exposure.ts';
 import type { Finding, Poll, ReportedHost } from './patch-feed.ts';
 import type { ComplianceState, FindingKind, Policy, Rule } from './policy.ts';
+import type { VulnerabilityFacts } from './vulnerabilities.ts';
 
 /** One finding on one server. Kept from when it is first seen until it can no longer reopen with its old due date. */
 export type TrackedFinding = {
@@ -84,6 +87,8 @@ export interface EvaluationInput {
   readonly doubt?: ShrinkageRule;
   /** When the last reported poll was taken, to the second: later findings count as new. Left out: all do. */
   readonly reportedAt?: string;
+  /** What rules can match apart from the poll. Whatever is left out is unknown. */
+  readonly risk?: VulnerabilityFacts & { readonly exposureOf?: ExposureLookup | undefined };
   /** The site's time zone, for a policy that names none. */
   readonly zone: string;
   readonly now: Date;
@@ -104,6 +109,8 @@ export interface EvaluatedFinding {
   readonly rule?: Rule;
   /** As this poll shows it; absent if it does not. Owners are asked only about findings that are shown. */
   readonly shown?: Finding;
+  /** It is known to be exploited. Set only if it is `shown`. */
+  readonly exploited?: true;
   /** The current exemption and its end; `due` may be later. */
   readonly exempt?: Exemption;
   readonly exemptUntil?: string;
@@ -114,6 +121,8 @@ export interface EvaluatedServer {
   readonly state: ComplianceState;
   /** What this poll says about the server, apart from findings; absent if it is not listed. */
   readonly report?: Pick<ReportedHost, 'hostname' | 'os' | 'lastReport'>;
+  /** Absent if Neutron was not read. */
+  readonly exposure?: Exposure;
   /** Why the server is not evaluated for now. */
   readonly leftAlone?: string;
   /** Why its state cannot be determined; only in state `unknown`. */

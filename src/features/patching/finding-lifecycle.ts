@@ -1,11 +1,11 @@
 /** State transitions of a stored finding when a poll shows it and when one does not. */
 import { interner } from '../../common/intern.ts';
 import { parseSpan } from '../../common/time-forms.ts';
-import { endOfWork, parseGrace, type WorkingTime } from '../../common/working-time.ts';
+import type { WorkingTime } from '../../common/working-time.ts';
 import type { EvaluationInput, TrackedFinding } from './finding-history.ts';
 import type { Finding } from './patch-feed.ts';
 import { longestSilence } from './policy.ts';
-import type { CompiledRule, RuleSubject } from './policy-rules.ts';
+import { type CompiledRule, dueDateOf, type RuleSubject } from './policy-rules.ts';
 
 /** A finding in a poll, with the rule that matches it. */
 export interface MatchedFinding extends RuleSubject {
@@ -52,9 +52,9 @@ export function createPollContext(
     mindsSilence: longestSilence(policy) !== undefined,
     resolveAfter: policy.resolve.afterCompletePolls,
     reopenMs: parseSpan(policy.reopenKeepsClock),
-    dueOf: (start, { rule: { grace } }) => {
-      const key = `${grace} ${start}`;
-      const due = known.get(key) ?? toIsoSeconds(endOfWork(new Date(start), parseGrace(grace)!, time));
+    dueOf: (start, term) => {
+      const key = `${term.key} ${term.lastDay} ${start}`;
+      const due = known.get(key) ?? toIsoSeconds(dueDateOf(new Date(start), term, time));
       known.set(key, due);
       return due;
     },

@@ -1,9 +1,14 @@
 /** Matches findings with the rules of the patch policy. */
 
+import { instantOf, MINUTE_MS } from '../../common/local-time.ts';
 import { parseSpan } from '../../common/time-forms.ts';
 import { matchesWildcard } from '../../common/wildcard.ts';
+import { endOfWork, parseGrace, type WorkingTime } from '../../common/working-time.ts';
+import type { Exposure } from './exposure.ts';
 import type { Finding } from './patch-feed.ts';
-import type { FindingKind, Policy, Rule, Severity } from './policy.ts';
+import { type FindingKind, type Policy, type Rule, rulesOf } from './policy.ts';
+import { graceHours, type Severity } from './rule-schema.ts';
+import { CVE_ID, exploitedIn, type KevList, type VulnerabilityFacts } from './vulnerabilities.ts';
 
 /** A finding with everything that rules can match. */
 export interface RuleSubject {
@@ -21,22 +26,55 @@ export interface CompiledRule {
   /** Short hash of `text`. */
   readonly key: string;
   readonly clockStart: Policy['clockStart'];
-  readonly fits: (subject: RuleSubject) => boolean;
+  readonly fits: (subject: RuleSubject, exposure?: Exposure) => boolean;
+  readonly isExploited: (findingId: string) => boolean;
+  /** CISA's due date for the finding that it has matched, if the rule asks for that. */
+  readonly lastDay?: string;
 }
 
 /** In order: the first that matches a finding applies. */
-export function compileRules({
-  rules,
-  kev,
-  clockStart,
-}: Pick<Policy, 'rules' | 'kev' | 'clockStart'>): CompiledRule[] {
-  const exploited = new Set(kev);
-  return rules.map((rule): CompiledRule => {
-    const start = rule.clockStart ?? clockStart;
-    const from = start === 'advisory' ? 'from advisory' : 'from first seen';
-    const text = `${formatMatch(rule.match)}: ${rule.grace} ${from}`;
-    return { rule, text, key: keyOf(text), clockStart: start, fits: matcherFor(rule.match, exploited) };
+export function compileRules(
+  policy: Pick<Policy, 'rules' | 'preset' | 'kev' | 'clockStart'>,
+  { kev, assessments }: VulnerabilityFacts = {},
+): CompiledRule[] {
+  const isExploited = exploitedIn(kev, policy.kev);
+  return rulesOf(policy).map((rule): CompiledRule => {
+    const clockStart = rule.clockStart ?? policy.clockStart;
+    const from = clockStart === 'advisory' ? 'from advisory' : 'from first seen';
+    const text = `${formatMatch(rule.match)}: ${rule.grace} ${from}${rule.kevDueDate ? ' or by the KEV due date' : ''}`;
+    const fitsFinding = matcherFor(rule.match, isExploited);
+    const fitsAssessment = assessmentTest(rule.match, assessments);
+    const { exposed } = rule.match;
+    const fits: CompiledRule['fits'] = (subject, exposure) =>
+      (exposed === undefined || exposed === (exposure?.state !== 'internal')) &&
+      fitsFinding(subject) &&
+      fitsAssessment(subject);
+    return { rule, text, key: keyOf(text), clockStart, fits, isExploited };
   });
+}
+
+/** The first rule that matches a finding on a server with this exposure. */
+export function ruleFor(
+  subject: RuleSubject,
+  rules: readonly CompiledRule[],
+  { exposure, kev }: { readonly exposure: Exposure | undefined; readonly kev: KevList | undefined },
+): CompiledRule | undefined {
+  const found = rules.find(({ fits }) => fits(subject, exposure));
+  const lastDay = found?.rule.kevDueDate ? kev?.cves[subject.finding.id.toUpperCase()] : undefined;
+  return found && lastDay ? { ...found, lastDay } : found;
+}
+
+/** The end of the grace period. A `lastDay` shortens it, but leaves time until the day after `start`. */
+export function dueDateOf(start: Date, { rule: { grace }, lastDay }: CompiledRule, time: WorkingTime): Date {
+  const hours = graceHours(grace);
+  const due =
+    hours === undefined
+      ? endOfWork(start, parseGrace(grace)!, time).getTime()
+      : start.getTime() + hours * 60 * MINUTE_MS;
+  if (lastDay === undefined) return new Date(due);
+  const last = instantOf(Date.parse(`${lastDay}T${time.to}:00Z`), time.zone);
+  const nextDay = endOfWork(start, { count: 1, working: false }, time).getTime();
+  return new Date(Math.min(due, Math.max(last, nextDay)));
 }
 
 /** By score, in the ranges of CVSS 3.1, else by the last word of its worst tag. */
@@ -50,7 +88,7 @@ export function severityOf({ score, tags: [worst = ''] }: Finding): Severity {
   return word === 'moderate' ? 'medium' : ((word as Severity | undefined) ?? 'unknown');
 }
 
-function matcherFor(match: Rule['match'], exploited: ReadonlySet<string>): CompiledRule['fits'] {
+function matcherFor(match: Rule['match'], isExploited: (id: string) => boolean): CompiledRule['fits'] {
   const { tags, severity, scoreMin, kev, rebootRequired, pendingSecurity, notReportingFor } = match;
   const silentMs = notReportingFor === undefined ? undefined : parseSpan(notReportingFor);
   const hasPackage = packageTest(match.package);
@@ -60,16 +98,37 @@ function matcherFor(match: Rule['match'], exploited: ReadonlySet<string>): Compi
     (silentMs === undefined ? kind !== 'silence' : silent >= silentMs) &&
     (pendingSecurity === undefined || kind === 'updates') &&
     (rebootRequired === undefined || rebootRequired === (kind === 'reboot')) &&
-    (kev === undefined || kev === exploited.has(finding.id)) &&
+    (kev === undefined || kev === isExploited(finding.id)) &&
     (wanted === undefined || finding.tags.some((tag) => wanted.has(tag.toLowerCase()))) &&
     (severity === undefined || (isAdvisory(finding, kind) && severity.includes(severityOf(finding)))) &&
     (scoreMin === undefined || (finding.score ?? -1) >= scoreMin) &&
     hasPackage(finding.package);
 }
 
+function assessmentTest(
+  { automatable, impact }: Rule['match'],
+  assessments: VulnerabilityFacts['assessments'],
+): CompiledRule['fits'] {
+  if (automatable === undefined && impact === undefined) return () => true;
+  return ({ finding, kind }) => {
+    const known = assessments?.get(finding.id.toUpperCase());
+    return (
+      isAdvisory(finding, kind) &&
+      (automatable?.includes(known?.automatable ?? 'unknown') ?? true) &&
+      (impact?.includes(known?.impact ?? 'unknown') ?? true)
+    );
+  };
+}
+
 /** Pending updates or a reboot without an advisory have no severity, so not even `unknown` matches them. */
-function isAdvisory({ tags, score, advisedAt }: Finding, kind: FindingKind): boolean {
-  return kind === 'advisory' || tags.length > 0 || score !== undefined || advisedAt !== undefined;
+function isAdvisory({ id, tags, score, advisedAt }: Finding, kind: FindingKind): boolean {
+  return (
+    kind === 'advisory' ||
+    tags.length > 0 ||
+    score !== undefined ||
+    advisedAt !== undefined ||
+    CVE_ID.test(id)
+  );
 }
 
 /** Caches by package name: names are few, findings many. */

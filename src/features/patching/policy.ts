@@ -1,15 +1,15 @@
 /** Schema of the patch policy: rules with grace periods, escalation, digests and exemptions. */
+
 import { z } from 'zod';
-import { daysFault, parseDays, parseSpan, spanFault, timeFault, zoneFault } from '../../common/time-forms.ts';
+import { daysFault, parseDays, parseSpan, timeFault, zoneFault } from '../../common/time-forms.ts';
 import { WEEKDAYS } from '../../common/window.ts';
-import {
-  graceFault,
-  offsetFault,
-  remindFault,
-  type WorkingTime,
-  workdayFault,
-} from '../../common/working-time.ts';
+import { offsetFault, type WorkingTime, workdayFault } from '../../common/working-time.ts';
 import { ExemptionSchema } from './exemptions.ts';
+import { ExposureSchema } from './exposure.ts';
+import { DEFAULT_RULES, PRESET_NAMES, PRESETS } from './policy-presets.ts';
+import { addFault, ClockStart, form, RuleSchema, Span } from './rule-schema.ts';
+
+export { SEVERITIES, type Severity } from './rule-schema.ts';
 
 /** States of a server; the first that applies counts. `unknown`: no feed reports on it. */
 export const STATES = [
@@ -31,46 +31,8 @@ export const REBOOT_REQUIRED = 'reboot-required';
 export const NOT_REPORTING = 'not-reporting';
 
 const WORKWEEK = ['mon', 'tue', 'wed', 'thu', 'fri'] as const;
-/** Most severe first. */
-export const SEVERITIES = ['critical', 'high', 'medium', 'low', 'unknown'] as const;
-export type Severity = (typeof SEVERITIES)[number];
-
-const NonEmptyTexts = z.array(z.string().min(1)).min(1);
 const Weekdays = z.array(z.enum(WEEKDAYS)).min(1);
-const Span = form(spanFault);
 const TimeOfDay = form(timeFault);
-
-/** All given conditions must match. Without any, every finding but `not-reporting` matches. */
-const MatchSchema = z.strictObject({
-  tags: NonEmptyTexts.optional().describe('The finding has one of these tags from the feed'),
-  severity: z
-    .array(z.enum(SEVERITIES))
-    .min(1)
-    .optional()
-    .describe('Severity by CVSS score, else by the last word of its worst tag; unknown: it has neither'),
-  scoreMin: z.number().min(0).max(10).optional().describe('Minimum CVSS score'),
-  kev: z.boolean().optional().describe('Whether the finding is in the list `kev`'),
-  package: NonEmptyTexts.optional().describe('Package name; * matches anything'),
-  rebootRequired: z.boolean().optional().describe('Whether only a reboot is missing'),
-  pendingSecurity: z
-    .literal(true)
-    .optional()
-    .describe('Security updates are pending, with or without an advisory'),
-  notReportingFor: Span.optional().describe('The server has not reported for this long: 7d'),
-});
-
-const ClockStart = z.enum(['advisory', 'firstSeen']);
-
-const RuleSchema = z.strictObject({
-  match: MatchSchema,
-  grace: form(graceFault).describe('7d: calendar days, 5wd: working days'),
-  clockStart: ClockStart.optional().describe('Overrides the policy’s clockStart'),
-  remind: form(remindFault).default('weekly').describe('daily, weekly, 3d, 2wd or never'),
-  critical: z
-    .boolean()
-    .default(false)
-    .describe('Not delayed by digests, nor by quiet hours with exceptCritical'),
-});
 
 const EscalationSchema = z.strictObject({
   at: form(offsetFault).describe('first: with the first notice; -2d, +0d, +3wd: days from the due date'),
@@ -81,16 +43,6 @@ const EscalationSchema = z.strictObject({
     .optional()
     .describe('Actions on the server that operators are offered; none is taken automatically'),
 });
-
-/** Defaults: EGI's deadlines for what its security officers tag, those of Cyber Essentials for the rest. */
-const DEFAULT_RULES: readonly z.input<typeof RuleSchema>[] = [
-  { match: { tags: ['EGI-Critical'] }, grace: '7d', clockStart: 'advisory', remind: 'daily', critical: true },
-  { match: { kev: true }, grace: '14d', remind: 'daily', critical: true },
-  { match: { rebootRequired: true }, grace: '5wd', remind: '2wd' },
-  { match: { severity: ['critical', 'high', 'unknown'] }, grace: '14d' },
-  { match: { pendingSecurity: true }, grace: '30d' },
-  { match: { notReportingFor: '7d' }, grace: '7d' },
-];
 
 const DEFAULT_ESCALATION: readonly z.input<typeof EscalationSchema>[] = [
   { at: 'first', to: ['owner'] },
@@ -111,12 +63,17 @@ export const PolicySchema = z.strictObject({
   clockStart: ClockStart.default('firstSeen').describe(
     'advisory: when it was published or tagged, if the feed says so, but not before the server was created',
   ),
+  preset: z.enum(PRESET_NAMES).optional().describe('Ready-made rules, which follow those in `rules`'),
   rules: z
     .array(RuleSchema)
     .min(1)
-    .default(() => DEFAULT_RULES.map((rule) => RuleSchema.parse(rule)))
+    .optional()
     .describe('The first rule that matches a finding applies; a finding without a matching rule is ignored'),
-  kev: z.array(z.string().min(1)).default([]).describe('CVEs known to be exploited'),
+  kev: z
+    .array(z.string().min(1))
+    .default([])
+    .describe('CVEs known to be exploited, in addition to vulnerabilities.kev'),
+  exposure: ExposureSchema.prefault({}),
   minServerAge: Span.default('7d').describe('Younger servers are ignored'),
   escalation: z
     .array(EscalationSchema)
@@ -154,7 +111,7 @@ export const PolicySchema = z.strictObject({
 });
 
 export type Policy = z.output<typeof PolicySchema>;
-export type Rule = Policy['rules'][number];
+export type Rule = z.output<typeof RuleSchema>;
 export type EscalationStep = Policy['escalation'][number];
 
 /** `zone`: the site's time zone, for a policy without one. */
@@ -167,19 +124,15 @@ export function workingTimeOf(policy: Policy, zone: string): WorkingTime {
   };
 }
 
+/** The site's own rules, then those of its preset; the defaults if it has neither. */
+export function rulesOf({ rules, preset }: Pick<Policy, 'rules' | 'preset'>): readonly Rule[] {
+  return preset === undefined ? (rules ?? DEFAULT_RULES) : [...(rules ?? []), ...PRESETS[preset]];
+}
+
 /** The shortest `notReportingFor` of all rules; undefined without such a rule. */
-export function longestSilence({ rules }: Pick<Policy, 'rules'>): number | undefined {
-  const spans = rules.flatMap(({ match }) => match.notReportingFor ?? []).map(parseSpan);
+export function longestSilence(policy: Pick<Policy, 'rules' | 'preset'>): number | undefined {
+  const spans = rulesOf(policy)
+    .flatMap(({ match }) => match.notReportingFor ?? [])
+    .map(parseSpan);
   return spans.length === 0 ? undefined : Math.min(...spans);
-}
-
-/** Schema of a text that `faultOf` accepts. A number is checked as if it were quoted. */
-function form(faultOf: (text: string) => string | undefined) {
-  const error = ({ input }: { input?: unknown }) =>
-    typeof input === 'number' ? faultOf(String(input)) : undefined;
-  return z.string({ error }).superRefine((text, ctx) => addFault(ctx, faultOf(text)));
-}
-
-function addFault(ctx: z.core.$RefinementCtx, message: string | undefined): void {
-  if (message !== undefined) ctx.addIssue({ code: 'custom', message });
 }

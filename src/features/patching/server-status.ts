@@ -47,6 +47,7 @@ function evaluatedFinding(
     ...(resolvedAt !== undefined && { resolvedAt }),
     ...(rule && { rule }),
     ...(shown && { shown: shown.finding }),
+    ...(shown?.term.isExploited(id) && { exploited: true }),
     ...(grant?.stands && { exempt: grant.exemption, exemptUntil: granted }),
   };
 }

@@ -14,3 +14,8 @@ export const PATCH_MAILED = 'patch-mailed';
 export const PATCH_REPORTS = 'patch-reports';
 /** `exemptionKey` → `ExemptionRow`. */
 export const EXEMPTIONS = 'exemptions';
+/** `KEV_ROW` → the last good `KevList`. */
+export const PATCH_KEV = 'patch-kev';
+export const KEV_ROW = 'catalog';
+/** CVE → its assessment, and when it was read. */
+export const PATCH_ASSESSMENTS = 'patch-assessments';

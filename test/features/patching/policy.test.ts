@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { formatPath, issuesOf, zodMessage } from '../../../src/common/validation-messages.ts';
-import { PolicySchema, workingTimeOf } from '../../../src/features/patching/policy.ts';
+import { PolicySchema, rulesOf, workingTimeOf } from '../../../src/features/patching/policy.ts';
 
 const faults = (policy: unknown) =>
   issuesOf(PolicySchema.safeParse(policy, { error: zodMessage }).error).map(
@@ -13,7 +13,7 @@ describe('the policy', () => {
   it('has defaults for everything', () => {
     const policy = PolicySchema.parse({});
 
-    expect(policy.rules[0]).toEqual({
+    expect(rulesOf(policy)[0]).toEqual({
       match: { tags: ['EGI-Critical'] },
       grace: '7d',
       clockStart: 'advisory',

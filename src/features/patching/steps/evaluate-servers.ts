@@ -20,6 +20,7 @@ import { adoptFindings } from '../removed-feeds.ts';
 import { breakerFor, feedBreaker } from '../shrunken-feed.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { readRisk } from './read-risk.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -29,6 +30,8 @@ export interface PollSnapshot {
   readonly poll: Omit<Poll, 'hosts'>;
   readonly servers: ReadonlyMap<string, Server>;
   readonly evaluation: Omit<PollEvaluation, 'next'>;
+  /** What is wrong with the sources that deadlines depend on. */
+  readonly riskWarnings: readonly string[];
   /** See `Standing`. */
   readonly accepted: boolean;
   /** The policy's time zone, else the site's. */
@@ -130,6 +133,7 @@ async function pollAndEvaluate(
   const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal);
   const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
   const { servers } = await ctx.cloud.fleet();
+  const { risk, warnings: riskWarnings } = await readRisk(ctx, scope, hosts);
   const rows = await scope.table(PATCH_CASES).all(historyInterner());
   const cases = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
   const exemptions = await exemptionsIn(scope);
@@ -142,6 +146,7 @@ async function pollAndEvaluate(
     servers,
     policy,
     exemptions,
+    risk,
     zone,
     now,
     ...(!accepted && { doubt: doubtAt }),
@@ -152,6 +157,7 @@ async function pollAndEvaluate(
   const poll = { ...asked, complete: asked.complete && doubted === undefined };
   return {
     poll,
+    riskWarnings,
     accepted,
     breaker: doubted && (await breakerOf(scope, feed, doubted)),
     servers: new Map(servers.map((server) => [server.id, server])),

@@ -108,6 +108,7 @@ async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): P
     acting: ctx.acting,
     feed: observed.poll.feed,
     warnings: observed.poll.warnings,
+    riskWarnings: observed.riskWarnings,
     ...(observed.breaker && { doubted: formatDoubt(observed) }),
     counts,
     ...(before && { before }),

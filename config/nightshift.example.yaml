@@ -101,6 +101,12 @@ windows:
 #  #listId: "Cloud patching <patching.example.org>"   # for the mail filters of recipients; default: none
 #  #folder: var/mail                         # instead of smtp: mail is kept here and none is sent
 
+# Who signs the mails to server owners. With http.publicUrl, they also have links to verify and answer them.
+#site:
+#  name: Example Cloud                       # "The Example Cloud team"; default: the name in mail.from
+#  contact: support@example.org              # an address, a URL or a phone number; default: the address in mail.from
+#  url: https://cloud.example.org/patching   # a page of yours that explains these mails; default: none
+
 # Mailboxes that jobs read, under names of your choice. Nothing in them is changed. Default: none.
 #mailboxes:
 #  bounces:                                  # read by read-bounces

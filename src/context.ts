@@ -9,6 +9,7 @@ import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
 import type { EngineContext, Job } from './engine/job.ts';
 import type { Cloud, Host } from './features/fleet/cloud.ts';
+import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
@@ -51,6 +52,8 @@ export interface Clients {
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;
+  /** Signs the links in mails to owners. Absent without `http.publicUrl`. */
+  readonly issueLinks?: IssueLinks;
   readonly armed: Armed;
   /** The site's time zone. Default: UTC. */
   readonly zone?: string;

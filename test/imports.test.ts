@@ -19,14 +19,15 @@ interface Rule {
 /** Each feature, with the features whose files it may use. */
 const FEATURES = {
   fleet: [],
+  owners: ['fleet'],
   hosts: ['fleet'],
-  drain: ['fleet', 'hosts'],
-  reboot: ['fleet', 'hosts', 'drain'],
+  drain: ['fleet', 'owners', 'hosts'],
+  reboot: ['fleet', 'owners', 'hosts', 'drain'],
   defragment: ['fleet', 'hosts', 'drain', 'reboot'],
-  patching: ['fleet', 'hosts', 'drain', 'reboot'],
+  patching: ['fleet', 'owners', 'hosts', 'drain', 'reboot'],
   audit: ['fleet', 'hosts', 'drain', 'reboot'],
-  updates: ['fleet', 'hosts', 'drain', 'reboot'],
-  releases: [],
+  updates: ['fleet', 'owners', 'hosts', 'drain', 'reboot'],
+  releases: ['owners'],
 } as const;
 const RULES_OF_FEATURES = Object.keys(FEATURES).map((name) => `features/${name}`);
 
@@ -108,9 +109,12 @@ const RULES: Record<string, Rule> = {
       'zod',
     ],
   },
-  config: { parts: ['common', 'emails', 'engine', 'features/releases'], packages: ['node:*', 'yaml', 'zod'] },
+  config: {
+    parts: ['common', 'emails', 'engine', 'features/owners', 'features/releases'],
+    packages: ['node:*', 'yaml', 'zod'],
+  },
   emails: {
-    parts: ['common', 'engine', 'features/drain', 'features/patching'],
+    parts: ['common', 'engine', 'features/drain', 'features/owners', 'features/patching'],
     packages: ['node:*', 'liquidjs'],
   },
   app: {

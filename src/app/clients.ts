@@ -14,6 +14,7 @@ import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
+import { siteIdentityOf } from '../config/site.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
@@ -64,7 +65,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   });
   const mailTemplates = once(async () => {
     const { openTemplates, readTemplates } = await import('../emails/mail-templates.ts');
-    return openTemplates(await readTemplates(config.mailTemplates), config.timezone);
+    return openTemplates(await readTemplates(config.mailTemplates), config.timezone, siteIdentityOf(config));
   });
   const apis = apisOf(config);
   const feeds = feedsOf(config, now);
@@ -94,7 +95,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       }),
       http: async (call, options) => (await import('../clients/http-call.ts')).callHttp(call, options),
       operators: operatorsOf(config),
-      letter: async (name, facts) => (await mailTemplates()).write(name, facts),
+      letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),

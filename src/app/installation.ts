@@ -28,6 +28,7 @@ import { mailHostOf, mailPaceOf, openClients, operatorsOf } from './clients.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
+import { linkIssuer } from './mail-links.ts';
 import { redactor } from './redact.ts';
 import { connectionErrorLogger, redisAuthorities, redisCheckTask } from './redis-connection.ts';
 import { prepareStateDirectory } from './state-directory.ts';
@@ -87,6 +88,7 @@ export async function openInstallation({
   const { stateDir } = config;
   const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
+  const { publicUrl } = config.http;
   const operators = operatorsOf(config);
   const redact = redactor(secrets);
   // Errors of runs may contain secrets, and alerts are sent by mail.
@@ -107,7 +109,10 @@ export async function openInstallation({
     redis,
     stateDir,
     jobs,
-    clientsFor: async (run) => clients.forRun(run),
+    clientsFor: async (run) => ({
+      ...clients.forRun(run),
+      ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }),
+    }),
     deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,

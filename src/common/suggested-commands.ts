@@ -6,7 +6,7 @@
 /** The commands that texts suggest and that depend on the installation. */
 export const SUGGESTED_COMMANDS =
   `accept-redis address addresses approve audit breaker cancel check-config claim claims
-  daemon decide exempt freeze halt init jobs kill log release releases reload reset-breaker resume run runs schedule
+  daemon decide exempt freeze halt init jobs kill log release releases reload replies reply reset-breaker resume run runs schedule
   show thaw token unclaim unexempt why`.split(/\s+/);
 
 const PROGRAM = new RegExp(

@@ -5,6 +5,8 @@ import { Positive, path, secret, text, Word } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
 import { Secret } from './secret.ts';
 
+export const DEFAULT_SENDER = 'Nightshift <nightshift@localhost>';
+
 /** Mails are either stored in a folder or sent through a relay. */
 export function mailSchema(site: ResolveContext) {
   const keys = z.strictObject({
@@ -30,22 +32,20 @@ export function mailSchema(site: ResolveContext) {
       if (smtp && !from) fault('from', 'is missing');
       if (!user !== !password) fault('user', 'goes together with password');
     })
-    .transform(
-      ({ smtp, user, password, folder = '', from = 'Nightshift <nightshift@localhost>', ...more }) => {
-        const { ca, maxPerMinute, connections, dkim, bounces, listId } = more;
-        const sender = { from, ...(listId && { listId }) };
-        const common = { ...sender, connections, ...(bounces && { bounces }) };
-        if (!smtp) return { folder, ...common };
-        return {
-          smtp,
-          ...common,
-          ...(user && password && { login: { user: user.reveal(), password } }),
-          ...(ca && { ca }),
-          ...(maxPerMinute && { maxPerMinute }),
-          ...(dkim && { dkim }),
-        };
-      },
-    );
+    .transform(({ smtp, user, password, folder = '', from = DEFAULT_SENDER, ...more }) => {
+      const { ca, maxPerMinute, connections, dkim, bounces, listId } = more;
+      const sender = { from, ...(listId && { listId }) };
+      const common = { ...sender, connections, ...(bounces && { bounces }) };
+      if (!smtp) return { folder, ...common };
+      return {
+        smtp,
+        ...common,
+        ...(user && password && { login: { user: user.reveal(), password } }),
+        ...(ca && { ca }),
+        ...(maxPerMinute && { maxPerMinute }),
+        ...(dkim && { dkim }),
+      };
+    });
 }
 
 /** By name. */

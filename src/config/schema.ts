@@ -25,6 +25,7 @@ import {
   webUrl,
 } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
+import { SiteSchema } from './site.ts';
 import { vulnerabilitiesSchema } from './vulnerabilities.ts';
 
 /**
@@ -54,6 +55,7 @@ export function configSchema(site: SchemaContext) {
     redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
     jobsDir: path(site).optional(),
+    site: SiteSchema.prefault({}),
     mailTemplates: path(site).optional(),
     http: httpSchema(site).prefault({}),
     clouds: cloudsSchema(site).default({}),

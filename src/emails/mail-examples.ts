@@ -2,8 +2,22 @@
  * Example data for mail templates, used to check them and for previews. Covers every branch of the shipped templates.
  */
 import type { MaintenanceMailData } from '../features/drain/maintenance-mail.ts';
+import { type MailLinks, NO_LINKS, type SiteIdentity } from '../features/owners/linked-mail.ts';
 import type { MailTemplateName, TemplateData } from '../features/patching/owner-mails.ts';
 import type { PatchNoticeData } from '../features/patching/patch-notice-data.ts';
+import { remediesFor } from '../features/patching/remedy.ts';
+
+export const EXAMPLE_SITE: SiteIdentity = {
+  team: 'Example Cloud team',
+  contact: 'support@example.org',
+  url: 'https://cloud.example.org/patching',
+};
+
+/** Links that lead to no mail. */
+export function exampleLinks(publicUrl: string | undefined): MailLinks {
+  if (publicUrl === undefined) return NO_LINKS;
+  return { verify: `${publicUrl}/mail/verify/EXAMPLE`, reply: `${publicUrl}/mail/reply/EXAMPLE` };
+}
 
 const GPU = { id: '3f2a', name: 'gpu-a', projectId: 'alpha', why: 'PCI device', outlook: null } as const;
 const WHY = '6.1.0-18 runs, 6.1.0-28 boots next';
@@ -57,12 +71,8 @@ const FOUND: PatchServer['findings'][number] = {
   overdue: false,
   askedBy: '2026-12-04T17:00:00Z',
   news: 'first',
+  exploited: false,
 };
-const UPDATE = {
-  kind: 'update',
-  words: 'update it, for instance',
-  command: 'sudo apt update && sudo apt upgrade',
-} as const;
 const WEB: PatchServer = {
   id: '7c1d0b52-6f0e-4a53-9a3f-2f2b8d0f4e11',
   name: 'web-1',
@@ -74,7 +84,13 @@ const WEB: PatchServer = {
   askedAt: '2026-11-27T09:00:00.000Z',
   findings: [FOUND],
   more: 0,
-  remedies: [UPDATE],
+  remedies: remediesFor([{ kind: 'advisory', package: 'openssl' }], { os: 'Debian 12' }),
+  exposure: 'reachable from the Internet on port 443',
+  hostname: 'web-1',
+  silent: false,
+  triage: false,
+  laterDeadline: '',
+  saidFixedAt: '',
 };
 const BARE = {
   ...FOUND,
@@ -92,7 +108,8 @@ const BATCH: PatchServer = {
   address: '172.16.105.40',
   os: '',
   findings: [{ ...BARE, id: 'reboot-required', kind: 'reboot' }],
-  remedies: [{ kind: 'reboot', words: 'reboot it at a time that suits you', command: 'sudo reboot' }],
+  remedies: remediesFor([{ kind: 'reboot' }], { os: 'Debian 12' }),
+  exposure: '',
 };
 const QUIET: PatchServer = {
   ...WEB,
@@ -102,7 +119,11 @@ const QUIET: PatchServer = {
   reportedAt: '',
   findings: [{ ...BARE, id: 'not-reporting', kind: 'silence' }, { ...BARE, kind: 'updates' }, BARE],
   more: 3,
-  remedies: [{ kind: 'report', words: 'check that it is running', command: '' }],
+  remedies: remediesFor([{ kind: 'updates' }, { kind: 'silence' }], { reporter: 'pakiti-client' }),
+  exposure: '',
+  hostname: 'old',
+  silent: true,
+  laterDeadline: '2026-12-11T17:00:00Z',
 };
 
 const FIRST: PatchNoticeData = {
@@ -122,10 +143,24 @@ const FIRST: PatchNoticeData = {
   operatorsAt: '2026-12-07T17:00:00.000Z',
   contactsKnow: false,
   operatorsKnow: false,
+  mentioned: 2,
+  mixedRoles: false,
+  deadlinesDiffer: false,
+  measures: [],
 };
-const OVER = [{ id: 'd1', name: 'db', findings: ['CVE-2026-1'], more: 1 }];
+const OVER = (['fixed', 'unlisted', 'withdrawn'] as const).map((outcome, i) => ({
+  id: 'd1',
+  name: 'db',
+  findings: [`CVE-2026-100${i}`],
+  more: i,
+  outcome,
+}));
 const LATE = { ...FOUND, overdue: true, askedBy: '2026-12-07T17:00:00Z', news: 'escalated' } as const;
-const LATE_WEB: PatchServer = { ...WEB, findings: [LATE, { ...LATE, askedBy: LATE.due, fixed: '' }] };
+const LATE_WEB: PatchServer = {
+  ...WEB,
+  saidFixedAt: '2026-11-26T10:00:00Z',
+  findings: [LATE, { ...LATE, askedBy: LATE.due, fixed: '' }],
+};
 const ESCALATED: PatchNoticeData = {
   ...FIRST,
   kind: 'escalated',
@@ -133,6 +168,9 @@ const ESCALATED: PatchNoticeData = {
   projects: [],
   asks: 'attention',
   count: 45,
+  mentioned: 46,
+  deadlinesDiffer: true,
+  measures: ['disconnect the server from the network'],
   servers: [LATE_WEB, QUIET],
   others: ['a', 'b'],
   unnamed: 41,
@@ -151,6 +189,7 @@ const PATCHES: Readonly<Record<string, PatchNoticeData>> = {
     ...FIRST,
     kind: 'reminder',
     count: 1,
+    mentioned: 1,
     servers: [WEB],
     projects: ['alpha', 'beta'],
     contactsAt: '',
@@ -160,9 +199,10 @@ const PATCHES: Readonly<Record<string, PatchNoticeData>> = {
     ...FIRST,
     kind: 'worse',
     count: 1,
-    servers: [{ ...WEB, findings: [{ ...FOUND, news: 'worse' }] }],
+    mentioned: 1,
+    servers: [{ ...WEB, triage: true, findings: [{ ...FOUND, news: 'worse', exploited: true }] }],
   },
-  reboot: { ...FIRST, asks: 'reboot', count: 1, servers: [BATCH] },
+  reboot: { ...FIRST, asks: 'reboot', count: 1, mentioned: 1, servers: [BATCH] },
   escalated: ESCALATED,
   contact: {
     ...ESCALATED,
@@ -175,6 +215,7 @@ const PATCHES: Readonly<Record<string, PatchNoticeData>> = {
     ...FIRST,
     kind: 'resolved',
     count: 0,
+    mentioned: 1,
     servers: [],
     resolved: OVER,
     askedBy: '',
@@ -189,4 +230,10 @@ export const EXAMPLES: { readonly [Name in MailTemplateName]: Readonly<Record<st
     'reboot-consent': REBOOTS,
     'reboot-notice': { notice: REBOOTS.notice, one: REBOOTS.one, several: REBOOTS.several },
     'patch-notice': PATCHES,
+    'service-notice': {
+      complete: {
+        subject: 'Cloud maintenance is complete',
+        paragraphs: [['The maintenance that we announced for Tue 24 Nov 2026 22:00 UTC is complete.']],
+      },
+    },
   };

@@ -4,17 +4,23 @@ import { join } from 'node:path';
 import { Liquid, LiquidError } from 'liquidjs';
 import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
 import { formatDay, formatInstant } from '../common/format.ts';
+import { type MailLinks, NO_LINKS, type SiteIdentity } from '../features/owners/linked-mail.ts';
 import {
   MAIL_TEMPLATES,
   type MailTemplateName,
   type RenderedMail,
   type TemplateData,
 } from '../features/patching/owner-mails.ts';
+import { PatchNoticeSchema } from '../features/patching/patch-notice-data.ts';
 import { compileTemplate, type RenderTemplate } from './fast-liquid.ts';
-import { EXAMPLES } from './mail-examples.ts';
+import { EXAMPLE_SITE, EXAMPLES, exampleLinks } from './mail-examples.ts';
 
 const KINDS = ['txt', 'html'] as const;
 type TemplateKind = (typeof KINDS)[number];
+
+/** The end of every mail. Other templates get its text as `signature`. */
+const SIGNATURE = 'signature';
+const UNNAMED_SITE: SiteIdentity = { team: 'cloud team', contact: '', url: '' };
 
 const MAX_DATES = 10_000;
 
@@ -42,7 +48,11 @@ function formatFault({ file, line, message }: TemplateFault): string {
 
 export interface Templates {
   /** @throws TemplateError */
-  write<Name extends MailTemplateName>(name: Name, facts: TemplateData[Name]): RenderedMail;
+  write<Name extends MailTemplateName>(
+    name: Name,
+    facts: TemplateData[Name],
+    links?: MailLinks,
+  ): RenderedMail;
 }
 
 /**
@@ -50,7 +60,7 @@ export interface Templates {
  * template with an unknown name, and if the folder does not exist
  */
 export async function readTemplates(folder: string = OUR_TEMPLATES): Promise<TemplateTexts> {
-  const names = MAIL_TEMPLATES.flatMap((name) => KINDS.map((kind) => `${name}.${kind}`));
+  const names = [...MAIL_TEMPLATES, SIGNATURE].flatMap((name) => KINDS.map((kind) => `${name}.${kind}`));
   const unknown = (await filesIn(folder)).find(
     (file) => file.endsWith('.liquid') && !names.includes(file.slice(0, -'.liquid'.length)),
   );
@@ -81,40 +91,57 @@ async function readOne(folder: string, file: string): Promise<string> {
 
 /** Checks all templates by rendering them with the examples, so that unknown names are found before a mail is due. */
 export function templateFaults(texts: TemplateTexts): TemplateFault[] {
-  const faults: TemplateFault[] = [];
   const { fill } = openRenderer(texts, 'UTC');
-  for (const name of MAIL_TEMPLATES)
-    for (const kind of KINDS)
-      for (const facts of Object.values(EXAMPLES[name])) {
-        try {
-          const rendered = fill(name, kind, plain(facts));
-          if (kind === 'txt') splitSubject(rendered);
-        } catch (error) {
-          faults.push(faultOf(`${name}.${kind}.liquid`, error));
-          break;
-        }
+  const senders = [
+    { site: UNNAMED_SITE, links: NO_LINKS },
+    { site: EXAMPLE_SITE, links: exampleLinks('https://nightshift.example.org') },
+  ];
+  const check = (name: string, examples: readonly object[]) =>
+    KINDS.flatMap((kind) => {
+      try {
+        const rendered = examples.flatMap((facts) =>
+          senders.map((sender) => fill(name, kind, { ...facts, ...sender })),
+        );
+        if (kind === 'txt' && name !== SIGNATURE) rendered.forEach(splitSubject);
+        return [];
+      } catch (error) {
+        return [faultOf(`${name}.${kind}.liquid`, error)];
       }
-  return faults;
+    });
+  const examplesOf = (name: MailTemplateName) =>
+    Object.values<object>(EXAMPLES[name]).map((facts) => ({ ...facts, signature: '' }));
+  return [...MAIL_TEMPLATES.flatMap((name) => check(name, examplesOf(name))), ...check(SIGNATURE, [{}])];
 }
 
 /** Times are formatted in `zone`. */
-export function openTemplates(texts: TemplateTexts, zone: string): Templates {
+export function openTemplates(
+  texts: TemplateTexts,
+  zone: string,
+  site: SiteIdentity = UNNAMED_SITE,
+): Templates {
   const { fill } = openRenderer(texts, zone);
   return {
-    write(name, facts) {
-      const rendered = plain(facts);
-      const filled = <T>(kind: TemplateKind, read: (text: string) => T): T => {
-        try {
-          return read(fill(name, kind, rendered));
-        } catch (error) {
-          throw new TemplateError(
-            `the mail template ${formatFault(faultOf(`${name}.${kind}.liquid`, error))}`,
-          );
-        }
+    write(name, facts, links = NO_LINKS) {
+      // Jobs of a site may pass the data of release 15c17ac; parsing adds the defaults of newer fields.
+      const isOld = name === 'patch-notice' && !('mentioned' in facts);
+      const data = plain({ ...(isOld ? PatchNoticeSchema.parse(facts) : facts), site, links });
+      const filled = (kind: TemplateKind): string => {
+        const signature = inTemplate(`${SIGNATURE}.${kind}`, () => fill(SIGNATURE, kind, data)).trimEnd();
+        return inTemplate(`${name}.${kind}`, () => fill(name, kind, { ...data, signature }));
       };
-      return { ...filled('txt', splitSubject), html: filled('html', (text) => text) };
+      const text = filled('txt');
+      return { ...inTemplate(`${name}.txt`, () => splitSubject(text)), html: filled('html') };
     },
   };
+}
+
+/** Names the template in any error. */
+function inTemplate<T>(template: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw new TemplateError(`the mail template ${formatFault(faultOf(`${template}.liquid`, error))}`);
+  }
 }
 
 /** Templates see only their data: no files, other templates or inherited properties. Unknown names are errors. */
@@ -141,7 +168,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
   const compiled = new Map<string, RenderTemplate>();
   return {
     /** `facts` are `plain`. */
-    fill: (name: MailTemplateName, kind: TemplateKind, facts: TemplateData[MailTemplateName]): string => {
+    fill: (name: string, kind: TemplateKind, facts: object): string => {
       const key = `${name}.${kind}`;
       const render = compiled.get(key) ?? compileTemplate(engines[kind], texts[key] ?? '');
       compiled.set(key, render);

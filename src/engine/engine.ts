@@ -130,7 +130,7 @@ export class Engine<Clients extends object = object> {
   readonly redisName: string;
   readonly #options: EngineOptions<Clients>;
   readonly #timings: Timings;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #node = `${hostname()}.${process.pid}.${randomBytes(4).toString('hex')}`;
   readonly #prefix: string;
   readonly #redis: Redis;
@@ -145,7 +145,7 @@ export class Engine<Clients extends object = object> {
 
   private constructor(options: EngineOptions<Clients>) {
     this.#options = options;
-    this.#clock = options.clock ?? REAL_CLOCK;
+    this.clock = options.clock ?? REAL_CLOCK;
     this.#timings = { ...TIMINGS, ...options.timings };
     this.#prefix = options.prefix ?? '{nightshift}';
     const concurrency = options.concurrency ?? 8;
@@ -177,7 +177,7 @@ export class Engine<Clients extends object = object> {
       mailHost: options.mailHost,
       askOperators: options.askOperators ?? (() => undefined),
       askApproval: options.askApproval ?? (() => undefined),
-      clock: this.#clock,
+      clock: this.clock,
       mostLosses: options.mostLosses ?? 3,
       makeChild: (child) => this.#runFactory.child(child),
       endOf: (run) => this.#endOf(run),
@@ -197,7 +197,7 @@ export class Engine<Clients extends object = object> {
       call: this.#call,
       redis: this.#redis,
       prefix: this.#prefix,
-      clock: this.#clock,
+      clock: this.clock,
       jobs: options.jobs,
       notify,
     });
@@ -244,7 +244,7 @@ export class Engine<Clients extends object = object> {
       redis: this.#redis,
       prefix: this.#prefix,
       node: this.#node,
-      clock: this.#clock,
+      clock: this.clock,
       trust: this.#trust,
       cron: this.cron,
       scheduled: (options.schedules ?? []).length > 0,
@@ -444,7 +444,7 @@ export class Engine<Clients extends object = object> {
   /** A sentence saying that there is no run with this id, or that it has been deleted if the id is old enough. */
   describeMissingRun(id: string): string {
     const days = this.#keep.runsDays;
-    const isPast = (timeFromRunId(id)?.getTime() ?? Infinity) < this.#clock.now().getTime() - days * DAY_MS;
+    const isPast = (timeFromRunId(id)?.getTime() ?? Infinity) < this.clock.now().getTime() - days * DAY_MS;
     const message = `there is no run ${id}`;
     return isPast ? `${message} any more: runs are deleted ${days} days after they end` : message;
   }

@@ -237,6 +237,17 @@ export class RunControl {
     await this.#options.call('set-row', { table, row: key, by, why, ...text });
   }
 
+  /** Writes a row unless it exists. Of several concurrent calls, exactly one returns true. */
+  async addRow({ table, key, value }: Required<TableRow>, { by, why }: Actor): Promise<boolean> {
+    const row = { table, row: key, value: JSON.stringify(value), ifAbsent: true };
+    return (await this.#options.call('set-row', { ...row, by, why })).verdict === 'OK';
+  }
+
+  async row<T extends Json>(table: string, key: string): Promise<T | undefined> {
+    const { redis, prefix } = this.#options;
+    return tableIn(redis, prefix, table, []).get<T>(key);
+  }
+
   /** The current rows of a table, by key. */
   async rows<T extends Json>(table: string): Promise<ReadonlyMap<string, T>> {
     const { redis, prefix } = this.#options;

@@ -5,9 +5,11 @@ import { messageOf, PermanentError } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage, issuesOf, zodMessage } from '../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
-import { EXAMPLES } from '../emails/mail-examples.ts';
+import { siteIdentityOf } from '../config/site.ts';
+import { EXAMPLES, exampleLinks } from '../emails/mail-examples.ts';
 import { openTemplates, readTemplates } from '../emails/mail-templates.ts';
 import type { MaintenanceMailData } from '../features/drain/maintenance-mail.ts';
+import { ServiceNoticeSchema } from '../features/owners/service-notice.ts';
 import {
   MAIL_TEMPLATES,
   type MailTemplateName,
@@ -47,6 +49,11 @@ const SCHEMAS: { readonly [Name in MailTemplateName]: z.ZodType<TemplateData[Nam
   'reboot-consent': RebootSchema,
   'reboot-notice': RebootSchema,
   'patch-notice': PatchNoticeSchema,
+  'service-notice': ServiceNoticeSchema,
+};
+
+type PreviewSettings = Pick<Config, 'mailTemplates' | 'timezone' | 'site' | 'mail'> & {
+  readonly http: Pick<Config['http'], 'publicUrl'>;
 };
 
 export interface PreviewRequest {
@@ -63,27 +70,25 @@ export type Preview = RenderedMail & { readonly facts: TemplateData[MailTemplate
  * Renders the site's template, or the shipped one. Throws `UserError` for an unknown template or example, and
  * `DataFileError` with all errors in the data.
  */
-export async function previewMail(
-  asked: PreviewRequest,
-  { mailTemplates, timezone }: Pick<Config, 'mailTemplates' | 'timezone'>,
-): Promise<Preview> {
+export async function previewMail(asked: PreviewRequest, config: PreviewSettings): Promise<Preview> {
   const name = MAIL_TEMPLATES.find((each) => each === asked.template);
   if (name === undefined)
     throw new UserError(`${asked.template}: ${didYouMeanMessage('mail', asked.template, MAIL_TEMPLATES)}`);
-  return renderPreview(name, factsFor(name, asked), { mailTemplates, timezone });
+  return renderPreview(name, factsFor(name, asked), config);
 }
 
 /** Renders a template with the given data. @throws PermanentError that names the template and its line */
 export async function renderPreview<Name extends MailTemplateName>(
   name: Name,
   facts: TemplateData[Name],
-  { mailTemplates, timezone }: Pick<Config, 'mailTemplates' | 'timezone'>,
+  config: PreviewSettings,
 ): Promise<Preview> {
-  const texts = await readTemplates(mailTemplates).catch((error: unknown) => {
+  const texts = await readTemplates(config.mailTemplates).catch((error: unknown) => {
     throw new PermanentError(`mailTemplates: ${messageOf(error)}`);
   });
-  const templates = openTemplates(texts, timezone);
-  return { ...templates.write(name, facts), facts };
+  const templates = openTemplates(texts, config.timezone, siteIdentityOf(config));
+  const links = exampleLinks(config.http.publicUrl);
+  return { ...templates.write(name, facts, links), facts };
 }
 
 /** The mail as an HTML page; `about`: text above it. */

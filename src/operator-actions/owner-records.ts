@@ -2,6 +2,8 @@
 import type { JobConfig } from '../config/schema.ts';
 import type { Engine } from '../engine/engine.ts';
 import { mailKey } from '../features/drain/owner-notices.ts';
+import { indexReplies, type OwnerReply } from '../features/owners/replies.ts';
+import { OWNER_REPLIES } from '../features/owners/tables.ts';
 import type { ExemptionRow } from '../features/patching/exempting.ts';
 import type { KnownOwner } from '../features/patching/explain-owner.ts';
 import type { EvaluatedFinding, ServerHistory } from '../features/patching/finding-history.ts';
@@ -50,6 +52,7 @@ export async function readOwnerRecords(
     control.rows<Breaker>(BREAKERS),
     runs.list({ job: 'patch-compliance', limit: 1 }),
   ]);
+  const repliesOf = indexReplies((await control.rows<OwnerReply>(OWNER_REPLIES)).values());
   // The site's policy, else the default.
   const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
   const about = { policy, zone: config.timezone, now };
@@ -69,6 +72,7 @@ export async function readOwnerRecords(
     const owner = {
       standing,
       findingsOf,
+      repliesOf,
       notices: sent,
       unreachable: mark && whyUndeliverable(mark),
       broken,

@@ -53,7 +53,9 @@ export function addPreviewRoute(app: App, { config, engine, ask }: ServerContext
 
 function sendPage(reply: FastifyReply, page: string) {
   // Names in the page come from outside, so scripts and requests are blocked.
-  reply.header('content-security-policy', "default-src 'none'; sandbox").type(`${HTML}; charset=utf-8`);
+  reply
+    .header('content-security-policy', "default-src 'none'; style-src 'unsafe-inline'; sandbox")
+    .type(`${HTML}; charset=utf-8`);
   return reply.send(page);
 }
 

@@ -18,6 +18,7 @@ import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
@@ -33,6 +34,7 @@ import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
+import { addOwnerPages } from './owner-pages/routes.ts';
 import { addPages } from './pages/routes.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
@@ -69,6 +71,7 @@ const ACTIONS = [
   BREAKER_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
+  REPLY_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -156,6 +159,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
   addPreviewRoute(app, context);
   addPages(app, context);
+  await addOwnerPages(app, context);
   addOpenApiRoute(app);
   refuseOtherMethods();
   return app;

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { parse } from 'csv-parse';
 import { createTransport } from 'nodemailer';
 import patchCompliance from '../../jobs/patch-compliance.ts';
+import { linkIssuer } from '../../src/app/mail-links.ts';
 import { smtpTransport } from '../../src/clients/mail.ts';
 import { openPakiti } from '../../src/clients/pakiti/feed.ts';
 import type { Clients } from '../../src/context.ts';
@@ -65,8 +66,13 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
   try {
     const feed = openPakiti('pakiti', { url, timezone: 'UTC' });
     const cloud = cloudOf(servers, owners);
-    const clients = clientsOver({ cloud, host: (name) => cloud.host(name), feed: () => feed });
-    const living = await testBed.engine<Clients>(
+    const clients = clientsOver({
+      cloud,
+      host: (name) => cloud.host(name),
+      feed: () => feed,
+      issueLinks: (expires) => linkIssuer(living.engine.control, 'https://nightshift.site.example')(expires),
+    });
+    const living: TestEngine<Clients> = await testBed.engine<Clients>(
       { 'patch-compliance': patchCompliance },
       { clients, timings: {} },
     );

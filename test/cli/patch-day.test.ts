@@ -58,7 +58,7 @@ it('notifies the owners of servers in a list file once, and previews the mails',
     expect(more).toEqual([]);
     expect(mail?.subject).toMatch(/^1 of your servers needs security updates by /);
     expect(mail?.text).toContain(name);
-    expect(mail?.text).toContain('openssl 3.0.11; 3.0.15 closes CVE-2026-1234');
+    expect(mail?.text).toContain('openssl 3.0.11 has a critical security hole (CVE-2026-1234)');
     expect(mail?.messageId).toMatch(new RegExp(`^<patch-compliance\\.${owner.split('@')[0]}.*\\.first\\.`));
   }
   expect(await mailsTo(OPERATORS)).toHaveLength(1);

@@ -4,7 +4,7 @@ import { Liquid } from 'liquidjs';
 import { expect, it } from 'vitest';
 import { messageOf } from '../../src/common/errors.ts';
 import { compileTemplate } from '../../src/emails/fast-liquid.ts';
-import { EXAMPLES } from '../../src/emails/mail-examples.ts';
+import { EXAMPLE_SITE, EXAMPLES, exampleLinks } from '../../src/emails/mail-examples.ts';
 import { readTemplates } from '../../src/emails/mail-templates.ts';
 import { MAIL_TEMPLATES } from '../../src/features/patching/owner-mails.ts';
 
@@ -79,21 +79,26 @@ it.each(TEMPLATES)('renders %j like liquidjs, with the same errors', (text) => {
   }
 });
 
-it.each(MAIL_TEMPLATES)('renders all examples of %s without liquidjs', async (letter) => {
-  const texts = await readTemplates();
-  for (const kind of ['txt', 'html'] as const) {
-    const text = texts[`${letter}.${kind}`]!;
-    const engine = engineOf();
-    const asked = Object.values<object>(EXAMPLES[letter]);
-    const expected = asked.map((one) => String(engine.parseAndRenderSync(text, one)));
-    engine.renderSync = () => {
-      throw new Error('liquidjs was asked');
-    };
-    const filling = compileTemplate(engine, text);
+it.each([...MAIL_TEMPLATES, 'signature'] as const)(
+  'renders all examples of %s without liquidjs',
+  async (letter) => {
+    const texts = await readTemplates();
+    for (const kind of ['txt', 'html'] as const) {
+      const text = texts[`${letter}.${kind}`]!;
+      const engine = engineOf();
+      const sender = { site: EXAMPLE_SITE, links: exampleLinks('https://example.org'), signature: '' };
+      const examples = letter === 'signature' ? [{}] : Object.values<object>(EXAMPLES[letter]);
+      const asked = examples.map((facts) => ({ ...facts, ...sender }));
+      const expected = asked.map((one) => String(engine.parseAndRenderSync(text, one)));
+      engine.renderSync = () => {
+        throw new Error('liquidjs was asked');
+      };
+      const filling = compileTemplate(engine, text);
 
-    expect(asked.map((one) => filling(one))).toEqual(expected);
-  }
-});
+      expect(asked.map((one) => filling(one))).toEqual(expected);
+    }
+  },
+);
 
 it('leaves very long loops to liquidjs, which stops them', () => {
   const engine = new Liquid({ ...OPTIONS, renderLimit: 50 });

@@ -1,7 +1,10 @@
 /** Templates of mails to owners, and the limits on what a template can do. */
 import { expect, it } from 'vitest';
+import { siteIdentityOf } from '../../src/config/site.ts';
+import { EXAMPLE_SITE, EXAMPLES, exampleLinks } from '../../src/emails/mail-examples.ts';
 import { openTemplates, readTemplates, templateFaults } from '../../src/emails/mail-templates.ts';
 import type { MaintenanceMailData } from '../../src/features/drain/maintenance-mail.ts';
+import { MAIL_TEMPLATES } from '../../src/features/patching/owner-mails.ts';
 
 const ours = await readTemplates();
 
@@ -30,17 +33,60 @@ it('finds no errors in the shipped templates', () => {
   expect(templateFaults(ours)).toEqual([]);
 });
 
+it.each(MAIL_TEMPLATES)('signs every %s, says how to verify it, and uses no internal terms', (name) => {
+  const links = exampleLinks('https://cloud.example.org');
+  const templates = openTemplates(ours, 'UTC', EXAMPLE_SITE);
+  for (const facts of Object.values(EXAMPLES[name])) {
+    const { subject, text, html } = templates.write(name, facts, links);
+
+    for (const words of [
+      'The Example Cloud team',
+      'support@example.org',
+      links.verify,
+      'You receive this mail because',
+    ])
+      expect(text).toContain(words);
+    expect(subject + text).not.toMatch(/hypervisor|hv19|drain|migrat|escalat|finding|nightshift/i);
+    expect(wordsOf(html.replaceAll(/<[^>]*>|&amp;/g, ' '))).toEqual(wordsOf(text));
+  }
+});
+
+function wordsOf(text: string) {
+  return text.replaceAll(/https:\S+/g, '').match(/\w+/g);
+}
+
+it('renders a patch notice from the data of the first release', () => {
+  const { mentioned: _, measures: __, ...old } = EXAMPLES['patch-notice'].first!;
+
+  expect(openTemplates(ours, 'UTC').write('patch-notice', old).text).toContain('you created these servers');
+});
+
+it.each([
+  [{}, undefined, 'cloud team', ''],
+  [{}, 'Nightshift <nightshift@localhost>', 'cloud team', ''],
+  [{}, 'ops@example.org', 'cloud team', 'ops@example.org'],
+  [{}, '"The Science Cloud Team" <ops@example.org>', 'Science Cloud Team', 'ops@example.org'],
+  [
+    { name: 'Example Cloud', contact: 'extension 12' },
+    'Patching <ops@example.org>',
+    'Example Cloud team',
+    'extension 12',
+  ],
+])('with the site %j and the sender %s, the %s signs', (site, from, team, contact) => {
+  expect(siteIdentityOf({ site, ...(from && { mail: { from } }) })).toMatchObject({ team, contact });
+});
+
 it('says what happens, why and when, and lists the choices', () => {
   const { subject, text } = openTemplates(ours, 'Europe/London').write('reboot-consent', FACTS);
 
-  expect(subject).toBe('1 of your servers keeps hv19 from its security update');
-  expect(text).toContain('6.1.0-18 runs, 6.1.0-28 boots next');
+  expect(subject).toBe('May we restart 1 of your servers? Please answer by Tue 8 Dec 2026');
+  expect(text).toContain('Technical reason: PCI device');
   expect(text).toContain('by Tue 8 Dec 2026');
-  expect(text).toContain('Not before Thu 26 Nov 2026 23:00');
+  expect(text).toContain('not stop anything before Thu 26 Nov 2026 23:00');
   expect(text).toContain('openstack server set --property nightshift:drain=stop 3f2a');
 });
 
-it('lists several hypervisors, each with its servers and deadline', () => {
+it('lists the servers of several hypervisors under the first deadline', () => {
   const gpuB = { ...GPU_A, id: '91cc', name: 'gpu-b' };
   const other = {
     name: 'hv20',
@@ -53,15 +99,12 @@ it('lists several hypervisors, each with its servers and deadline', () => {
 
   const { subject, text, html } = openTemplates(ours, 'UTC').write('reboot-consent', facts);
 
-  expect(subject).toBe('Reminder: 2 of your servers keep 2 hypervisors from their security update');
-  expect(text.indexOf('Hypervisor hv19')).toBeLessThan(text.indexOf('gpu-a'));
-  expect(text.indexOf('gpu-a')).toBeLessThan(text.indexOf('Hypervisor hv20 needs a reboot'));
-  expect(text.indexOf('Hypervisor hv20')).toBeLessThan(text.indexOf('gpu-b'));
+  expect(subject).toMatch(/^Reminder: May we restart 2 of your servers/);
   expect(text).toContain('by Tue 8 Dec 2026');
-  expect(text).toContain('by Thu 10 Dec 2026');
+  expect(text).not.toContain('by Thu 10 Dec 2026');
   for (const id of ['3f2a', '91cc'])
     expect(text).toContain(`openstack server set --property nightshift:drain=stop ${id}`);
-  expect(html).toContain('<b>hv20</b>');
+  expect(html).toContain('<b>gpu-b</b>');
 });
 
 it('does not let names start a header or a line, or contain markup', () => {

@@ -107,7 +107,7 @@ describe('a run', () => {
 
     expect(owners()).toEqual([
       'alice@alpha.example: 1 of your servers needs security updates by Fri 4 Dec 2026',
-      'alice@alpha.example: Done: what we asked for on 1 of your servers',
+      'alice@alpha.example: Update on our security notice for 1 of your servers',
     ]);
   });
 
@@ -192,11 +192,11 @@ describe('a run', () => {
       'alice@alpha.example 1 of your servers needs security updates by Fri 4 Dec 2026',
       'alice@alpha.example Reminder: 1 of your servers needs security updates by Fri 4 Dec 2026',
       'alice@alpha.example Reminder: 1 of your servers needs security updates by Fri 4 Dec 2026',
-      'alice@alpha.example Overdue since Fri 4 Dec 2026: 1 of your servers needs security updates',
-      'lead@alpha.example Overdue since Fri 4 Dec 2026: 1 server in your project needs security updates',
-      'alice@alpha.example Overdue since Fri 4 Dec 2026: 1 of your servers needs security updates',
-      'lead@alpha.example Overdue since Fri 4 Dec 2026: 1 server in your project needs security updates',
-      'alice@alpha.example Done: what we asked for on 1 of your servers',
+      'alice@alpha.example Overdue: 1 of your servers needs security updates',
+      'lead@alpha.example Overdue: 1 server in your project needs security updates',
+      'alice@alpha.example Overdue: 1 of your servers needs security updates',
+      'lead@alpha.example Overdue: 1 server in your project needs security updates',
+      'alice@alpha.example Update on our security notice for 1 of your servers',
     ]);
     expect(reports().filter((line) => line.includes('needs you'))).toHaveLength(1);
   });

@@ -96,8 +96,8 @@ describe('servers that cannot be moved', () => {
     const asked = await mails();
 
     expect(asked.map(({ to, subject }) => `${to.join(', ')}: ${subject}`).toSorted()).toEqual([
-      'alice@alpha.example: 2 of your servers keep hv1 from its security update',
-      'bob@beta.example: 1 of your servers keeps hv1 from its security update',
+      expect.stringContaining('alice@alpha.example: May we restart 2 of your servers?'),
+      expect.stringContaining('bob@beta.example: May we restart 1 of your servers?'),
     ]);
     expect(noteOf(waiting, 'server gpu-a')).toMatch(
       /^told: alice@alpha.example was notified .*asked to agree/,
@@ -309,7 +309,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
       'carol@gamma.example gpu-e',
     ]);
     const [alice] = (await mails()).filter(({ to }) => to[0] === 'alice@alpha.example');
-    expect(alice?.subject).toBe('3 of your servers keep 2 hypervisors from their security update');
+    expect(alice?.subject).toContain('May we restart 3 of your servers?');
     expect(waiting.map((run) => noteOf(run, 'server gpu-d')?.slice(0, 5))).toEqual([undefined, 'told:']);
   });
 

@@ -8,7 +8,7 @@ import { MAIL_TEMPLATES } from '../../src/features/patching/owner-mails.ts';
 import { pageOf, previewMail } from '../../src/operator-actions/mail-preview.ts';
 import { runCommand } from '../support/command-hosts.ts';
 
-const SITE = { mailTemplates: undefined, timezone: 'Europe/London' };
+const SITE = { mailTemplates: undefined, site: {}, http: {}, timezone: 'Europe/London' };
 const dir = mkdtempSync(join(tmpdir(), 'ns-mail-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 

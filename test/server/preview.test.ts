@@ -36,10 +36,10 @@ it('shows a mail as a sandboxed page to read-only tokens', async () => {
 
   expect([shown.status, unasked.status]).toEqual([200, 401]);
   expect(shown.headers.get('content-type')).toBe('text/html; charset=utf-8');
-  expect(shown.headers.get('content-security-policy')).toBe("default-src 'none'; sandbox");
-  expect(shown.text).toContain(
-    '<title>Overdue since Fri 4 Dec 2026: 45 of your servers need attention</title>',
+  expect(shown.headers.get('content-security-policy')).toBe(
+    "default-src 'none'; style-src 'unsafe-inline'; sandbox",
   );
+  expect(shown.text).toContain('<title>Overdue: 45 of your servers need attention</title>');
   expect(shown.text).toContain('<b>web-1</b>');
 });
 
@@ -58,7 +58,9 @@ it('shows the next notice of an owner, when it will be sent, and what is missing
   const none = await testServer.ask('/api/v1/people/bob@beta.example/next-notice', { token: READ });
 
   expect(shown.status).toBe(200);
-  expect(shown.headers.get('content-security-policy')).toBe("default-src 'none'; sandbox");
+  expect(shown.headers.get('content-security-policy')).toBe(
+    "default-src 'none'; style-src 'unsafe-inline'; sandbox",
+  );
   expect(shown.text).toContain('CVE-2026-1');
   expect(shown.text).toContain('If nothing changes, it will be sent');
   expect(shown.text).toContain('are added when the notice is sent');

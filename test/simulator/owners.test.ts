@@ -147,8 +147,8 @@ it('is asked once for all hypervisors that wait for their servers, and reminded 
 
     const days = (await rehearsal.mails()).filter(({ to }) => to[0] === 'bob@beta.example');
     expect(days.map(({ subject }) => subject)).toEqual([
-      '2 of your servers keep 2 hypervisors from their security update',
-      'Reminder: 2 of your servers keep 2 hypervisors from their security update',
+      expect.stringMatching(/^May we restart 2 of your servers/),
+      expect.stringMatching(/^Reminder: May we restart 2 of your servers/),
     ]);
     for (const { text } of days)
       for (const name of [HV, OTHER, SERVER, 'gpu-38']) expect(text).toContain(name);

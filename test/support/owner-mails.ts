@@ -5,4 +5,4 @@ import type { RenderMail } from '../../src/features/patching/owner-mails.ts';
 
 const ours = openTemplates(await readTemplates(), 'UTC');
 
-export const SHIPPED_TEMPLATES: RenderMail = async (name, facts) => ours.write(name, facts);
+export const SHIPPED_TEMPLATES: RenderMail = async (name, facts, links) => ours.write(name, facts, links);

@@ -2,6 +2,7 @@
 
 import { formatInstant } from '../../common/format.ts';
 import type { Owner, Server } from '../fleet/cloud.ts';
+import { formatReply, type OwnerReply } from '../owners/replies.ts';
 import { ownPreferenceOf } from './drain-preference.ts';
 import {
   earliestAfter,
@@ -12,6 +13,9 @@ import {
   nextMailAt,
   type OwnerRefusal,
 } from './owner-notices.ts';
+
+/** The table of open questions of all runs: server id → `ConsentRequest`. */
+export const OWNER_QUESTIONS = 'owner-questions';
 
 /** Question to the owner of a server: may it be stopped for a reboot and started again? */
 export type ConsentRequest = {
@@ -33,8 +37,13 @@ export type ConsentRequest = {
 };
 
 export type Answer =
-  | { readonly is: 'yes'; readonly by: 'owner' | 'operator'; readonly why: string }
-  | { readonly is: 'no'; readonly by: 'operator'; readonly why: string };
+  | {
+      readonly is: 'yes';
+      readonly by: 'owner' | 'operator' | 'link';
+      readonly why: string;
+      readonly from?: string;
+    }
+  | { readonly is: 'no'; readonly by: 'operator' | 'link'; readonly why: string; readonly until?: string };
 
 /** A reply that an operator has recorded. */
 interface RecordedAnswer {
@@ -45,13 +54,21 @@ interface RecordedAnswer {
 
 /**
  * The answer from the server's metadata or tags, or the reply recorded by an operator. The latter does not count if the
- * server states another preference, because that is newer or contradicts it.
+ * server states another preference, because that is newer or contradicts it. A reply by link counts unless
+ * an operator has recorded one; its date also limits a general consent in the metadata.
  */
 export function answerOf(
   server: Pick<Server, 'metadata' | 'tags'>,
   noted: RecordedAnswer | undefined,
+  reply?: OwnerReply,
 ): Answer | undefined {
   const own = ownPreferenceOf(server);
+  if (reply?.time !== undefined && noted === undefined) {
+    const why = `its owner replied "${formatReply(reply, 'UTC')}"`;
+    if (reply.answer === 'more-time') return { is: 'no', by: 'link', why, until: reply.time };
+    if (own === undefined || own.wish === 'ask' || own.wish === 'stop')
+      return { is: 'yes', by: 'link', why, from: reply.time };
+  }
   if (own?.wish === 'stop')
     return { is: 'yes', by: 'owner', why: `its owner agrees to a stop (${own.says})` };
   if (noted === undefined || (own !== undefined && own.wish !== 'ask')) return undefined;
@@ -59,6 +76,15 @@ export function answerOf(
   if (answer === 'yes')
     return { is: 'yes', by: 'operator', why: `${by} noted that its owner agrees to a stop: ${why}` };
   return { is: 'no', by: 'operator', why: `${by} noted that its owner does not agree to a stop: ${why}` };
+}
+
+/** The reply to the question of this run. Consent to one maintenance is never taken for another. */
+export function replyToQuestion(
+  replies: readonly OwnerReply[],
+  { run, now }: { readonly run: string; readonly now: Date },
+): OwnerReply | undefined {
+  const reply = replies.find(({ server }) => server.run === run);
+  return reply?.answer === 'more-time' && new Date(reply.time ?? 0) <= now ? undefined : reply;
 }
 
 /** An open question with its current state. */
@@ -180,6 +206,7 @@ export function standingOf(
   if (notice === undefined) return { is: 'open', why: `${told}; ${answer.why}` };
   if (notice.email !== null && earliestAfter(notice, noticeHours) > now)
     return { is: 'open', why: `${told}, and the notice period is not over` };
+  if (new Date(answer.from ?? 0) > now) return { is: 'open', why: answer.why };
   return { is: 'agreed', answer };
 }
 
@@ -190,7 +217,9 @@ export function formatAnswer(
 ): string {
   if (standing.is === 'refused') return standing.why;
   if (answer !== undefined)
-    return standing.is === 'agreed' ? answer.why : `${answer.why}; the notice period is not over`;
+    return standing.is === 'agreed' || standing.why === answer.why
+      ? answer.why
+      : `${answer.why}; the notice period is not over`;
   if (notice === undefined) return 'not asked yet';
   if (notice.email === null) return 'no known owner to ask';
   const reminded =

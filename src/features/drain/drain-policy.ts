@@ -28,7 +28,7 @@ export interface DrainPolicy {
   readonly agreed?: Agreements | undefined;
 }
 
-export type Agreements = Readonly<Record<string, 'owner' | 'operator'>>;
+export type Agreements = Readonly<Record<string, 'owner' | 'operator' | 'link'>>;
 
 /** Default: no preferences, live migration only. */
 const LIVE_ONLY: DrainPolicy = { projects: {}, classes: [], allow: { cold: false, stop: false } };
@@ -171,7 +171,7 @@ function hasAgreed(server: Drained, { agreed = {} }: DrainPolicy): boolean {
   const by = agreed[server.id ?? ''];
   if (by === undefined) return false;
   const own = ownPreferenceOf(server);
-  return own?.wish === 'stop' || (by === 'operator' && (own === undefined || own.wish === 'ask'));
+  return own?.wish === 'stop' || (by !== 'owner' && (own === undefined || own.wish === 'ask'));
 }
 
 const ASKED = { cold: 'migrated cold', stop: 'stopped' } as const;

@@ -17,11 +17,13 @@ export type MaintenanceNotice = {
   readonly remindedAt?: string;
 };
 
-/** An owner's refusal to have a server stopped, as recorded by an operator. */
+/** An owner's refusal to have a server stopped, given by link or recorded by an operator. */
 export type OwnerRefusal = {
   /** `kim noted that its owner does not agree to a stop: …` */
   readonly why: string;
   readonly at: string;
+  /** The end that the owner chose. Default: after 30 days. */
+  readonly until?: string;
 };
 
 /** By server id. */
@@ -61,14 +63,14 @@ export function standingNotice(
   return now.getTime() - Date.parse(notice.at) < KEPT_MS ? notice : undefined;
 }
 
-/** The refusal that still counts. The owner is not asked again within 30 days. */
+/** The refusal that still counts. The owner is not asked again before it ends. */
 export function standingRefusal(refusals: Refusals, id: string, now: Date): OwnerRefusal | undefined {
   const refusal = refusals[id];
   return refusal !== undefined && askedAgainAt(refusal) > now ? refusal : undefined;
 }
 
-export function askedAgainAt({ at }: OwnerRefusal): Date {
-  return new Date(Date.parse(at) + KEPT_MS);
+export function askedAgainAt({ at, until }: OwnerRefusal): Date {
+  return new Date(until ?? Date.parse(at) + KEPT_MS);
 }
 
 /** End of the notice period. */

@@ -70,6 +70,7 @@ const STATE_LABELS: readonly (readonly [ComplianceState, string])[] = [
 const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   grace: 'told already',
   exempt: 'exempt',
+  answered: 'replied by link',
   'not shown': 'not shown by the latest report',
   pilot: 'outside the pilot',
   sent: 'had a notice today',

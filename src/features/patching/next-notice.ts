@@ -1,5 +1,6 @@
 /** Predicts the next notice to an owner, and when it is sent if nothing changes. */
 import { mailKey } from '../drain/owner-notices.ts';
+import type { RepliesOf } from '../owners/replies.ts';
 import type { EvaluatedFinding } from './finding-history.ts';
 import { type NoticeRow, ownerRow } from './notice-log.ts';
 import type { NoticeDecision, NoticeRound, ServerWithOwner } from './notice-types.ts';
@@ -14,6 +15,7 @@ export interface RememberedOwner {
   readonly standing: OwnerStatus;
   /** The findings at a given time: exemptions end. */
   readonly findingsOf: (server: OwnedServer, now: Date) => readonly EvaluatedFinding[];
+  readonly repliesOf?: RepliesOf;
   readonly notices?: NoticeRow | undefined;
   /** Why mail to them does not arrive. */
   readonly unreachable?: string | undefined;
@@ -65,7 +67,7 @@ function afterHold(decision: NoticeDecision): Date | undefined {
 
 function roundAt(
   now: Date,
-  { standing, findingsOf, notices, unreachable, broken }: RememberedOwner,
+  { standing, findingsOf, repliesOf, notices, unreachable, broken }: RememberedOwner,
   { policy, zone }: { readonly policy: Policy; readonly zone: string },
 ): NoticeRound {
   const { email, name, by, servers } = standing;
@@ -73,7 +75,8 @@ function roundAt(
   return {
     owned: servers.map((server): ServerWithOwner => {
       const findings = findingsOf(server, now).map(assumeShown);
-      return { server, owner, evaluated: { id: server.id, state: 'unknown', findings } };
+      const replies = repliesOf?.(server.id, owner) ?? [];
+      return { server, owner, replies, evaluated: { id: server.id, state: 'unknown', findings } };
     }),
     log: new Map(notices === undefined ? [] : [[ownerRow(owner), notices]]),
     policy,

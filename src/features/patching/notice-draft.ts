@@ -12,6 +12,7 @@ import {
   type ToldTimes,
   toldTimesOf,
 } from './notice-log.ts';
+import { answeredUntil } from './notice-replies.ts';
 import { isNotifiable, type NextEvent, type NoticeTrigger, triggerOf } from './notice-triggers.ts';
 import type { Hold, NoticeFinding, NoticeRound, NoticeServer, ServerWithOwner } from './notice-types.ts';
 
@@ -54,7 +55,11 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn:
   const said = within.flatMap((one) =>
     one.evaluated.findings.map((finding) => {
       const told = toldTimesOf(row, one.server.id, finding.id);
-      const say = triggerOf(finding, told, { steps: turn.policy.escalation, clock: turn.clock });
+      const say = triggerOf(finding, told, {
+        steps: turn.policy.escalation,
+        clock: turn.clock,
+        answeredUntil: answeredUntil(finding, one),
+      });
       return { one, finding, told, say };
     }),
   );
@@ -66,7 +71,7 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn:
       ...one,
       open: findings
         .flatMap(({ finding, told, say }) => {
-          if (!isNotifiable(finding)) return [];
+          if (!isNotifiable(finding) || ('quiet' in say && say.quiet === 'answered')) return [];
           return [turn.claim(finding, told, 'news' in say ? say.news : undefined)];
         })
         .toSorted(byDue),
@@ -168,6 +173,9 @@ function whyIdle(says: readonly NoticeTrigger[], outside: number): Draft['idle']
   const count = (quiet: string) => says.filter((say) => 'quiet' in say && say.quiet === quiet).length;
   const [grace, hidden, exempt] = [count('grace'), count('not shown'), count('exempt')];
   if (grace > 0) return { hold: 'grace', why: `${formatCount(grace, 'finding')} told already` };
+  const answered = count('answered');
+  if (answered > 0)
+    return { hold: 'answered', why: `the owner has replied about ${formatCount(answered, 'finding')}` };
   if (hidden > 0)
     return {
       hold: 'not shown',

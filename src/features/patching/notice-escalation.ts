@@ -10,6 +10,7 @@ import {
   worstFirst,
 } from './notice-draft.ts';
 import { contactRow, keptOf, NO_ROW, type NoticeRow, ownerRow, toldTimesOf } from './notice-log.ts';
+import { answeredUntil } from './notice-replies.ts';
 import { isNotifiable } from './notice-triggers.ts';
 import type { Escalated, NoticeFinding, NoticeServer, ServerWithOwner } from './notice-types.ts';
 import type { EscalationStep } from './policy.ts';
@@ -35,7 +36,10 @@ export function contactDrafts(rowOf: RowOf, turn: DraftContext): Draft[] {
   for (const owned of turn.owned) {
     const to = turn.contacts[owned.server.projectId];
     if (to === undefined || mailKey(to.email) === mailKey(owned.owner.email)) continue;
-    const reached = reachedOf(owned, steps, { rowOf, turn });
+    // A reply pauses the escalation to contacts, but never that to operators.
+    const reached = reachedOf(owned, steps, { rowOf, turn }).filter(
+      ({ finding }) => answeredUntil(finding, owned) <= turn.now.getTime(),
+    );
     if (reached.length === 0) continue;
     const reader = readers.get(contactRow(to)) ?? { to, reached: [] };
     readers.set(contactRow(to), reader);

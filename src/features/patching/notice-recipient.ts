@@ -2,6 +2,7 @@
 import { mailKey } from '../drain/owner-notices.ts';
 import type { Owner, Server } from '../fleet/cloud.ts';
 import { isAddress } from '../fleet/owners.ts';
+import { isDisowned, type RepliesOf } from '../owners/replies.ts';
 import type { Policy } from './policy.ts';
 
 export type Recipient =
@@ -16,20 +17,24 @@ export interface RecipientData {
   readonly contacts: Readonly<Record<string, Owner>>;
   /** Why mail to an address does not arrive, by `mailKey`. */
   readonly unreachable: ReadonlyMap<string, string>;
+  readonly repliesOf?: RepliesOf;
 }
 
 /**
  * Servers that a service created (a load balancer, a database, a cluster) belong to the contact of their project. If
- * that is the service's own project, nobody is responsible, as the requester is unknown.
+ * that is the service's own project, nobody is responsible, as the requester is unknown. The contact also
+ * takes the place of an owner who replied "not my server".
  */
 export function recipientFor(
   server: Pick<Server, 'id' | 'projectId'>,
-  { owners, contacts, unreachable }: RecipientData,
+  { owners, contacts, unreachable, repliesOf = () => [] }: RecipientData,
   services: Policy['services'],
 ): Recipient {
   const found = owners[server.id];
   if (found === undefined) return { nobody: 'neither its creator nor its project has an address' };
-  const owner = isService(found, services) ? contacts[server.projectId] : found;
+  const disowns = (one: Owner | undefined) => isDisowned(repliesOf(server.id, one));
+  const owner = isService(found, services) || disowns(found) ? contacts[server.projectId] : found;
+  if (disowns(owner ?? found)) return { nobody: `${(owner ?? found).email} replied "not my server"` };
   if (owner === undefined || isService(owner, services))
     return { nobody: `${found.name} created it, and for whom is not known` };
   if (!isAddress(owner.email)) return { nobody: 'its owner has no valid mail address' };

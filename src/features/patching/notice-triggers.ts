@@ -7,7 +7,7 @@ import type { EscalationStep } from './policy.ts';
 /** `news`: the reason for a notice; `quiet`: why none is due. */
 export type NoticeTrigger =
   | { readonly news: Exclude<NoticeKind, 'contact'>; readonly why: string }
-  | { readonly quiet: 'grace' | 'exempt' | 'not shown' | 'over'; readonly next?: NextEvent };
+  | { readonly quiet: 'grace' | 'answered' | 'exempt' | 'not shown' | 'over'; readonly next?: NextEvent };
 
 /** The next notice if nothing changes. */
 export interface NextEvent {
@@ -21,11 +21,15 @@ export function isNotifiable({ standing, shown, rule }: EvaluatedFinding): boole
   return standing === 'open' && shown !== undefined && rule !== undefined;
 }
 
-/** `told`: when its owner was told; undefined for never. */
+/** `told`: when its owner was told; undefined for never. `answeredUntil`: the end of a pause after a reply. */
 export function triggerOf(
   finding: EvaluatedFinding,
   told: ToldTimes | undefined,
-  { steps, clock }: { steps: readonly EscalationStep[]; clock: NoticeClock },
+  {
+    steps,
+    clock,
+    answeredUntil = 0,
+  }: { steps: readonly EscalationStep[]; clock: NoticeClock; answeredUntil?: number },
 ): NoticeTrigger {
   const { standing, due, worseAt, reopenedAt, rule } = finding;
   if (standing === 'resolved')
@@ -34,6 +38,8 @@ export function triggerOf(
   if (!isNotifiable(finding)) return { quiet: 'not shown' };
   const own = steps.filter(({ to }) => to.includes('owner'));
   const now = clock.now.getTime();
+  if (answeredUntil > now)
+    return quiet('answered', Number.isFinite(answeredUntil) ? [{ at: answeredUntil, what: 'reminder' }] : []);
   if (told === undefined) {
     const moments = own.map(({ at }) => clock.stepAt(at, due, clock.at));
     if (moments.some((at) => at <= now)) return { news: 'first', why: 'was not told before' };
@@ -45,6 +51,9 @@ export function triggerOf(
     return { news: 'worse', why: 'is due sooner than was told' };
   if (reopenedAt !== undefined && reopenedAt > told.at) return { news: 'worse', why: 'came back' };
   if (reached.length > 0) return { news: 'reminder', why: 'is due soon' };
+  // Rows store whole seconds.
+  if (answeredUntil >= Date.parse(told.at) + 1000)
+    return { news: 'reminder', why: 'is still listed after a reply' };
   const remindAt = clock.remindAt(rule!.remind, told.at);
   if (remindAt !== undefined && remindAt <= now) return { news: 'reminder', why: 'was told long enough ago' };
   return quiet('grace', [
@@ -55,7 +64,7 @@ export function triggerOf(
     })),
   ]);
 
-  function quiet(why: 'grace', moments: readonly NextEvent[]): NoticeTrigger {
+  function quiet(why: 'grace' | 'answered', moments: readonly NextEvent[]): NoticeTrigger {
     const [next] = moments.filter(({ at }) => at > now).toSorted((a, b) => a.at - b.at);
     return { quiet: why, ...(next && { next }) };
   }

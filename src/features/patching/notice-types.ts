@@ -1,5 +1,6 @@
 /** Input and output types of the decisions about patch notices. */
 import type { Owner, Server } from '../fleet/cloud.ts';
+import type { OwnerReply } from '../owners/replies.ts';
 import type { EvaluatedFinding, EvaluatedServer } from './finding-history.ts';
 import type { NoticeKind, NoticeLog, NoticeRow } from './notice-log.ts';
 import type { NextEvent } from './notice-triggers.ts';
@@ -10,6 +11,8 @@ export interface ServerWithOwner {
   readonly server: Pick<Server, 'id' | 'name' | 'projectId' | 'addresses' | 'image'>;
   readonly evaluated: EvaluatedServer;
   readonly owner: Owner;
+  /** What this owner has replied about it, newest first. */
+  readonly replies?: readonly OwnerReply[];
 }
 
 /** Input of the decisions about notices. */
@@ -72,12 +75,13 @@ export interface PatchNotice {
  * `nothing`: nothing is open · `grace`: told, and no reminder is due yet · `exempt` · `not shown`: the latest poll
  * does not show the findings · `pilot`: outside the projects that get mail · `sent`: there was a mail today ·
  * `digest`, `quiet hours`: not at this hour · `bounced`: mail does not arrive · `too many`: the daily limit is
- * reached, and others are more urgent · `broken`: no mails are sent at all.
+ * reached, and others are more urgent · `broken`: no mails are sent at all · `answered`: the owner has replied.
  */
 export type Hold =
   | 'nothing'
   | 'grace'
   | 'exempt'
+  | 'answered'
   | 'not shown'
   | 'pilot'
   | 'sent'

@@ -1,16 +1,19 @@
 /** Data that templates of mails to owners are filled with. The wording is in the templates. */
 import type { MaintenanceMailData } from '../drain/maintenance-mail.ts';
-import type { PatchNoticeData } from './patch-notice-data.ts';
+import type { MailLinks } from '../owners/linked-mail.ts';
+import type { ServiceNoticeData } from '../owners/service-notice.ts';
+import type { PatchNoticeInput } from './patch-notice-data.ts';
 
 /** The templates of mails to owners. */
-export const MAIL_TEMPLATES = ['reboot-consent', 'reboot-notice', 'patch-notice'] as const;
+export const MAIL_TEMPLATES = ['reboot-consent', 'reboot-notice', 'patch-notice', 'service-notice'] as const;
 export type MailTemplateName = (typeof MAIL_TEMPLATES)[number];
 
 /** The data for each template. */
 export interface TemplateData {
   readonly 'reboot-consent': MaintenanceMailData;
   readonly 'reboot-notice': MaintenanceMailData;
-  readonly 'patch-notice': PatchNoticeData;
+  readonly 'patch-notice': PatchNoticeInput;
+  readonly 'service-notice': ServiceNoticeData;
 }
 
 export interface RenderedMail {
@@ -23,4 +26,5 @@ export interface RenderedMail {
 export type RenderMail = <Name extends MailTemplateName>(
   name: Name,
   facts: TemplateData[Name],
+  links?: MailLinks,
 ) => Promise<RenderedMail>;

@@ -22,6 +22,8 @@ const FindingFacts = z.strictObject({
   /** The deadline for its owner: later than `due` if that had passed when the owner was first told. */
   askedBy: Instant,
   news: z.enum(['first', 'worse', 'escalated', 'reminder', 'resolved', '']),
+  /** It is in the list of known exploited vulnerabilities. */
+  exploited: z.boolean().default(false),
 });
 
 const ServerFacts = z.strictObject({
@@ -36,6 +38,17 @@ const ServerFacts = z.strictObject({
   reportedAt: Maybe,
   /** When the feed was polled. */
   askedAt: Instant,
+  /** `reachable from the Internet on port 443`; empty unless that is known. */
+  exposure: z.string().default(''),
+  /** Its name in the feed, and whether reports under that name have stopped. */
+  hostname: z.string().default(''),
+  silent: z.boolean().default(false),
+  /** The policy wants it checked for a break-in. */
+  triage: z.boolean().default(false),
+  /** Its own deadline, if that is still ahead and later than the one of the mail. */
+  laterDeadline: Maybe.default(''),
+  /** When the reader replied that one of these findings was fixed. */
+  saidFixedAt: Maybe.default(''),
   findings: z.array(FindingFacts),
   /** Number of findings not listed. */
   more: z.int(),
@@ -44,7 +57,7 @@ const ServerFacts = z.strictObject({
   ),
 });
 
-export const PatchNoticeSchema = z.strictObject({
+const NoticeFacts = z.strictObject({
   kind: z.enum(NOTICE_KINDS),
   reader: z.strictObject({ name: z.string(), by: z.enum(['metadata', 'user', 'project']) }),
   /** Names of the servers' projects, if known. */
@@ -57,9 +70,15 @@ export const PatchNoticeSchema = z.strictObject({
   others: z.array(z.string()),
   /** Number of servers in neither list. */
   unnamed: z.int(),
-  /** Findings that were told and are resolved. */
+  /** Findings that were told and are closed: one entry for each server and outcome. */
   resolved: z.array(
-    z.strictObject({ id: z.string(), name: z.string(), findings: z.array(z.string()), more: z.int() }),
+    z.strictObject({
+      id: z.string(),
+      name: z.string(),
+      findings: z.array(z.string()),
+      more: z.int(),
+      outcome: z.enum(['fixed', 'unlisted', 'withdrawn']).default('unlisted'),
+    }),
   ),
   /** Findings that are exempt, and until when. */
   exempt: z.array(
@@ -75,6 +94,20 @@ export const PatchNoticeSchema = z.strictObject({
   /** Whether they have been informed. */
   contactsKnow: z.boolean(),
   operatorsKnow: z.boolean(),
+  /** What the policy lets operators do in the end: `lock the server`. */
+  measures: z.array(z.string()).default([]),
+  /** Some servers have a later deadline than `askedBy`. */
+  deadlinesDiffer: z.boolean().default(false),
+  /** `reader.by` is not true of all servers. */
+  mixedRoles: z.boolean().default(false),
+  /** Number of different servers, with open or closed findings. */
+  mentioned: z.int().optional(),
 });
 
+export const PatchNoticeSchema = NoticeFacts.transform((facts) => ({
+  ...facts,
+  mentioned: facts.mentioned ?? facts.count + facts.resolved.length,
+}));
+
+export type PatchNoticeInput = z.input<typeof PatchNoticeSchema>;
 export type PatchNoticeData = z.output<typeof PatchNoticeSchema>;

@@ -2,8 +2,11 @@
 
 import { plainName } from '../../common/names.ts';
 import { mailKey } from '../drain/owner-notices.ts';
+import type { MailQuestion } from '../owners/linked-mail.ts';
+import { formatExposure } from './exposure.ts';
 import type { EvaluatedFinding } from './finding-history.ts';
 import { noticeClock } from './notice-clock.ts';
+import { replyTo } from './notice-replies.ts';
 import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
 import type { PatchNoticeData } from './patch-notice-data.ts';
 import { type EscalationStep, type FindingKind, SEVERITIES, type Severity } from './policy.ts';
@@ -16,11 +19,20 @@ const MAX_FULL_FINDINGS = 4;
 const MAX_NAMED_SERVERS = 200;
 const MAX_REASON_LENGTH = 200;
 
+const MEASURES = {
+  lock: 'lock the server',
+  shelve: 'shut the server down',
+  networkOff: 'disconnect the server from the network',
+  reboot: 'reboot the server',
+} as const;
+
 type ServerFacts = PatchNoticeData['servers'][number];
 
 export interface NoticeContext {
   /** When the feed was polled, ISO 8601 in UTC. */
   readonly askedAt: string;
+  /** See `Poll.reporter`. */
+  readonly reporter?: string | undefined;
   /** Names of projects by id, if known. */
   readonly projects?: Readonly<Record<string, string>>;
 }
@@ -28,15 +40,17 @@ export interface NoticeContext {
 /** Returns a function that converts notices decided from `round`. */
 export function noticeData(
   round: NoticeRound,
-  { askedAt, projects = {} }: NoticeContext,
+  { askedAt, projects = {}, reporter }: NoticeContext,
 ): (notice: PatchNotice) => PatchNoticeData {
   const clock = noticeClock(round.policy, round.zone, round.now);
   const projectOf = (id: string) => plainName((Object.hasOwn(projects, id) ? projects[id] : undefined) ?? '');
+  const proposed = new Set(round.policy.escalation.flatMap(({ propose = [] }) => propose));
+  const measures = [...proposed].map((measure) => MEASURES[measure]);
 
   return ({ kind, to, servers }) => {
     const asked = servers.filter(({ open }) => open.length > 0);
     const all = asked.flatMap(({ open }) => open);
-    const askedBy = all.map((one) => one.askedBy).toSorted()[0] ?? '';
+    const askedBy = deadlineOf(all);
     const names = new Set(
       asked.map(({ server }) => projectOf(server.projectId)).filter((name) => name !== ''),
     );
@@ -48,7 +62,7 @@ export function noticeData(
       projects: [...names].toSorted(),
       asks: requiredAction(all.map(({ finding }) => finding.kind)),
       count: asked.length,
-      servers: asked.slice(0, MAX_FULL_SERVERS).map(serverFacts),
+      servers: asked.slice(0, MAX_FULL_SERVERS).map((server) => serverFacts(server, { kind, askedBy })),
       others: asked
         .slice(MAX_FULL_SERVERS, MAX_FULL_SERVERS + MAX_NAMED_SERVERS)
         .map(({ server }) => plainName(server.name)),
@@ -56,7 +70,7 @@ export function noticeData(
       resolved: servers
         .filter(({ resolved }) => resolved.length > 0)
         .slice(0, MAX_NAMED_SERVERS)
-        .map(resolvedFacts),
+        .flatMap(resolvedFacts),
       exempt: servers.flatMap(exemptFacts).slice(0, MAX_FULL_SERVERS),
       askedBy,
       late: askedBy !== '' && askedBy <= clock.at,
@@ -64,14 +78,23 @@ export function noticeData(
       operatorsAt: operators.next,
       contactsKnow: contacts.know,
       operatorsKnow: operators.know,
+      measures,
+      deadlinesDiffer: asked.some(({ open }) => deadlineOf(open) !== askedBy),
+      mixedRoles: servers.some(({ owner }) => owner.by !== to.by),
+      mentioned: servers.length,
     };
   };
 
-  function serverFacts({ server, evaluated: { report }, owner, open }: NoticeServer): ServerFacts {
-    const remedies = remediesFor(
-      open.map(({ finding }) => finding.kind),
-      report?.os,
-    );
+  function serverFacts(listed: NoticeServer, mail: Pick<PatchNoticeData, 'kind' | 'askedBy'>): ServerFacts {
+    const {
+      server,
+      evaluated: { report, exposure },
+      owner,
+      open,
+    } = listed;
+    const findings = open.map(({ finding }) => finding);
+    const deadline = deadlineOf(open);
+    const replies = mail.kind === 'contact' ? [] : findings.map((finding) => replyTo(finding, listed));
     return {
       id: plainName(server.id),
       name: plainName(server.name),
@@ -83,7 +106,16 @@ export function noticeData(
       askedAt: instantOr(askedAt) || clock.at,
       findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(findingFacts),
       more: Math.max(0, open.length - MAX_FULL_FINDINGS),
-      remedies: remedies.map(({ command = '', ...remedy }) => ({ ...remedy, command })),
+      remedies: remediesFor(
+        findings.map(({ kind, shown }) => ({ ...shown, kind })),
+        { os: report?.os, reporter },
+      ),
+      exposure: formatExposure(exposure) ?? '',
+      hostname: plainName(report?.hostname ?? ''),
+      silent: findings.some(({ kind }) => kind === 'silence'),
+      triage: findings.some(({ rule }) => rule?.triage === true),
+      laterDeadline: deadline > mail.askedBy && deadline > clock.at ? deadline : '',
+      saidFixedAt: replies.find((reply) => reply?.answer === 'fixed')?.at ?? '',
     };
   }
 
@@ -102,6 +134,26 @@ export function noticeData(
     const know = first <= round.now.getTime();
     return { next: know || first === Number.POSITIVE_INFINITY ? '' : new Date(first).toISOString(), know };
   }
+}
+
+/** What the reader can answer by link. Project contacts do not answer for the servers of others. */
+export function questionIn({ kind, servers }: PatchNotice): MailQuestion | undefined {
+  const asked = servers.filter(({ open }) => open.length > 0);
+  if (kind === 'contact' || asked.length === 0) return undefined;
+  return {
+    topic: 'patch',
+    servers: asked.map(({ server, open }) => ({
+      id: server.id,
+      name: plainName(server.name),
+      deadline: deadlineOf(open),
+      findings: open.map(({ finding }) => finding.id),
+    })),
+  };
+}
+
+/** The earliest; empty without findings. */
+function deadlineOf(open: readonly NoticeFinding[]): string {
+  return open.map(({ askedBy }) => askedBy).toSorted()[0] ?? '';
 }
 
 function requiredAction(kinds: readonly FindingKind[]): PatchNoticeData['asks'] {
@@ -124,6 +176,7 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     overdue,
     askedBy,
     news: news ?? '',
+    exploited: finding.exploited === true,
   };
 }
 
@@ -137,13 +190,14 @@ function severityIn({ shown }: EvaluatedFinding): Severity {
   return shown === undefined ? 'unknown' : severityOf(shown);
 }
 
-function resolvedFacts({ server, resolved }: NoticeServer): PatchNoticeData['resolved'][number] {
-  return {
+function resolvedFacts({ server, resolved }: NoticeServer): PatchNoticeData['resolved'] {
+  return [...Map.groupBy(resolved, ({ outcome = 'unlisted' }) => outcome)].map(([outcome, findings]) => ({
     id: plainName(server.id),
     name: plainName(server.name),
-    findings: resolved.slice(0, MAX_FULL_FINDINGS).map(({ id }) => plainName(id)),
-    more: Math.max(0, resolved.length - MAX_FULL_FINDINGS),
-  };
+    findings: findings.slice(0, MAX_FULL_FINDINGS).map(({ id }) => plainName(id)),
+    more: Math.max(0, findings.length - MAX_FULL_FINDINGS),
+    outcome,
+  }));
 }
 
 function exemptFacts({ server, evaluated: { findings } }: NoticeServer): PatchNoticeData['exempt'] {

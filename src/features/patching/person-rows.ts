@@ -1,4 +1,6 @@
 /** Finds and erases personal data: which tables hold mail addresses, and how rows lose them. */
+
+import { LINKED_MAILS, OWNER_REPLIES } from '../owners/tables.ts';
 import { BREAKERS } from '../reboot/breakers.ts';
 import { EXEMPTIONS, PATCH_NOTICES, PATCH_OWNERS, PATCH_REPORTS } from './tables.ts';
 import { ADDRESSES, REFUSALS } from './undeliverable-addresses.ts';
@@ -11,6 +13,8 @@ export const PERSONAL_TABLES: Readonly<Record<string, 'delete' | 'redact'>> = {
   [PATCH_OWNERS]: 'delete',
   [PATCH_NOTICES]: 'delete',
   [PATCH_REPORTS]: 'redact',
+  [LINKED_MAILS]: 'delete',
+  [OWNER_REPLIES]: 'delete',
   [ADDRESSES]: 'delete',
   [REFUSALS]: 'delete',
   'owner-notices': 'delete',

@@ -25,23 +25,21 @@ export function updateNoticeText(
   return {
     subject: `Maintenance of ${names}${day}`,
     text: [
-      'Hello,',
-      '',
       `${names} ${told.length === 1 ? 'is' : 'are'} going to be updated.`,
       ...told.flatMap(({ part, why, begin }) => {
         const longest = longestMs(part);
         return [
           '',
-          `  ${part.name}`,
-          `    when          not before ${formatInstant(begin, zone)}${needsWindow(part) ? ', in a maintenance window' : ''}`,
-          ...(longest === 0 ? [] : [`    how long      up to ${formatDuration(longest)}`]),
-          `    what happens  ${why}`,
-          ...(part.affected.length === 0 ? [] : [`    affected      ${formatList(part.affected)}`]),
-          ...(part.unaffected.length === 0 ? [] : [`    not affected  ${formatList(part.unaffected)}`]),
+          part.name,
+          `- When: not before ${formatInstant(begin, zone)}${needsWindow(part) ? ', in a maintenance window' : ''}`,
+          ...(longest === 0 ? [] : [`- How long: up to ${formatDuration(longest)}`]),
+          `- What happens: ${why}`,
+          ...(part.affected.length === 0 ? [] : [`- Affected: ${formatList(part.affected)}`]),
+          ...(part.unaffected.length === 0 ? [] : [`- Not affected: ${formatList(part.unaffected)}`]),
         ];
       }),
       '',
-      'There is nothing that you have to do. This is a service notice, and comes once.',
+      'You do not need to do anything. We will not send a reminder.',
       '',
     ].join('\n'),
   };

@@ -51,19 +51,31 @@ describe('a notice', () => {
     expect(subject).toBe('1 of your servers needs security updates by Fri 27 Nov 2026');
     for (const words of [
       'Hello alice,',
-      '1 server of project Alpha needs your attention by Fri 27 Nov 2026 17:00 GMT.',
-      'the report of Fri 20 Nov 2026 06:00 GMT (Debian 12) shows:',
-      'openssl 3.0.11; 3.0.15 closes CVE-2026-1234 (critical)',
-      'first seen Fri 20 Nov 2026, due by Fri 27 Nov 2026 17:00 GMT',
-      'update it, for instance:  sudo apt update && sudo apt upgrade',
-      'If you cannot, reply to this mail before that date and say why: the cloud team can grant more time.',
-      'From Fri 27 Nov 2026 17:00 GMT on, the patching policy has us tell your project',
-      'From Mon 30 Nov 2026 17:00 GMT on, the cloud',
-      'You get this because you made this server.',
+      'One server in your project Alpha needs attention.',
+      'Please take the steps below by Fri 27 Nov 2026 17:00 GMT.',
+      'Its package report of Fri 20 Nov 2026 shows:',
+      'openssl 3.0.11 has a critical security hole (CVE-2026-1234). Version 3.0.15 fixes it.',
+      'sudo apt update && sudo apt upgrade',
+      'more time is needed',
+      "inform your project's contact person if this stays open",
+      'If it is not fixed in time, our staff will review the case.',
+      'You receive this mail because you created this server.',
     ])
       expect(text).toContain(words);
-    expect(html).toContain('<b>Fri 27 Nov 2026 17:00 GMT</b>');
+    expect(html).toContain('Fri 27 Nov 2026 17:00 GMT.</b>');
     expect(html).toContain('sudo apt update &amp;&amp; sudo apt upgrade');
+  });
+
+  it('gives one date, and is not overdue, if the due date had passed before the first notice', () => {
+    const one = poll(FIRST_POLL, [
+      host('web', [{ ...OPENSSL, advisedAt: '2026-11-01T00:00:00Z' }], reported),
+    ]);
+    const [facts] = factsAt({ site: siteOf({ clockStart: 'advisory' }), one });
+    const { subject, text } = templates.write('patch-notice', facts!);
+
+    expect(facts!.servers[0]!.findings[0]!.overdue).toBe(true);
+    expect(subject + text).not.toMatch(/overdue|deadline was/i);
+    expect(text.match(/\d+ \w+ 2026 \d\d:\d\d/g)).toEqual(['23 Nov 2026 17:00']);
   });
 
   it('asks only for a reboot if only the running kernel is old', () => {
@@ -71,7 +83,7 @@ describe('a notice', () => {
     const { subject, text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
     expect(subject).toBe('1 of your servers needs a reboot by Fri 27 Nov 2026');
-    expect(text).toContain('a patched kernel is installed, the old one still runs');
+    expect(text).toContain('takes effect only after a reboot');
     expect(text).toContain('sudo reboot');
     expect(text).not.toContain('apt');
   });
@@ -81,10 +93,8 @@ describe('a notice', () => {
     const { subject, text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
     expect(subject).toBe('1 of your servers needs attention by Fri 27 Nov 2026');
-    expect(text).toContain(
-      'the report of Sun 1 Nov 2026 06:00 GMT shows:\n    - no report has come since that one',
-    );
-    expect(text).toContain('check that it is running');
+    expect(text).toContain('and its last known address since Sun 1 Nov 2026');
+    expect(text).toContain('Check that the server is running');
   });
 
   it('names the owner to the project contact, and tells the owner that the contact is informed', () => {
@@ -95,20 +105,16 @@ describe('a notice', () => {
     const later = factsAt({ site, one: poll(dayAfter(10), [host('web', [OPENSSL])]), more });
     const [owner, contact] = later.map((facts) => templates.write('patch-notice', facts));
 
-    expect(owner!.subject).toBe('Overdue since Fri 27 Nov 2026: 1 of your servers needs security updates');
-    expect(owner!.text).toContain('OVERDUE since Fri 27 Nov 2026 17:00 GMT');
-    expect(owner!.text).toContain("your project's contacts of it, too");
-    expect(contact!.subject).toBe(
-      'Overdue since Fri 27 Nov 2026: 1 server in your project needs security updates',
-    );
+    expect(owner!.subject).toBe('Overdue: 1 of your servers needs security updates');
+    expect(owner!.text).toContain('The deadline was Fri 27 Nov 2026 17:00 GMT');
+    expect(owner!.text).toContain("your project's contact person at this stage");
+    expect(contact!.subject).toBe('Overdue: 1 server in your project needs security updates');
     expect(contact!.text).toContain(`owner ${ALICE.email}`);
-    expect(contact!.text).toContain(
-      "1 server of project Alpha needs its owner's attention: what was asked for by Fri 27 Nov 2026 17:00 GMT is still open.\nIts owner was told before.",
-    );
-    expect(contact!.text).toContain('you are the contact of project alpha');
+    expect(contact!.text).toContain('We have already written to its owner.');
+    expect(contact!.text).toContain('you are the contact person of the project');
   });
 
-  it('thanks for resolved findings', () => {
+  it('lists closed findings, and asks for nothing', () => {
     const site = siteOf();
     for (const [day, hosts] of [
       [0, [host('web', [OPENSSL])]],
@@ -119,9 +125,9 @@ describe('a notice', () => {
 
     const { subject, text } = templates.write('patch-notice', facts!);
 
-    expect(subject).toBe('Done: what we asked for on 1 of your servers');
-    expect(text).toContain('found no more: CVE-2026-1234');
-    expect(text).not.toContain('If you cannot');
+    expect(subject).toBe('Update on our security notice for 1 of your servers');
+    expect(text).toContain('web, CVE-2026-1234: no longer listed');
+    expect(text).not.toContain('Please');
   });
 
   it('lists the most severe of many findings with the same due date', () => {
@@ -130,7 +136,7 @@ describe('a notice', () => {
 
     const { text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
-    expect(text).toMatch(/:\n {4}- CVE-2026-99 \(critical\)/);
+    expect(text).toMatch(/:\n {2}- .*critical security hole \(CVE-2026-99\)/);
   });
 
   it('is limited in length, and counts the rest', () => {
@@ -145,7 +151,7 @@ describe('a notice', () => {
     const { subject, text } = templates.write('patch-notice', facts!);
 
     expect(subject).toMatch(/^3000 of your servers /);
-    expect(text).toContain('    - and 36 more\n');
+    expect(text).toContain('  - and 36 more\n');
     expect(text).toContain(' and 2780 more.');
     expect(text.length).toBeLessThan(100_000);
   });

@@ -21,24 +21,33 @@ it.each([
   ['Arch Linux', 'sudo pacman -Syu'],
   ['FreeBSD 14.3-RELEASE', 'sudo freebsd-update fetch install && sudo pkg upgrade'],
 ])('%s is updated by %s', (os, command) => {
-  expect(remediesFor(['advisory'], os)).toEqual([
-    { kind: 'update', words: 'update it, for instance', command },
-  ]);
+  expect(remediesFor([{ kind: 'advisory', package: 'openssl' }], { os })).toMatchObject([{ command }]);
 });
 
-it.each([undefined, '', 'Plan 9', '<script>"; rm -rf /'])('%j gets instructions without a command', (os) => {
-  expect(remediesFor(['updates', 'reboot'], os)).toEqual([
-    { kind: 'update', words: 'install the security updates that its operating system offers' },
-    { kind: 'reboot', words: 'reboot it at a time that suits you' },
-  ]);
-});
+it.each([undefined, '', 'Windows Server 2022', '<script>"; rm -rf /'])(
+  '%j gets instructions without a command',
+  (os) => {
+    expect(remediesFor([{ kind: 'updates' }, { kind: 'reboot' }], { os })).toMatchObject([
+      { kind: 'update', command: '' },
+      { kind: 'reboot', command: '' },
+    ]);
+  },
+);
 
-it('asks only for a reboot if only the running kernel is old, and for a check if the server is silent', () => {
-  expect(remediesFor(['reboot'], 'Debian 12').map(({ kind, command }) => [kind, command])).toEqual([
-    ['reboot', 'sudo reboot'],
-  ]);
-  expect(remediesFor(['silence'], 'Debian 12').map(({ kind }) => kind)).toEqual(['report']);
-  expect(remediesFor(['reboot'], 'Windows Server 2022')).toEqual([
-    { kind: 'reboot', words: 'restart Windows at a time that suits you' },
-  ]);
+it.each([
+  [{ kind: 'advisory', package: 'kernel' }, ['Install updates, then reboot.', 'Reboot even if']],
+  [
+    { kind: 'advisory', packages: ['bpftool', 'linux-image-amd64'] },
+    ['Install updates, then reboot.', 'Reboot even if'],
+  ],
+  [{ kind: 'advisory', package: 'linux-libc-dev' }, ['Install updates.']],
+  [{ kind: 'updates' }, ['Install updates.', 'Then reboot, in case']],
+  [{ kind: 'reboot' }, ['Reboot the server']],
+  [{ kind: 'silence' }, ['pakiti-client runs daily']],
+] as const)('for %j the owner reads %j', (problem, instructions) => {
+  const remedies = remediesFor([problem], { os: 'Debian 12', reporter: 'pakiti-client' });
+
+  expect(remedies.map(({ words }) => words)).toEqual(
+    instructions.map((words) => expect.stringContaining(words)),
+  );
 });

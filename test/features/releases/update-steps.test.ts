@@ -177,17 +177,15 @@ describe('a part', () => {
       }),
     ).toEqual({
       subject: 'Maintenance of OpenStack, not before Tue 1 Dec 2026',
-      text: `Hello,
+      text: `OpenStack is going to be updated.
 
-OpenStack is going to be updated.
+OpenStack
+- When: not before Tue 1 Dec 2026 22:00 UTC, in a maintenance window
+- How long: up to 2 h
+- What happens: services restart, and the API is away for a short time
+- Affected: OpenStack API
 
-  OpenStack
-    when          not before Tue 1 Dec 2026 22:00 UTC, in a maintenance window
-    how long      up to 2 h
-    what happens  services restart, and the API is away for a short time
-    affected      OpenStack API
-
-There is nothing that you have to do. This is a service notice, and comes once.
+You do not need to do anything. We will not send a reminder.
 `,
     });
   });

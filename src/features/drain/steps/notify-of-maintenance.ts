@@ -4,6 +4,8 @@ import { formatInstant } from '../../../common/format.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Owner } from '../../fleet/cloud.ts';
+import { withLinks } from '../../owners/steps/owner-mail.ts';
+import { readReplies, responsibleOwners } from '../../owners/steps/read-replies.ts';
 import type { AffectedServer, MaintenanceMailData } from '../maintenance-mail.ts';
 import {
   earliestAfter,
@@ -109,7 +111,7 @@ async function tell(
     ({ id }) => standingNotice(notices, id, { now }) === undefined,
   );
   if (unnotified.length === 0) return [];
-  const owners = await ctx.cloud.owners(unnotified);
+  const owners = await responsibleOwners(ctx, unnotified, await readReplies(scope));
   const notified: NotifiedServer[] = [];
   for (const [address, servers] of Map.groupBy(unnotified, ({ id }) => addressOf(owners[id]))) {
     const owner = owners[servers[0]!.id];
@@ -119,7 +121,9 @@ async function tell(
         notified.push(...servers.map(({ name }) => ({ name, email: owner.email, notBefore: next })));
         continue;
       }
-      const mail = await ctx.letter('reboot-notice', mailDataFor(request, { owner, servers, now }));
+      const mail = await withLinks(ctx, scope, { to: owner.email }, (links) =>
+        ctx.letter('reboot-notice', mailDataFor(request, { owner, servers, now }), links),
+      );
       scope.mail(`reboot-notice to ${address}`, { to: [owner.email], ...mail });
       scope.table(OWNER_MAILS).set(address, { at: now.toISOString(), run: ctx.runId });
     }

@@ -5,32 +5,29 @@ import type { Context, StepScope } from '../../../context.ts';
 import type { Owner, Server } from '../../fleet/cloud.ts';
 import { expectedEndOf, formatExpectedEnd, type Life } from '../../fleet/server-lifetimes.ts';
 import { rebootReason } from '../../hosts/disable-reason.ts';
+import { readReplies, responsibleOwners } from '../../owners/steps/read-replies.ts';
 import {
-  answerOf,
   askingNow,
   type ConsentRequest,
   type Digest,
-  earliestOf,
   type OpenQuestion,
+  OWNER_QUESTIONS,
 } from '../consent.ts';
 import { decideDrain } from '../drain-policy.ts';
-import type { AffectedServer, MaintenanceMailData } from '../maintenance-mail.ts';
 import {
   type LastMail,
   type MaintenanceNotice,
   mailKey,
   type OwnerRefusal,
-  standingNotice,
   standingRefusal,
 } from '../owner-notices.ts';
+import { sendConsentMail } from './consent-mail.ts';
 import type { TargetSettings } from './migration-target.ts';
 import { OWNER_MAILS, OWNER_NOTICES, OWNER_REFUSALS } from './notify-of-maintenance.ts';
 import type { OwnerRules, OwnerSettings } from './owner-options.ts';
 import { type Pinned, pinnedServers } from './pinned-servers.ts';
+import { readConsent } from './read-consent.ts';
 import { LIVES } from './record-lifetimes.ts';
-
-/** The table of open questions of all runs: server id → `ConsentRequest`. */
-export const OWNER_QUESTIONS = 'owner-questions';
 
 export type ConsentSettings = Omit<TargetSettings, 'owners'> &
   OwnerSettings & { readonly waitPollSeconds: number };
@@ -103,9 +100,10 @@ async function ownQuestions(
   const aboard = (await pinnedServers(ctx, asking.hypervisor)) ?? [];
   const refusals = Object.fromEntries(await scope.table(OWNER_REFUSALS).all<OwnerRefusal>());
   const lives = Object.fromEntries(await scope.table(LIVES).all<Life>());
+  const consentOf = await readConsent(ctx, scope);
   const own: ServerQuestion[] = [];
   for (const { server, because } of aboard.filter(isAskable)) {
-    const said = answerOf(server, await scope.answer(`stop ${server.id}`));
+    const { answer: said } = await consentOf(server, ctx.runId);
     const refusal = standingRefusal(refusals, server.id, scope.now());
     if (refusal !== undefined && said?.is !== 'yes') continue;
     const before = known.get(server.id);
@@ -179,19 +177,22 @@ async function standingQuestions(
 
 /** Adds the current owner, notice and answer to each question. */
 export async function readOpen(
-  { cloud }: Context<unknown>,
-  { table, answer, now }: StepScope,
+  ctx: Context<unknown>,
+  scope: StepScope,
   questions: readonly ServerQuestion[],
 ): Promise<OpenQuestion[]> {
   if (questions.length === 0) return [];
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<MaintenanceNotice>());
-  const owners = await cloud.owners(questions.map(({ server }) => server));
+  const consentOf = await readConsent(ctx, scope);
+  const owners = await responsibleOwners(
+    ctx,
+    questions.map(({ server }) => server),
+    await readReplies(scope),
+  );
   const open = questions.map(async ({ server, question }) => ({
     server,
     question,
     owner: owners[server.id],
-    notice: standingNotice(notices, server.id, { now: now(), run: question.run }),
-    answer: answerOf(server, await answer(`stop ${server.id}`, question.run)),
+    ...(await consentOf(server, question.run)),
   }));
   return Promise.all(open);
 }
@@ -208,8 +209,7 @@ function addressOf(owner: Owner | undefined): string[] {
 async function send(ctx: Context<ConsentSettings>, scope: StepScope, digest: Digest): Promise<void> {
   const { owner, asked, reminded } = digest;
   const at = scope.now().toISOString();
-  const mail = await ctx.letter('reboot-consent', mailDataOf(digest, scope.now()));
-  scope.mail(`reboot-consent to ${mailKey(owner.email)} ${at}`, { to: [owner.email], ...mail });
+  await sendConsentMail(ctx, scope, digest);
   scope.table(OWNER_MAILS).set(mailKey(owner.email), { at, run: ctx.runId });
   const notices = scope.table(OWNER_NOTICES);
   for (const { server, question } of asked)
@@ -221,30 +221,4 @@ async function send(ctx: Context<ConsentSettings>, scope: StepScope, digest: Dig
     } satisfies MaintenanceNotice);
   for (const { server, notice } of reminded)
     notices.set(server.id, { ...notice!, remindedAt: at } satisfies MaintenanceNotice);
-}
-
-function mailDataOf(digest: Digest, now: Date): MaintenanceMailData {
-  const { owner, asked, reminded } = digest;
-  const all = [...asked, ...reminded];
-  const hypervisors = [...Map.groupBy(all, ({ question }) => question.hypervisor)].map(([name, theirs]) => ({
-    name,
-    why: theirs[0]!.question.need,
-    deadline: theirs[0]!.question.deadline,
-    servers: theirs.map(asAffectedServer),
-  }));
-  const only = hypervisors.length === 1 ? hypervisors[0] : undefined;
-  return {
-    owner: { name: owner.name ?? null, by: owner.by },
-    hypervisor: only?.name ?? '',
-    why: only?.why ?? '',
-    servers: all.map(asAffectedServer),
-    hypervisors,
-    reminder: asked.length === 0,
-    earliest: earliestOf(digest, now).toISOString(),
-    deadline: hypervisors.map(({ deadline }) => deadline).toSorted()[0]!,
-  };
-}
-
-function asAffectedServer({ server: { id, name, projectId }, question }: OpenQuestion): AffectedServer {
-  return { id, name, projectId, how: 'ask', why: question.why, outlook: question.outlook };
 }

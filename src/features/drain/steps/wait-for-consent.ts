@@ -5,14 +5,15 @@ import { serverName } from '../../../common/names.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Server } from '../../fleet/cloud.ts';
+import { readReplies, responsibleOwners } from '../../owners/steps/read-replies.ts';
 import {
   type Answer,
-  answerOf,
   askingNow,
   type ConsentRequest,
   type ConsentStatus,
   formatAnswer,
   mayBeDue,
+  OWNER_QUESTIONS,
   remindAt,
   standingOf,
 } from '../consent.ts';
@@ -23,24 +24,17 @@ import {
   mailKey,
   nextMailAt,
   type OwnerRefusal,
-  standingNotice,
   standingRefusal,
 } from '../owner-notices.ts';
-import {
-  formatLater,
-  formatTold,
-  OWNER_MAILS,
-  OWNER_NOTICES,
-  OWNER_REFUSALS,
-} from './notify-of-maintenance.ts';
+import { formatLater, formatTold, OWNER_MAILS, OWNER_REFUSALS } from './notify-of-maintenance.ts';
 import type { OwnerRules } from './owner-options.ts';
 import { type Pinned, pinnedServers } from './pinned-servers.ts';
+import { readConsent } from './read-consent.ts';
 import { asCourtesy, recordWait, type Term } from './record-wait.ts';
 import {
   type AskingOf,
   type ConsentSettings,
   momentOf,
-  OWNER_QUESTIONS,
   readOpen,
   requestConsent,
 } from './request-consent.ts';
@@ -50,17 +44,17 @@ type Consenting = Context<ConsentSettings & { readonly waitDays: number }>;
 type Agreed = {
   readonly id: string;
   readonly name: string;
-  readonly by: 'owner' | 'operator';
+  readonly by: Agreements[string];
   readonly why: string;
 };
 
-type Refused = { readonly id: string; readonly name: string; readonly why: string };
+type Refused = { readonly id: string; readonly name: string; readonly why: string; readonly until?: string };
 
 type WaitResult =
   | { readonly is: 'free'; readonly agreed: readonly Agreed[] }
   /** An owner has to be asked or reminded. */
   | { readonly is: 'untold' }
-  /** An operator has recorded refusals. */
+  /** Owners have refused. */
   | { readonly is: 'refused'; readonly refused: readonly Refused[] }
   | { readonly is: 'over'; readonly why: string };
 
@@ -123,8 +117,12 @@ function noteAgreed(ctx: Consenting, agreed: readonly Agreed[]): { readonly agre
 /** Stores refusals, so that no other run asks again. */
 async function rememberRefused(ctx: Consenting, key: string, refused: readonly Refused[]): Promise<void> {
   await ctx.step(key, { effect: 'idempotent' }, async ({ table, now }) => {
-    for (const { id, why } of refused) {
-      table(OWNER_REFUSALS).set(id, { why, at: now().toISOString() } satisfies OwnerRefusal);
+    for (const { id, why, until } of refused) {
+      table(OWNER_REFUSALS).set(id, {
+        why,
+        at: now().toISOString(),
+        ...(until && { until }),
+      } satisfies OwnerRefusal);
       table(OWNER_QUESTIONS).delete(id);
     }
   });
@@ -162,8 +160,7 @@ async function check(
   if (open.length === 0) return { is: 'free', agreed: pinned.flatMap(asAgreed) };
   const refused = pinned.flatMap(asRefused);
   const fresh = refused.filter((one) => one.fresh);
-  if (fresh.length > 0)
-    return { is: 'refused', refused: fresh.map(({ id, name, why }) => ({ id, name, why })) };
+  if (fresh.length > 0) return { is: 'refused', refused: fresh.map(({ fresh: _, ...one }) => one) };
   if (refused.length > 0 && rules.otherwise === 'give-back')
     return {
       is: 'over',
@@ -190,20 +187,20 @@ function isInTheWay({ decision }: Pinned): boolean {
 }
 
 async function readStatus(
-  { runId }: Consenting,
-  { table, now, answer }: StepScope,
+  ctx: Consenting,
+  scope: StepScope,
   { aboard, rules }: { readonly aboard: readonly Pinned[]; readonly rules: OwnerRules },
 ): Promise<PinnedServer[]> {
-  const notices = Object.fromEntries(await table(OWNER_NOTICES).all<MaintenanceNotice>());
+  const { table, now } = scope;
+  const consentOf = await readConsent(ctx, scope);
   const refusals = Object.fromEntries(await table(OWNER_REFUSALS).all<OwnerRefusal>());
   const pinned = aboard.map(async ({ server, decision, because }): Promise<PinnedServer> => {
-    const notice = standingNotice(notices, server.id, { now: now(), run: runId });
+    const { notice, answer: said } = await consentOf(server, ctx.runId);
     if (because === undefined) {
       const why = 'why' in decision ? `it ${decision.why}` : 'it moves';
       const standing = { is: 'open', why } as const;
       return { server, why: server.pinned ?? '', isHeld: true, notice, answer: undefined, standing };
     }
-    const said = answerOf(server, await answer(`stop ${server.id}`));
     const refusal = standingRefusal(refusals, server.id, now());
     const standing = standingOf(
       { answer: said, notice, refusal },
@@ -218,8 +215,11 @@ function asAgreed({ server: { id, name }, standing }: PinnedServer): Agreed[] {
   return standing.is === 'agreed' ? [{ id, name, by: standing.answer.by, why: standing.answer.why }] : [];
 }
 
-function asRefused({ server: { id, name }, standing }: PinnedServer) {
-  return standing.is === 'refused' ? [{ id, name, why: standing.why, fresh: standing.fresh }] : [];
+function asRefused({ server: { id, name }, standing, answer }: PinnedServer) {
+  const until = answer?.is === 'no' ? answer.until : undefined;
+  return standing.is === 'refused'
+    ? [{ id, name, why: standing.why, fresh: standing.fresh, ...(until && { until }) }]
+    : [];
 }
 
 function listed(pinned: readonly PinnedServer[], only?: ConsentStatus['is']): string {
@@ -265,20 +265,31 @@ async function noteServers(
   const untold = pinned.filter(
     ({ isHeld, notice, standing }) => !isHeld && !notice && standing.is === 'open',
   );
-  const owners = untold.length === 0 ? {} : await ctx.cloud.owners(untold.map(({ server }) => server));
+  const owners =
+    untold.length === 0
+      ? {}
+      : await responsibleOwners(
+          ctx,
+          untold.map(({ server }) => server),
+          await readReplies(scope),
+        );
   const mails = Object.fromEntries(await scope.table(OWNER_MAILS).all<LastMail>());
   for (const { server, notice, isHeld, standing } of pinned) {
     if (isHeld || standing.is === 'refused') continue;
     const subject = `server ${server.name}`;
     const email = owners[server.id]?.email;
     const next = email === undefined ? undefined : nextMailAt(mails[mailKey(email)], scope.now());
-    if (notice !== undefined) ctx.note({ subject, ...formatAsked(notice) });
+    if (notice !== undefined) ctx.note({ subject, ...formatAsked(notice, ctx.runId, server.id) });
     else if (email !== undefined && next !== undefined) ctx.note({ subject, ...formatLater(email, next) });
   }
 }
 
-function formatAsked(notice: MaintenanceNotice): { verdict: string; why: string } {
+function formatAsked(
+  notice: MaintenanceNotice,
+  run: string,
+  server: string,
+): { verdict: string; why: string } {
   const { verdict, why } = formatTold(notice);
-  const how = `; nightshift approve … 'stop <server id>' agrees to a stop for its owner`;
+  const how = `; to agree to a stop for its owner: nightshift approve ${run} 'stop ${server}' --answer yes --reason '…'`;
   return { verdict, why: why + (notice.email === null ? how : ', and asked to agree to stop and start') };
 }

@@ -1,5 +1,6 @@
 /** Decides which notices are sent, from the evaluation and the log of notices. Decides once per process. */
 import type { Context, StepScope } from '../../../context.ts';
+import { readReplies } from '../../owners/steps/read-replies.ts';
 import { BREAKERS, type Breaker, whyBroken } from '../../reboot/breakers.ts';
 import { openMailBreaker, PATCH_NOTICES_BREAKER } from '../mail-breaker.ts';
 import { type NoticeRow, noticeRowInterner, ownerRow } from '../notice-log.ts';
@@ -58,7 +59,7 @@ export function createDecisionCache(ctx: Ctx, polls: PollCache, standing: PollSu
 
 async function decide(ctx: Ctx, scope: StepScope, observed: PollSnapshot): Promise<DecidedNotices> {
   const { policy, maxOwnersPerDay } = ctx.options;
-  const answering = await findRecipients(ctx, observed);
+  const answering = await findRecipients(ctx, observed, await readReplies(scope));
   const { owned, partial, contacts, pilot } = answering;
   const broken = await whyNoMails(ctx, scope);
   const round: NoticeRound = {

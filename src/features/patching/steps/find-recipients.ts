@@ -4,6 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../context.ts';
 import { mailKey } from '../../drain/owner-notices.ts';
 import type { Owner, Server } from '../../fleet/cloud.ts';
+import type { RepliesOf } from '../../owners/replies.ts';
 import type { ComplianceDay } from '../compliance-report.ts';
 import type { EvaluatedServer } from '../finding-history.ts';
 import { recipientFor } from '../notice-recipient.ts';
@@ -29,6 +30,7 @@ export interface Recipients {
 export async function findRecipients(
   ctx: Context<PatchSettings>,
   { evaluation, servers }: PollSnapshot,
+  repliesOf: RepliesOf,
 ): Promise<Recipients> {
   const { policy, project, only } = ctx.options;
   const found = [...evaluation.servers.values()].flatMap((evaluated): [Server, EvaluatedServer][] => {
@@ -45,14 +47,18 @@ export async function findRecipients(
   const unowned: ComplianceDay['unowned'][number][] = [];
   let partial = false;
   for (const [server, evaluated] of found) {
-    const answer = recipientFor(server, { owners, contacts, unreachable: new Map() }, policy.services);
+    const answer = recipientFor(
+      server,
+      { owners, contacts, unreachable: new Map(), repliesOf },
+      policy.services,
+    );
     if ('nobody' in answer) unowned.push({ id: server.id, name: server.name, why: answer.nobody });
     else if (
       (project !== undefined && !isCalled(server.projectId, project)) ||
       (only !== undefined && server.id !== only && mailKey(answer.owner.email) !== mailKey(only))
     )
       partial = true;
-    else owned.push({ server, evaluated, owner: answer.owner });
+    else owned.push({ server, evaluated, owner: answer.owner, replies: repliesOf(server.id, answer.owner) });
   }
   const pilot = pilotOf(ctx, projectIds, isCalled);
   return { owned, partial, unowned, contacts, projects, pilot };

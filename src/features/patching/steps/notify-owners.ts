@@ -1,6 +1,7 @@
 /** Sends patch notices to owners and project contacts. Each is sent and recorded in the same step, so only once. */
 import type { Context, StepScope } from '../../../context.ts';
 import { mailKey } from '../../drain/owner-notices.ts';
+import { unmailedReplies } from '../../owners/steps/mail-replies.ts';
 import { whyBroken } from '../../reboot/breakers.ts';
 import {
   type ComplianceDay,
@@ -25,6 +26,7 @@ import {
   type PollSummary,
   writeRows,
 } from './evaluate-servers.ts';
+import { followUpReplies, renderNotice } from './notice-links.ts';
 import type { PatchSettings } from './patch-options.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -58,6 +60,8 @@ type DecisionSummary = {
   readonly trend: ComplianceTrend;
   /** The trend changed, or findings opened or were resolved. */
   readonly isNew: boolean;
+  /** Replies of owners are new or newly decided. */
+  readonly hasReplies?: true;
 };
 
 export interface Notified {
@@ -81,6 +85,7 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSum
     await writeStandings(ctx, scope, decided);
     return outlookOf(ctx, scope, decided);
   });
+  if (outlook.hasReplies) await followUpReplies(ctx);
   const sent: SentNotice[] = [];
   let left = ctx.acting ? outlook.toSend + outlook.toRemember : 0;
   for (let n = 1; left > 0; n += 1) {
@@ -131,6 +136,7 @@ async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): P
     unsent: ctx.acting ? [] : queue.map(sentOf),
     toRemember: rows.size,
     held,
+    ...((await unmailedReplies(scope)).length > 0 && { hasReplies: true }),
     report: describeCompliance(day),
     trend,
     isNew:
@@ -155,10 +161,14 @@ async function post(
   if (ctx.options.to === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
   if (stopped !== undefined) return { sent: [], left: queue.length, stopped };
-  const factsOf = noticeData(round, { askedAt: takenAt, projects: answering.projects });
+  const factsOf = noticeData(round, {
+    askedAt: takenAt,
+    projects: answering.projects,
+    reporter: observed.poll.reporter,
+  });
   const batch = queue.slice(0, MAILS_AT_ONCE);
   for (const decision of batch) {
-    const mail = await ctx.letter('patch-notice', factsOf(decision.send));
+    const mail = await renderNotice(ctx, scope, decision.send, factsOf(decision.send));
     if (ctx.options.to === undefined) await send(ctx, scope, { decided, decision, mail });
     else redirect(scope, decision, { to: ctx.options.to, mail });
   }

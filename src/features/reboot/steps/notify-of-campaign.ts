@@ -4,11 +4,12 @@ import { formatCount } from '../../../common/format.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { type DrainPolicy, decideDrain } from '../../drain/drain-policy.ts';
-import type { AffectedServer } from '../../drain/maintenance-mail.ts';
+import type { AffectedServer, MaintenanceMailData } from '../../drain/maintenance-mail.ts';
 import { type LastMail, mailKey, nextMailAt } from '../../drain/owner-notices.ts';
 import { notifyOfMaintenance, OWNER_MAILS, type ToTell } from '../../drain/steps/notify-of-maintenance.ts';
 import type { OwnerSettings } from '../../drain/steps/owner-options.ts';
 import type { Owner, Server } from '../../fleet/cloud.ts';
+import { withLinks } from '../../owners/steps/owner-mail.ts';
 import type { RebootPlan } from '../reboot-plan.ts';
 
 type Ctx = Context<OwnerSettings & Omit<DrainPolicy, 'owners'>>;
@@ -78,18 +79,18 @@ async function announce(ctx: Ctx, scope: StepScope, moves: (server: Server) => b
     if (nextMailAt(mails[address], now) !== undefined) continue;
     const { contact } = theirs[0]!;
     const aboard = theirs.flatMap((one) => one.aboard);
-    scope.mail(`moves to ${address}`, {
-      to: [contact.email],
-      ...(await mailDataOf(ctx, contact, aboard, now)),
-    });
+    const mail = await withLinks(ctx, scope, { to: contact.email }, (links) =>
+      ctx.letter('reboot-notice', mailDataOf(contact, aboard, now), links),
+    );
+    scope.mail(`moves to ${address}`, { to: [contact.email], ...mail });
     scope.table(OWNER_MAILS).set(address, { at: now.toISOString(), run: ctx.runId });
     told += 1;
   }
   return `${formatCount(told, 'mail')} for ${formatCount(projects.size, 'project')}; ${formatCount(projects.size - known.length, 'project')} without a contact`;
 }
 
-async function mailDataOf(ctx: Ctx, { name, by }: Owner, aboard: readonly Server[], now: Date) {
-  return ctx.letter('reboot-notice', {
+function mailDataOf({ name, by }: Owner, aboard: readonly Server[], now: Date): MaintenanceMailData {
+  return {
     owner: { name: name ?? null, by },
     hypervisor: '',
     why: '',
@@ -98,5 +99,5 @@ async function mailDataOf(ctx: Ctx, { name, by }: Owner, aboard: readonly Server
     reminder: false,
     earliest: now.toISOString(),
     deadline: now.toISOString(),
-  });
+  };
 }

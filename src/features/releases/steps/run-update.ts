@@ -6,6 +6,7 @@
 import { PermanentError } from '../../../common/errors.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
+import { sendServiceNotice } from '../../owners/steps/owner-mail.ts';
 import { nameOf } from '../format-release.ts';
 import { mergeInstalled } from '../merge-announcements.ts';
 import { installedFor } from '../needed-releases.ts';
@@ -97,7 +98,7 @@ async function tell(ctx: Ctx, { key, plan, course, before }: Update): Promise<Up
     const beginnings = startTimesOf(course, times);
     const due = course.notices.filter(({ who }) => !before.told.some((one) => one.who === who));
     for (const notice of due)
-      scope.mail(`tell ${notice.who}`, {
+      await sendServiceNotice(ctx, scope, `tell ${notice.who}`, {
         to: notice.to,
         ...updateNoticeText(notice, { course, beginnings, zone: times.zone }),
       });

@@ -4,6 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
 import { firstStart } from '../../../common/window.ts';
 import type { Context } from '../../../context.ts';
+import { sendServiceNotice } from '../../owners/steps/owner-mail.ts';
 import { allClear, announcement } from '../osism-customers.ts';
 import type { OsismSettings } from './run-osism-command.ts';
 
@@ -63,7 +64,8 @@ export async function withNotice<T>(
         );
       const mail = announcement({ effects, from, zone, window, message });
       // One mail each, so that customers do not see each other.
-      for (const address of addresses) scope.mail(`notice to ${address}`, { to: [address], ...mail });
+      for (const address of addresses)
+        await sendServiceNotice(ctx, scope, `notice to ${address}`, { to: [address], ...mail });
       return { addresses, from: from.toISOString(), ownerless: servers.length - owners.length };
     },
   );
@@ -79,7 +81,8 @@ export async function withNotice<T>(
   const result = await work();
   await ctx.step('notify customers of the end', { effect: 'idempotent' }, async (scope) => {
     const mail = allClear(from, zone, message);
-    for (const address of notice.addresses) scope.mail(`all-clear to ${address}`, { to: [address], ...mail });
+    for (const address of notice.addresses)
+      await sendServiceNotice(ctx, scope, `all-clear to ${address}`, { to: [address], ...mail });
   });
   return result;
 }

@@ -1,6 +1,7 @@
 /** Upgrades a Backend.AI cluster release by release. A person has to agree before the first and before each major upgrade. */
 import { isPermanent } from '../../../common/errors.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
+import { sendServiceNotice } from '../../owners/steps/owner-mail.ts';
 import { formatParts, type InstalledComponent } from '../backend-ai.ts';
 import { askToBegin, backMail, byHandFor, downtimeMail } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
@@ -78,5 +79,8 @@ async function notify(
   mail: { readonly subject: string; readonly text: string },
 ): Promise<void> {
   const to = ctx.options.notify;
-  if (to.length > 0) await ctx.mail(key, { to, ...mail });
+  if (to.length === 0) return;
+  await ctx.step(`mail ${key}`, { effect: 'idempotent' }, (scope) =>
+    sendServiceNotice(ctx, scope, key, { to, ...mail }),
+  );
 }

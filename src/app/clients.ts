@@ -2,6 +2,7 @@
  * Creates all clients from the configuration, each on first use: an idle daemon stays small, and a job that needs no
  * cloud runs without one.
  */
+
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
+import { siteIdentityOf } from '../config/site.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
@@ -24,6 +26,7 @@ import { handbackIn } from './handback.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
+import { openVulnerabilities } from './open-vulnerabilities.ts';
 import { ownServer } from './own-server.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
@@ -62,10 +65,11 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   });
   const mailTemplates = once(async () => {
     const { openTemplates, readTemplates } = await import('../emails/mail-templates.ts');
-    return openTemplates(await readTemplates(config.mailTemplates), config.timezone);
+    return openTemplates(await readTemplates(config.mailTemplates), config.timezone, siteIdentityOf(config));
   });
   const apis = apisOf(config);
   const feeds = feedsOf(config, now);
+  const vulnerabilities = openVulnerabilities(config.vulnerabilities);
   const mailboxes = mailboxesOf(config);
   const releases = openAnnouncements({
     config,
@@ -82,6 +86,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
         run: async (argv, options) => (await hosts()).host(name).run(argv, options),
       }),
       ...apis,
+      vulnerabilities,
       feed: (name) => feedNamed(name, feeds),
       mailbox: (name) => mailboxNamed(name, mailboxes),
       ...releases,
@@ -90,7 +95,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       }),
       http: async (call, options) => (await import('../clients/http-call.ts')).callHttp(call, options),
       operators: operatorsOf(config),
-      letter: async (name, facts) => (await mailTemplates()).write(name, facts),
+      letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
@@ -308,6 +313,7 @@ function onDemand(open: () => Promise<Cloud>): Cloud {
   return {
     fleet: async () => (await open()).fleet(),
     service: async (...args) => (await open()).service(...args),
+    network: async () => (await open()).network(),
     agents: async (...args) => (await open()).agents(...args),
     cordon: async (...args) => (await open()).cordon(...args),
     uncordon: async (...args) => (await open()).uncordon(...args),

@@ -19,7 +19,9 @@ export function parseYaml(source: string): YamlFile {
   const file = parseText(text);
   if (file.faults.length === 0) return file;
   // Text copied from a web page has no-break spaces in its indentation and after its keys.
-  return parseText(text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' ')));
+  return parseText(
+    text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' ')),
+  );
 }
 
 function parseText(text: string): YamlFile {

@@ -39,7 +39,12 @@ export function parseScore(text: string): number | undefined {
 
 /** Counts are whole, so `1,200` and `1.200` have a thousands separator. */
 export function parseCount(text: string): number | undefined {
-  const count = Number(text.normalize('NFKC').replace(/^([1-9]\d{0,2})[,. '’](\d{3})(?!\d)/, '$1$2').replace(',', '.'));
+  const count = Number(
+    text
+      .normalize('NFKC')
+      .replace(/^([1-9]\d{0,2})[,. '’](\d{3})(?!\d)/, '$1$2')
+      .replace(',', '.'),
+  );
   return Number.isInteger(count) && count >= 0 && count <= 100_000 ? count : undefined;
 }
 

@@ -25,7 +25,8 @@ export interface LineReader {
   readonly order: readonly string[];
 }
 
-export const CUT_OFF = 'its last line has no newline, so the file may be cut off; if it is whole, end it with a line break';
+export const CUT_OFF =
+  'its last line has no newline, so the file may be cut off; if it is whole, end it with a line break';
 /** A line that has one but no finding is not proof of a clean machine. */
 export const ANY_CVE = /\bCVE-\d/i;
 const MOST_FAULTS = 3;
@@ -41,7 +42,8 @@ export function lineCollector({ zone, dateOrder, order }: LineReader) {
   const readDate = dateReader(zone);
   const parsers = {
     timeOf: (text: string) => readDate(text, dateOrder ?? provenOrder(orders)),
-    tags: order, byBadness: worstFirst(order),
+    tags: order,
+    byBadness: worstFirst(order),
   };
 
   function read(where: string, record: HostRecord): void {

@@ -3,7 +3,16 @@ import { isIP } from 'node:net';
 import { quoteValue } from '../../common/validation-messages.ts';
 import type { Finding, ReportedHost } from '../../features/patching/patch-feed.ts';
 import { bounded, webLink } from '../parse-feed-values.ts';
-import { cleanCell, isBlank, isGarbled, parseCount, parseFlag, parseIds, parseScore, parseTag } from './cells.ts';
+import {
+  cleanCell,
+  isBlank,
+  isGarbled,
+  parseCount,
+  parseFlag,
+  parseIds,
+  parseScore,
+  parseTag,
+} from './cells.ts';
 import { orderIn } from './dates.ts';
 
 const MOST_ITEMS = 64;

@@ -22,6 +22,7 @@ import { adoptFindings } from '../removed-feeds.ts';
 import { breakerFor, feedBreaker } from '../shrunken-feed.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { readRisk } from './read-risk.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -31,6 +32,8 @@ export interface PollSnapshot {
   readonly poll: Omit<Poll, 'hosts'>;
   readonly servers: ReadonlyMap<string, Server>;
   readonly evaluation: Omit<PollEvaluation, 'next'>;
+  /** What is wrong with the sources that deadlines depend on. */
+  readonly riskWarnings: readonly string[];
   /** See `Standing`. */
   readonly accepted: boolean;
   /** The policy's time zone, else the site's. */
@@ -138,6 +141,7 @@ async function pollAndEvaluate(
   const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal, request);
   const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
   const { servers } = await ctx.cloud.fleet();
+  const { risk, warnings: riskWarnings } = await readRisk(ctx, scope, hosts);
   const exemptions = await exemptionsIn(scope);
   const zone = ctx.zone ?? 'UTC';
   const now = scope.now();
@@ -150,6 +154,7 @@ async function pollAndEvaluate(
     exemptions,
     baseline,
     projectNames: await projectNamesFor(ctx, [...policy.exemptions, ...exemptions], servers),
+    risk,
     zone,
     now,
     ...(!accepted && { doubt: doubtAt }),
@@ -161,6 +166,7 @@ async function pollAndEvaluate(
   const poll = { ...asked, warnings, complete: asked.complete && doubted === undefined };
   return {
     poll,
+    riskWarnings,
     accepted,
     breaker: doubted && (await breakerOf(scope, feed, doubted)),
     servers: new Map(servers.map((server) => [server.id, server])),

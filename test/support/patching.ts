@@ -6,7 +6,7 @@ import type { Clients } from '../../src/context.ts';
 import type { Job, Json } from '../../src/engine/job.ts';
 import type { Deliver, OutgoingMail } from '../../src/engine/outbox.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';
-import type { Poll, ReportedHost } from '../../src/features/patching/patch-feed.ts';
+import type { PatchFeed, Poll, ReportedHost } from '../../src/features/patching/patch-feed.ts';
 import { REFUSALS } from '../../src/features/patching/undeliverable-addresses.ts';
 import { hypervisor } from './builders.ts';
 import { clientsOver } from './clients.ts';
@@ -24,6 +24,8 @@ export class PatchedSite {
   now: Date = FIRST_POLL;
   /** What the feed answers next; an error is thrown. */
   feed: readonly ReportedHost[] | Error = [];
+  /** A real feed, which is polled instead. */
+  source: PatchFeed | undefined;
   more: Partial<Poll> = {};
   armed: Clients['armed'] = true;
   /** The site has no other. */
@@ -51,6 +53,7 @@ export class PatchedSite {
       host: (name) => this.cloud.host(name),
       feed: (name) => {
         if (name !== this.feedName) throw new Error(`there is no feed ${name}`);
+        if (this.source !== undefined) return this.source;
         return {
           name,
           poll: () => {

@@ -214,6 +214,97 @@ describe('a CSV file', () => {
   });
 });
 
+describe('a list as people save it', () => {
+  const CLEAN = `host,addresses,lastReport,rebootRequired,id,tags,score
+büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1001,High,
+büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1002,High,
+db,192.0.2.8,2024-11-27 00:00,no,,,
+`;
+  const dated = (first: string, second: string) =>
+    CLEAN.replaceAll('2024-12-03 06:00', first).replace('2024-11-27 00:00', second);
+  const ndjson = [
+    {
+      host: 'büro',
+      addresses: '192.0.2.7',
+      last_report: '2024-12-03 06:00',
+      rebootRequired: true,
+      note: 1,
+      findings: [{ id: 'CVE-2024-1001 CVE-2024-1002', tags: 'High', score: null }],
+    },
+    {
+      host: 'db',
+      addresses: ['192.0.2.8'],
+      lastReport: '2024-11-27',
+      rebootRequired: 'no',
+      os: null,
+      findings: null,
+    },
+  ];
+
+  it.each<[string, string | Buffer]>([
+    ['Windows-1252', Buffer.from(CLEAN, 'latin1')],
+    ['a sep= line', `sep=;\n${CLEAN.replaceAll(',', ';')}`],
+    ['title rows', `Patch report; December\nHost,all\n\n${CLEAN}`],
+    ['an extra column', CLEAN.replaceAll('\n', ',ask "Kim"\n')],
+    ['an unnamed column', CLEAN.replaceAll(/^(?=.)/gm, '7,').slice(1)],
+    ['other column names', CLEAN.replace('host,', 'Host name,').replace('id,tags', 'CVE,Severity')],
+    ['short rows', CLEAN.replaceAll(/,+$/gm, '')],
+    ['N/A cells', CLEAN.replace(',,,', ',N/A,-,').replaceAll(/,$/gm, ',n/a')],
+    ['an invalid cell', CLEAN.replace('High,', 'High,#VALUE!')],
+    ['two CVEs in a cell', CLEAN.replace(/CVE-2024-1001.*CVE-2024-1002/s, '"CVE-2024-1001,\ncve-2024-1002"')],
+    ['times a second apart', CLEAN.replace('06:00', '05:59:59')],
+    ['German flags', CLEAN.replaceAll('yes', 'WAHR').replace('no', 'nein')],
+    ['a separator after an address', CLEAN.replace('.7,', '.7; ,')],
+    ['British dates', dated('03/12/2024 6:00', '27/11/2024')],
+    ['American dates', dated('12/3/24 6:00 AM', '11/27/24 12:00 AM')],
+    ['German dates', dated('03.12.2024 06:00', '27.11.2024')],
+    ['month names', dated('3-Dec-24 06:00', '"November 27, 2024"')],
+    ['Excel’s serial dates', dated('45629.25', '45623')],
+    ['nulls and other types in NDJSON', ndjson.map((line) => JSON.stringify(line)).join('\n')],
+  ])('gives the same result with %s', async (_, text) => {
+    const clean = await poll(CLEAN);
+    const { hosts, complete } = await poll(text);
+
+    expect(clean.hosts.map(({ findings }) => findings.length)).toEqual([2, 0]);
+    expect({ hosts, complete }).toEqual({ hosts: clean.hosts, complete: true });
+  });
+
+  it.each([
+    ['set `dateOrder`', dated('03/12/2024', '04/12/2024')],
+    ['host: "b\uFFFDro" is garbled', CLEAN.replace('ü', '\uFFFD')],
+    ['id: "#REF!" is garbled', CLEAN.replace('CVE-2024-1001', '#REF!')],
+    ['id: is missing', CLEAN.replace('CVE-2024-1001', '')],
+    ['has a CVE outside the column id', CLEAN.replace('id,tags,score', 'Issue,Risk,Points')],
+    ['is above the header', `a,,,,CVE-2024-1001,,\n${CLEAN}`],
+    [
+      'has a quote that is not closed',
+      CLEAN.replace('High,', 'High,"7').replace('1002,High,', '1002,High,"7"'),
+    ],
+  ])('is incomplete, and says: %s', async (why, text) => {
+    const { complete, warnings } = await poll(text);
+
+    expect([complete, warnings.join()]).toEqual([false, expect.stringContaining(why)]);
+  });
+
+  it('has ambiguous dates read in the configured order', async () => {
+    const { hosts } = await poll(dated('03/12/2024 06:00', ''), { dateOrder: 'monthFirst' });
+
+    expect(hosts[0]?.lastReport).toBe('2024-03-12T05:00:00.000Z');
+  });
+
+  it('keeps machines of the same name apart by their addresses', async () => {
+    expect((await poll(CLEAN.replace('db', 'büro'))).hosts).toHaveLength(2);
+  });
+
+  it('keeps its characters across the blocks of a long file', async () => {
+    const name = '€'.repeat(200);
+
+    expect((await poll(`host,id\n${`${name},CVE-1\n`.repeat(400)}`)).hosts).toMatchObject([
+      { hostname: name },
+    ]);
+  });
+});
+
 describe('an NDJSON file', () => {
   const line = (host: string, more: object = {}) => `${JSON.stringify({ host, ...more })}\n`;
 
@@ -451,7 +542,13 @@ describe('a folder of machine files', () => {
       'notes.md': '',
     });
 
-    expect(rest).toEqual({ feed: 'rundeck', complete: true, warnings: [], listsClean: true });
+    expect(rest).toEqual({
+      feed: 'rundeck',
+      complete: true,
+      endVerified: true,
+      warnings: [],
+      listsClean: true,
+    });
     expect(hosts).toEqual([
       {
         serverId: '91cdc0ee',

@@ -561,3 +561,77 @@ it('many escapes in an export are all removed', async () => {
 
   expect(await poll(server)).toMatchObject({ complete: true, warnings: [] });
 });
+
+describe('a finding that leaves the list', () => {
+  const [cve, os] = ['CVE-2024-6387', 'Rocky Linux 9.3'];
+  const text =
+    (body: string): RequestListener =>
+    (_, response) =>
+      response.end(body);
+
+  /** The second of two polls, between which web loses its finding and `change` happens. */
+  async function pollAfter(change: (server: PakitiDouble) => void): Promise<Poll> {
+    const server = await pakiti();
+    server.vulnerable({ cve, os, package: 'openssh', fixed: '9-1' });
+    server.report({ host: 'web', at: OLDER, cves: [cve] });
+    const { checkpoint } = await poll(server);
+    server.report({ host: 'web', at: NEWER, cves: [] });
+    change(server);
+    return feedOf(server).poll(never, { open: new Set([cve]), checkpoint });
+  }
+
+  it('is not withdrawn if it was patched', async () => {
+    expect(await pollAfter(() => {})).toMatchObject({ complete: true, withdrawn: [] });
+  });
+
+  it.each<[string, (server: PakitiDouble) => void]>([
+    ['lost its tags', (server) => server.answer('exportCvesTags.php', text('<cveTags/>'))],
+    [
+      'lost its definition',
+      (server) => server.answer('cve.php', text('CVE,Os,Package name,Operator,Package version\n')),
+    ],
+    ['got an exception', (server) => server.except({ cve, package: 'openssh', reason: 'mitigated' })],
+  ])('is withdrawn if its CVE %s', async (_, change) => {
+    expect(await pollAfter(change)).toMatchObject({ complete: true, withdrawn: [cve] });
+  });
+
+  it('makes the poll incomplete if a query for its CVE still finds it', async () => {
+    const row = `High,${cve},Cloud,web,Rocky,x86_64,"2025-11-21 09:39:37"\n`;
+    const cut = list((response) => response.end(response.req.url?.includes('cveName') ? row : ''));
+
+    expect(await pollAfter((server) => server.answer('hosts.php', cut))).toMatchObject({
+      complete: false,
+      warnings: [expect.stringContaining('the list is cut off')],
+    });
+  });
+});
+
+it.each([
+  [['bpftool', 'kernel-cross-headers', 'kernel-rt', 'kernel'], 'kernel'],
+  [['curl', 'libcurl'], undefined],
+])('of the affected packages %j, names %s', async (packages, named) => {
+  const server = await pakiti();
+  const cve = 'CVE-2024-6387';
+  server.vulnerable(...packages.map((name) => ({ cve, os: 'Rocky Linux 9.3', package: name, fixed: '1-1' })));
+  server.report({ host: 'web', at: NEWER, cves: [cve] });
+
+  const found = (await poll(server)).hosts[0]?.findings[0];
+
+  expect([found?.package, found?.packages]).toEqual([named, packages]);
+});
+
+it.each<[string, RequestListener]>([
+  [
+    'set display_errors = Off',
+    list((response) => response.end('<br />\n<b>Deprecated</b>:  Creation of "it"<br />\n')),
+  ],
+  [
+    '/login: redirects are not followed',
+    (_, response) => response.writeHead(302, { location: '/login?t=secret' }).end(),
+  ],
+])('names the cause of an unusable response: %s', async (why, answer) => {
+  const server = await pakiti();
+  server.answer('hosts.php', answer);
+
+  await expect(poll(server)).rejects.toThrow(why);
+});

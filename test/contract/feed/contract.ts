@@ -10,6 +10,8 @@ export interface Side {
   /** Whether it provides findings with tags and report times; otherwise reports count as current. */
   readonly namesFindings: boolean;
   readonly tellsTimes: boolean;
+  /** Its warnings about `MACHINES`, if any. */
+  readonly warnings?: readonly unknown[];
   /** Makes the data detectably incomplete from now on. */
   spoil(): Promise<void>;
   /** Makes the backend fail from now on. */
@@ -32,10 +34,14 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
     const listed = ({ name, id }: Machine): ReportedHost[] =>
       poll.hosts.filter((host) => host.hostname === name || host.serverId === id);
     const evidence = (machine: Machine) =>
-      evidenceOf(listed(machine), feedTraitsOf(poll), { silentSince: undefined, doubtful: false });
+      evidenceOf(listed(machine), feedTraitsOf(poll), {
+        silentSince: undefined,
+        superseded: undefined,
+        doubtful: false,
+      });
 
     it('has the name of the feed and the time of the poll', () => {
-      expect(poll).toMatchObject({ feed: side.feed.name, complete: true, warnings: [] });
+      expect(poll).toMatchObject({ feed: side.feed.name, complete: true, warnings: side.warnings ?? [] });
       expect(poll.takenAt).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/);
       expect(Date.parse(poll.takenAt)).toBeLessThanOrEqual(Date.now());
     });

@@ -10,6 +10,9 @@ import { MACHINES, type Machine } from './machines.ts';
 
 const SETTINGS = { timezone: 'Europe/London', complete: true, staleMs: 7 * 86_400_000 };
 
+const EARLIER_REPORT =
+  'findings an hour or more older than their machine’s latest line are ignored: "twice.example"';
+
 function folder(): string {
   return mkdtempSync(join(tmpdir(), 'nightshift-drop-'));
 }
@@ -39,6 +42,7 @@ async function openFile(text: string, spoilt: string): Promise<Side> {
     feed: openFileFeed('scans', { ...SETTINGS, place: { file }, listsClean: true }),
     namesFindings: true,
     tellsTimes: true,
+    warnings: [EARLIER_REPORT],
     spoil: async () => appendFileSync(file, spoilt),
     breakDown: async () => rmSync(file),
     close: async () => rmSync(dir, { recursive: true }),
@@ -57,6 +61,7 @@ async function openUrl(): Promise<Side> {
     feed: openFileFeed('scans', { ...SETTINGS, place: { url }, listsClean: true }),
     namesFindings: true,
     tellsTimes: true,
+    warnings: [EARLIER_REPORT],
     spoil: async () => {
       text = text.slice(0, -30);
     },
@@ -101,7 +106,7 @@ async function openMachineFiles(): Promise<Side> {
   };
 }
 
-describeFeed('a CSV file', () => openFile(csvOf(MACHINES), 'one-cell-only\n'));
+describeFeed('a CSV file', () => openFile(csvOf(MACHINES), ',,CVE-2024-1086,\n'));
 describeFeed('an NDJSON file', () => openFile(ndjsonOf(MACHINES), '{"host":'));
 describeFeed('NDJSON behind a URL', openUrl);
 describeFeed('a folder of machine files', openMachineFiles);

@@ -175,7 +175,12 @@ describe('over any history of polls', () => {
         // Long enough for all missing findings to be resolved and deleted.
         for (let n = 1; n <= 30; n += 1) site.see(later(last, n));
 
-        expect(site.see(later(last, 30.5)).next.size).toBe(0);
+        const { rows } = site;
+        // Only the time of a second, older report moves on.
+        for (const [id, row] of site.see(later(last, 30.5)).next) {
+          expect(row?.superseded).not.toEqual(rows.get(id)?.superseded);
+          expect({ ...row, superseded: null }).toEqual({ ...rows.get(id), superseded: null });
+        }
       }),
       { numRuns: 40 },
     );

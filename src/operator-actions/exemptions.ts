@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { didYouMean } from '../common/did-you-mean.ts';
-import { formatInstant } from '../common/format.ts';
+import { formatInstant, formatList } from '../common/format.ts';
+import { plainName } from '../common/names.ts';
 import { DEADLINE_FORMATS, deadlineFrom } from '../common/parse-deadline.ts';
 import { type RecordOf, Timestamp } from '../common/record-type.ts';
 import { UserError } from '../common/user-error.ts';
@@ -16,8 +17,9 @@ import {
   isEnded,
   type Nameable,
 } from '../features/patching/exempting.ts';
+import type { ServerHistory } from '../features/patching/finding-history.ts';
 import type { OwnerStatus } from '../features/patching/owner-status.ts';
-import { EXEMPTIONS, PATCH_OWNERS } from '../features/patching/tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS } from '../features/patching/tables.ts';
 import { defineAction, NO_REASON, parseUntil, ReasonBody, Until } from './action.ts';
 
 const Id = z.string().min(1).max(300);
@@ -66,13 +68,15 @@ export const EXEMPTION_ACTIONS = [
       'Suspend patch notices for a while; the token is recorded as the approver',
     ],
     body: ExemptionBody,
-    result: ExemptionSchema,
-    run: ({ until, reason, ...subject }, context) =>
-      exempt(
-        context.control,
-        { subject, until: parseUntil(until, context), reason, by: context.by },
-        context.now,
-      ),
+    result: ExemptionSchema.extend({
+      note: z.string().optional().describe('Why it has no effect at present'),
+    }),
+    async run({ until, reason, ...subject }, context) {
+      const { control, by, now } = context;
+      const note = await whyWithoutEffect(control, subject);
+      const made = await exempt(control, { subject, until: parseUntil(until, context), reason, by }, now);
+      return { ...made, ...(note !== undefined && { note }) };
+    },
     command: [
       'exempt <what...>',
       'suspend patch notices for a server, project, image or CVE',
@@ -96,8 +100,9 @@ export const EXEMPTION_ACTIONS = [
       if ('faults' in subject || faults.length > 0) throw new UserError(faults.join('\n'));
       return { ...subject, until, reason };
     },
-    print: ({ key, until, reason, approvedBy }, { zone }) => [
+    print: ({ key, until, reason, approvedBy, note }, { zone }) => [
       `Exempt until ${formatInstant(new Date(until), zone)}: ${key} (${reason}; ${approvedBy}). Owners get no notices about it until then.`,
+      ...(note === undefined ? [] : [`Note: ${note}.`]),
       `To end it sooner: nightshift unexempt ${key}`,
     ],
   }),
@@ -191,6 +196,18 @@ async function unexempt(
   };
   await control.setRow({ table: EXEMPTIONS, key, value }, { by, why });
   return shown([key, value]);
+}
+
+/** Points out a finding that the server does not have, which is usually a typing mistake. */
+async function whyWithoutEffect(
+  control: RunControl,
+  { server, cve }: ExemptSubject,
+): Promise<string | undefined> {
+  if (server === undefined || cve === undefined) return undefined;
+  const { cases = [] } = (await control.row<ServerHistory>(PATCH_CASES, server)) ?? {};
+  const open = cases.filter(({ resolvedAt }) => resolvedAt === undefined).map(({ id }) => plainName(id));
+  if (open.length === 0 || open.some((id) => id.toLowerCase() === cve.toLowerCase())) return undefined;
+  return `this server has no open finding ${cve}; it has ${formatList(open, 5)}`;
 }
 
 /** Servers with findings, which people may refer to by name. */

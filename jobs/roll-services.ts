@@ -102,6 +102,13 @@ const Options = z
     ),
     updateProbe,
     updateWithinMinutes,
+    startWithinSeconds: z
+      .number()
+      .nonnegative()
+      .default(30)
+      .describe(
+        'If a machine has not started to install the offered packages by then, the others go on without it',
+      ),
     restartsOnly: z.boolean().default(false).describe('Only restart units, never reboot a machine'),
     nextKernel,
     kernels,

@@ -486,6 +486,25 @@ describe('packages that restart their own service', () => {
       },
     );
 
+    it.each([
+      ['all at once', toAll],
+      ['one at a time', toOne],
+    ])('are waited for only after the other machines are done: offered %s', async (_, offer) => {
+      const machines = breaking('ctl2');
+      // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
+      const repair = () => {
+        if (machines.acts.length >= 2) machines.host('ctl2').hasBrokenMirror = false;
+        return false;
+      };
+
+      const { error } = await play(machines, {
+        options: { ...OFFERED, before: [offer], startWithinSeconds: 0 },
+        deathAt: repair,
+      });
+
+      expect([error, machines.acts.slice(2), guarded(machines)]).toEqual([undefined, ['restart ctl2'], []]);
+    });
+
     it('are offered again by the next run, which waits for them only when the others are done', async () => {
       const place = 'offered again';
       const machines = breaking('ctl2');

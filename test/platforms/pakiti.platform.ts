@@ -152,7 +152,7 @@ it.skipIf(!HAS_PAKITI)(
     const site = new PatchedSite('month', ...truth.machines.map(({ id }) => id));
     site.cloud.contacts.set('alpha', { email: truth.contact, by: 'project' });
     site.source = openPakiti('pakiti', { url: pakiti.url, timezone: 'UTC', now: () => site.now });
-    const daemon = await site.process(testBed);
+    const daemon = await site.process(testBed, { speed: 20 });
     const events = eventsOf(truth, pakiti);
     const statements: { day: number; sentence: string; isTrue: boolean }[] = [];
     let read = 0;

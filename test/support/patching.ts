@@ -46,7 +46,7 @@ export class PatchedSite {
 
   process(
     testBed: TestBed,
-    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver }: Living = {},
+    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver, speed = 1 }: Living = {},
   ): Promise<TestEngine<Clients>> {
     const clients = clientsOver({
       cloud: this.cloud,
@@ -70,7 +70,7 @@ export class PatchedSite {
       mailHost: this.place,
       stateDir: join(testBed.stateDir, this.place),
       refusals: REFUSALS,
-      clock: { now: () => this.now, realMs: (ms) => ms },
+      clock: { now: () => this.now, realMs: (ms) => ms / speed },
       takeoverMs,
       timings: { ...(leaseMs && { leaseMs }), renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
       ...(deathAt && { deathAt }),
@@ -85,6 +85,8 @@ interface Living {
   /** For a process that is really killed. */
   readonly leaseMs?: number;
   readonly deliver?: Deliver;
+  /** How many times shorter the pauses between retries are. */
+  readonly speed?: number;
 }
 
 export interface Asked {

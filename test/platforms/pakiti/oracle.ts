@@ -174,7 +174,7 @@ export function checkMail(
   const asked = truth.machines.filter(({ name }) => text.includes(`\n${name} (`));
   const mentioned = truth.machines.filter((one) => asked.includes(one) || text.includes(`\n- ${one.name}, `));
   const reading: Reading = { ...truth, now: now.getTime(), to, text, asked, mentioned };
-  return [subject, ...text.split(/\n|(?<=\.) (?=[A-Z])/)]
+  return [subject, ...text.split(/\n|(?<=\.) (?=[A-Z\d])/)]
     .map((sentence) => sentence.trim())
     .filter((sentence) => sentence !== '' && !NEUTRAL.some((pattern) => pattern.test(sentence)))
     .map((sentence) => {

@@ -88,6 +88,8 @@ export async function startRealPakiti() {
   start('php', [
     ...php,
     '-derror_reporting=-1',
+    // Like a list that outgrows the buffer: its status is 200 whatever happens later.
+    '-doutput_buffering=0',
     '-ddisable_functions=gethostbyaddr',
     '-S',
     address,

@@ -88,7 +88,26 @@ export function endGuard(ctx: Ctx, name: string, scope: StepScope): Promise<stri
 }
 
 /** Returns why it failed. */
-export function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promise<string | undefined> {
+export async function guardLateMachine(
+  ctx: Ctx,
+  name: string,
+  scope: StepScope,
+): Promise<string | undefined> {
+  await ctx.handback.write(lateHandback(name), [
+    `# ${name} has not installed the packages that it was offered. So that they do no harm when they arrive, its`,
+    `# clustered services refuse to be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow it again:`,
+    `ssh ${name} ${END_GUARD_COMMAND}`,
+  ]);
+  return guard(ctx, name, scope, true);
+}
+
+/** Name of the handback file of a late machine. */
+export function lateHandback(name: string): string {
+  return `restarts on ${name}`;
+}
+
+/** Returns why it failed. */
+function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promise<string | undefined> {
   const services = Object.values(ctx.options.clusters).filter(({ members }) => members.includes(name));
   const units = [...new Set(services.flatMap(({ units }) => units))];
   const minutes = isLate ? LATE_GUARD_DAYS * 24 * 60 : guardMinutes(ctx.options);

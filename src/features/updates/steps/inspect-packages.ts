@@ -56,6 +56,16 @@ export async function isInstalling(ctx: Ctx, name: string, { signal }: StepScope
   return stdout !== '';
 }
 
+/** It answers, and its package manager is not running. */
+export async function isIdle(ctx: Ctx, name: string, scope: StepScope): Promise<boolean> {
+  try {
+    return !(await isInstalling(ctx, name, scope));
+  } catch {
+    scope.signal.throwIfAborted();
+    return false;
+  }
+}
+
 async function askSnapshot(ctx: Ctx, name: string, { signal }: StepScope): Promise<LockedSnapshot> {
   const argv = ['sh', '-c', ctx.options.snapshotProbe ?? ''];
   try {

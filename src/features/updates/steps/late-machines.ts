@@ -8,7 +8,7 @@ import type { Context, StepScope } from '../../../context.ts';
 import { LATE_MACHINES, type LateMachine, type LateRow } from '../offers.ts';
 import { END_GUARD_COMMAND } from '../restart-guard.ts';
 import { formatHeld, machinesOf } from '../rolling.ts';
-import { endGuard, guard, LATE_GUARD_DAYS } from './guard-services.ts';
+import { endGuard, guardLateMachine, LATE_GUARD_DAYS, lateHandback } from './guard-services.ts';
 import { whyNoPackages } from './inspect-packages.ts';
 import { type OfferSettings, waitForPackages } from './offer-packages.ts';
 
@@ -38,23 +38,18 @@ export async function inspectLateMachines(ctx: Ctx, scope: StepScope): Promise<L
 export async function updateGuards(ctx: Ctx, key: string, { late, caughtUp }: Lateness): Promise<void> {
   if (late.length + caughtUp.length === 0) return;
   await ctx.step(key, { effect: 'idempotent' }, async (scope) => {
-    for (const { name } of late) await guardLateMachine(ctx, name, scope);
+    for (const { name } of late) await assertGuarded(ctx, name, scope);
     for (const name of caughtUp) {
       const why = await endGuard(ctx, name, scope);
       if (why !== undefined) throw new Error(`the guard on ${name} could not be ended: ${why}`);
       scope.table(LATE_MACHINES).delete(name);
-      await ctx.handback.clear(handbackOf(name));
+      await ctx.handback.clear(lateHandback(name));
     }
   });
 }
 
-async function guardLateMachine(ctx: Ctx, name: string, scope: StepScope): Promise<void> {
-  await ctx.handback.write(handbackOf(name), [
-    `# ${name} has not installed the packages that it was offered. So that they do no harm when they arrive, its`,
-    `# clustered services refuse to be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow it again:`,
-    `ssh ${name} ${END_GUARD_COMMAND}`,
-  ]);
-  const why = await guard(ctx, name, scope, true);
+async function assertGuarded(ctx: Ctx, name: string, scope: StepScope): Promise<void> {
+  const why = await guardLateMachine(ctx, name, scope);
   if (why === undefined) return;
   throw new PermanentError(
     `nothing more is started, because packages may restart services on ${name} at any time: it has not installed them yet, and cannot be guarded (${why}). Once it has them, a new run continues from there`,
@@ -76,8 +71,4 @@ export function assertNoneOverdue(late: readonly LateMachine[]): void {
   throw new PermanentError(
     `packages were not installed in time on ${formatHeld(overdue)}. Repair the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there refuse to be stopped or restarted; \`${END_GUARD_COMMAND}\` on the machine allows it again`,
   );
-}
-
-function handbackOf(name: string): string {
-  return `restarts on ${name}`;
 }

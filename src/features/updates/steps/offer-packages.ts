@@ -18,17 +18,27 @@ import {
 } from '../offers.ts';
 import { formatHeld, machinesOf, sickIn, whyNotNow } from '../rolling.ts';
 import { type AwaitSettings, awaitHealthyClusters, whyUnexpectedRestarts } from './await-clusters.ts';
-import { allowRestarts, endGuards, knowsWhenInstalled, noteGuards, whyNotGuarded } from './guard-services.ts';
+import {
+  allowRestarts,
+  endGuard,
+  endGuards,
+  guardLateMachine,
+  knowsWhenInstalled,
+  lateHandback,
+  noteGuards,
+  whyNotGuarded,
+} from './guard-services.ts';
 import { inspectClusters } from './inspect-clusters.ts';
-import { isInstalling, type PackageSettings, whyNoPackages } from './inspect-packages.ts';
+import { isIdle, isInstalling, type PackageSettings, whyNoPackages } from './inspect-packages.ts';
 
 export interface OfferSettings extends AwaitSettings, PackageSettings, Offers {
   readonly updateWithinMinutes: number;
+  readonly startWithinSeconds: number;
 }
 
 type Ctx = Context<OfferSettings & WindowSettings>;
 
-/** After an offer to all machines, they wait this long for each other, so that the leader can go last. */
+/** After an offer to all machines, they wait this long for one that is installing, so that the leader can go last. */
 const GRACE_MS = 5 * 60_000;
 
 /** Time limit for a machine to get the packages that it is offered. */
@@ -60,11 +70,40 @@ export async function offerTo(
       whyNot: first ? whyNot : whyNoMore,
     });
   }
-  await awaitPackages(ctx, `${key}: packages`, {
-    name,
-    offeredAt: ctx.now(),
-    snapshot: selectedSnapshot(ctx.options),
+  const offered = { name, offeredAt: ctx.now(), snapshot: selectedSnapshot(ctx.options) };
+  if (!ctx.predates(`${key}: start`, `${key}: packages`)) await guardIfIdle(ctx, key, offered);
+  await awaitPackages(ctx, `${key}: packages`, offered);
+}
+
+/** A machine that does not start to install is guarded and recorded as late, so that the others need not wait for it. */
+async function guardIfIdle(ctx: Ctx, key: string, offered: Offered): Promise<void> {
+  const { name, snapshot } = offered;
+  const due = dueOf(ctx, offered);
+  const needsGuard = await ctx.waitUntil(`${key}: start`, waitForPackages(ctx.options), async (scope) => {
+    const isLate = (await scope.table(LATE_MACHINES).get(name)) !== undefined || scope.now() >= new Date(due);
+    if (isLate || (await whyNoPackages(ctx, { name, snapshot }, scope)) === undefined) return false;
+    return (await hasNotStarted(ctx, offered, scope)) || undefined;
   });
+  if (!needsGuard) return;
+  await ctx.step(`${key}: guard`, { effect: 'idempotent' }, async (scope) => {
+    const why = (await isIdle(ctx, name, scope))
+      ? await guardLateMachine(ctx, name, scope)
+      : 'it may be installing';
+    if (why === undefined) return scope.table(LATE_MACHINES).set(name, { due, snapshot } satisfies LateRow);
+    scope.log.warn(`the other machines wait for ${name}, because it cannot be guarded: ${why}`);
+    // An earlier attempt may have left a guard.
+    if ((await endGuard(ctx, name, scope)) === undefined) await ctx.handback.clear(lateHandback(name));
+  });
+}
+
+async function hasNotStarted(ctx: Ctx, { name, offeredAt }: Offered, scope: StepScope): Promise<boolean> {
+  const waitedMs = scope.now().getTime() - offeredAt.getTime();
+  return waitedMs >= ctx.options.startWithinSeconds * 1000 && (await isIdle(ctx, name, scope));
+}
+
+/** When the machine is overdue, ISO 8601. */
+function dueOf({ options }: Ctx, { offeredAt }: Offered): string {
+  return new Date(offeredAt.getTime() + options.updateWithinMinutes * 60_000).toISOString();
 }
 
 /**
@@ -135,13 +174,10 @@ interface Offered {
 }
 
 /** Records the machine as late if its packages do not come. One that is late already is guarded, and not waited for. */
-async function awaitPackages(
-  ctx: Ctx,
-  key: string,
-  { name, offeredAt, snapshot, starts }: Offered,
-): Promise<void> {
+async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<void> {
+  const { name, offeredAt, snapshot, starts } = offered;
   const limitMs = ctx.options.updateWithinMinutes * 60_000;
-  const due = new Date(offeredAt.getTime() + limitMs).toISOString();
+  const due = dueOf(ctx, offered);
   const patienceMs = starts === undefined ? limitMs : Math.min(limitMs, GRACE_MS);
   await ctx.waitUntil(key, waitForPackages(ctx.options), async (scope) => {
     const stirred = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
@@ -150,7 +186,8 @@ async function awaitPackages(
     const earlier = await late.get<LateRow>(name);
     if (earlier === undefined) {
       if ((await whyNoPackages(ctx, { name, snapshot }, scope)) === undefined) return true;
-      if (scope.now().getTime() - offeredAt.getTime() < patienceMs) return undefined;
+      const mayGoOn = starts !== undefined && (await hasNotStarted(ctx, offered, scope));
+      if (!mayGoOn && scope.now().getTime() - offeredAt.getTime() < patienceMs) return undefined;
       // A guard would keep a package from starting the service that it has just stopped.
       if (starts === undefined && (await isInstalling(ctx, name, scope))) return undefined;
     }

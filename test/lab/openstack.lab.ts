@@ -1,9 +1,11 @@
 /** Whether what the client reads of a real OpenStack is what OpenStack's own command line reads. */
 import { execFile, execFileSync } from 'node:child_process';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { Connection } from '../../src/app/connections/check.ts';
 import { cloud } from './support/cloud.ts';
-import { labDir, openrc, PATH } from './support/lab.ts';
+import { labDir, openrc, PATH, RELEASE } from './support/lab.ts';
+import { Site } from './support/site.ts';
 
 const run = promisify(execFile);
 
@@ -23,6 +25,24 @@ async function openstack(...args: string[]): Promise<Record<string, unknown>[]> 
   });
   return JSON.parse(stdout);
 }
+
+it('passes check-config --connect', async () => {
+  const site = new Site();
+  onTestFinished(() => site.close());
+
+  const { connections } = await site.ask<{ connections: Connection[] }>('check-config', '--connect');
+
+  expect(connections.filter(({ result }) => result === 'ok').map(({ name }) => name)).toEqual(
+    expect.arrayContaining([
+      'Keystone',
+      'Nova',
+      'Placement',
+      ...(RELEASE === 'zed' ? [] : ['Neutron']),
+      'SSH',
+      'guests',
+    ]),
+  );
+});
 
 describe('the fleet', () => {
   it('is what OpenStack’s own command line reads', async () => {

@@ -16,28 +16,19 @@ import { JobFile } from '../../src/yaml-jobs/read-definition.ts';
 import { STEP_TYPES } from '../../src/yaml-jobs/step-types.ts';
 import { Targets } from '../../src/yaml-jobs/targets.ts';
 import { openTestServer, READ } from '../server/support/server.ts';
-import { openSite } from '../support/nightshift.ts';
 import {
   formatListing,
   type InterfaceListing,
   listApi,
   listCommands,
-  listOutputs,
   listSchemas,
   missingFrom,
 } from './list-interfaces.ts';
-import { load } from './next-release.ts';
+import { listOutputs } from './list-outputs.ts';
 
 const FOLDER = join(import.meta.dirname, 'interfaces');
 
 async function listInterfaces(): Promise<InterfaceListing> {
-  const site = await openSite();
-  onTestFinished(() => site.close());
-  await load(
-    { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') },
-    'format-1',
-    'cloud',
-  );
   const server = await openTestServer();
   onTestFinished(() => server.close());
   const config = configSchema({ jobs: { JOB: { options: z.object({}) } }, windows: [], env: {}, cwd: '/' });
@@ -47,7 +38,7 @@ async function listInterfaces(): Promise<InterfaceListing> {
     ...listCommands(commandLine()),
     ['exit codes', Object.entries(EXIT).map(([name, code]) => `${name}=${code}`)],
     ['exit codes of runs', RUN_STATES.map((state) => `${state}=${codeOfState(state)}`)],
-    ...(await listOutputs(site.nightshift)),
+    ...(await listOutputs()),
     ...(await listApi(server.url, READ)),
     ...listSchemas('configuration', config.shape),
     ...listSchemas('job', Object.fromEntries(jobs)),
@@ -67,6 +58,17 @@ it('keeps the commands, flags, exit codes, JSON fields, routes, metrics, setting
   );
 
   expect(missing).toEqual([]);
+});
+
+it('lists a successful output of every released command but the daemon', () => {
+  const released = readdirSync(FOLDER)
+    .map((file) => readFileSync(join(FOLDER, file), 'utf8'))
+    .join('');
+  const commands = released.match(/(?<=^command nightshift )[^:]+/gm) ?? [];
+
+  expect(
+    commands.filter((name) => !new RegExp(`^output of ${name}( .*)?: exit 0`, 'm').test(released)),
+  ).toEqual(['daemon']);
 });
 
 it('reports what has disappeared, and accepts additions', () => {

@@ -6,7 +6,7 @@ import { eventually } from '../support/engine.ts';
 /** The members of each interface: the flags of a command, the fields of a response, and so on. */
 export type InterfaceListing = ReadonlyMap<string, readonly string[]>;
 
-type Entry = readonly [name: string, members: readonly string[]];
+export type Entry = readonly [name: string, members: readonly string[]];
 type Schema = z.core.JSONSchema.JSONSchema;
 
 /** One line per interface: `name: member, member`. */
@@ -75,57 +75,6 @@ function pathsOfSchema(schema: unknown, path = ''): string[] {
     ...pathsOfSchema(additionalProperties, `${path}.*`),
     ...[...anyOf, ...oneOf, ...allOf].flatMap((inner) => pathsOfSchema(inner, path)),
   ];
-}
-
-const CAMPAIGN = 'reboot-hypervisors~20261124T223000Z';
-const UNDECIDED = 'rotate-keys~20261123T120000Z';
-
-/** Commands that need no cloud, in an order in which they work on the sample `format-1/cloud`. */
-const SESSION = [
-  'runs',
-  `show ${CAMPAIGN}`,
-  `show ${UNDECIDED}`,
-  'show no-such-run',
-  'why hypervisor hv12',
-  'claim hv03 --until 1d --reason test',
-  'claims',
-  'breaker',
-  'exemptions',
-  'addresses',
-  'person export bob@beta.example',
-  'check-config',
-  'jobs ring-bell',
-  'schedule',
-  'token kim --may read',
-  'run ring-bell --go',
-  'run ring-bell -o unknown=1',
-  'unclaim hv03',
-  'reset-breaker patch-notices --reason test',
-  'address clear bob@beta.example --reason test',
-  `kill ${UNDECIDED}`,
-  'freeze',
-  'thaw',
-];
-
-/** The exit code and the JSON fields of each command of a session. */
-export async function listOutputs(
-  nightshift: (...args: string[]) => Promise<{ exit: number | null; out: string }>,
-): Promise<Entry[]> {
-  const entries: Entry[] = [];
-  for (const line of SESSION) {
-    const { exit, out } = await nightshift('--json', ...line.split(' '));
-    entries.push([`output of ${line}`, [`exit ${exit}`, ...pathsOfValue(JSON.parse(out))]]);
-  }
-  return entries;
-}
-
-function pathsOfValue(value: unknown, path = ''): string[] {
-  if (Array.isArray(value)) return value.flatMap((item) => pathsOfValue(item, `${path}[]`));
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, inner]) => [
-    `${path}.${key}`,
-    ...pathsOfValue(inner, `${path}.${key}`),
-  ]);
 }
 
 interface Body {

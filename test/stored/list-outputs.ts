@@ -1,0 +1,137 @@
+/** A listing of the exit code and the JSON fields of every released command that ends by itself. */
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { bundle, sha256 } from '../clients/bundles/tar-maker.ts';
+import { fleetFile } from '../support/fleet-file.ts';
+import { startMirror } from '../support/mirror.ts';
+import { openSite, type Site } from '../support/nightshift.ts';
+import { releaseRows } from '../support/release-rows.ts';
+import { openTestSimulator } from '../support/simulator.ts';
+import type { Entry } from './list-interfaces.ts';
+import { load } from './next-release.ts';
+
+const CAMPAIGN = 'reboot-hypervisors~20261124T223000Z';
+const UNDECIDED = 'rotate-keys~20261123T120000Z';
+
+/** Commands in an order in which they work on the sample `format-1/cloud`. */
+const SESSION = [
+  'runs',
+  `show ${CAMPAIGN}`,
+  `show ${UNDECIDED}`,
+  'show no-such-run',
+  'why hypervisor hv12',
+  'claim hv03 --until 1d --reason test',
+  'claims',
+  'breaker',
+  'exemptions',
+  'addresses',
+  'person export bob@beta.example',
+  'check-config',
+  'jobs ring-bell',
+  'schedule',
+  'token kim --may read',
+  'run ring-bell --go',
+  'run ring-bell -o unknown=1',
+  'unclaim hv03',
+  'reset-breaker patch-notices --reason test',
+  'address clear bob@beta.example --reason test',
+  `kill ${UNDECIDED}`,
+  'freeze',
+  'thaw',
+];
+
+/** The same, with a simulated cloud, releases and input files. Words in capitals differ from run to run. */
+const CLOUD_SESSION = [
+  'jobs',
+  `log ${CAMPAIGN}`,
+  'audit -o askHosts=false',
+  'shadow report',
+  'fleet export --out exported.json',
+  'plan defragment --fleet fleet.json --max-moves 5 --out plan.json',
+  'plan check --fleet fleet.json --plan plan.json --max-moves 5',
+  'rehearse --fleet fleet.json --jobs reboot-hypervisors --from 2026-11-23 --nights 1 --faults none',
+  'mail preview patch-notice',
+  'announcement read release.eml',
+  'releases',
+  'why release 2.4.0',
+  'release confirm 2.6.0 --sha256 SUM --reason test',
+  'bundle verify ai-factory-2.4.0.tar.gz --sha256 SUM',
+  'bundle unpack ai-factory-2.4.0.tar.gz --into unpacked',
+  'bundle fetch URL --into fetched --host HOST --address 127.0.0.1 --ca CA --sha256 SUM',
+  'exempt cve CVE-2026-1 --until 2w --reason test',
+  'unexempt cve CVE-2026-1',
+  'person erase bob@beta.example --reason test',
+  'resume audit-cloud~20261124T223000Z',
+  'approve restart-agents~20261123T120000Z go --answer no',
+  `decide ${UNDECIDED} --step rotate --happened yes`,
+  `cancel ${CAMPAIGN}`,
+  'halt',
+];
+
+export async function listOutputs(): Promise<Entry[]> {
+  const cloud = await openTestSimulator({ hypervisors: 8, servers: 40 });
+  onTestFinished(() => cloud.close());
+  const site = await siteWithSample(cloud.simulator.env);
+  const entries = [
+    ...(await play(await siteWithSample(), SESSION)),
+    ...(await play(site, CLOUD_SESSION, await addInputs(site))),
+  ];
+  await site.redis.flushall();
+  return [...entries, ...(await play(site, ['accept-redis']))];
+}
+
+async function siteWithSample(env = {}): Promise<Site> {
+  const site = await openSite({ env });
+  onTestFinished(() => site.close());
+  const place = { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') };
+  await load(place, 'format-1', 'cloud');
+  return site;
+}
+
+/** Returns the values of the words in capitals. */
+async function addInputs(site: Site): Promise<Record<string, string>> {
+  const [name, archive, mirror] = ['ai-factory-2.4.0.tar.gz', bundle('2.4.0'), await startMirror()];
+  onTestFinished(() => mirror.stop());
+  mirror.files.set(`/2.4.0/${name}`, archive);
+  writeFileSync(join(site.dir, name), archive);
+  const hypervisors = { hv1: {}, hv2: {}, hv3: { enabled: false, disabledReason: 'disk swap' } };
+  site.write(
+    'fleet.json',
+    JSON.stringify(fleetFile({ hypervisors, servers: { a: {}, b: { hypervisor: 'hv2' } } })),
+  );
+  copyFileSync(
+    join(import.meta.dirname, '../samples/announcements/16-rewritten-links.eml'),
+    join(site.dir, 'release.eml'),
+  );
+  for (const [table, rows] of Object.entries(await releaseRows()))
+    for (const [key, row] of Object.entries(rows))
+      await site.redis.hset(`{nightshift}:table:${table}`, key, JSON.stringify(row));
+  return { SUM: sha256(archive), URL: mirror.url(`/2.4.0/${name}`), HOST: mirror.host, CA: mirror.caFile };
+}
+
+async function play(
+  site: Site,
+  lines: readonly string[],
+  values: Record<string, string> = {},
+): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  for (const line of lines) {
+    const { exit, out } = await site.nightshift(
+      '--json',
+      ...line.split(' ').map((word) => values[word] ?? word),
+    );
+    const json = line.startsWith('log ') ? `[${out.trimEnd().replaceAll('\n', ',')}]` : out;
+    entries.push([`output of ${line}`, [`exit ${exit}`, ...pathsOfValue(JSON.parse(json))]]);
+  }
+  return entries;
+}
+
+function pathsOfValue(value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => pathsOfValue(item, `${path}[]`));
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, inner]) => [
+    `${path}.${key}`,
+    ...pathsOfValue(inner, `${path}.${key}`),
+  ]);
+}

@@ -142,7 +142,7 @@ export default defineJob({
     const now = releaseOf(parts);
     if ('refused' in now)
       throw new PermanentError(
-        `nothing was started: ${now.refused}. To continue a failed upgrade, resume its run: nightshift resume RUN`,
+        `nothing was started: ${now.refused}. To continue a failed upgrade, resume its run, which this lists: nightshift runs --job upgrade-backend-ai`,
       );
     const path = planUpgradePath({ from: now.release, to: ctx.options.release }, published, ctx.options);
     if ('refused' in path) throw new PermanentError(`nothing was started: ${path.refused}`);

@@ -14,7 +14,7 @@ import type { Access as EngineAccess } from '../engine/redis-trust.ts';
 import { renderLogLine } from '../operator-actions/format-log.ts';
 import { EXIT } from './exit-codes.ts';
 import { runWithCleanup } from './exit-handling.ts';
-import { configFlag, programAsTyped } from './invocation.ts';
+import { configFlag, programAsTyped, programForOthers } from './invocation.ts';
 import type { View } from './render-runs.ts';
 import { type Terminal, terminalOn } from './terminal.ts';
 
@@ -81,7 +81,7 @@ export function openInstallationForCommand(
   return openInstallation({
     path: config,
     logTo: logOn(terminal),
-    program: `nightshift${configFlag(config)}`,
+    program: programForOthers(config),
   });
 }
 

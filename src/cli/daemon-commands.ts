@@ -17,7 +17,7 @@ import {
 import type { Daemon } from './daemon.ts';
 import { EXIT } from './exit-codes.ts';
 import { interruptSignal, runWithCleanup } from './exit-handling.ts';
-import { configFlag } from './invocation.ts';
+import { programForOthers } from './invocation.ts';
 
 const RELOAD_WITHIN_S = 60;
 const POLL_MS = 100;
@@ -60,7 +60,7 @@ async function runDaemon(common: GlobalOptions): Promise<number> {
     open: async () =>
       (await import('./daemon.ts')).Daemon.open({
         path: common.config,
-        program: `nightshift${configFlag(common.config)}`,
+        program: programForOthers(common.config),
         ...(process.stderr.isTTY && { logTo: logOn(terminal) }),
       }),
     async act(daemon) {

@@ -1,13 +1,17 @@
 /**
  * Alerts to operators about failing and recovered jobs, by mail, webhook, heartbeat and `runs`, with the real binary.
  */
+
+import { exec } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { COMPILE_CACHE } from '../support/compile-cache.ts';
 import { eventually } from '../support/engine.ts';
 import { openSite, type Running, type Site } from '../support/nightshift.ts';
 
@@ -24,6 +28,7 @@ interface Posted {
 
 const SIGN = 'a-secret-that-both-know';
 
+let hook: string;
 let site: Site;
 let server: Server;
 let daemon: Running;
@@ -52,15 +57,16 @@ beforeAll(async () => {
   server = createServer((request, response) => void take(request, response));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
+  hook = `http://127.0.0.1:${(server.address() as AddressInfo).port}/token-that-nobody-sees`;
   site = await openSite({
     settings: `timezone: Europe/London
 operators: { mail: [ops@example.org], webhook: env:HOOK, webhookSecret: env:SIGN }
 heartbeat: { file: state/heartbeat, everySeconds: 1 }
 mail: { folder: mail }
 `,
-    env: { HOOK: `http://127.0.0.1:${(server.address() as AddressInfo).port}/token-that-nobody-sees`, SIGN },
+    env: { HOOK: hook, SIGN },
   });
-  daemon = site.start('daemon');
+  daemon = site.start('-c', 'nightshift.yaml', 'daemon');
   await daemon.says('nightshift is ready');
 });
 afterAll(async () => {
@@ -118,6 +124,15 @@ describe('a job that fails', () => {
       }),
     );
   });
+});
+
+it('prints commands that work in a shell with another directory and without NIGHTSHIFT_CONFIG', async () => {
+  const commands = posts.flatMap(({ post }) => post.text.match(/\S*nightshift(?:\.js)?(?: \S+)+/g) ?? []);
+  const env = { PATH: process.env.PATH, HOME: site.dir, HOOK: hook, SIGN, ...COMPILE_CACHE };
+
+  expect(commands).toHaveLength(4);
+  for (const command of commands)
+    expect((await promisify(exec)(command, { cwd: join(site.dir, 'mail'), env })).stdout).toMatch(/ring/);
 });
 
 describe('the daemon', () => {

@@ -157,7 +157,7 @@ describe('read-bounces', () => {
     expect(texts.join()).toContain(
       '  alice@site.example  5.1.1 the mail bounced (Tue 27 Jan 2026 10:00 UTC, mail <patch.alice.first@lab.example>)',
     );
-    expect(texts.join()).toContain("nightshift address clear ADDRESS --reason '…'");
+    expect(texts.join()).toMatch(/nightshift address clear \w+@[\w.]+ --reason '…'/);
     expect(texts.join().match(/alice@site\.example {2}/g)).toHaveLength(1);
   });
 

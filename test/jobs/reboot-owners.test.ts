@@ -392,8 +392,8 @@ describe('live moves', () => {
 
     const [mail, ...others] = await mails();
     expect([mail?.to, others]).toEqual([['pi@alpha.example'], []]);
-    expect(mail?.text).toContain('is moved to another hypervisor while it runs');
-    expect(mail?.text).not.toContain('b  b');
+    expect(mail?.text).toContain('move it to another machine while it keeps running');
+    expect(mail?.text).not.toContain('(ID b)');
     expect(noteOf(run, 'announcement of live moves')).toBe(
       'done: 1 mail for 2 projects; 1 project without a contact',
     );

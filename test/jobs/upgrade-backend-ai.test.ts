@@ -91,7 +91,7 @@ describe('an upgrade', () => {
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toBe(
-      'nothing was started: not all components have the same release: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). To continue a failed upgrade, resume its run: nightshift resume RUN',
+      'nothing was started: not all components have the same release: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). To continue a failed upgrade, resume its run, which this lists: nightshift runs --job upgrade-backend-ai',
     );
     expect(cluster.read('acts')).toEqual([]);
   });

@@ -63,7 +63,7 @@ it('is shown by `nightshift mail preview` with the site’s template, without a 
   const unknown = await nightshift('patch-notise');
 
   expect(shown).toMatchObject({ exit: 0, out: 'Subject: 7 to patch\n\nDear Alice\n' });
-  expect(html.out).toContain('<b>Fri 4 Dec 2026 18:00 CET</b>');
+  expect(html.out).toContain('Fri 4 Dec 2026 18:00 CET.</b>');
   expect(unknown).toMatchObject({ exit: 2, out: '' });
   expect(unknown.err).toContain('did you mean `patch-notice`?');
 });

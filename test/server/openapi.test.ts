@@ -40,6 +40,7 @@ describe('the OpenAPI document', () => {
     const ids = operations.map(({ operationId = '' }) => operationId);
 
     expect(ids.toSorted((a, b) => (a < b ? -1 : 1))).toEqual([
+      'acceptReply',
       'addresses',
       'approveRun',
       'breakers',
@@ -49,6 +50,7 @@ describe('the OpenAPI document', () => {
       'clearAddress',
       'confirmRelease',
       'decideRun',
+      'declineReply',
       'describe',
       'erasePerson',
       'exempt',
@@ -67,6 +69,7 @@ describe('the OpenAPI document', () => {
       'previewNotice',
       'readiness',
       'releases',
+      'replies',
       'resetBreaker',
       'resumeRun',
       'schedule',

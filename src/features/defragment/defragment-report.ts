@@ -135,5 +135,5 @@ function sorted(names: readonly string[]): string[] {
 
 function few(lines: readonly string[]): string[] {
   if (lines.length <= LINES) return [...lines];
-  return [...lines.slice(0, LINES), `… and ${lines.length - LINES} more like these: nightshift show`];
+  return [...lines.slice(0, LINES), `… and ${lines.length - LINES} more like these`];
 }

@@ -84,7 +84,7 @@ function formatDisabled(disabled: string | undefined): string {
 }
 
 function recordCommand(run: string, { server: { id, name } }: Awaited): string {
-  return `To record the reply of the owner of ${name}: nightshift approve ${run} 'stop ${id}' --answer yes|no --reason '…'`;
+  return `To record that the owner of ${name} agrees (--answer no if not): nightshift approve ${run} 'stop ${id}' --answer yes --reason '…'`;
 }
 
 function days(amount: number | undefined): number | null {

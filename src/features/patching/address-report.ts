@@ -110,9 +110,15 @@ export function addressMail(
     text: [
       ...groups,
       'What was meant for them is reported to you instead. When an address works again:',
-      // No ready-made command with the address in it: a stranger may have written it, and people paste commands.
-      "  nightshift address clear ADDRESS --reason '…'",
+      ...new Set(marked.slice(0, SHOWN).map(({ address }) => `  ${clearCommand(address)}`)),
       '',
     ].join('\n'),
   };
+}
+
+/** A stranger may have chosen the address, and people paste commands, so only a plain one is filled in. */
+export function clearCommand(address: string): string {
+  return /^\w[\w.+-]*@[\w.-]+$/.test(address)
+    ? `nightshift address clear ${address} --reason '…'`
+    : 'nightshift address clear --help';
 }

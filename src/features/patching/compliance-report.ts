@@ -3,6 +3,7 @@
 import { formatCount, formatDay, formatInstant, formatList } from '../../common/format.ts';
 import { plainName, serverName } from '../../common/names.ts';
 import { OWNER_KEY } from '../fleet/owners.ts';
+import { clearCommand } from './address-report.ts';
 import type { ExemptionEnd } from './exemptions.ts';
 import type { AmbiguousHost, Counts } from './finding-history.ts';
 import { NOTICE_KINDS } from './notice-log.ts';
@@ -173,8 +174,7 @@ function needsOf({ notices, doubted, ambiguous, unowned, bounced, ending, zone }
       return `nobody is told of server ${server}: ${plainName(why, MAX_REASON_LENGTH)} (its property ${OWNER_KEY} can name an address)`;
     }),
     ...listed(bounced, ({ address, why }) => {
-      // No ready-made command with the address in it: its owner chose it, and people paste commands.
-      const good = 'when it does again: nightshift address clear';
+      const good = `when it does again: ${clearCommand(address)}`;
       return `mail to ${plainName(address)} does not arrive: ${plainName(why, MAX_REASON_LENGTH)} (${good})`;
     }),
     ...listed(ending, ({ exemption, endsAt }) => {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { formatCount, formatDuration, formatInstant, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
+import { asTyped } from '../../common/shell-quote.ts';
 import type { RebootRecord, RebootRecords } from './reboot-record.ts';
 
 /** The table of breakers: name → `Breaker`. */
@@ -80,5 +81,5 @@ export function whyBroken(breakers: Breakers, name: string, zone: string): strin
 }
 
 function resetCommand(name: string): string {
-  return `nightshift reset-breaker ${/\s/.test(name) ? `'${name}'` : name} --reason '…'`;
+  return `nightshift reset-breaker ${asTyped([name])} --reason '…'`;
 }

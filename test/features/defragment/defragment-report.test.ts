@@ -104,7 +104,7 @@ describe('a plan', () => {
     const { lines } = planned({ moves: 0 }, { held, emptying: [] });
 
     expect(lines).toHaveLength(21);
-    expect(lines.at(-1)).toBe('… and 280 more like these: nightshift show');
+    expect(lines.at(-1)).toBe('… and 280 more like these');
   });
 });
 

@@ -54,7 +54,7 @@ it('has a row for each server, with its owner, its kind and its answer', () => {
     },
     lines: [
       'It is disabled (by nightshift r1~hv19), so no new servers are placed on it.',
-      "To record the reply of the owner of gpu-a: nightshift approve r1~hv19 'stop 3f2a0000-aaaa' --answer yes|no --reason '…'",
+      "To record that the owner of gpu-a agrees (--answer no if not): nightshift approve r1~hv19 'stop 3f2a0000-aaaa' --answer yes --reason '…'",
     ],
   });
 });

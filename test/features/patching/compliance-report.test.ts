@@ -107,7 +107,7 @@ describe('the report', () => {
     for (const line of [
       'may be web and db (both are called so): nobody is told of it',
       '  and 2 more like these',
-      'when it does again: nightshift address clear)',
+      'when it does again: nightshift address clear --help)',
       'exemption of server web ends Tue 24 Nov 2026 23:59 GMT',
       'no server here  30 hosts of pakiti: host-0, host-1',
       'host-11 and 18 more',

@@ -41,9 +41,7 @@ export const campaignSettings = {
       days: z.number().positive().default(7).describe('within this many days'),
     })
     .prefault({})
-    .describe(
-      'Stop all campaigns until somebody runs nightshift reset-breaker; exceeding maxFailed does the same',
-    ),
+    .describe('Stop all campaigns until somebody resets the breaker; exceeding maxFailed does the same'),
   ...rebootSettings,
 };
 

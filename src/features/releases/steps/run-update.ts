@@ -39,7 +39,7 @@ export async function awaitOtherUpdates(ctx: Ctx): Promise<void> {
     const run = (await stopped(scope)).find((one) => !known.includes(one));
     if (run === undefined || scope.resumed) return;
     throw new PermanentError(
-      `the update that this run waited for stopped before its end: nightshift show ${run} says how to continue it`,
+      `the update that this run waited for stopped before its end. How to continue it: nightshift show ${run}`,
     );
   });
 }

@@ -231,7 +231,7 @@ describe('it stops', () => {
     expect(await engine.work(second)).toBe('waiting');
 
     expect((await site.finish(first)).state).toBe('failed');
-    expect((await site.finish(second)).error).toContain(`nightshift show ${first} says how to continue it`);
+    expect((await site.finish(second)).error).toContain(`How to continue it: nightshift show ${first}`);
 
     expect(site.machine.acts()).toEqual(UPDATED.slice(0, 1));
     site.machine.mend();

@@ -155,17 +155,19 @@ describe('a CSV file', () => {
     ).toEqual([255, 128, 64, 255]);
   });
 
-  it('with invalid rows is read without them, is incomplete, and names them', async () => {
+  it('loses only invalid cells and rows without a machine, and names them', async () => {
     const { complete, hosts, warnings } = await poll(
       'host,id,score,last_report\na,CVE-1,11,\nb,CVE-2,7,\n,CVE-3,,\nd,CVE-4,,yesterday\ne,CVE-5,x,\n',
     );
 
     expect({ complete, names: hosts.map(({ hostname }) => hostname) }).toEqual({
       complete: false,
-      names: ['b'],
+      names: ['a', 'b', 'd', 'e'],
     });
     expect(warnings).toEqual([
-      '4 lines left out: row 2: score: 11 is too large: at most 10; row 4: does not name a machine: give host, serverId or addresses; row 5: lastReport: "yesterday" is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00',
+      '1 line left out: row 4: does not name a machine: give host, serverId or addresses',
+      '1 essential value left out: row 5: lastReport: "yesterday" is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00',
+      '2 values left out: row 2: score: "11" is not a number from 0 to 10; row 6: score: "x" is not a number from 0 to 10',
     ]);
   });
 
@@ -175,7 +177,7 @@ describe('a CSV file', () => {
       text: 'host,id\na,CVE-1\nb',
       words: 'row 3: has 1 cell, but the header has 2,its last line',
     },
-    { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,\n', words: 'row 3: has 3 cells' },
+    { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,CVE-3\n', words: 'row 3: has 3 cells' },
     { what: 'cut off at the end of a row', text: 'host,id\na,CVE-1\nb,CVE-2', words: 'may be cut off' },
     { what: 'with an unclosed quote', text: 'host,id\na,CVE-1\n"b,CVE-2\n', words: 'after row 2' },
   ])('$what is not complete', async ({ text, words }) => {
@@ -196,10 +198,10 @@ describe('a CSV file', () => {
       text: 'id,tags\nCVE-1,High\n',
       words: 'there must be a column host, serverId or addresses',
     },
-    { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'unknown column' },
+    { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'it has no header' },
     {
       what: 'of which no row can be read',
-      text: 'host,score,id\na,x,CVE\n',
+      text: 'host,score,id\n,7,CVE-1\n',
       words: 'none of its lines can be read: row 2',
     },
     { what: 'that is empty', text: '', words: 'it is empty' },
@@ -209,6 +211,97 @@ describe('a CSV file', () => {
       message: expect.stringMatching(`^${dir}/list: `),
     });
     await expect(poll(text)).rejects.toThrow(words);
+  });
+});
+
+describe('a list as people save it', () => {
+  const CLEAN = `host,addresses,lastReport,rebootRequired,id,tags,score
+büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1001,High,
+büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1002,High,
+db,192.0.2.8,2024-11-27 00:00,no,,,
+`;
+  const dated = (first: string, second: string) =>
+    CLEAN.replaceAll('2024-12-03 06:00', first).replace('2024-11-27 00:00', second);
+  const ndjson = [
+    {
+      host: 'büro',
+      addresses: '192.0.2.7',
+      last_report: '2024-12-03 06:00',
+      rebootRequired: true,
+      note: 1,
+      findings: [{ id: 'CVE-2024-1001 CVE-2024-1002', tags: 'High', score: null }],
+    },
+    {
+      host: 'db',
+      addresses: ['192.0.2.8'],
+      lastReport: '2024-11-27',
+      rebootRequired: 'no',
+      os: null,
+      findings: null,
+    },
+  ];
+
+  it.each<[string, string | Buffer]>([
+    ['Windows-1252', Buffer.from(CLEAN, 'latin1')],
+    ['a sep= line', `sep=;\n${CLEAN.replaceAll(',', ';')}`],
+    ['title rows', `Patch report; December\nHost,all\n\n${CLEAN}`],
+    ['an extra column', CLEAN.replaceAll('\n', ',ask "Kim"\n')],
+    ['an unnamed column', CLEAN.replaceAll(/^(?=.)/gm, '7,').slice(1)],
+    ['other column names', CLEAN.replace('host,', 'Host name,').replace('id,tags', 'CVE,Severity')],
+    ['short rows', CLEAN.replaceAll(/,+$/gm, '')],
+    ['N/A cells', CLEAN.replace(',,,', ',N/A,-,').replaceAll(/,$/gm, ',n/a')],
+    ['an invalid cell', CLEAN.replace('High,', 'High,#VALUE!')],
+    ['two CVEs in a cell', CLEAN.replace(/CVE-2024-1001.*CVE-2024-1002/s, '"CVE-2024-1001,\ncve-2024-1002"')],
+    ['times a second apart', CLEAN.replace('06:00', '05:59:59')],
+    ['German flags', CLEAN.replaceAll('yes', 'WAHR').replace('no', 'nein')],
+    ['a separator after an address', CLEAN.replace('.7,', '.7; ,')],
+    ['British dates', dated('03/12/2024 6:00', '27/11/2024')],
+    ['American dates', dated('12/3/24 6:00 AM', '11/27/24 12:00 AM')],
+    ['German dates', dated('03.12.2024 06:00', '27.11.2024')],
+    ['month names', dated('3-Dec-24 06:00', '"November 27, 2024"')],
+    ['Excel’s serial dates', dated('45629.25', '45623')],
+    ['nulls and other types in NDJSON', ndjson.map((line) => JSON.stringify(line)).join('\n')],
+  ])('gives the same result with %s', async (_, text) => {
+    const clean = await poll(CLEAN);
+    const { hosts, complete } = await poll(text);
+
+    expect(clean.hosts.map(({ findings }) => findings.length)).toEqual([2, 0]);
+    expect({ hosts, complete }).toEqual({ hosts: clean.hosts, complete: true });
+  });
+
+  it.each([
+    ['set `dateOrder`', dated('03/12/2024', '04/12/2024')],
+    ['host: "b\uFFFDro" is garbled', CLEAN.replace('ü', '\uFFFD')],
+    ['id: "#REF!" is garbled', CLEAN.replace('CVE-2024-1001', '#REF!')],
+    ['id: is missing', CLEAN.replace('CVE-2024-1001', '')],
+    ['has a CVE outside the column id', CLEAN.replace('id,tags,score', 'Issue,Risk,Points')],
+    ['is above the header', `a,,,,CVE-2024-1001,,\n${CLEAN}`],
+    [
+      'has a quote that is not closed',
+      CLEAN.replace('High,', 'High,"7').replace('1002,High,', '1002,High,"7"'),
+    ],
+  ])('is incomplete, and says: %s', async (why, text) => {
+    const { complete, warnings } = await poll(text);
+
+    expect([complete, warnings.join()]).toEqual([false, expect.stringContaining(why)]);
+  });
+
+  it('has ambiguous dates read in the configured order', async () => {
+    const { hosts } = await poll(dated('03/12/2024 06:00', ''), { dateOrder: 'monthFirst' });
+
+    expect(hosts[0]?.lastReport).toBe('2024-03-12T05:00:00.000Z');
+  });
+
+  it('keeps machines of the same name apart by their addresses', async () => {
+    expect((await poll(CLEAN.replace('db', 'büro'))).hosts).toHaveLength(2);
+  });
+
+  it('keeps its characters across the blocks of a long file', async () => {
+    const name = '€'.repeat(200);
+
+    expect((await poll(`host,id\n${`${name},CVE-1\n`.repeat(400)}`)).hosts).toMatchObject([
+      { hostname: name },
+    ]);
   });
 });
 
@@ -281,13 +374,13 @@ describe('an NDJSON file', () => {
 
   it.each([
     { what: 'invalid JSON', bad: '{"host":', words: 'line 2: "{\\"host\\":" is not valid JSON' },
-    { what: 'an unknown key', bad: '{"host":"b","lastreport":"x"}', words: 'did you mean `lastReport`?' },
+    { what: 'an unknown key', bad: '{"host":"b","lastReprot":"x"}', words: 'did you mean `lastReport`?' },
     { what: 'no machine', bad: '{"os":"Debian"}', words: 'line 2: does not name a machine' },
     { what: 'a list', bad: '[1]', words: 'line 2: must be a mapping' },
     {
-      what: 'an invalid address',
-      bad: '{"host":"b","addresses":["x"]}',
-      words: 'addresses[0]: "x" is not a valid IP address',
+      what: 'findings under another key',
+      bad: '{"host":"b","vulnerabilities":["CVE-1"]}',
+      words: 'key "vulnerabilities": may hold findings',
     },
   ])('with a line that is $what tells the others, and is not complete', async ({ bad, words }) => {
     const { complete, hosts, warnings } = await poll(`${line('a')}${bad}\n${line('c')}`);
@@ -449,7 +542,13 @@ describe('a folder of machine files', () => {
       'notes.md': '',
     });
 
-    expect(rest).toEqual({ feed: 'rundeck', complete: true, warnings: [], listsClean: true });
+    expect(rest).toEqual({
+      feed: 'rundeck',
+      complete: true,
+      endVerified: true,
+      warnings: [],
+      listsClean: true,
+    });
     expect(hosts).toEqual([
       {
         serverId: '91cdc0ee',

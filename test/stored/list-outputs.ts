@@ -59,7 +59,7 @@ const CLOUD_SESSION = [
   'bundle verify ai-factory-2.4.0.tar.gz --sha256 SUM',
   'bundle unpack ai-factory-2.4.0.tar.gz --into unpacked',
   'bundle fetch URL --into fetched --host HOST --address 127.0.0.1 --ca CA --sha256 SUM',
-  'exempt cve CVE-2026-1 --until 2w --reason test',
+  'exempt cve:CVE-2026-1 --until 2w --reason test',
   'unexempt cve CVE-2026-1',
   'person erase bob@beta.example --reason test',
   'resume audit-cloud~20261124T223000Z',

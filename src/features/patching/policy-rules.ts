@@ -77,6 +77,11 @@ export function dueDateOf(start: Date, { rule: { grace }, lastDay }: CompiledRul
   return new Date(Math.min(due, Math.max(last, nextDay)));
 }
 
+/** For lists and metrics. A stored finding has no rule once the policy has lost it. */
+export function ruleName(rule: Rule | undefined): string {
+  return rule === undefined ? 'removed rule' : (rule.name ?? formatMatch(rule.match));
+}
+
 /** By score, in the ranges of CVSS 3.1, else by the last word of its worst tag. */
 export function severityOf({ score, tags: [worst = ''] }: Finding): Severity {
   if (score !== undefined) {

@@ -19,3 +19,15 @@ export const PATCH_KEV = 'patch-kev';
 export const KEV_ROW = 'catalog';
 /** CVE → its assessment, and when it was read. */
 export const PATCH_ASSESSMENTS = 'patch-assessments';
+/** Server id → `RecordedServer`, while it has open findings. */
+export const PATCH_SERVERS = 'patch-servers';
+/** `TOTALS_ROW` → `FindingTotals`. */
+export const PATCH_TOTALS = 'patch-totals';
+export const TOTALS_ROW = 'latest';
+/** Its keys are the months, `2026-11`, that have a `closedTable`. */
+export const PATCH_ARCHIVES = 'patch-archives';
+
+/** Server id and instant → `ServerSpans`: the findings that a run in this month closed. */
+export function closedTable(month: string): string {
+  return `patch-closed-${month}`;
+}

@@ -1,4 +1,5 @@
 /** The command line: registers all commands and runs the one that was given. Usable several times in a process. */
+
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { DataFileError } from '../common/data-file.ts';
@@ -14,8 +15,11 @@ import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
@@ -67,6 +71,7 @@ export function commandLine(): Command {
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
+    ['Inspect:', actionCommands([LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT])],
     ['Inspect:', registerMailCommands],
     ['Plan and rehearse:', registerFleetCommand],
     ['Plan and rehearse:', registerPlanCommands],

@@ -1,17 +1,39 @@
 /** The list of open patch findings, and their counts. */
 import { z } from 'zod';
-import { compareTexts, Filter, formatPage, Named, PAGE_FIELDS, PAGE_OPTIONS, pageOf, searchFor } from './listing.ts';
 import { type RecordOf, Timestamp } from '../common/record-type.ts';
 import type { RunControl } from '../engine/run-control.ts';
 import { mailKey } from '../features/drain/owner-notices.ts';
-import { countByRuleAndAge, FINDING_STATES, type FindingCount, findingStateAt, type FindingTotals } from '../features/patching/finding-counts.ts';
+import {
+  countByRuleAndAge,
+  FINDING_STATES,
+  type FindingCount,
+  type FindingTotals,
+  findingStateAt,
+} from '../features/patching/finding-counts.ts';
 import type { EvaluatedFinding } from '../features/patching/finding-history.ts';
 import { type NoticeLog, type NoticeRow, ownerRow, toldTimesOf } from '../features/patching/notice-log.ts';
 import { ruleName } from '../features/patching/policy-rules.ts';
 import { KEV_ROW, PATCH_KEV, PATCH_NOTICES, PATCH_TOTALS, TOTALS_ROW } from '../features/patching/tables.ts';
 import { exploitedIn, type KevList } from '../features/patching/vulnerabilities.ts';
 import { defineAction } from './action.ts';
-import { type AffectedServer, type FindingsContext, inProject, PROJECT_OPTION, projectOf, readOpenFindings } from './open-findings.ts';
+import {
+  compareTexts,
+  Filter,
+  formatPage,
+  Named,
+  PAGE_FIELDS,
+  PAGE_OPTIONS,
+  pageOf,
+  searchFor,
+} from './listing.ts';
+import {
+  type AffectedServer,
+  type FindingsContext,
+  inProject,
+  PROJECT_OPTION,
+  projectOf,
+  readOpenFindings,
+} from './open-findings.ts';
 
 const FindingSchema = z
   .object({
@@ -33,7 +55,10 @@ const FindingSchema = z
   .meta({ id: 'Finding' });
 export type ListedFinding = RecordOf<typeof FindingSchema>;
 
-const FindingList = z.object({ total: z.int().describe('Matches on all pages'), findings: z.array(FindingSchema) });
+const FindingList = z.object({
+  total: z.int().describe('Matches on all pages'),
+  findings: z.array(FindingSchema),
+});
 const FindingQuery = z.strictObject({
   project: Filter.describe('A name or an id'),
   owner: Filter.describe('A mail address'),
@@ -57,7 +82,12 @@ export const LIST_FINDINGS = defineAction({
     project: PROJECT_OPTION,
     owner: { flag: '--owner <address>', help: 'only servers of this owner', optional: true },
     search: { flag: '--search <text>', help: 'part of a server, project, owner or CVE', optional: true },
-    state: { flag: '--state <state>', help: 'only findings in this state', optional: true, choices: FINDING_STATES },
+    state: {
+      flag: '--state <state>',
+      help: 'only findings in this state',
+      optional: true,
+      choices: FINDING_STATES,
+    },
     ...PAGE_OPTIONS,
   },
   print({ total, findings }, _, query) {
@@ -120,12 +150,19 @@ export async function readFindingCounts(
   return { ...totals, findings: countByRuleAndAge(groups, now) };
 }
 
-export async function warnIfNeverPolled({ total }: { readonly total: number }, { control, now }: FindingsContext): Promise<string | undefined> {
+export async function warnIfNeverPolled(
+  { total }: { readonly total: number },
+  { control, now }: FindingsContext,
+): Promise<string | undefined> {
   const isKnown = total > 0 || (await readFindingCounts(control, now)) !== undefined;
   return isKnown ? undefined : 'No poll is on record. To take one: nightshift run patch-compliance';
 }
 
-function listed(server: AffectedServer, finding: EvaluatedFinding, notices: NoticeLog): Omit<ListedFinding, 'state' | 'exploited'> {
+function listed(
+  server: AffectedServer,
+  finding: EvaluatedFinding,
+  notices: NoticeLog,
+): Omit<ListedFinding, 'state' | 'exploited'> {
   const { id, kind, since, due, exemptUntil, rule } = finding;
   const { owner, exposure = 'unknown', exposureDetail } = server;
   const log = owner && notices.get(ownerRow(owner));
@@ -147,6 +184,7 @@ function listed(server: AffectedServer, finding: EvaluatedFinding, notices: Noti
 }
 
 function formatRisk({ exploited, exposure, exposureDetail }: ListedFinding): string {
-  const reach = exposureDetail && (exposure === 'unknown' ? `possibly exposed: ${exposureDetail}` : exposureDetail);
+  const reach =
+    exposureDetail && (exposure === 'unknown' ? `possibly exposed: ${exposureDetail}` : exposureDetail);
   return [exploited && 'exploited', reach].filter(Boolean).join(', ');
 }

@@ -58,7 +58,8 @@ const COLUMNS: { readonly [Table in ReportTable]: readonly Column<PatchReport[Ta
 export function summarizeReport({ from, to, recordedSince, total }: PatchReport, zone: string): string[] {
   const day = (instant: string) => formatDay(new Date(instant), zone);
   const period = `${day(from)} to ${day(to)}`;
-  if (recordedSince === null) return [`${period}: no records. They begin with the next run of patch-compliance.`];
+  if (recordedSince === null)
+    return [`${period}: no records. They begin with the next run of patch-compliance.`];
   const gap = `Records begin on ${day(recordedSince)}; findings closed before then are missing.`;
   return [
     `${period}: ${formatCount(total.found, 'new finding')}, ${total.patched} patched, ${total.open} open at the end (${total.overdue} overdue).`,
@@ -68,9 +69,16 @@ export function summarizeReport({ from, to, recordedSince, total }: PatchReport,
 }
 
 /** The first `limit` rows of a table. */
-export function reportSheet<Table extends ReportTable>(report: PatchReport, table: Table, limit: number): Sheet {
+export function reportSheet<Table extends ReportTable>(
+  report: PatchReport,
+  table: Table,
+  limit: number,
+): Sheet {
   const rows: readonly PatchReport[Table][number][] = report[table];
-  return sheetOf(rows.slice(0, limit), COLUMNS[table].filter(([, , where]) => where === undefined));
+  return sheetOf(
+    rows.slice(0, limit),
+    COLUMNS[table].filter(([, , where]) => where === undefined),
+  );
 }
 
 /** One line per row, with times in UTC. Owners choose the names of servers, so no cell is left to run as a formula. */
@@ -80,14 +88,22 @@ export function reportCsv<Table extends ReportTable>(report: PatchReport, table:
     if (typeof cell === 'string') return toSingleLine(cell);
     return typeof cell === 'number' ? cell : cell?.at.replace(/\.\d+Z$/, 'Z');
   };
-  return stringify([columns, ...rows.map((row) => row.map(plain))], { escape_formulas: true, quoted_match: ';' });
+  return stringify([columns, ...rows.map((row) => row.map(plain))], {
+    escape_formulas: true,
+    quoted_match: ';',
+  });
 }
 
 function sheetOf<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): Sheet {
-  return { columns: columns.map(([title]) => title), rows: rows.map((row) => columns.map(([, cell]) => cell(row))) };
+  return {
+    columns: columns.map(([title]) => title),
+    rows: rows.map((row) => columns.map(([, cell]) => cell(row))),
+  };
 }
 
 function formatTimes({ patched, patchedLate, medianDays, p90Days }: PatchStatistics): string[] {
   if (patched === 0) return [];
-  return [`Days to patch: median ${medianDays}, nine in ten within ${p90Days}. Patched on time: ${patched - patchedLate} of ${patched}.`];
+  return [
+    `Days to patch: median ${medianDays}, nine in ten within ${p90Days}. Patched on time: ${patched - patchedLate} of ${patched}.`,
+  ];
 }

@@ -31,4 +31,3 @@ export function formatPage(noun: string, total: number, { limit = DEFAULT_LIMIT,
 export function compareTexts(a: string, b: string): number {
   return Number(a > b) - Number(a < b);
 }
-

@@ -26,7 +26,11 @@ interface OpenFindings {
 }
 type InProject = Pick<RecordedServer, 'projectId' | 'projectName'>;
 
-export const PROJECT_OPTION = { flag: '--project <project>', help: 'only this project, by name or id', optional: true } as const;
+export const PROJECT_OPTION = {
+  flag: '--project <project>',
+  help: 'only this project, by name or id',
+  optional: true,
+} as const;
 
 export async function readOpenFindings({ control, config, now }: FindingsContext): Promise<OpenFindings> {
   const [cases, recorded, owners, exemptionRows] = await Promise.all([
@@ -40,7 +44,9 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
   const exemptions = granted.map(({ exemption }) => exemption);
   const evaluate = rowEvaluator({ policy, exemptions, zone: config.timezone, now });
   const owned = new Map(
-    owners.values().flatMap((owner) => owner.servers.map((server) => [server.id, { server, owner }] as const)),
+    owners
+      .values()
+      .flatMap((owner) => owner.servers.map((server) => [server.id, { server, owner }] as const)),
   );
   const servers = [...cases].flatMap(([id, row]): AffectedServer[] => {
     // Release 15c17ac stored servers only with their owners.
@@ -56,9 +62,14 @@ export function projectOf({ projectId, projectName }: InProject): { id: string; 
 }
 
 /** Throws `InvalidField` if there are none, so that a misspelt project does not look compliant. */
-export function inProject<Server extends InProject>(servers: readonly Server[], project: string | undefined): readonly Server[] {
+export function inProject<Server extends InProject>(
+  servers: readonly Server[],
+  project: string | undefined,
+): readonly Server[] {
   if (project === undefined) return servers;
-  const named = servers.filter(({ projectId, projectName }) => projectId === project || projectName === project);
+  const named = servers.filter(
+    ({ projectId, projectName }) => projectId === project || projectName === project,
+  );
   const ids = new Set(named.map(({ projectId }) => projectId));
   if (ids.size > 0) return servers.filter(({ projectId }) => ids.has(projectId));
   const meant = didYouMean(project, [...new Set(servers.map((server) => projectOf(server).name))]);

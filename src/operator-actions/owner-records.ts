@@ -10,7 +10,7 @@ import { type NextNotice, nextNotice } from '../features/patching/next-notice.ts
 import type { NoticeRow } from '../features/patching/notice-log.ts';
 import type { OwnedServer, OwnerStatus } from '../features/patching/owner-status.ts';
 import { PolicySchema } from '../features/patching/policy.ts';
-import { evaluateRow } from '../features/patching/server-status.ts';
+import { rowEvaluator } from '../features/patching/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_NOTICES } from '../features/patching/tables.ts';
 import {
   ADDRESSES,
@@ -57,7 +57,7 @@ export async function readOwnerRecords(
 
   const findingsOf: OwnerRecords['findingsOf'] = (server, at = now) => {
     const row = cases.get(server.id);
-    return row === undefined ? [] : evaluateRow(row, server, { ...about, exemptions, now: at });
+    return row === undefined ? [] : rowEvaluator({ ...about, exemptions, now: at })(row, server);
   };
   const recordOf = ({ email }: OwnerStatus) => ({
     notices: notices.get(mailKey(email)),

@@ -7,7 +7,14 @@ import { PATCH_NOTICES } from '../features/patching/tables.ts';
 import { defineAction } from './action.ts';
 import { warnIfNeverPolled } from './findings.ts';
 import { compareTexts, Filter, formatPage, PAGE_FIELDS, PAGE_OPTIONS, pageOf, searchFor } from './listing.ts';
-import { type AffectedServer, type FindingsContext, inProject, PROJECT_OPTION, projectOf, readOpenFindings } from './open-findings.ts';
+import {
+  type AffectedServer,
+  type FindingsContext,
+  inProject,
+  PROJECT_OPTION,
+  projectOf,
+  readOpenFindings,
+} from './open-findings.ts';
 
 const OwnerSchema = z
   .object({
@@ -65,7 +72,16 @@ export const LIST_OWNERS = defineAction({
       one.lastNotified === undefined ? 'not yet' : { at: one.lastNotified },
       one.held ?? '',
     ]);
-    const columns = ['owner', 'servers', 'overdue', 'open', 'exempt', 'first due', 'last notified', 'notice held'];
+    const columns = [
+      'owner',
+      'servers',
+      'overdue',
+      'open',
+      'exempt',
+      'first due',
+      'last notified',
+      'notice held',
+    ];
     return [{ columns, rows }, formatPage('owner', total, query), ...rest];
   },
   warn: warnIfNeverPolled,
@@ -95,7 +111,11 @@ export async function listOwners(
     })
     .filter(({ email, name, projects }) => [email, name, ...projects].some(searchFor(search)))
     .toSorted((a, b) => compareTexts(a.firstDue, b.firstDue) || compareTexts(a.email, b.email));
-  return { total: owners.length, owners: pageOf(owners, paging), unowned: byOwner.get(undefined)?.length ?? 0 };
+  return {
+    total: owners.length,
+    owners: pageOf(owners, paging),
+    unowned: byOwner.get(undefined)?.length ?? 0,
+  };
 }
 
 function summarize(servers: readonly AffectedServer[], now: Date) {
@@ -113,5 +133,8 @@ function summarize(servers: readonly AffectedServer[], now: Date) {
 
 function lastNoticeIn(row: NoticeRow | undefined): string | undefined {
   const told = Object.values(row?.told ?? {}).flatMap((findings) => Object.values(findings));
-  return told.map(({ at }) => at).toSorted().at(-1);
+  return told
+    .map(({ at }) => at)
+    .toSorted()
+    .at(-1);
 }

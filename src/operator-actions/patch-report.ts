@@ -2,7 +2,13 @@
 import { z } from 'zod';
 import { PERIOD_FORMATS } from '../features/patching/report-period.ts';
 import { defineAction } from './action.ts';
-import { REPORT_TABLES, REPORT_TITLES, reportCsv, reportSheet, summarizeReport } from './format-patch-report.ts';
+import {
+  REPORT_TABLES,
+  REPORT_TITLES,
+  reportCsv,
+  reportSheet,
+  summarizeReport,
+} from './format-patch-report.ts';
 import { PROJECT_OPTION } from './open-findings.ts';
 import { DEFAULT_PERIOD, PatchReportQuery, PatchReportSchema, readPatchReport } from './read-patch-report.ts';
 
@@ -12,7 +18,7 @@ export const PATCH_REPORT = defineAction({
   id: 'patchReport',
   route: ['GET', '/patch-report', 'Report time to patch, overdue findings and exemptions for a period'],
   query: PatchReportQuery.extend({
-    csv: z.enum(REPORT_TABLES).optional().describe('Responds with this table as text/csv instead'),
+    csv: z.enum(REPORT_TABLES).optional(),
   }),
   result: PatchReportSchema,
   run: readPatchReport,
@@ -25,7 +31,12 @@ export const PATCH_REPORT = defineAction({
   options: {
     period: { flag: '--period <period>', help: PERIOD_FORMATS, default: DEFAULT_PERIOD },
     project: PROJECT_OPTION,
-    csv: { flag: '--csv <table>', help: 'print one whole table as CSV', optional: true, choices: REPORT_TABLES },
+    csv: {
+      flag: '--csv <table>',
+      help: 'print one whole table as CSV',
+      optional: true,
+      choices: REPORT_TABLES,
+    },
   },
   print(report, { zone }, { csv }) {
     if (csv !== undefined) return reportCsv(report, csv).trimEnd().split('\n');
@@ -37,3 +48,6 @@ export const PATCH_REPORT = defineAction({
     return [...summarizeReport(report, zone), ...tables];
   },
 });
+
+/** The API has a route of its own for CSV. */
+export const PATCH_REPORT_JSON = { ...PATCH_REPORT, query: PatchReportQuery };

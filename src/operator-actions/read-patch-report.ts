@@ -5,7 +5,12 @@ import { type RecordOf, Timestamp } from '../common/record-type.ts';
 import { type ExemptionRow, exemptionKey } from '../features/patching/exempting.ts';
 import { type Exemption, endingsOf } from '../features/patching/exemptions.ts';
 import { type ServerSpans, spanOf } from '../features/patching/finding-records.ts';
-import { inDays, isOverdueAt, PatchStatisticsSchema, patchStatistics } from '../features/patching/patch-statistics.ts';
+import {
+  inDays,
+  isOverdueAt,
+  PatchStatisticsSchema,
+  patchStatistics,
+} from '../features/patching/patch-statistics.ts';
 import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../features/patching/report-period.ts';
 import { closedTable, PATCH_ARCHIVES } from '../features/patching/tables.ts';
 import { InvalidField } from './action.ts';
@@ -24,7 +29,9 @@ export const PatchReportSchema = z
   .object({
     from: Timestamp,
     to: Timestamp,
-    recordedSince: Timestamp.nullable().describe('Findings closed earlier are missing; null before the first poll'),
+    recordedSince: Timestamp.nullable().describe(
+      'Findings closed earlier are missing; null before the first poll',
+    ),
     total: PatchStatisticsSchema,
     projects: z.array(Named.extend(PatchStatisticsSchema.shape)).describe('Most overdue findings first'),
     overdue: z
@@ -57,7 +64,10 @@ export const PatchReportSchema = z
 export type PatchReport = RecordOf<typeof PatchReportSchema>;
 
 /** Throws `InvalidField`. */
-export async function readPatchReport(query: z.output<typeof PatchReportQuery>, context: FindingsContext): Promise<PatchReport> {
+export async function readPatchReport(
+  query: z.output<typeof PatchReportQuery>,
+  context: FindingsContext,
+): Promise<PatchReport> {
   const { control, config, now } = context;
   const period = parsePeriod(query.period, { now, zone: config.timezone });
   if ('fault' in period) throw new InvalidField('period', period.fault);
@@ -71,13 +81,23 @@ export async function readPatchReport(query: z.output<typeof PatchReportQuery>, 
     from: period.from.toISOString(),
     to: period.to.toISOString(),
     recordedSince: (await readFindingCounts(control, now))?.recordedSince ?? null,
-    total: patchStatistics(servers.flatMap(({ findings }) => findings), period),
+    total: patchStatistics(
+      servers.flatMap(({ findings }) => findings),
+      period,
+    ),
     projects: byProject(servers, period),
     overdue: overdueAt(servers, period.to),
     exemptions: endingsOf(exemptions, policy.timezone ?? config.timezone)
       .filter(({ endsAt }) => endsAt >= period.from)
-      .filter(({ exemption }) => query.project === undefined || isCloudWide(exemption) || describe(exemption).project)
-      .map(({ exemption, endsAt }) => ({ ...describe(exemption), until: endsAt.toISOString(), ended: endsAt <= now }))
+      .filter(
+        ({ exemption }) =>
+          query.project === undefined || isCloudWide(exemption) || describe(exemption).project,
+      )
+      .map(({ exemption, endsAt }) => ({
+        ...describe(exemption),
+        until: endsAt.toISOString(),
+        ended: endsAt <= now,
+      }))
       .toSorted((a, b) => compareTexts(a.until, b.until) || compareTexts(a.subject, b.subject)),
   };
 }
@@ -86,13 +106,21 @@ export async function readPatchReport(query: z.output<typeof PatchReportQuery>, 
 async function readClosedSince(from: Date, { control }: FindingsContext): Promise<ServerSpans[]> {
   const first = from.toISOString().slice(0, 7);
   const months = [...(await control.rows(PATCH_ARCHIVES)).keys()].filter((month) => month >= first);
-  const tables = await Promise.all(months.toSorted().map((month) => control.rows<ServerSpans>(closedTable(month))));
+  const tables = await Promise.all(
+    months.toSorted().map((month) => control.rows<ServerSpans>(closedTable(month))),
+  );
   return tables.flatMap((rows) => [...rows.values()]);
 }
 
 function byProject(servers: readonly ServerSpans[], period: ReportPeriod): PatchReport['projects'] {
   return [...Map.groupBy(servers, ({ projectId }) => projectId).values()]
-    .map((own) => ({ ...projectOf(own.at(-1)!), ...patchStatistics(own.flatMap(({ findings }) => findings), period) }))
+    .map((own) => ({
+      ...projectOf(own.at(-1)!),
+      ...patchStatistics(
+        own.flatMap(({ findings }) => findings),
+        period,
+      ),
+    }))
     .filter(({ openAtStart, found }) => openAtStart + found > 0)
     .toSorted((a, b) => b.overdue - a.overdue || byName(a.name, b.name));
 }
@@ -122,14 +150,20 @@ function isCloudWide({ server, project }: Exemption): boolean {
 /** Returns a function that replaces the ids in an exemption with names, and finds its project. */
 function exemptionDescriber(servers: readonly ServerSpans[]) {
   const index = (keysOf: (server: ServerSpans) => string[]) =>
-    new Map<string | undefined, ServerSpans>(servers.flatMap((server) => keysOf(server).map((key) => [key, server] as const)));
+    new Map<string | undefined, ServerSpans>(
+      servers.flatMap((server) => keysOf(server).map((key) => [key, server] as const)),
+    );
   const ofServer = index(({ id, name }) => [name, id]);
   const ofProject = index((server) => Object.values(projectOf(server)));
   return (exemption: Exemption) => {
     const [server, member] = [ofServer.get(exemption.server), ofProject.get(exemption.project)];
     const home = exemption.project === undefined ? server : member;
     return {
-      subject: exemptionKey({ ...exemption, ...(server && { server: server.name }), ...(member && { project: projectOf(member).name }) }),
+      subject: exemptionKey({
+        ...exemption,
+        ...(server && { server: server.name }),
+        ...(member && { project: projectOf(member).name }),
+      }),
       ...(home && { project: projectOf(home) }),
       approvedBy: exemption.approvedBy,
       reason: exemption.reason,

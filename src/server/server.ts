@@ -1,4 +1,5 @@
 /** HTTP server of the daemon: API, metrics and web pages. */
+
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { createSecureContext } from 'node:tls';
@@ -14,8 +15,11 @@ import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT_JSON } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
@@ -34,6 +38,7 @@ import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
 import { addPages } from './pages/routes.ts';
+import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
 import { addRunRoutes } from './run-routes.ts';
@@ -69,6 +74,7 @@ const ACTIONS = [
   BREAKER_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
+  [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -154,6 +160,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addRunRoutes(app, context);
   addLogRoute(app, context);
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
+  addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
   addPages(app, context);
   addOpenApiRoute(app);

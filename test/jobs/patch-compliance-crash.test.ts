@@ -20,7 +20,15 @@ const BOUNDARIES = new Set([
   'park-run',
   'end-run',
 ]);
-const TABLES = ['patch-cases', 'patch-notices', 'patch-owners', 'patch-trends', 'patch-mailed'];
+const TABLES = [
+  'patch-cases',
+  'patch-notices',
+  'patch-owners',
+  'patch-trends',
+  'patch-mailed',
+  'patch-servers',
+  'patch-totals',
+];
 const AT_ONCE = 8;
 /** More than are sent in one step. */
 const OWNERS = Array.from({ length: 60 }, (_, n) => `owner-${n}`);

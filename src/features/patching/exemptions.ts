@@ -87,7 +87,7 @@ export function endingSoon(
     .toSorted((a, b) => a.endsAt.getTime() - b.endsAt.getTime());
 }
 
-function endingsOf(exemptions: readonly Exemption[], zone: string): ExemptionEnd[] {
+export function endingsOf(exemptions: readonly Exemption[], zone: string): ExemptionEnd[] {
   return exemptions.map((exemption) => ({ exemption, endsAt: endOf(exemption.until, zone)! }));
 }
 

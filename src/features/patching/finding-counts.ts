@@ -37,7 +37,10 @@ const AGES = [
   [60, '15-60d'],
 ] as const;
 
-export function findingStateAt({ due, exemptUntil }: Pick<FindingGroup, 'due' | 'exemptUntil'>, now: Date): FindingState {
+export function findingStateAt(
+  { due, exemptUntil }: Pick<FindingGroup, 'due' | 'exemptUntil'>,
+  now: Date,
+): FindingState {
   if (exemptUntil !== undefined && Date.parse(exemptUntil) > now.getTime()) return 'exempt';
   return Date.parse(due) <= now.getTime() ? 'overdue' : 'open';
 }

@@ -10,7 +10,10 @@ export interface ReportPeriod {
   readonly to: Date;
 }
 
-export function parsePeriod(text: string, { now, zone }: LocalNow): ReportPeriod | { readonly fault: string } {
+export function parsePeriod(
+  text: string,
+  { now, zone }: LocalNow,
+): ReportPeriod | { readonly fault: string } {
   const tomorrow = (Math.floor(wallClockAt(now.getTime(), zone) / DAY_MS) + 1) * DAY_MS;
   const [start, end] = midnightsOf(text.trim().toLowerCase(), tomorrow);
   if (Number.isNaN(start + end)) return { fault: `"${text}" is not a valid period; write ${PERIOD_FORMATS}` };

@@ -79,17 +79,23 @@ function isAlike(a: EvaluatedFinding, b: EvaluatedFinding): boolean {
   );
 }
 
-/** Evaluates the stored findings of one server without a poll; none of them is `shown`. */
-export function evaluateRow(
-  { cases }: ServerHistory,
-  server: Pick<Server, 'id' | 'projectId' | 'image'>,
-  about: { policy: Policy; exemptions: readonly Exemption[]; zone: string; now: Date },
-): EvaluatedFinding[] {
+/** Returns a function that evaluates the stored findings of a server without a poll; none of them is `shown`. */
+export function rowEvaluator(about: {
+  policy: Policy;
+  exemptions: readonly Exemption[];
+  zone: string;
+  now: Date;
+}): (row: ServerHistory, server: Pick<Server, 'id' | 'projectId' | 'image'>) => EvaluatedFinding[] {
   const { policy, exemptions, now } = about;
-  const zone = policy.timezone ?? about.zone;
-  const grantOf = grantsBy([...policy.exemptions, ...exemptions], { now, zone })(server);
+  const grantsOf = grantsBy([...policy.exemptions, ...exemptions], {
+    now,
+    zone: policy.timezone ?? about.zone,
+  });
   const terms = compileRules(policy);
-  return cases.map((known) => evaluatedFinding(known, { terms, grantOf }));
+  return (row, server) => {
+    const grantOf = grantsOf(server);
+    return row.cases.map((known) => evaluatedFinding(known, { terms, grantOf }));
+  };
 }
 
 /** The state of a server; exempt findings count. `unknown`: why the state is unknown if there are no findings. */

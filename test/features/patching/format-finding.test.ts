@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { formatFinding, formatStatus } from '../../../src/features/patching/format-finding.ts';
-import { evaluateRow } from '../../../src/features/patching/server-status.ts';
+import { rowEvaluator } from '../../../src/features/patching/server-status.ts';
 import { dayAfter, FIRST_POLL, finding, host, Memory, policy, poll, servers } from '../../support/polls.ts';
 
 const CVE = 'CVE-2026-1';
@@ -81,6 +81,6 @@ describe('evaluatedRow', () => {
     const { shown: _, ...unshown } = evaluated.findings[0]!;
 
     const about = { policy: site.site.policy, exemptions: [exemption], zone: 'UTC', now: dayAfter(0.5) };
-    expect(evaluateRow(site.rows.get('web')!, servers('web')[0]!, about)).toEqual([unshown]);
+    expect(rowEvaluator(about)(site.rows.get('web')!, servers('web')[0]!)).toEqual([unshown]);
   });
 });

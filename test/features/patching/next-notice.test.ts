@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { nextNotice, type RememberedOwner } from '../../../src/features/patching/next-notice.ts';
 import { ownerRow } from '../../../src/features/patching/notice-log.ts';
 import type { OwnerStatus } from '../../../src/features/patching/owner-status.ts';
-import { evaluateRow } from '../../../src/features/patching/server-status.ts';
+import { rowEvaluator } from '../../../src/features/patching/server-status.ts';
 import { ALICE, NoticeSite } from '../../support/notices.ts';
 import { dayAfter, FIRST_POLL, host, policy, poll, servers } from '../../support/polls.ts';
 
@@ -26,7 +26,7 @@ function rememberedOwner(site: NoticeSite, more: Partial<RememberedOwner> = {}):
     findingsOf: (server, now) => {
       const row = site.memory.rows.get(server.id);
       const about = { policy: site.site.policy, exemptions: [], zone: 'UTC', now };
-      return row === undefined ? [] : evaluateRow(row, server, about);
+      return row === undefined ? [] : rowEvaluator(about)(row, server);
     },
     notices: site.log.get(ownerRow(ALICE)),
     ...more,

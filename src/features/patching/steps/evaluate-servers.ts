@@ -21,6 +21,7 @@ import { breakerFor, feedBreaker } from '../shrunken-feed.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
 import { readRisk } from './read-risk.ts';
+import { type PendingRecords, prepareRecords, writeRecords } from './record-findings.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -40,6 +41,8 @@ export interface PollSnapshot {
   readonly breaker: Breaker | undefined;
   /** Rows still to be written; null: to be deleted. */
   readonly unwritten: Map<string, ServerHistory | null>;
+  /** Written together with the row of their server. */
+  readonly records: PendingRecords;
 }
 
 /** Summary of a poll in the journal. */
@@ -100,9 +103,9 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
   for (let n = 1; left > 0; n += 1) {
     let written: readonly string[] = [];
     left = await ctx.step(`remember ${n}`, { effect: 'read' }, async (scope) => {
-      const { unwritten } = await polls.see(scope, standing);
-      written = writeRows(scope, unwritten, ROWS_AT_ONCE);
-      return unwritten.size - written.length;
+      const observed = await polls.see(scope, standing);
+      written = writeRows(scope, observed, ROWS_AT_ONCE);
+      return observed.unwritten.size - written.length;
     });
     for (const id of written) polls.seen?.unwritten.delete(id);
   }
@@ -110,12 +113,15 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
 }
 
 /** Writes up to `most` rows when the step ends, and returns their server ids. */
-export function writeRows({ table }: StepScope, rows: PollSnapshot['unwritten'], most: number): string[] {
-  const batch = [...rows].slice(0, most);
+export function writeRows(scope: StepScope, { unwritten, records }: PollSnapshot, most: number): string[] {
+  const { table } = scope;
+  const batch = [...unwritten].slice(0, most);
   for (const [id, row] of batch)
     if (row === null) table(PATCH_CASES).delete(id);
     else table(PATCH_CASES).set(id, row);
-  return batch.map(([id]) => id);
+  const ids = batch.map(([id]) => id);
+  writeRecords(scope, records, ids);
+  return ids;
 }
 
 /** Exemptions made by people, without those in the policy. */
@@ -163,7 +169,7 @@ async function pollAndEvaluate(
     servers: new Map(servers.map((server) => [server.id, server])),
     evaluation,
     zone: workingTimeOf(policy, zone).zone,
-    unwritten: new Map(next),
+    ...(await prepareRecords(ctx, scope, { input: all, before: cases, evaluation: { ...evaluation, next } })),
   };
 }
 

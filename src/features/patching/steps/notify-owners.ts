@@ -151,7 +151,7 @@ async function post(
   { takenAt }: PollSummary,
 ): Promise<PostResult> {
   const { queue, rows, round, answering, observed } = decided;
-  writeRows(scope, observed.unwritten, observed.unwritten.size);
+  writeRows(scope, observed, observed.unwritten.size);
   if (ctx.options.to === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
   if (stopped !== undefined) return { sent: [], left: queue.length, stopped };

@@ -53,7 +53,12 @@ export const PatchOptions = z.strictObject({
     .describe(
       'The feed is suspicious if this share of the servers that it listed before is missing or silent at once: nothing counts as resolved, and nobody is asked about servers that do not report, until a person confirms the list',
     ),
-  keepDays: z.int().min(30).max(4000).default(400).describe('How long trends and ended exemptions are kept'),
+  keepDays: z
+    .int()
+    .min(30)
+    .max(4000)
+    .default(400)
+    .describe('How long trends, closed findings and ended exemptions are kept'),
   policy: PolicySchema.prefault({}).describe('The patch policy'),
 });
 

@@ -5,9 +5,15 @@
 import type { Cooperative } from '../../../common/cooperative.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { type FindingTotals, groupFindings } from '../finding-counts.ts';
-import type { EvaluationInput, Histories, PollEvaluation } from '../finding-history.ts';
+import type { EvaluationInput, Histories, PollEvaluation, ServerHistory } from '../finding-history.ts';
 import { toIsoSeconds } from '../finding-lifecycle.ts';
-import { closedBy, hasOpenFindings, type RecordedServer, recordedServer, type ServerSpans } from '../finding-records.ts';
+import {
+  closedBy,
+  hasOpenFindings,
+  type RecordedServer,
+  recordedServer,
+  type ServerSpans,
+} from '../finding-records.ts';
 import { rowEvaluator } from '../server-status.ts';
 import { closedTable, PATCH_ARCHIVES, PATCH_SERVERS, PATCH_TOTALS, TOTALS_ROW } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
@@ -29,12 +35,12 @@ type Stored = ReadonlyMap<string, RecordedServer>;
 
 const BATCH_SIZE = 2000;
 
-/** Stores the totals with the calling step, and returns what `writeRecords` has to write. */
+/** Stores the totals with the calling step, and returns what is left to write. A changed record makes its row unwritten. */
 export async function prepareRecords(
   { cloud }: Context<PatchSettings>,
   scope: StepScope,
   changes: PollChanges,
-): Promise<PendingRecords> {
+): Promise<{ records: PendingRecords; unwritten: Map<string, ServerHistory | null> }> {
   const { input, before, evaluation } = changes;
   await writeTotals(scope, evaluation);
   const affected = input.servers.filter(({ id }) => before.has(id) || evaluation.next.has(id));
@@ -46,13 +52,18 @@ export async function prepareRecords(
       recordedServer(server, projects[server.projectId], evaluation.servers.get(server.id)?.exposure),
     ]),
   );
-  return {
-    servers: await runCooperatively(scope, changedServers(changes, stored, current)),
-    closed: await runCooperatively(scope, closedFindings(changes, stored, current)),
-  };
+  const servers = await runCooperatively(scope, changedServers(changes, stored, current));
+  const closed = await runCooperatively(scope, closedFindings(changes, stored, current));
+  const unwritten = new Map(evaluation.next);
+  for (const id of servers.keys()) if (!unwritten.has(id)) unwritten.set(id, before.get(id) ?? null);
+  return { records: { servers, closed }, unwritten };
 }
 
-export function writeRecords({ table, now }: StepScope, records: PendingRecords, ids: readonly string[]): void {
+export function writeRecords(
+  { table, now }: StepScope,
+  records: PendingRecords,
+  ids: readonly string[],
+): void {
   const at = now().toISOString();
   const month = at.slice(0, 7);
   for (const id of ids) {
@@ -65,7 +76,7 @@ export function writeRecords({ table, now }: StepScope, records: PendingRecords,
 }
 
 /** Deletes the archives of months that ended before `oldest`. */
-export async function deleteOldRecords({ table }: StepScope, oldest: string): Promise<void> {
+export async function deleteOldRecords({ table }: Pick<StepScope, 'table'>, oldest: string): Promise<void> {
   const kept = oldest.slice(0, 7);
   const months = [...(await table(PATCH_ARCHIVES).all()).keys()].filter((month) => month < kept);
   if (months.length === 0) return;
@@ -102,7 +113,11 @@ function* changedServers(
   return changed;
 }
 
-function* closedFindings(changes: PollChanges, stored: Stored, current: Stored): Cooperative<PendingRecords['closed']> {
+function* closedFindings(
+  changes: PollChanges,
+  stored: Stored,
+  current: Stored,
+): Cooperative<PendingRecords['closed']> {
   const { input, evaluation } = changes;
   const evaluate = rowEvaluator({ exemptions: [], ...input });
   const closed = new Map<string, ServerSpans>();

@@ -10,6 +10,7 @@ import { EXEMPTIONS, PATCH_MAILED, PATCH_REPORTS, PATCH_TRENDS } from '../tables
 import type { PollSummary } from './evaluate-servers.ts';
 import type { Notified } from './notify-owners.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { deleteOldRecords } from './record-findings.ts';
 
 type Ctx = Context<PatchSettings>;
 
@@ -74,6 +75,7 @@ function formatMode({ acting, options: { to } }: Ctx, toSend: number): string[] 
 
 async function deleteExpired({ options }: Ctx, { table, now }: StepScope): Promise<void> {
   const oldest = new Date(now().getTime() - options.keepDays * DAY_MS).toISOString();
+  await deleteOldRecords({ table }, oldest);
   for (const [day, { at }] of await table(PATCH_TRENDS).all<ComplianceTrend>())
     if (at < oldest) table(PATCH_TRENDS).delete(day);
   for (const day of (await table(PATCH_MAILED).all()).keys())

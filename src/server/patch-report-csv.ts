@@ -1,0 +1,40 @@
+/** One table of the patch report as a CSV download. */
+import type { FastifyReply } from 'fastify';
+import { z } from 'zod';
+import { REPORT_TABLES, type ReportTable, reportCsv } from '../operator-actions/format-patch-report.ts';
+import {
+  type PatchReport,
+  PatchReportQuery,
+  readPatchReport,
+} from '../operator-actions/read-patch-report.ts';
+import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
+
+export const CsvQuery = PatchReportQuery.extend({ table: z.enum(REPORT_TABLES).default('projects') });
+
+/** Without it, Excel does not read the file as UTF-8. */
+const BYTE_ORDER_MARK = '\uFEFF';
+
+export function addPatchReportCsvRoute(app: App, { engine, config, ask }: ServerContext): void {
+  const schema = {
+    operationId: 'patchReportCsv',
+    summary: 'Download one table of the patch report as CSV',
+    querystring: CsvQuery,
+    response: {
+      200: { description: 'UTF-8 with a byte order mark', content: { 'text/csv': { schema: z.string() } } },
+      ...ERROR_RESPONSES,
+    },
+  };
+  app.get('/api/v1/patch-report.csv', { schema }, async ({ query }, reply) => {
+    const report = await ask(() =>
+      readPatchReport(query, { control: engine.control, config, now: new Date() }),
+    );
+    return sendReportCsv(reply, report, query.table);
+  });
+}
+
+export function sendReportCsv(reply: FastifyReply, report: PatchReport, table: ReportTable): FastifyReply {
+  return reply
+    .type('text/csv; charset=utf-8')
+    .header('content-disposition', `attachment; filename="patch-report-${table}.csv"`)
+    .send(BYTE_ORDER_MARK + reportCsv(report, table));
+}

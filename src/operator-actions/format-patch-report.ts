@@ -15,10 +15,12 @@ export const REPORT_TITLES: Readonly<Record<ReportTable, string>> = {
   exemptions: 'Exemptions',
 };
 
+type RowOf = { [Table in ReportTable]: PatchReport[Table][number] };
+type Tables = { readonly [Table in ReportTable]: readonly RowOf[Table][] };
 type Cell = Sheet['rows'][number][number];
 type Column<Row> = readonly [title: string, cell: (row: Row) => Cell, where?: 'csv only'];
 
-const COLUMNS: { readonly [Table in ReportTable]: readonly Column<PatchReport[Table][number]>[] } = {
+const COLUMNS: { readonly [Table in ReportTable]: readonly Column<RowOf[Table]>[] } = {
   projects: [
     ['project', (row) => row.name],
     ['project id', (row) => row.id, 'csv only'],
@@ -70,11 +72,11 @@ export function summarizeReport({ from, to, recordedSince, total }: PatchReport,
 
 /** The first `limit` rows of a table. */
 export function reportSheet<Table extends ReportTable>(
-  report: PatchReport,
+  report: Tables,
   table: Table,
   limit: number,
 ): Sheet {
-  const rows: readonly PatchReport[Table][number][] = report[table];
+  const rows: readonly RowOf[Table][] = report[table];
   return sheetOf(
     rows.slice(0, limit),
     COLUMNS[table].filter(([, , where]) => where === undefined),
@@ -82,8 +84,8 @@ export function reportSheet<Table extends ReportTable>(
 }
 
 /** One line per row, with times in UTC. Owners choose the names of servers, so no cell is left to run as a formula. */
-export function reportCsv<Table extends ReportTable>(report: PatchReport, table: Table): string {
-  const { columns, rows } = sheetOf<PatchReport[Table][number]>(report[table], COLUMNS[table]);
+export function reportCsv<Table extends ReportTable>(report: Tables, table: Table): string {
+  const { columns, rows } = sheetOf<RowOf[Table]>(report[table], COLUMNS[table]);
   const plain = (cell: Cell) => {
     if (typeof cell === 'string') return toSingleLine(cell);
     return typeof cell === 'number' ? cell : cell?.at.replace(/\.\d+Z$/, 'Z');

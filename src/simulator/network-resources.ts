@@ -1,13 +1,15 @@
 /** Neutron's resources other than agents, as its API returns them. */
 import type { NeutronLists, NeutronRow, SimulatedServer } from './state.ts';
 
+type Guest = Pick<SimulatedServer, 'id' | 'number' | 'projectId' | 'addresses'>;
+
 /** One in eight of the first 2,000 servers is a web server with a floating IP. */
-export function floatingIpOf({ number, addresses }: SimulatedServer): string | undefined {
+export function floatingIpOf({ number, addresses }: Guest): string | undefined {
   return addresses?.length && number % 8 === 0 && number <= 2000 ? `203.0.113.${number / 8}` : undefined;
 }
 
 /** One network behind one router. SSH is open within the cloud, and HTTPS on web servers to everybody. */
-export function defaultNetwork(servers: readonly SimulatedServer[]): NeutronLists {
+export function defaultNetwork(servers: readonly Guest[]): NeutronLists {
   const connected = servers.filter(({ addresses }) => addresses?.length);
   return {
     networks: [

@@ -1,4 +1,5 @@
 /** Plans which servers move where, and in which order, so that as many hypervisors as possible become empty. */
+
 import type { FleetFile } from '../fleet/fleet-file.ts';
 import type { DefragmentPlan, DefragmentPolicy } from './defragment-plan.ts';
 import { boundServers, makespanOf } from './plan-clock.ts';
@@ -6,6 +7,7 @@ import { balanceLoad } from './planner/balance-load.ts';
 import { bestDraft } from './planner/best-draft.ts';
 import { boundOf } from './planner/bound.ts';
 import { emptyFirst } from './planner/cheap-wins.ts';
+import { classBound } from './planner/class-bound.ts';
 import { existingViolations } from './planner/existing-violations.ts';
 import { type FinalPlan, finalize } from './planner/finalize.ts';
 import { weightsOf } from './planner/heuristic-weights.ts';
@@ -27,7 +29,7 @@ export interface DefragmentTools {
 }
 
 /**
- * Optimizes in this order: most hypervisors emptied, fewest moves, lowest cost, lowest load on the busiest of the
+ * Optimizes in this order: most hypervisors empty, fewest moves, lowest cost, lowest load on the busiest of the
  * remaining hypervisors. Every intermediate state is legal, even while a migrating server occupies both hosts.
  * Existing violations are left alone, with a warning. Never throws on a fleet that was parsed.
  *
@@ -46,6 +48,7 @@ export function planDefragmentation(
   const { done, bound } = planWithin(model, { ...policy, most }, tools);
   const { draft, sequence, givenBack } = done;
   const moves = movesOf(sequence);
+  const mayGainByFilling = emptyBefore > 0 && bound < most;
   const together = boundServers(fleet);
   return {
     format: 'plan/1',
@@ -57,7 +60,9 @@ export function planDefragmentation(
       .map(({ name }) => name),
     emptyBefore,
     emptyAfter: emptyBefore + draft.emptied,
-    bound: emptyBefore + bound,
+    bound: mayGainByFilling
+      ? Math.min(emptyBefore + most, boundWithFilling(model, policy, tools))
+      : emptyBefore + bound,
     moves,
     ramMovedMb: sequence.waves.flat().reduce((sum, { server }) => sum + fleet.servers[server]!.ramMb, 0),
     makespanSeconds: makespanOf(sequence.waves, {
@@ -86,6 +91,21 @@ function planWithin(
   balanceLoad(draft, tools.isOver);
   const done = finalize(draft, limits, weightsOf(model));
   return { done: untilStable(done, limits, tools), bound };
+}
+
+/** The most hypervisors that can be empty in the end, if those that are empty now may be filled. */
+function boundWithFilling(
+  model: Model,
+  { maxMoves }: DefragmentPolicy,
+  { solve, isOver }: DefragmentTools,
+): number {
+  const open: Model = {
+    ...model,
+    wasEmpty: new Uint8Array(model.hypervisorCount),
+    isCandidate: model.isCandidate.map((is, h) => is | model.wasEmpty[h]!),
+  };
+  const byClass = solve && !isOver() ? classBound(open, maxMoves, solve) : undefined;
+  return Math.min(boundOf(open, maxMoves, solve), byClass ?? Infinity);
 }
 
 function isEmptied({ canTake, wasEmpty }: Model, count: Int32Array, h: number): boolean {

@@ -36,17 +36,20 @@ export function checkPlan(fleet: FleetFile, plan: DefragmentPlan, limits: PlanLi
   return { ok: violations.length === 0, violations, outcome };
 }
 
-/** No server may end on a hypervisor that was empty or that the plan empties, except temporarily. */
+/** No server may end on a hypervisor that the plan empties, nor on an empty one unless more are emptied than filled. */
 function targetViolations({ servers }: FleetFile, plan: DefragmentPlan): Violation[] {
   const emptied = new Set(plan.emptied);
   const had = new Set(servers.map(({ hypervisor }) => hypervisor));
   const last = new Map(
     plan.waves.flatMap((wave, w) => wave.map((move) => [move.server, { wave: w + 1, move }] as const)),
   );
+  const filled = new Set(last.values().map(({ move }) => move.to)).difference(had);
   return [...last.values()].flatMap(({ wave, move }) => {
     const { server, to } = move;
     if (emptied.has(to)) return [{ wave, move, why: `${server} ends on ${to}, which the plan empties` }];
-    return had.has(to) ? [] : [{ wave, move, why: `${server} ends on ${to}, which was empty` }];
+    return had.has(to) || emptied.size > filled.size
+      ? []
+      : [{ wave, move, why: `${server} ends on ${to}, which was empty` }];
   });
 }
 

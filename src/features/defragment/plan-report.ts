@@ -68,7 +68,12 @@ export function describeDefragmentation(
 
 /** `61 moves to empty 9 hypervisors (9 is the most possible).` */
 export function headlineOf(
-  { moves, emptyBefore, bound }: Pick<DefragmentPlan, 'moves' | 'emptyBefore' | 'bound'>,
+  {
+    moves,
+    emptyBefore,
+    emptyAfter,
+    bound,
+  }: Pick<DefragmentPlan, 'moves' | 'emptyAfter' | 'emptyBefore' | 'bound'>,
   emptied: number,
 ): string {
   const stand = emptyBefore === 1 ? 'stands' : 'stand';
@@ -79,6 +84,9 @@ export function headlineOf(
     return most <= 0
       ? `No hypervisor needs to be emptied.${already}`
       : `No hypervisor can be emptied (at most ${most} could be).${already}`;
+  const filled = emptyBefore + emptied - emptyAfter;
+  if (filled > 0)
+    return `${formatCount(moves, 'move')} to empty ${formatCount(emptied, 'hypervisor')} by filling ${formatCount(filled, 'empty one')}: ${emptyAfter} empty instead of ${emptyBefore} (at most ${bound} are possible).`;
   const possible = emptied >= most ? `${emptied} is the most possible` : `at most ${most} are possible`;
   return `${formatCount(moves, 'move')} to empty ${formatCount(emptied, 'hypervisor')} (${possible}).${already}`;
 }

@@ -1,12 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { pick, randomFrom } from '../../../src/common/random.ts';
 import { planDefragmentation } from '../../../src/features/defragment/defragment.ts';
 import type { DefragmentPlan, DefragmentPolicy } from '../../../src/features/defragment/defragment-plan.ts';
 import { checkPlan } from '../../../src/features/defragment/plan-check.ts';
 import { loadSolver } from '../../../src/features/defragment/planner/highs.ts';
 import type { FleetFile } from '../../../src/features/fleet/fleet-file.ts';
 import { generateFleet } from '../../bench/fleet-generator.ts';
-import { bestOf } from './planner/support/all-states.ts';
+import { bestOf, serversWithTarget } from './planner/support/all-states.ts';
 import { emptiedByGreedy } from './planner/support/greedy.ts';
 import { POLICY } from './planner/support/policy.ts';
 import { fleetOf, type Given, hypervisor, server, smallFleets } from './planner/support/small-fleets.ts';
@@ -54,10 +55,14 @@ describe('planDefragmentation', () => {
     expect(plan).toMatchObject({ emptied: ['hv0'], emptyBefore: 0, emptyAfter: 1, bound: 1, moves: 1 });
     expect(plan.waves).toEqual([[expect.objectContaining({ server: 'a', from: 'hv0' })]]);
     expect(plan.held).toEqual([
-      { hypervisor: 'hv1', why: 'no room for 1 of its 2 servers elsewhere: 8 GiB and 2 vCPUs missing' },
-      { server: 'c', why: 'may go to 1 other hypervisor in use, and none has room' },
-      { hypervisor: 'hv2', why: 'no room for 1 of its 3 servers elsewhere: 8 GiB and 2 vCPUs missing' },
-      { server: 'e', why: 'may go to 1 other hypervisor in use, and none has room' },
+      {
+        hypervisor: 'hv1',
+        why: 'no room for its 3 servers (1 moved there by this plan) on the other hypervisors in use: 2 vCPUs and 8 GiB missing',
+      },
+      {
+        hypervisor: 'hv2',
+        why: 'no room for its 2 servers on the other hypervisors in use: 2 vCPUs and 8 GiB missing',
+      },
     ]);
   });
 
@@ -127,28 +132,28 @@ describe('planDefragmentation', () => {
       'has a server of a trait that no other has',
       { traits: ['X'] },
       { requiredTraits: ['X'] },
-      'no room for 1 of its 1 server elsewhere: 4 GiB and 1 vCPU missing',
+      'no other hypervisor in use can take its 1 server',
       'no other hypervisor is allowed for it',
     ],
     [
       'has a server bound to its zone',
       { az: 'az1' },
       { az: 'az1' },
-      'no room for 1 of its 1 server elsewhere: 4 GiB and 1 vCPU missing',
+      'no other hypervisor in use can take its 1 server',
       'no other hypervisor is allowed for it',
     ],
     [
       'is in a cell of its own',
       { cell: 'c2' },
       {},
-      'no room for 1 of its 1 server elsewhere: 4 GiB and 1 vCPU missing',
+      'no other hypervisor in use can take its 1 server',
       'no other hypervisor is allowed for it',
     ],
     [
       'has a newer CPU',
       { cpu: ['HW_CPU_X86_AVX512F'] },
       {},
-      'no room for 1 of its 1 server elsewhere: 4 GiB and 1 vCPU missing',
+      'no other hypervisor in use can take its 1 server',
       'no other hypervisor is allowed for it',
     ],
   ])('does not empty a hypervisor that %s', (_, hypervisorMore, serverMore, why, serverWhy) => {
@@ -194,13 +199,51 @@ describe('planDefragmentation', () => {
     expect(planOf(fleet, { wanted: 1 }).moves).toBe(0);
   });
 
-  it('never puts a server on a hypervisor that was empty', () => {
-    const fleet = fleetOf(
-      [hypervisor('hv0', { vcpus: 64, ramMb: 256 * GIB }), hypervisor('hv1'), hypervisor('hv2')],
-      [server('a', 'hv1', 5), server('b', 'hv2', 5)],
+  describe('with a large empty hypervisor', () => {
+    const withLarge = (vcpus: number) =>
+      fleetOf(
+        [hypervisor('hv0', { vcpus, ramMb: 256 * GIB }), hypervisor('hv1'), hypervisor('hv2')],
+        [server('a', 'hv1', 5), server('b', 'hv2', 5)],
+      );
+
+    it('fills it if that empties two others', () => {
+      const fleet = withLarge(10);
+      const plan = planOf(fleet);
+
+      expect(plan).toMatchObject({
+        emptied: ['hv1', 'hv2'],
+        emptyBefore: 1,
+        emptyAfter: 2,
+        bound: 2,
+        moves: 2,
+      });
+      expect(whyOf(plan, 'hv0')).toBe('was empty, and is filled because that empties more than one other');
+      expect(checkPlan(fleet, plan).violations).toEqual([]);
+      expect(planOf(after(fleet, plan)).moves).toBe(0);
+    });
+
+    it.each<[string, number, Partial<DefragmentPolicy>]>([
+      ['only one other fits', 9, {}],
+      ['the budget allows only one', 10, { maxMoves: 1 }],
+      ['only one is worth emptying', 10, { worth: ['hv1'] }],
+      ['enough are empty', 10, { wanted: 1 }],
+      ['both together cost too much for one gained', 10, { maxGibPerHypervisor: 30 }],
+    ])('leaves it empty if %s', (_, vcpus, policy) => {
+      expect(planOf(withLarge(vcpus), policy)).toMatchObject({ emptyAfter: 1, moves: 0 });
+    });
+  });
+
+  it('names anti-affinity, not room, if that keeps a server in place', () => {
+    const group = { id: 'g', policy: 'anti-affinity', members: ['a', 'b'] };
+    const plan = planOf(
+      fleetOf(
+        [hypervisor('hv0'), hypervisor('hv1')],
+        [server('a', 'hv0', 1), server('b', 'hv1', 1)],
+        [group],
+      ),
     );
 
-    expect(planOf(fleet)).toMatchObject({ emptyBefore: 1, emptyAfter: 1, moves: 0 });
+    expect(whyOf(plan, 'a')).toBe('may go to 1 other hypervisor in use, but anti-affinity rules that out');
   });
 
   it('moves an affinity group together, but no broken one', () => {
@@ -284,6 +327,24 @@ describe('planDefragmentation', () => {
     expect(planOf(packed([hypervisor('hv3')]), { keepEmpty: 1 })).toMatchObject({ emptyAfter: 3 });
   });
 
+  it('keeps free resources in proportion where the tightest fit would strand them', () => {
+    const random = randomFrom(1);
+    const hypervisors = [...Array(40).keys()].map((h) =>
+      hypervisor(`hv${h}`, { vcpus: 400, ramMb: 400, diskGb: 400 }),
+    );
+    const size = () => 1 + pick(random, 19);
+    const servers = [...Array(1100).keys()].map((s) =>
+      server(`s${s}`, `hv${s % 40}`, 1, { vcpus: size(), ramMb: size(), diskGb: size() }),
+    );
+    const plan = planDefragmentation(
+      fleetOf(hypervisors, servers),
+      { ...POLICY, iterations: 1 },
+      { isOver: () => false },
+    );
+
+    expect(plan.emptyAfter).toBeGreaterThanOrEqual(plan.bound - 1);
+  });
+
   it('ends immediately when time is up, with a legal plan', () => {
     const plan = planDefragmentation(THREE, POLICY, { isOver: () => true });
 
@@ -302,7 +363,7 @@ describe('planDefragmentation on small pools', () => {
       const best = bestOf(fleet).at(-1)!;
       const plan = planOf(fleet);
 
-      expect({ emptied: plan.emptied.length, moves: plan.moves }).toEqual({
+      expect({ emptied: plan.emptyAfter - plan.emptyBefore, moves: plan.moves }).toEqual({
         emptied: best.emptied,
         moves: best.moves,
       });
@@ -327,6 +388,23 @@ describe('planDefragmentation on any fleet', () => {
         expect(plan.emptyAfter + held.length).toBe(fleet.hypervisors.length);
       }),
       runs,
+    );
+  });
+
+  it('counts exactly the servers that no other hypervisor in use can take', () => {
+    fc.assert(
+      fc.property(fleets, (fleet) => {
+        const plan = planDefragmentation(fleet, POLICY, { isOver: () => false });
+        const end = after(fleet, plan);
+        const movable = serversWithTarget(end);
+        for (const { name } of fleet.hypervisors) {
+          const why = whyOf(plan, name) ?? '';
+          if (!/in use|there is room/.test(why)) continue;
+          const stuck = end.servers.filter((one) => one.hypervisor === name && !movable.has(one.id));
+          expect(Number(/can take (?:its )?(\d+)/.exec(why)?.[1] ?? 0), why).toBe(stuck.length);
+        }
+      }),
+      { numRuns: 200 },
     );
   });
 

@@ -1,8 +1,10 @@
 /** Combines heuristic search and solver into the best plan found, with an upper bound on what any plan can reach. */
+
 import type { DefragmentPolicy } from '../defragment-plan.ts';
 import { boundOf } from './bound.ts';
 import { CandidatePlan } from './candidate-plan.ts';
 import { classBound } from './class-bound.ts';
+import { hasClasses } from './classes.ts';
 import { improveWithSolver, MOST_AIMS } from './improve-with-solver.ts';
 import type { Model } from './model.ts';
 import type { Solve } from './program.ts';
@@ -18,7 +20,7 @@ export interface BestLimits extends Pick<DefragmentPolicy, 'maxMoves' | 'seed' |
 
 export interface BestDraft {
   readonly draft: CandidatePlan;
-  /** Upper bound on the number of hypervisors that any plan within the limits can empty. */
+  /** Upper bound on the number of hypervisors that any plan within the limits can empty without filling one. */
   readonly bound: number;
 }
 
@@ -27,7 +29,8 @@ export function bestDraft(model: Model, limits: BestLimits): BestDraft {
   const { maxMoves, most, solve } = limits;
   const draft = search(model, limits);
   const byCuts = Math.min(most, boundOf(model, maxMoves, solve));
-  if (solve === undefined || byCuts === 0 || limits.isOver()) return { draft, bound: byCuts };
+  if (solve === undefined || byCuts === 0 || !hasClasses(model) || limits.isOver())
+    return { draft, bound: byCuts };
   const isNear = byCuts - draft.emptied <= MOST_AIMS;
   const bound = isNear ? byCuts : Math.min(byCuts, classBound(model, maxMoves, solve) ?? Infinity);
   // If no more hypervisors can be emptied, only moves can be saved, and a tighter budget makes the program smaller.

@@ -14,12 +14,6 @@ export function boundOf(model: Model, maxMoves: number, solve?: Solve): number {
   return Math.min(alone, boundTogether(cuts, candidates, solve));
 }
 
-/** The same for one pool alone. */
-export function boundOfPool(model: Model, pool: number, maxMoves: number): number {
-  const candidates = candidatesOf(model).filter((h) => model.poolOf[h] === pool);
-  return Math.min(candidates.length, ...cutsOf(model, maxMoves).map((cut) => boundAlone(cut, candidates)));
-}
-
 function candidatesOf({ isCandidate }: Model): number[] {
   return [...isCandidate.keys()].filter((h) => isCandidate[h] === 1);
 }

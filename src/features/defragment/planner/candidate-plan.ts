@@ -10,9 +10,9 @@ export type UndoMark = number;
 export class CandidatePlan {
   readonly model: Model;
   readonly placement: Placement;
-  /** 1 if the hypervisor is no target: it accepts nothing, was empty before, or is to be emptied. */
+  /** 1 if the hypervisor is no target: it accepts nothing, or is to stay or become empty. */
   readonly isClosed: Uint8Array;
-  /** Number of candidates that are empty. */
+  /** Number of candidates that are empty, less the empty hypervisors that were filled. */
   emptied = 0;
   /** Number of servers that are not on their original hypervisor. */
   moves = 0;
@@ -109,8 +109,8 @@ export class CandidatePlan {
     const from = placement.at[server]!;
     const home = model.home[server]!;
     placement.take(server);
-    if (placement.count[from] === 0 && model.isCandidate[from] === 1) this.emptied++;
-    if (placement.count[to] === 0 && model.isCandidate[to] === 1) this.emptied--;
+    if (placement.count[from] === 0 && (model.isCandidate[from] || model.wasEmpty[from])) this.emptied++;
+    if (placement.count[to] === 0 && (model.isCandidate[to] || model.wasEmpty[to])) this.emptied--;
     placement.put(server, to, cells);
     this.#sort(from);
     this.#sort(to);

@@ -5,6 +5,7 @@ import type { DefragmentPolicy } from '../defragment-plan.ts';
 import { boundOf } from './bound.ts';
 import { CandidatePlan } from './candidate-plan.ts';
 import { drain, EJECTIONS } from './drain.ts';
+import { fillEmpty } from './fill-empty.ts';
 import { type FinalizeLimits, type FinalPlan, finalize } from './finalize.ts';
 import { emptyingCostOf, orderOf, type Weights, weightsOf } from './heuristic-weights.ts';
 import { improveWithSolver } from './improve-with-solver.ts';
@@ -24,8 +25,10 @@ export interface CheapWinsTools {
 }
 
 /**
- * Empties all hypervisors that are cheap to empty, one after the other. If there is none in a small fleet, the solver
- * is tried. The result depends only on the fleet and the limits, not on seed or time, because one run ends with this
+ * Empties all hypervisors that are cheap to empty, one after the other. If there is none, it tries the solver on a
+ * small fleet, and then to fill an empty hypervisor.
+ *
+ * The result depends only on the fleet and the limits, not on seed or time, because one run ends with this
  * check and the next one starts with it. It is never cut short, so it takes seconds on a large fleet.
  */
 export function emptyCheapest(model: Model, limits: CheapWinsLimits, { solve }: CheapWinsTools): FinalPlan {
@@ -60,7 +63,19 @@ function emptySome(
     none ??= done;
     if (!isAny) break;
   }
-  return solveSmall(model, limits, { weights, solve }) ?? none!;
+  return solveSmall(model, limits, { weights, solve }) ?? emptyByExchange(model, limits, weights) ?? none!;
+}
+
+/** An exchange that is carried out in part may gain nothing, so nothing may be given back. */
+function emptyByExchange(model: Model, limits: CheapWinsLimits, weights: Weights): FinalPlan | undefined {
+  for (const most of [limits.most, 1]) {
+    const draft = new CandidatePlan(model);
+    fillEmpty(draft, { weights, maxMoves: limits.maxMoves, most });
+    if (draft.emptied === 0) break;
+    const done = finalize(draft, limits, weights);
+    if (done.givenBack.size === 0) return done;
+  }
+  return undefined;
 }
 
 interface Way {

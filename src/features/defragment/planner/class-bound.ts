@@ -1,6 +1,6 @@
 /** Upper bound on emptied hypervisors from the relaxed program by server class. */
 import { classModelOf } from './class-model.ts';
-import { programScopeOf } from './classes.ts';
+import { hasClasses, programScopeOf } from './classes.ts';
 import type { Model } from './model.ts';
 import { Placement } from './placement.ts';
 import type { Solve } from './program.ts';
@@ -14,7 +14,7 @@ const MOST_HYPERVISORS = 160;
  * large fleet, and if the program cannot express everything that is allowed.
  */
 export function classBound(model: Model, maxMoves: number, solve: Solve): number | undefined {
-  if (model.hypervisorCount > MOST_HYPERVISORS) return undefined;
+  if (model.hypervisorCount > MOST_HYPERVISORS || !hasClasses(model)) return undefined;
   const classes = classModelOf(programScopeOf(new Placement(model)), { maxMoves, isShuffling: true });
   if (!classes.isComplete) return undefined;
   const cost = new Float64Array(classes.program.cost.length);

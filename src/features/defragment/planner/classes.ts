@@ -37,6 +37,14 @@ export interface ProgramScope {
   readonly movesElsewhere: number;
 }
 
+/** Programs with this many kinds of servers are always affordable. */
+const FEW_KINDS = 500;
+
+/** False if most servers have a size of their own: a program by class then takes gigabytes, and all of the time. */
+export function hasClasses({ kinds, serverCount }: Model): boolean {
+  return kinds.count <= Math.max(FEW_KINDS, serverCount / 2);
+}
+
 /** Collects the movable servers on the given hypervisors (default: all) by class. */
 export function programScopeOf(placement: Placement, hypervisors?: readonly number[]): ProgramScope {
   const { model } = placement;

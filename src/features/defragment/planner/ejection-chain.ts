@@ -101,7 +101,7 @@ function hasRoomWithout({ model, free }: Placement, kind: number, to: number, ot
 }
 
 /** Servers of an affinity group are not moved one by one. */
-function isInGroup({ units, unitOf }: Model, server: number): boolean {
+export function isInGroup({ units, unitOf }: Model, server: number): boolean {
   const unit = unitOf[server]!;
   return units.start[unit + 1]! - units.start[unit]! > 1;
 }

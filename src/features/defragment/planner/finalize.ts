@@ -5,7 +5,6 @@ import { enforceMaxCost } from './enforce-max-cost.ts';
 import type { Weights } from './heuristic-weights.ts';
 import { type FeasibleSequence, makeFeasible } from './make-feasible.ts';
 import { reserveSpareCapacity } from './reserve-spare-capacity.ts';
-import { optimizeSmallPools, type SmallPoolMoves } from './small-pools.ts';
 
 export interface FinalizeLimits
   extends Pick<
@@ -19,8 +18,6 @@ export interface FinalizeLimits
 /** A plan that can be carried out, with its order of moves. */
 export interface FinalPlan extends FeasibleSequence {
   readonly draft: CandidatePlan;
-  /** Moves of small pools, already in order. */
-  readonly tiny: SmallPoolMoves;
 }
 
 /** Changes the draft. `givenBack` has the reason for each hypervisor not emptied after all; if none is, nothing moves. */
@@ -32,17 +29,15 @@ export function finalize(draft: CandidatePlan, limits: FinalizeLimits, weights: 
   };
   add(enforceMaxCost(draft));
   add(reserveSpareCapacity(draft, limits.keepEmpty, weights));
-  let tiny: SmallPoolMoves = limits.keepEmpty === 0 ? optimizeSmallPools(draft, limits) : new Map();
-  let settled = makeFeasible(draft, limits, tiny);
+  let settled = makeFeasible(draft, limits);
   add(settled.givenBack);
   // Servers that made way for a hypervisor that was given back may be unable to return.
   while (add(enforceMaxCost(draft))) {
-    tiny = new Map();
-    settled = makeFeasible(draft, limits, tiny);
+    settled = makeFeasible(draft, limits);
     add(settled.givenBack);
   }
   const { sequence } = settled;
-  const done = { draft, tiny, sequence, givenBack };
+  const done = { draft, sequence, givenBack };
   if (draft.emptied > 0) return done;
   return { ...done, draft: new CandidatePlan(draft.model), sequence: { waves: [], detours: 0, dropped: [] } };
 }

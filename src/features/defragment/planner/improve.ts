@@ -3,6 +3,7 @@
 import { pick, type Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { drain } from './drain.ts';
+import { isInGroup } from './ejection-chain.ts';
 import type { Weights } from './heuristic-weights.ts';
 
 export interface ImproveContext {
@@ -76,7 +77,7 @@ export function giveBack(draft: CandidatePlan, hypervisor: number): void {
 export function returnHome(draft: CandidatePlan): void {
   const { model, placement, isClosed } = draft;
   for (const [s, home] of model.home.entries()) {
-    if (placement.at[s] === home || isClosed[home] === 1) continue;
+    if (placement.at[s] === home || isClosed[home] === 1 || isInGroup(model, s)) continue;
     if (placement.fits(s, home)) draft.move(s, home);
   }
 }

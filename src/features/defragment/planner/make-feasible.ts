@@ -6,7 +6,6 @@ import type { ConcurrencyLimits } from '../move-order.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
 import { giveBack, returnHome } from './improve.ts';
 import { type Sequence, sequence } from './sequence.ts';
-import type { SmallPoolMoves } from './small-pools.ts';
 
 export interface FeasibleSequence {
   readonly sequence: Sequence;
@@ -14,21 +13,15 @@ export interface FeasibleSequence {
   readonly givenBack: ReadonlyMap<number, string>;
 }
 
-/**
- * Changes the draft into what the sequence leads to. Terminates because each round empties fewer hypervisors. `tiny`:
- * moves of small pools that are already in order.
- */
+/** Changes the draft into what the sequence leads to. Terminates because each round empties fewer hypervisors. */
 export function makeFeasible(
   draft: CandidatePlan,
   limits: ConcurrencyLimits & { readonly maxMoves: number },
-  tiny: SmallPoolMoves,
 ): FeasibleSequence {
   const { model, placement } = draft;
   const givenBack = new Map<number, string>();
   for (;;) {
-    const touched = new Set([...givenBack.keys()].map((h) => model.poolOf[h]!));
-    const ordered = [...tiny].filter(([pool]) => !touched.has(pool)).flatMap(([, legs]) => legs);
-    const found = sequence(model, model.home, placement.at, { ...limits, ordered });
+    const found = sequence(model, model.home, placement.at, limits);
     const moves = movesOf(found);
     if (found.dropped.length === 0 && moves <= limits.maxMoves) return { sequence: found, givenBack };
     const stuck = new Map(

@@ -28,7 +28,7 @@ export interface Model {
   readonly cellStart: Int32Array;
   readonly cellVcpus: Float64Array;
   readonly cellRamMb: Float64Array;
-  /** Enabled and up. Plans use hypervisors that were empty only for temporary moves. */
+  /** Enabled and up. */
   readonly canTake: Uint8Array;
   readonly wasEmpty: Uint8Array;
   /** May be emptied: accepts servers, is not empty, is worth the cost, and all of its servers can move. */

@@ -1,4 +1,4 @@
-/** Chooses the target for a server: the hypervisor with the least capacity left over, weighted by scarcity. */
+/** Chooses the target for a server: the tightest fit, or the one that keeps free resources in proportion. */
 import type { CandidatePlan } from './candidate-plan.ts';
 import type { Model } from './model.ts';
 import { poolTotals } from './pool-totals.ts';
@@ -6,6 +6,8 @@ import { poolTotals } from './pool-totals.ts';
 /** Weight per unit of each resource, at pool × resourceCount + resource. */
 export interface Scarcity {
   readonly weights: Float64Array;
+  /** Prefers targets that have most of what the server needs most, so that no resource runs out before the others. */
+  readonly isBalancing?: boolean;
 }
 
 export const NOWHERE = -1;
@@ -41,7 +43,7 @@ export function sizeOf(
  * The open hypervisor on which the server fits best, preferring its original one; NOWHERE if none fits. If very many
  * have room, only those with the least of the scarcest resource are compared.
  */
-export function bestFor(draft: CandidatePlan, server: number, { weights }: Scarcity): number {
+export function bestFor(draft: CandidatePlan, server: number, scarcity: Scarcity): number {
   const { model, placement, isClosed, shelves } = draft;
   const { kinds, resourceCount } = model;
   const { free, at } = placement;
@@ -53,6 +55,7 @@ export function bestFor(draft: CandidatePlan, server: number, { weights }: Scarc
   const vcpus = kinds.demand[kind * resourceCount]!;
   const ramMb = kinds.demand[kind * resourceCount + 1]!;
   const preferences = softGroupPreferences(draft, server);
+  const prices = pricesOf(model, kind, pool, scarcity);
   let best = NOWHERE;
   let least = Infinity;
   let found = 0;
@@ -63,12 +66,29 @@ export function bestFor(draft: CandidatePlan, server: number, { weights }: Scarc
       if (mayGo[h] === 0 || free[has]! < vcpus || free[has + 1]! < ramMb) continue;
       found++;
       let left = preferences?.get(h) ?? 0;
-      for (let r = 0; r < resourceCount; r++) left += weights[pool * resourceCount + r]! * free[has + r]!;
+      for (let r = 0; r < resourceCount; r++) left += prices[r]! * free[has + r]!;
       if (left >= least || h === at[server] || !placement.fits(server, h)) continue;
       least = left;
       best = h;
     }
   return best;
+}
+
+/**
+ * What a free unit of each resource counts against a target. When balancing, the best target is the one whose free
+ * resources have the highest covariance with the demand.
+ */
+function pricesOf(
+  { kinds, resourceCount }: Model,
+  kind: number,
+  pool: number,
+  scarcity: Scarcity,
+): Float64Array {
+  const weights = scarcity.weights.subarray(pool * resourceCount, (pool + 1) * resourceCount);
+  if (!scarcity.isBalancing) return weights;
+  const demand = weights.map((weight, r) => weight * kinds.demand[kind * resourceCount + r]!);
+  const mean = demand.reduce((sum, one) => sum + one, 0) / (weights.filter(Boolean).length || 1);
+  return weights.map((weight, r) => weight * (mean - demand[r]!));
 }
 
 /** Bonus or penalty for hypervisors with members of the server's soft groups, added to their leftover capacity. */

@@ -3,6 +3,7 @@
 import { type Random, randomFrom } from '../../../common/random.ts';
 import { CandidatePlan } from './candidate-plan.ts';
 import { classOrder } from './class-guide.ts';
+import { hasClasses } from './classes.ts';
 import { cutsOf } from './cuts.ts';
 import { drain } from './drain.ts';
 import { emptyingCostOf, orderOf, type Weights, weightsOf } from './heuristic-weights.ts';
@@ -95,15 +96,19 @@ function thin(finalists: Started[]): void {
 function* startsFor(model: Model, { maxMoves, solve, isOver }: SearchLimits): Generator<Start> {
   const weightings = SHARPNESS.map((sharpness) => weightsOf(model, sharpness));
   if (solve !== undefined) {
-    const byClass = classOrder(model, { maxMoves, isOver }, solve);
+    const byClass = hasClasses(model) ? classOrder(model, { maxMoves, isOver }, solve) : undefined;
     if (byClass !== undefined) yield { weights: weightings[0]!, order: byClass };
     for (const order of relaxedOrders(model, cutsOf(model, maxMoves), solve))
       yield { weights: weightings[0]!, order };
   }
-  for (const weights of weightings) {
+  for (const weights of [...weightings, balancing(weightings[0]!)]) {
     const costs = emptyingCostOf(model, weights);
     for (const share of SHARES) yield { weights, order: orderOf(model, costs, share) };
   }
+}
+
+function balancing({ scarcity, size }: Weights): Weights {
+  return { scarcity: { ...scarcity, isBalancing: true }, size };
 }
 
 function startFrom(model: Model, { weights, order }: Start, { maxMoves, most }: SearchLimits): CandidatePlan {

@@ -5,7 +5,7 @@ import type { ConcurrencyLimits } from '../move-order.ts';
 import { migrationSeconds } from './makespan.ts';
 import type { Model } from './model.ts';
 import { dependenciesOf } from './move-dependencies.ts';
-import { type Dropped, movesBetween, placementAt, type UnitMove } from './moves.ts';
+import { type Dropped, movesBetween, placementAt } from './moves.ts';
 import { type Order, orderOf, type Preference } from './order.ts';
 import type { ScheduledMove } from './timetable.ts';
 import { wavesOf } from './waves.ts';
@@ -19,11 +19,6 @@ export interface Sequence {
   readonly dropped: readonly Dropped[];
 }
 
-export interface SequenceLimits extends ConcurrencyLimits {
-  /** Legs that are already in a legal order, in pools where nothing else moves. */
-  readonly ordered?: readonly UnitMove[];
-}
-
 /**
  * Each server that differs between the placements is moved, possibly with a temporary move, or dropped with a reason.
  * A dropped server keeps its room, which may cause others to be dropped. Limits below 1 count as 1. Deterministic.
@@ -32,14 +27,12 @@ export function sequence(
   model: Model,
   start: Int32Array,
   target: Int32Array,
-  { ordered = [], ...limits }: SequenceLimits,
+  limits: ConcurrencyLimits,
 ): Sequence {
   const placement = placementAt(model, start);
-  const isOrdered = new Set(ordered.flatMap(({ servers }) => servers));
-  const { legs: all, dropped } = movesBetween(placement, target);
-  const open = all.filter(({ servers }) => !isOrdered.has(servers[0]!));
+  const { legs: open, dropped } = movesBetween(placement, target);
   const order = leastLoss(PREFERENCES.values().map((prefer) => orderOf(placement, open, prefer)));
-  const legs = [...ordered, ...order.legs];
+  const { legs } = order;
   const { fleet } = model;
   return {
     waves: wavesOf({

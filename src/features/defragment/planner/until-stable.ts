@@ -2,6 +2,7 @@
 
 import { type CheapWinsLimits, type CheapWinsTools, emptyCheapest } from './cheap-wins.ts';
 import type { FinalPlan } from './finalize.ts';
+import { returnHome } from './improve.ts';
 import { fleetAfter } from './in-names.ts';
 import { makeFeasible, movesOf } from './make-feasible.ts';
 import { type ModelPolicy, modelOf } from './model.ts';
@@ -22,7 +23,8 @@ export function untilStable(
     if (most <= 0 || maxMoves <= 0) return all;
     const after = modelOf(fleetAfter(model.fleet, all.sequence), limits);
     const more = emptyCheapest(after, { ...limits, maxMoves, most }, tools);
-    if (more.draft.emptied === 0) return all;
+    if (more.draft.emptied === 0)
+      return { ...all, givenBack: new Map([...all.givenBack, ...more.givenBack]) };
     all = joined(all, more, limits);
   }
 }
@@ -32,24 +34,21 @@ function joined(first: FinalPlan, then: FinalPlan, limits: CheapWinsLimits): Fin
   const draft = first.draft.copy();
   const { model, placement, isClosed } = draft;
   const { at, cells } = then.draft.placement;
-  const touched = new Set<number>();
-  for (const [s, h] of at.entries()) {
-    if (placement.at[s] === h) continue;
-    draft.move(s, h, cells[s]);
-    touched.add(model.poolOf[h]!);
+  for (const [s, h] of at.entries()) if (placement.at[s] !== h) draft.move(s, h, cells[s]);
+  for (const h of isClosed.keys()) {
+    if (placement.count[h] === 0) draft.close(h);
+    else if (model.canTake[h] === 1) draft.open(h);
   }
-  for (const h of isClosed.keys()) if (model.isCandidate[h] === 1 && placement.count[h] === 0) draft.close(h);
-  const tiny = new Map([...first.tiny].filter(([pool]) => !touched.has(pool)));
   const givenBack = new Map([...first.givenBack, ...then.givenBack]);
   const straight = draft.copy();
-  const settled = makeFeasible(straight, limits, tiny);
-  if (straight.emptied === draft.emptied)
-    return { draft: straight, tiny, sequence: settled.sequence, givenBack };
+  returnHome(straight);
+  const settled = makeFeasible(straight, limits);
+  if (straight.emptied === draft.emptied) return { draft: straight, sequence: settled.sequence, givenBack };
   const { waves, detours } = first.sequence;
   const sequence = {
     waves: [...waves, ...then.sequence.waves],
     detours: detours + then.sequence.detours,
     dropped: [],
   };
-  return { draft, tiny: new Map(), sequence, givenBack };
+  return { draft, sequence, givenBack };
 }

@@ -34,7 +34,7 @@ type Aim = {
 export type NightPlan = PlannedNight & {
   readonly plan: DefragmentPlan;
   readonly aim: Aim;
-  /** Hypervisors of the aim that are empty when the plan is made. */
+  /** Hypervisors of the aim that are empty when the plan is made, and that it does not fill. */
   readonly emptyNow: readonly string[];
   /** Empty hypervisors are reserved until then, ISO 8601 in UTC. */
   readonly until: string;
@@ -123,7 +123,7 @@ async function planStep(
       clusters: clustersOf(ctx, seen.fleet, plan),
       avoided: seen.avoided,
       emptying: emptyingOf(file, plan),
-      emptyNow: emptyIn(seen.file).filter(isWorth),
+      emptyNow: emptyIn(seen.file).filter((name) => isWorth(name) && !staysInUse(plan, name)),
       held: plan.held.flatMap((one) =>
         'hypervisor' in one && isWorth(one.hypervisor) ? [{ name: one.hypervisor, why: one.why }] : [],
       ),
@@ -230,4 +230,8 @@ function formatViolations(whys: readonly string[]): string {
   const [first = ''] = whys;
   const more = whys.length > 1 ? `, and ${formatCount(whys.length - 1, 'fault')} more` : '';
   return `the plan failed its check: ${first}${more}; nothing was moved`;
+}
+
+function staysInUse({ held }: DefragmentPlan, name: string): boolean {
+  return held.some((one) => 'hypervisor' in one && one.hypervisor === name);
 }

@@ -18,9 +18,7 @@ type State = Readonly<Record<string, Spot>>;
 
 /** For each number of hypervisors that can be emptied, the fewest moves and their lowest cost. */
 export function bestOf(fleet: FleetFile): Best[] {
-  const start: State = Object.fromEntries(
-    fleet.servers.map(({ id, hypervisor, cells = [] }) => [id, { on: hypervisor, cells }]),
-  );
+  const start = stateOf(fleet);
   const seen = new Set<string>();
   const best = new Map<number, Best>();
   let level = new Map([[keyOf(start), { state: start, cost: 0 }]]);
@@ -48,6 +46,17 @@ export function bestOf(fleet: FleetFile): Best[] {
   return [...best.values()].toSorted((a, b) => a.emptied - b.emptied);
 }
 
+/** Ids of the servers that some other hypervisor in use can take. */
+export function serversWithTarget(fleet: FleetFile): Set<string> {
+  const used = new Set(fleet.servers.map(({ hypervisor }) => hypervisor));
+  const moves = movesFrom(fleet, stateOf(fleet), undefined).filter(([, { on }]) => used.has(on));
+  return new Set(moves.map(([{ id }]) => id));
+}
+
+function stateOf({ servers }: FleetFile): State {
+  return Object.fromEntries(servers.map(({ id, hypervisor, cells = [] }) => [id, { on: hypervisor, cells }]));
+}
+
 function keyOf(state: State): string {
   return Object.values(state)
     .map(({ on, cells }) => `${on}/${cells.join()}`)
@@ -61,13 +70,14 @@ function splitIn({ groups }: FleetFile, state: State) {
   );
 }
 
-/** Undefined if a hypervisor that was empty is in use. */
+/** How many more hypervisors are empty than at the start; undefined if fewer are. */
 function emptiedIn({ hypervisors, servers }: FleetFile, state: State): number | undefined {
   const used = new Set(Object.values(state).map(({ on }) => on));
   const had = new Set(servers.map(({ hypervisor }) => hypervisor));
   const counting = hypervisors.filter(({ enabled, up }) => enabled && up).map(({ name }) => name);
-  if ([...used].some((name) => !had.has(name))) return undefined;
-  return counting.filter((name) => had.has(name) && !used.has(name)).length;
+  const gain =
+    counting.filter((name) => had.has(name)).length - counting.filter((name) => used.has(name)).length;
+  return gain < 0 ? undefined : gain;
 }
 
 function* movesFrom(

@@ -22,6 +22,7 @@ import { LIST_OWNERS } from '../operator-actions/owners.ts';
 import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { actionCommands } from './action-commands.ts';
@@ -85,6 +86,7 @@ export function commandLine(): Command {
     ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(REPLY_ACTIONS)],
     ['Installation:', registerDaemonCommands],
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],

@@ -22,6 +22,7 @@ import { LIST_OWNERS } from '../operator-actions/owners.ts';
 import { PATCH_REPORT_JSON } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
@@ -37,6 +38,7 @@ import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
+import { addOwnerPages } from './owner-pages/routes.ts';
 import { addPages } from './pages/routes.ts';
 import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
@@ -75,6 +77,7 @@ const ACTIONS = [
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
+  REPLY_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -163,6 +166,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
   addPages(app, context);
+  await addOwnerPages(app, context);
   addOpenApiRoute(app);
   refuseOtherMethods();
   return app;

@@ -1,6 +1,7 @@
 /** Drains and reboots one hypervisor that needs it. Started by a campaign or by hand. */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
+import { AssignmentSchema } from '../src/features/drain/parallel-limits.ts';
 import { rebootHypervisor } from '../src/features/reboot/steps/reboot-hypervisor.ts';
 import { rebootSettings } from '../src/features/reboot/steps/reboot-options.ts';
 
@@ -16,6 +17,9 @@ const Options = z.strictObject({
     .boolean()
     .default(false)
     .describe('Skip the health gate, because the campaign that starts this run has checked it'),
+  assigned: AssignmentSchema.optional().describe(
+    'Set by a parallel campaign: the moves that it has checked for this drain',
+  ),
   ...rebootSettings,
 });
 

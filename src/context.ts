@@ -16,7 +16,7 @@ import type { Bundles } from './features/releases/bundle.ts';
 import type { ReleaseSite } from './features/releases/release-site.ts';
 import type { OsismSite } from './features/updates/osism.ts';
 
-export type { StepScope, Verdict } from './engine/job.ts';
+export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
 
 /** Clients for outside systems, and settings of the site. */
 export interface Clients {

@@ -11,6 +11,7 @@ import { RedisDistrusted } from '../engine/errors.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
@@ -60,6 +61,7 @@ export function commandLine(): Command {
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
+    ['Reboot campaigns:', actionCommands(CAMPAIGN_ACTIONS)],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', registerReportCommands],
     ['Inspect:', registerMailCommands],

@@ -190,6 +190,10 @@ export class Execution<Clients extends object> {
       approval: (key, question) => this.#guarded(() => this.#waits.approval(key, question)),
       start: (key, job, options) => this.#guarded(() => this.#start(key, { job, options, attached: false })),
       call: (key, job, options) => this.#guarded(() => this.#callRun(key, { job, options })),
+      fork: async (key, job, options) => {
+        const child = await this.#guarded(() => this.#start(key, { job, options, attached: true }));
+        return { id: child, end: () => this.#guarded(() => this.#waits.end(key, child, this.#deps.endOf)) };
+      },
       slot: (name, places, why) => this.#guarded(() => this.#slot(name, places, why)),
       lease: (name, why) => this.#guarded(() => this.#lease(name, why)),
       release: (name) => this.#guarded(() => this.#release(name)),

@@ -185,6 +185,13 @@ export type ChildEnd = {
   readonly notes: readonly Note[];
 };
 
+/** A child run that has started. */
+export interface ForkedRun {
+  readonly id: string;
+  /** Parks until the run has ended, in any state. Call it once. */
+  readonly end: () => Promise<ChildEnd>;
+}
+
 /** What every run receives in addition to the clients. */
 export interface EngineContext<Options> {
   readonly options: Options;
@@ -243,6 +250,8 @@ export interface EngineContext<Options> {
   start(key: string, job: string, options: Json): Promise<string>;
   /** Like `start`, but parks until that run has ended, in any state. Cancelling this run cancels it. */
   call(key: string, job: string, options: Json): Promise<ChildEnd>;
+  /** Like `call`, but this run continues until it asks for the end. The end of that run wakes any wait of this one. */
+  fork(key: string, job: string, options: Json): Promise<ForkedRun>;
   /**
    * Takes one of `places` slots called `name`, first come, first served; parks the run while all are taken.
    * The slot is given up whenever the run parks: use a lease for what must be held across waits.

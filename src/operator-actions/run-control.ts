@@ -38,7 +38,13 @@ interface RunChange<Body> extends Required<Pick<RunAction<Body>, 'body' | 'optio
   readonly change: (run: RunRecord, body: Body, context: RedisActionContext) => Promise<string>;
 }
 
-function runAction<Body>({ name, summary, description, change, ...input }: RunChange<Body>): RunAction<Body> {
+export function runAction<Body>({
+  name,
+  summary,
+  description,
+  change,
+  ...input
+}: RunChange<Body>): RunAction<Body> {
   return defineRedisAction<{ id: string }, Body, typeof ChangedRun>({
     ...input,
     id: `${name}Run`,

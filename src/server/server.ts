@@ -11,6 +11,7 @@ import type { Log } from '../engine/job.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
@@ -61,6 +62,7 @@ const ACTIONS = [
   MODE_ACTIONS,
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
+  CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   PERSON_ACTIONS,

@@ -219,22 +219,25 @@ function refuseBetween({ failures, from }: SimulatedMigration, to: string, why: 
   );
 }
 
-/** A compute service migrates one guest at a time; others are queued. */
+/** A compute service migrates a limited number of guests at a time; others are queued. */
 function prepare(world: World, { of, with: to }: Event): void {
   const migration = world.migration(of);
+  // Two migrations that ended together have woken the same one.
+  if (to === undefined && migration.status !== 'queued') return wakeNext(world, migration.from);
   if (!answers(world.hypervisor(migration.from))) {
     world.plan(1000, 'live prepare', of, to);
     return;
   }
   migration.to = to ?? migration.to;
   migration.sourceNodeKnown = true;
-  const isBusy = world.state.migrations.some(
+  const active = world.state.migrations.filter(
     (other) =>
       other.uuid !== of &&
       other.kind === 'live-migration' &&
       other.from === migration.from &&
       ['preparing', 'running'].includes(other.status),
   );
+  const isBusy = active.length >= (world.state.pace.concurrentMigrations ?? 1);
   enter(world, migration, isBusy ? 'queued' : 'preparing');
   if (!isBusy) world.plan(step(world), 'live run', of);
 }

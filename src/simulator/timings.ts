@@ -18,6 +18,8 @@ export interface SimulatedTimings {
   readonly cellMs: number;
   /** Throughput of live migrations. */
   readonly mbPerSecond: number;
+  /** Nova's `max_concurrent_live_migrations`; 1 by default. Each has the full throughput. */
+  readonly concurrentMigrations?: number;
   /** Duration of an internal step in Nova. */
   readonly stepMs: number;
   /** From the request to reboot until the machine stops responding. */

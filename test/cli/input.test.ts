@@ -80,7 +80,7 @@ describe('help', () => {
     const { exit, out } = await site.nightshift('--help');
 
     expect(out.match(/^ {2}[a-z][a-z-]+(?=.* {2})/gm)?.map((name) => name.trim())).toEqual(
-      'demo init check-config completion run resume decide approve cancel kill jobs runs schedule show log why audit shadow mail fleet plan rehearse announcement releases release bundle claim unclaim claims breaker reset-breaker addresses address exempt unexempt exemptions daemon reload freeze halt thaw accept-redis token health person help'.split(
+      'demo init check-config completion run resume decide approve cancel kill stop forecast jobs runs schedule show log why audit shadow mail fleet plan rehearse announcement releases release bundle claim unclaim claims breaker reset-breaker addresses address exempt unexempt exemptions daemon reload freeze halt thaw accept-redis token health person help'.split(
         ' ',
       ),
     );

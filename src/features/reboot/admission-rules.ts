@@ -54,7 +54,7 @@ export function admissionRules(
 }
 
 /** Start of the period that a budget covers: when the window opened, or a day ago if there is no window. */
-function budgetStart(window: SiteWindow | undefined, now: Date): Date {
+export function budgetStart(window: SiteWindow | undefined, now: Date): Date {
   const current = window && windowAt(window.times, window.zone, now).current;
   return current?.opensAt ?? new Date(now.getTime() - DAY_MS);
 }

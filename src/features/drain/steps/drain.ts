@@ -16,10 +16,11 @@ import { migrateCold } from './cold-migrate.ts';
 import { coldPlacesOf } from './cold-places.ts';
 import type { Guest } from './guest.ts';
 import { BANDWIDTH, liveMigrate, type MigrateSettings } from './live-migrate.ts';
-import { chooseTargets } from './migration-target.ts';
+import { type AssignedSettings, whyUnassigned, withTargets } from './migration-target.ts';
+import { moveGuests } from './move-guests.ts';
 import { stopGuest } from './stop-guest.ts';
 
-type DrainStepSettings = MigrateSettings & { readonly listDomains: string };
+type DrainStepSettings = MigrateSettings & AssignedSettings & { readonly listDomains: string };
 type GuestsFound = { readonly running: readonly Guest[]; readonly stuck: string | null };
 
 /** More than two, because owners may start stopped guests, and servers already on their way still arrive. */
@@ -41,14 +42,18 @@ export async function drain(
     const aboard = await tryStep(() => findGuests(ctx, name, look));
     if (!aboard.ok) return `its guests cannot be listed: ${aboard.error.message}`;
     if (aboard.value.stuck !== null) return aboard.value.stuck;
-    for (const guest of aboard.value.running) {
-      const late = whyLate();
-      if (late !== undefined) return `not drained any further: ${late}`;
-      touched.set(guest.id, asMoved(guest));
-      const key = `${KEYS[guest.by]} ${guest.id} off ${name}${look === 1 ? '' : `, look ${look}`}`;
-      const migrated = await tryStep(() => WAYS[guest.by](ctx, { guest, from: name, key }));
-      if (!migrated.ok) return migrated.error.message;
-    }
+    const keyOf = ({ by, id }: Guest): string =>
+      `${KEYS[by]} ${id} off ${name}${look === 1 ? '' : `, look ${look}`}`;
+    const stayed = await moveGuests(ctx, aboard.value.running, {
+      keyOf,
+      whyLate,
+      async move(guest) {
+        touched.set(guest.id, asMoved(guest));
+        const migrated = await tryStep(() => WAYS[guest.by](ctx, { guest, from: name, key: keyOf(guest) }));
+        return migrated.ok ? undefined : migrated.error.message;
+      },
+    });
+    if (stayed !== undefined) return stayed;
     quiet = aboard.value.running.length === 0 ? quiet + 1 : 0;
     if (quiet === 2) return undefined;
   }
@@ -96,18 +101,10 @@ async function findGuests(ctx: Context<DrainStepSettings>, name: string, look: n
       const never = whyCannotBeEmptied(evidence, settled.length);
       if (never !== undefined) return { running: [], stuck: never };
     }
+    const unchecked = whyUnassigned(ctx.options, settled);
+    if (unchecked !== undefined) return { running: [], stuck: unchecked };
     return { running: await withTargets(ctx, settled, name), stuck: null };
   });
-}
-
-async function withTargets(
-  ctx: Context<MigrateSettings>,
-  guests: readonly Guest[],
-  from: string,
-): Promise<Guest[]> {
-  const live = guests.filter(({ by }) => by === 'live').map(({ id }) => id);
-  const targets = await chooseTargets(ctx, live, from);
-  return guests.map((guest) => ({ ...guest, target: guest.target ?? targets.get(guest.id) ?? null }));
 }
 
 async function readGuests(ctx: Context<MigrateSettings>, name: string, mbPerSecond: number) {

@@ -18,6 +18,10 @@ export type Guest = {
   readonly action: string | null;
   /** The cluster that it is a member of; null if none. */
   readonly cluster: string | null;
+  /** Ids of its server groups; only read if several guests leave at once. */
+  readonly groups?: readonly string[];
+  /** How long Nova may keep its migration queued behind others of the same drain. */
+  readonly queuedMs?: number;
   /** Its target, chosen for all guests together; null: the scheduler chooses. */
   readonly target: string | null;
   /** Throughput measured on its hypervisor, or the configured one. */

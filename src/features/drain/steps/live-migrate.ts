@@ -14,7 +14,7 @@ import type { Migration } from '../../fleet/cloud.ts';
 import { watched, watchSince } from '../migration-progress.ts';
 import { type MigrationState, nextAction, whyStuck } from '../stuck-migration.ts';
 import { causeOf, type Guest, type GuestMove, type Migrated, type MoveScope, standingOf } from './guest.ts';
-import { chooseAnother, type TargetSettings, turnOf } from './migration-target.ts';
+import { chooseAnother, fallbackTarget, type TargetSettings, turnOf } from './migration-target.ts';
 
 export interface MigrateSettings extends TargetSettings {
   /** Expected throughput of live migration, memory and disk together. */
@@ -51,7 +51,7 @@ export async function liveMigrate(ctx: Context<MigrateSettings>, move: GuestMove
       effect: 'verify',
       disruptive: true,
       inputs: { newest: guest.newest },
-      timeoutMs: PHASES * withinMs + 3 * ABORT_MS,
+      timeoutMs: PHASES * (withinMs + (guest.queuedMs ?? 0)) + 3 * ABORT_MS,
       async verify() {
         const standing = await standingOf(ctx, from, guest);
         return standing.is === 'over' ? { happened: 'yes', value: standing.value } : { happened: 'no' };
@@ -130,7 +130,7 @@ class LiveMigration {
   async run(): Promise<Migrated> {
     const { pollMs: everyMs } = this.#ctx.options;
     const { timers } = this.#scope;
-    const withinMs = PHASES * this.#withinMs + ABORT_MS;
+    const withinMs = PHASES * (this.#withinMs + (this.#move.guest.queuedMs ?? 0)) + ABORT_MS;
     const polling = poll(() => this.#look(), { everyMs, withinMs, signal: this.#signal, timers });
     const ended = await polling.catch((error: unknown) => {
       if (this.#scope.revoked.aborted && !this.#scope.signal.aborted) return undefined;
@@ -175,14 +175,15 @@ class LiveMigration {
   /** Requests the migration. Names a target only if one was chosen. */
   async #ask(): Promise<void> {
     const { cloud } = this.#ctx;
-    const { guest } = this.#move;
+    const { guest, from } = this.#move;
     const waits = await this.#whyItWaits();
     if (waits !== undefined) {
       if (waits !== this.#pending) this.#scope.log.info(waits, { server: guest.name });
       this.#pending = waits;
       return;
     }
-    const target = await this.#target();
+    const target =
+      (await this.#target()) ?? (await fallbackTarget(this.#ctx, guest, { from, tried: this.#tried }));
     await cloud.liveMigrate(guest.id, target);
     this.#asked = true;
     this.#pending = 'Nova accepted the migration, but none appeared';
@@ -196,7 +197,7 @@ class LiveMigration {
       this.#mayName = false;
       this.#asked = false;
       this.#newest = migration.id;
-      this.#scope.log.info('target refused; the scheduler chooses one', { server: guest.name });
+      this.#scope.log.info('target refused; trying another', { server: guest.name });
       return undefined;
     }
     const { timers } = this.#scope;
@@ -321,7 +322,8 @@ class LiveMigration {
     return this.#scope.now().getTime();
   }
   get #standing(): Omit<MigrationState, 'nowMs'> {
-    return { sinceMs: this.#sinceMs, phase: this.#phase, watch: this.#watch, withinMs: this.#withinMs };
+    const withinMs = this.#withinMs + (this.#phase === 'waits' ? (this.#move.guest.queuedMs ?? 0) : 0);
+    return { sinceMs: this.#sinceMs, phase: this.#phase, watch: this.#watch, withinMs };
   }
   get #patience() {
     const { stalledAfterSeconds, mostRewrites } = this.#ctx.options;

@@ -1,9 +1,11 @@
 /** Job options of a reboot campaign: how much it does in a night, what holds it back and what stops it. */
 import { z } from 'zod';
 import type { Context } from '../../../context.ts';
+import { clusterOf } from '../../drain/cluster-members.ts';
 import type { Admission } from '../admission-rules.ts';
 import { longestBootTimeout } from '../boot-timeout.ts';
 import type { BreakerRule } from '../breakers.ts';
+import type { AssignedDrain, ParallelRules } from '../parallel-state.ts';
 import { admissionSettings } from './admission-options.ts';
 import { rebootSettings } from './reboot-options.ts';
 
@@ -53,16 +55,50 @@ export type Campaign = Context<z.output<z.ZodObject<typeof campaignSettings>>>;
 export function childFor(
   { options }: Campaign,
   hypervisor: string,
-  { wait = false, soon = [] }: { wait?: boolean; soon?: readonly string[] },
+  {
+    wait = false,
+    soon = [],
+    drain,
+  }: { wait?: boolean; soon?: readonly string[]; drain?: AssignedDrain | undefined },
 ) {
   const settings = Object.fromEntries(Object.entries(options).filter(([key]) => key in rebootSettings));
   const avoid = [...new Set([...options.avoid, ...soon])];
-  return [hypervisor, 'reboot-hypervisor', { hypervisor, wait, gated: !wait, ...settings, avoid }] as const;
+  const assigned = drain && {
+    moves: drain.moves,
+    stops: drain.stops,
+    atOnce: drain.atOnce,
+    links: drain.links,
+  };
+  const given = { hypervisor, wait, gated: !wait, ...settings, avoid, ...(assigned && { assigned }) };
+  return [hypervisor, 'reboot-hypervisor', given] as const;
 }
 
 /** The rule by which past failures open a breaker. */
 export function ruleOf({ options }: Pick<Campaign, 'options'>): BreakerRule {
   return { ...options.breaker, perKernel: options.rings.length > 0 };
+}
+
+/** The site's rules for drains that run side by side. */
+export function parallelRulesOf({ options }: Pick<Campaign, 'options'>): ParallelRules {
+  const {
+    parallel: limits,
+    budgets,
+    rackPrefixes,
+    headroom,
+    cpuDirection,
+    cellPrefixes,
+    crossAzAttach,
+  } = options;
+  const reach = { cpuDirection, cellPrefixes, crossAzAttach };
+  return {
+    limits,
+    budgets,
+    rackPrefixes,
+    headroom,
+    reach,
+    policy: options,
+    clusterOf: (server) => clusterOf(server, options.classes),
+  };
 }
 
 /** The site's rules for admission: rings, budgets and window. */

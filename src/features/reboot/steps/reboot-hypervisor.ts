@@ -9,6 +9,7 @@ import { assertNotRebooted } from '../../drain/steps/assert-not-rebooted.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import type { MigrateSettings } from '../../drain/steps/live-migrate.ts';
+import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
 import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
 import { type WaitSettings, waitForServers } from '../../drain/steps/wait-for-servers.ts';
 import { cordon, giveBack, type Moved } from '../../hosts/steps/cordon.ts';
@@ -26,6 +27,7 @@ import { type TurnSettings, takeTurn } from './take-turn.ts';
 
 export type RebootHypervisorSettings = LookSettings &
   MigrateSettings &
+  AssignedSettings &
   ThroughSettings &
   CanarySettings &
   SoakSettings &

@@ -1,5 +1,6 @@
 /** Job options for draining, rebooting and verifying a hypervisor, shared by all jobs that do so. */
 import { z } from 'zod';
+import { ParallelSchema } from '../../drain/parallel-limits.ts';
 import { roomSettings } from '../../drain/steps/capacity-options.ts';
 import { drainSettings } from '../../drain/steps/drain-options.ts';
 import { ownerSettings } from '../../drain/steps/owner-options.ts';
@@ -61,8 +62,9 @@ export const rebootSettings = {
       perRack: z.int().positive().default(1).describe('Of these, maximum per rack; see rackPrefixes'),
     })
     .prefault({})
-    .describe(
-      'Maximum number of empty hypervisors rebooted at once; those with guests always go one at a time',
-    ),
+    .describe('Maximum number of empty hypervisors rebooted at once; for those with guests see parallel'),
+  parallel: ParallelSchema.prefault({}).describe(
+    'Limits for simultaneous drains and migrations, as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }; default: one at a time',
+  ),
   pollMs: z.int().positive().default(2000).describe('Polling interval for operations in progress'),
 };

@@ -1,20 +1,25 @@
 /** Executes a campaign's plan batch by batch, until it is done or something stops it. */
 
 import { PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
 import { whyOutside } from '../../../common/steps/maintenance-window.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
-import { rebootReason } from '../../hosts/disable-reason.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import { type Baseline, NOTHING_WRONG } from '../health-gate.ts';
 import { batchesOf } from '../parallel-batches.ts';
 import { type CampaignResult, describeNight, nightMail, type RebootOutcome } from '../reboot-report.ts';
 import { takeBaseline, whyUnhealthy } from './await-health.ts';
+import {
+  addOutcome,
+  type CampaignNight,
+  type CampaignStop,
+  continueUnlessCancelled,
+  outcomeOf,
+  stopRequested,
+} from './campaign-night.ts';
 import { type Campaign, childFor, ruleOf } from './campaign-options.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
+import { ParallelCampaign } from './run-parallel.ts';
 import { updateBreakers } from './update-breakers.ts';
-
-type CampaignStop = Pick<CampaignResult, 'stopped' | 'broken' | 'red' | 'cancelled'>;
 
 /**
  * Each hypervisor gets its own run. Reports and mails the result. Throws when a hypervisor was left disabled for a
@@ -55,28 +60,58 @@ async function runBatches(
       plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
     if (!baseline.ok) return { stopped: `nothing started: ${baseline.error.message}`, red: true };
-    for (const batch of batchesOf(plan.order, ctx.options.parallelEmpty)) {
-      const needMs = Math.max(...batch.map(({ needSeconds }) => needSeconds)) * 1000;
-      const first = batch[0]?.name ?? '';
-      const stopped =
-        whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) ??
-        (await whyOutside(ctx, `window before ${first}`, needMs));
-      if (stopped !== null) return { stopped };
-      const { red, waited } = await checkGates(ctx, batch, baseline.value);
-      if (red !== null) return { stopped: red, red: true };
-      const late = waited ? await whyOutside(ctx, `window before ${first}, after its gate`, needMs) : null;
-      if (late !== null) return { stopped: late };
-      const broken = await runBatch(ctx, { plan, batch, outcomes, report });
-      if (broken !== null) return { stopped: `nothing was rebooted after ${outcomes.at(-1)?.name}`, broken };
-    }
+    const night = { plan, outcomes, report };
+    const isParallel = ctx.options.parallel.hypervisors > 1;
+    const batches = batchesOf(plan.order, ctx.options.parallelEmpty);
+    const { inTurn = [], together = [] } = Object.groupBy(batches, ({ length }) =>
+      isParallel && length === 1 ? 'together' : 'inTurn',
+    );
+    let stop: CampaignStop | undefined;
+    for (const batch of inTurn) stop ??= await admitAndRun(ctx, night, { batch, baseline: baseline.value });
+    if (isParallel) stop ??= await new ParallelCampaign(ctx, night, baseline.value).run(together.flat());
+    if (stop !== undefined) return stop;
     // Last, because each wait takes capacity away from the others.
-    for (const { name, run } of plan.waits)
-      if (run === undefined) await ctx.start(...childFor(ctx, name, { wait: true }));
+    for (const { name } of plan.waits.filter(({ run }) => run === undefined)) {
+      const stopped = await whyStopped(ctx, name);
+      if (stopped !== null) return { stopped };
+      await ctx.start(...childFor(ctx, name, { wait: true }));
+    }
     return {};
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, cancelled: true, error };
     throw error;
   }
+}
+
+/** Runs a batch if the window and the gate allow it. Returns what stops the campaign, if anything. */
+async function admitAndRun(
+  ctx: Campaign,
+  night: CampaignNight,
+  { batch, baseline }: { batch: CampaignPlan['order']; baseline: Baseline },
+): Promise<CampaignStop | undefined> {
+  const { plan, outcomes } = night;
+  const needMs = Math.max(...batch.map(({ needSeconds }) => needSeconds)) * 1000;
+  const first = batch[0]?.name ?? '';
+  const whyNot = async (when: string): Promise<string | null> =>
+    (await whyStopped(ctx, first, when)) ?? whyOutside(ctx, `window before ${first}${when}`, needMs);
+  const stopped =
+    whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) ?? (await whyNot(''));
+  if (stopped !== null) return { stopped };
+  const { red, waited } = await checkGates(ctx, batch, baseline);
+  if (red !== null) return { stopped: red, red: true };
+  const late = waited ? await whyNot(', after its gate') : null;
+  if (late !== null) return { stopped: late };
+  const broken = await runBatch(ctx, night, batch);
+  return broken === null
+    ? undefined
+    : { stopped: `nothing was rebooted after ${outcomes.at(-1)?.name}`, broken };
+}
+
+/** Who has asked to stop before `name`, or null. Disruptive, so that a request made during a freeze still counts. */
+async function whyStopped(ctx: Campaign, name: string, when = ''): Promise<string | null> {
+  const key = `stop requests before ${name}${when}`;
+  if (ctx.predates(key, `start ${name}`)) return null;
+  return ctx.step(key, { effect: 'read', disruptive: true }, (scope) => stopRequested(ctx, scope));
 }
 
 /** Checks the health gate for each hypervisor of a batch. Returns the first that stays red, and whether the run waited. */
@@ -93,25 +128,17 @@ async function checkGates(ctx: Campaign, batch: CampaignPlan['order'], baseline:
 /** Runs a batch in parallel and waits for all of it. Returns why nothing more is started, or null. */
 async function runBatch(
   ctx: Campaign,
-  {
-    plan,
-    batch,
-    outcomes,
-    report,
-  }: { plan: CampaignPlan; batch: CampaignPlan['order']; outcomes: RebootOutcome[]; report: () => void },
+  night: CampaignNight,
+  batch: CampaignPlan['order'],
 ): Promise<string | null> {
-  const soon = stillToDrain(plan, outcomes, batch);
-  const ended = await Promise.allSettled(batch.map(({ name }) => runHypervisor(ctx, name, soon)));
+  const soon = stillToDrain(night, batch);
+  const ended = await Promise.allSettled(
+    batch.map(async ({ name }) => outcomeOf(ctx, name, await ctx.call(...childFor(ctx, name, { soon })))),
+  );
   let broken: string | null = null;
-  for (const one of ended) {
-    if (one.status === 'rejected') continue;
-    const { name, verdict, why } = one.value;
-    outcomes.push(one.value);
-    ctx.note({ subject: `hypervisor ${name}`, verdict: verdict === 'failed' ? 'needs you' : verdict, why });
-    if (verdict === 'failed')
-      broken = await updateBreakers(ctx, `breakers after ${name}`, breakerInput(ctx, outcomes));
-  }
-  report();
+  for (const one of ended)
+    if (one.status === 'fulfilled') broken = (await addOutcome(ctx, night, one.value)) ?? broken;
+  night.report();
   const crashed = ended.find((one) => one.status === 'rejected');
   if (crashed !== undefined) throw crashed.reason as Error;
   const finished = ended.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
@@ -120,47 +147,8 @@ async function runBatch(
   return broken;
 }
 
-async function runHypervisor(ctx: Campaign, name: string, soon: readonly string[]): Promise<RebootOutcome> {
-  const { id, state, result, notes, error = state } = await ctx.call(...childFor(ctx, name, { soon }));
-  if (state === 'succeeded') return { ...(result as Omit<RebootOutcome, 'run'>), run: id };
-  const note = notes.find(({ subject }) => subject === `hypervisor ${name}`);
-  const why = note?.why ?? error;
-  const isLeft = state !== 'cancelled' || (note === undefined && (await isLeftDisabled(ctx, name, id)));
-  if (isLeft) return { name, verdict: 'failed', why, run: id };
-  const verdict = note?.verdict === 'needs you' ? 'failed' : 'given back';
-  return { name, verdict, why, run: id, cancelled: true };
-}
-
-/** Whether a run has left the hypervisor disabled: a killed run cleans up nothing and reports nothing. */
-async function isLeftDisabled(ctx: Campaign, name: string, run: string): Promise<boolean> {
-  const looked = await tryStep(() =>
-    ctx.step(`look at ${name} after its run`, { effect: 'read' }, async () => {
-      const { disabled } = await ctx.cloud.service(name);
-      return disabled === rebootReason(run);
-    }),
-  );
-  return !looked.ok || looked.value;
-}
-
-/** Ends the run if it was cancelled itself. If only a child run was cancelled, the campaign continues. */
-async function continueUnlessCancelled(ctx: Campaign, name: string): Promise<void> {
-  await ctx.step(`go on after ${name}`, { effect: 'idempotent', disruptive: true }, async () => {});
-}
-
 /** Hypervisors still to be drained after this batch. Guests that are sent there would move twice. */
-function stillToDrain(
-  plan: CampaignPlan,
-  outcomes: readonly RebootOutcome[],
-  batch: CampaignPlan['order'],
-): string[] {
+function stillToDrain({ plan, outcomes }: CampaignNight, batch: CampaignPlan['order']): string[] {
   const over = new Set([...outcomes, ...batch].map(({ name }) => name));
   return plan.order.map(({ name }) => name).filter((name) => !over.has(name));
-}
-
-/** What may open a breaker now: past failures by the rule, or tonight's failures. */
-function breakerInput(ctx: Campaign, outcomes: readonly RebootOutcome[]) {
-  const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
-  const { maxFailed } = ctx.options;
-  const many = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and maxFailed=${maxFailed}`;
-  return { rule: ruleOf(ctx), tonight: failed.length > maxFailed ? many : undefined };
 }

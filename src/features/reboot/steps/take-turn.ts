@@ -2,10 +2,11 @@
 import { messageOf } from '../../../common/errors.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import type { Context } from '../../../context.ts';
+import type { AssignedSettings } from '../../drain/steps/migration-target.ts';
 import type { ParallelEmpty } from '../parallel-batches.ts';
 import { type GateSettings, takeBaseline, whyUnhealthy } from './await-health.ts';
 
-export interface TurnSettings extends GateSettings {
+export interface TurnSettings extends GateSettings, AssignedSettings {
   readonly parallelEmpty: ParallelEmpty;
   /** The calling campaign has just found the health gate green. */
   readonly gated?: boolean;
@@ -27,11 +28,17 @@ export async function takeTurn(ctx: Context<TurnSettings>, name: string, guests 
   return (await whyUnhealthy(ctx, name, baseline.value)).red;
 }
 
-/** Several empty hypervisors may go at a time. One with guests, or possible guests, goes alone. */
+/** A hypervisor goes alone, unless it is empty or its campaign has checked it against the other drains. */
 async function queueFor(ctx: Context<TurnSettings>, guests: number): Promise<void> {
   const { atOnce } = ctx.options.parallelEmpty;
+  const {
+    assigned,
+    parallel: { hypervisors },
+  } = ctx.options;
   try {
-    if (guests === 0 && atOnce > 1)
+    if (assigned !== undefined)
+      await ctx.slot('drain and reboot', hypervisors, `${hypervisors} hypervisors at a time`);
+    else if (guests === 0 && atOnce > 1)
       await ctx.slot('reboot empty', atOnce, `${atOnce} empty hypervisors at a time`);
     else await ctx.slot('drain and reboot', 1, 'one hypervisor at a time');
   } catch (error) {

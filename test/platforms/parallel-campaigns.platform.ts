@@ -1,0 +1,48 @@
+/** Many seeded campaigns with faults and parallel drains, and deliberate bugs that show what their audit can find. */
+import { expect, it } from 'vitest';
+import { BUGS, schedulerWith, WITHOUT_CHECKER } from '../support/campaigns/bugs.ts';
+import { seededCampaign } from '../support/campaigns/engine-campaign.ts';
+import { ModelCampaign } from '../support/campaigns/model-campaign.ts';
+
+const HOUR_MS = 3_600_000;
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+it('violates no rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }, () => {
+  const totals = new Map<string, number>();
+  for (const seed of seeds(10_000)) {
+    const { audit, counts } = new ModelCampaign(seed).play();
+    expect([...audit.violations], `seed ${seed}`).toEqual([]);
+    for (const [name, count] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + count);
+  }
+  console.info(totals);
+  expect(totals.get('besideOthers')).toBeGreaterThan(20_000);
+});
+
+it('violates no rule in 100 campaigns through the engine', { timeout: HOUR_MS }, async () => {
+  const totals = { parallel: 0, rebooted: 0 };
+  for (const seed of seeds(100)) {
+    const { violations, atOnce, rebooted } = await seededCampaign(seed);
+    expect.soft(violations, `seed ${seed}`).toEqual([]);
+    totals.parallel += Number(atOnce > 1);
+    totals.rebooted += rebooted;
+  }
+  console.info(totals);
+  expect(totals.parallel).toBeGreaterThan(80);
+});
+
+it('finds no bug where none was introduced', async () => {
+  const unchecked = await schedulerWith(WITHOUT_CHECKER);
+  for (const seed of seeds(500)) {
+    const { audit, counts } = new ModelCampaign(seed, unchecked).play();
+    expect([counts.objections, ...audit.violations], `seed ${seed}`).toEqual([0]);
+  }
+});
+
+it.each(BUGS)('finds the bug, and the checker prevents its harm: %s', async (_, rule, edit) => {
+  const unchecked = await schedulerWith(edit, WITHOUT_CHECKER);
+  const seed = seeds(500).find((one) => new ModelCampaign(one, unchecked).play().audit.violations.has(rule));
+
+  expect(seed).toBeDefined();
+  expect(new ModelCampaign(seed!, unchecked).play().counts.objections).toBeGreaterThan(0);
+  expect([...new ModelCampaign(seed!, await schedulerWith(edit)).play().audit.violations]).toEqual([]);
+});

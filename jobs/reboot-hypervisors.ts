@@ -1,8 +1,8 @@
 /**
- * Reboot campaign: finds the hypervisors that need a reboot and reboots them one after another, each in its own run.
+ * Reboot campaign: finds the hypervisors that need a reboot and reboots each in its own run, by default one at a time.
  * Hypervisors whose servers cannot be moved wait in runs that outlive the campaign, so that they do not hold up others.
  *
- * Three things stop a campaign:
+ * Besides an operator, three things stop a campaign:
  * - `maxFailed` hypervisors were left disabled: one that does not come back is an incident, two are an outage.
  * - `maxGivenBack` drains failed without harm. One stuck guest must not cost a night, but many in a row mean that the
  *   fault is not the hypervisor's. A hypervisor that was given back goes last in later nights and no longer counts.
@@ -12,6 +12,11 @@ import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { recordLifetimes } from '../src/features/drain/steps/record-lifetimes.ts';
 import { assertConfigured } from '../src/features/reboot/steps/assert-configured.ts';
+import {
+  campaignDeadline,
+  previewDeadline,
+  startWatching,
+} from '../src/features/reboot/steps/campaign-deadline.ts';
 import { campaignSettings } from '../src/features/reboot/steps/campaign-options.ts';
 import { notifyOfCampaign } from '../src/features/reboot/steps/notify-of-campaign.ts';
 import { planCampaign } from '../src/features/reboot/steps/plan-campaign.ts';
@@ -24,8 +29,10 @@ export default defineJob({
   async run(ctx) {
     await ctx.lease('fleet', 'moves servers and reboots hypervisors');
     await assertConfigured(ctx, 'settings');
+    const deadline = await campaignDeadline(ctx);
     if (ctx.acting) await recordLifetimes(ctx);
     const plan = await planCampaign(ctx);
+    if (deadline !== undefined) await (ctx.acting ? startWatching : previewDeadline)(ctx, plan, deadline);
     if (!ctx.acting) return;
     await notifyOfCampaign(ctx, plan);
     await runCampaign(ctx, plan);

@@ -6,7 +6,7 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
-import type { EngineContext, Job } from './engine/job.ts';
+import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host } from './features/fleet/cloud.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
@@ -54,9 +54,16 @@ export interface Clients {
   readonly window?: SiteWindow;
   /** The options of a job in the site's configuration, not validated. Absent without a configuration. */
   readonly optionsOf?: (job: string) => Readonly<Record<string, unknown>>;
+  /** When and where a job acts, by the site's configuration. Absent without a configuration. */
+  readonly scheduleOf?: (job: string) => JobSchedule;
   /** Id of the OpenStack server on which Nightshift runs. Absent or unknown to Nova if it runs elsewhere. */
   readonly ownServer?: string;
   readonly handback: Handback;
+}
+
+export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
+  /** Its starts from now on, in ms since 1970, except those during a pause. Absent if it has no schedule. */
+  readonly startsWithin?: (ms: number, scope: StepScope) => Promise<number[]>;
 }
 
 /**

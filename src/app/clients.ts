@@ -25,6 +25,7 @@ import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { ownServer } from './own-server.ts';
+import { scheduledStarts } from './scheduled-starts.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
@@ -94,6 +95,11 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
+      scheduleOf: (name) => ({
+        armed: config.jobs[name]?.armed ?? false,
+        ...windowOf(config, name),
+        ...scheduledStarts(name, config.jobs[name]?.schedule, config.timezone),
+      }),
       optionsOf: (name) => config.jobs[name]?.options ?? {},
       ...(own === undefined ? {} : { ownServer: own }),
       handback,

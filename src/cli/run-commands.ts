@@ -30,6 +30,10 @@ export function registerRunCommands(program: Command): void {
         'daemon if one is running, otherwise by this command; Ctrl-C then interrupts it, and it can be resumed.',
     )
     .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptions)
+    .option(
+      '--by <deadline>',
+      'for reboots: a date such as 2026-07-15, or an advisory; same as --option by=…',
+    )
     .option('--go', 'make changes; without it, the run is a dry run')
     .option('-f, --follow', 'print the log until the run ends or waits')
     .addHelpText('after', '\nExample: nightshift run reboot-hypervisors --option limit=2 --go --follow')
@@ -42,6 +46,7 @@ export function registerRunCommands(program: Command): void {
 
 interface RunOptions {
   readonly option?: RawOptions;
+  readonly by?: string;
   readonly go?: true;
   readonly follow?: true;
 }
@@ -50,11 +55,14 @@ interface RunOptions {
 async function run(
   context: CommandContext,
   job: string,
-  { option = {}, go, follow }: RunOptions,
+  { option = {}, by, go, follow }: RunOptions,
 ): Promise<number> {
   const { installation, engine, terminal } = context;
   const trigger = { kind: 'cli', by: currentUser() } as const;
-  const options = valuesOf(option, findJob(engine.jobs, job).job.options);
+  const options = valuesOf(
+    { ...option, ...(by !== undefined && { by: [by] }) },
+    findJob(engine.jobs, job).job.options,
+  );
   const { id, acting } = await startRun(installation, { job, options, go: go === true, trigger });
   terminal.print(acting.acting ? `${id}: acting.` : `Dry run: nothing is changed (${acting.why}).`);
   if (acting.acting && follow === undefined && (await engine.daemonLives()))

@@ -151,7 +151,7 @@ function lasts(open: string, end: string): number {
   return minutes > 0 ? minutes : minutes + 24 * 60;
 }
 
-function minutesOf(time: string): number {
+export function minutesOf(time: string): number {
   return Number(time.slice(0, 2)) * 60 + Number(time.slice(3));
 }
 

@@ -7,6 +7,7 @@ import type { Answered } from '../engine/records.ts';
 import { EXEMPTIONS } from '../features/patching/tables.ts';
 import { BREAKERS } from '../features/reboot/breakers.ts';
 import { CLAIMS } from '../features/reboot/claims.ts';
+import { STOP_REQUESTS } from '../features/reboot/stop-request.ts';
 import { defineRedisAction, integerUpTo, NO_REASON, QueryFlag } from './action.ts';
 
 const ActivitySchema = z
@@ -97,6 +98,7 @@ const PHRASES = Object.entries({
   [`set ${CLAIMS}`]: 'claimed',
   [`delete ${CLAIMS}`]: 'ended the claim on',
   [`set ${BREAKERS}`]: 'reset the breaker',
+  [`set ${STOP_REQUESTS}`]: 'asked to stop',
   [`set ${EXEMPTIONS}`]: 'changed the exemption for',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',

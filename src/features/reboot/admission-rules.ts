@@ -41,7 +41,11 @@ const DAY_MS = 86_400_000;
 export function admissionRules(
   { fleet, needs, holds = NO_HOLDS, admission = ADMIT_ALL }: AdmissionInput,
   ready: readonly string[],
-): { readonly rings: Gate<{ readonly name: string }>; readonly all: readonly Gate<AdmissionCandidate>[] } {
+): {
+  readonly rings: Gate<{ readonly name: string }>;
+  readonly budget: Gate<AdmissionCandidate>;
+  readonly all: readonly Gate<AdmissionCandidate>[];
+} {
   const { now, zone, records } = holds;
   const rings = ringGate(admission, { fleet, needs, records, ready, now, zone });
   const since = budgetStart(admission.window, now);
@@ -50,7 +54,8 @@ export function admissionRules(
     const counts = record !== undefined && Date.parse(record.at) >= since.getTime();
     return counts ? [{ domains: domainsOf(hypervisor, admission.rackPrefixes) }] : [];
   });
-  return { rings, all: [rings, windowGate(admission.window, now), budgetGate(admission.budgets, spent)] };
+  const budget = budgetGate(admission.budgets, spent);
+  return { rings, budget, all: [rings, windowGate(admission.window, now), budget] };
 }
 
 /** Start of the period that a budget covers: when the window opened, or a day ago if there is no window. */

@@ -1,29 +1,64 @@
-/** Predicted duration of a hypervisor's drain and reboot: the 90th percentile of past ones. */
-import type { RebootRecords } from './reboot-record.ts';
+/** Predicted duration of a hypervisor's drain and reboot: the 90th percentile of past ones, and their mean. */
+import type { RebootRecords, Took } from './reboot-record.ts';
 
 /** Number of past durations, of the fleet or of the hypervisor itself, from which they replace the estimate. */
 const ENOUGH_OF_FLEET = 10;
 const ENOUGH_OF_ITS_OWN = 3;
 /** Safety factor for estimates by size alone. */
 const DOUBT = 2;
+const RECENT = 100;
+const ASSUMED_BOOT_SECONDS = 600;
+
+interface SizeEstimate {
+  readonly name: string;
+  readonly drainSeconds: number;
+  readonly backSeconds: number;
+}
 
 /**
  * In seconds. `drainSeconds` is the estimate by size and `backSeconds` the longest that a reboot may take. Both
  * are used where too little has been measured.
  */
-export function predictSeconds(
-  records: RebootRecords,
-  { name, drainSeconds, backSeconds }: { name: string; drainSeconds: number; backSeconds: number },
-): number {
+export function predictSeconds(records: RebootRecords, estimate: SizeEstimate): number {
+  return predictorFor(records)(estimate);
+}
+
+/** `predictSeconds` for many hypervisors. */
+export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) => number {
   const all = Object.values(records).flatMap(({ took }) => took);
   const ratios = all.flatMap((one) =>
     one.plannedSeconds > 0 ? [one.drainSeconds / one.plannedSeconds] : [],
   );
   const factor = ratios.length >= ENOUGH_OF_FLEET ? percentile90(ratios) : DOUBT;
-  const own = (records[name]?.took ?? []).map(({ bootSeconds }) => bootSeconds);
-  const boots = own.length >= ENOUGH_OF_ITS_OWN ? own : all.map(({ bootSeconds }) => bootSeconds);
-  const known = boots === own || boots.length >= ENOUGH_OF_FLEET;
-  return Math.ceil(drainSeconds * factor + (known ? percentile90(boots) : backSeconds));
+  const usualBoot =
+    all.length >= ENOUGH_OF_FLEET ? percentile90(all.map(({ bootSeconds }) => bootSeconds)) : undefined;
+  return ({ name, drainSeconds, backSeconds }) => {
+    const own = (records[name]?.took ?? []).map(({ bootSeconds }) => bootSeconds);
+    const boot = own.length >= ENOUGH_OF_ITS_OWN ? percentile90(own) : (usualBoot ?? backSeconds);
+    return Math.ceil(drainSeconds * factor + boot);
+  };
+}
+
+export interface AveragePace {
+  /** Number of reboots that it is based on. */
+  readonly reboots: number;
+  /** Duration of a drain relative to its estimate by size. */
+  readonly drainFactor: number;
+  readonly bootSeconds: number;
+}
+
+/** The mean of the most recent reboots, so that it follows changes of the settings. */
+export function averagePace(records: RebootRecords): AveragePace {
+  const recent = Object.values(records)
+    .toSorted((a, b) => b.at.localeCompare(a.at))
+    .flatMap(({ took }) => took.slice(-1))
+    .slice(0, RECENT);
+  const sum = (field: keyof Took): number => recent.reduce((total, one) => total + one[field], 0);
+  return {
+    reboots: recent.length,
+    drainFactor: sum('plannedSeconds') > 0 ? sum('drainSeconds') / sum('plannedSeconds') : 1,
+    bootSeconds: recent.length > 0 ? sum('bootSeconds') / recent.length : ASSUMED_BOOT_SECONDS,
+  };
 }
 
 /** The 90th percentile, by nearest rank. */

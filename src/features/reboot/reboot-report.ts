@@ -22,7 +22,7 @@ export interface RebootOutcome {
    */
   readonly verdict: 'done' | 'skipped' | 'held' | 'given back' | 'failed';
   readonly why: string;
-  /** Duration of its drain, if there was entry. */
+  /** Duration of its drain, if there was one. */
   readonly drainMs?: number;
   /** The run that rebooted it. */
   readonly run: string;
@@ -33,7 +33,7 @@ export interface RebootOutcome {
 export interface CampaignResult {
   readonly plan: RebootPlan;
   readonly limit: number;
-  /** Outcomes so far. Hypervisors of the plan without entry were not started. */
+  /** Outcomes so far. Hypervisors of the plan without one were not started. */
   readonly outcomes: readonly RebootOutcome[];
   /** Why the others were not started. */
   readonly stopped?: string;
@@ -43,6 +43,8 @@ export interface CampaignResult {
   readonly red?: true;
   /** Somebody cancelled it. */
   readonly cancelled?: true;
+  /** When the remaining hypervisors will be done. */
+  readonly forecast?: string | null;
   readonly at: Date;
 }
 
@@ -102,6 +104,7 @@ export function describeNight(night: CampaignResult) {
     ...formatUnchecked(unchecked),
     ...notTonight(left, stopped),
     ...notTonight(plan.later, `limit=${limit}`),
+    ...(night.forecast ? [night.forecast] : []),
   ];
   return { headline: headlineOf(night), lines };
 }

@@ -19,8 +19,11 @@ const AT_ONCE = 8;
  * The needs by hypervisor name. Permanent error when a named hypervisor does not exist, and when none could be reached:
  * resuming the run then asks all of them again.
  */
-export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Record<string, RebootNeed>>> {
-  return ctx.step('needs', { effect: 'read', timeoutMs: 30 * 60_000 }, async (scope) => {
+export async function survey(
+  ctx: Context<SurveySettings>,
+  key = 'needs',
+): Promise<Readonly<Record<string, RebootNeed>>> {
+  return ctx.step(key, { effect: 'read', timeoutMs: 30 * 60_000 }, async (scope) => {
     const at = scope.now().toISOString();
     const fleet = await ctx.cloud.fleet();
     const all = fleet.hypervisors.map(({ name }) => name);

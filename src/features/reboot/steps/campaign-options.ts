@@ -7,6 +7,7 @@ import { longestBootTimeout } from '../boot-timeout.ts';
 import type { BreakerRule } from '../breakers.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel-state.ts';
 import { admissionSettings } from './admission-options.ts';
+import { DeadlineOption } from './read-deadline.ts';
 import { rebootSettings } from './reboot-options.ts';
 
 const Names = z.union([
@@ -17,6 +18,7 @@ const Names = z.union([
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('Maximum number of hypervisors to reboot in one run'),
   hosts: Names.default([]).describe('Only these hypervisors, by hypervisor hostname; empty: all'),
+  by: DeadlineOption.optional(),
   maxFailed: z
     .int()
     .nonnegative()

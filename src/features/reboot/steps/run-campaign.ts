@@ -8,6 +8,7 @@ import { type Baseline, NOTHING_WRONG } from '../health-gate.ts';
 import { batchesOf } from '../parallel-batches.ts';
 import { type CampaignResult, describeNight, nightMail, type RebootOutcome } from '../reboot-report.ts';
 import { takeBaseline, whyUnhealthy } from './await-health.ts';
+import { forecastAfterRun } from './campaign-deadline.ts';
 import {
   addOutcome,
   type CampaignNight,
@@ -27,7 +28,7 @@ import { updateBreakers } from './update-breakers.ts';
  */
 export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<void> {
   const outcomes: RebootOutcome[] = [];
-  const report = (how: CampaignStop = {}): CampaignResult => {
+  const report = (how: CampaignStop & Pick<CampaignResult, 'forecast'> = {}): CampaignResult => {
     const night = { plan, limit: ctx.options.limit, outcomes, at: ctx.now(), ...how };
     ctx.progress(outcomes.length, plan.order.length, 'hypervisors');
     ctx.report(describeNight(night));
@@ -35,7 +36,8 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<vo
   };
   const { error, ...how } = await runBatches(ctx, plan, outcomes, report);
 
-  const mail = nightMail(report(how));
+  const forecast = await forecastAfterRun(ctx, plan, outcomes);
+  const mail = nightMail(report({ ...how, forecast }));
   if (mail !== undefined && ctx.operators.length > 0)
     await ctx.mail('report', { to: ctx.operators, ...mail });
   if (error !== undefined) throw error;

@@ -1,0 +1,125 @@
+/** The forecast for a campaign: when it ends, and which changes would meet a deadline that it misses. */
+import { clusterOf } from '../drain/cluster-members.ts';
+import type { ParallelLimits } from '../drain/parallel-limits.ts';
+import type { Server } from '../fleet/cloud.ts';
+import { withoutReservations } from '../hosts/reservations.ts';
+import {
+  type Backlog,
+  backlogOf,
+  type CampaignQuestion,
+  settledFleet,
+  withOwnersHelp,
+} from './campaign-backlog.ts';
+import { type Course, type Projection, projectCampaign, type Scenario } from './campaign-projection.ts';
+import { type Speedup, speedupsFor } from './campaign-speedups.ts';
+import { nextDrain } from './parallel-scheduler.ts';
+import type { AssignedDrain, ParallelRules } from './parallel-state.ts';
+import { type AveragePace, averagePace } from './prediction.ts';
+
+/** Times are in ms since 1970. */
+export interface ForecastInput extends Pick<Course, 'question' | 'otherSeconds'> {
+  readonly scenario: Scenario;
+  readonly rules: Omit<ParallelRules, 'clusterOf'>;
+  readonly deadline: number | undefined;
+}
+
+export interface Suggestion {
+  /** To be made together. */
+  readonly changes: readonly string[];
+  readonly finish: number;
+}
+
+export interface CampaignForecast extends Projection {
+  readonly pace: AveragePace;
+  /** Servers whose owners can unblock a hypervisor, and the end of the campaign if they do so before its next run. */
+  readonly owners?: { readonly servers: readonly Server[]; readonly finish: number };
+  /** Alternatives that meet the deadline, or else the one that comes closest. They assume that the owners help. */
+  readonly suggestions: readonly Suggestion[];
+}
+
+export function forecastCampaign(input: ForecastInput): CampaignForecast {
+  const { scenario, deadline, otherSeconds } = input;
+  const question = { ...input.question, fleet: settledFleet(input.question) };
+  const now = question.holds.now.getTime();
+  const nextRun = scenario.starts[0] ?? now;
+  const backlog = backlogOf(question, nextRun);
+  const pace = averagePace(question.holds.records);
+  const known = new Map<ParallelLimits, Course['possible']>();
+  const project = (work: Backlog, speedups: readonly Speedup[]): Projection => {
+    const changed = speedups.reduce((one, { apply }) => apply(one), scenario);
+    const limits = changed.parallel;
+    const possible = known.get(limits) ?? possibleDrains(question, backlog, { ...input.rules, limits });
+    known.set(limits, possible);
+    return projectCampaign(work, { ...changed, question, pace, otherSeconds, possible });
+  };
+  const forecast = { ...project(backlog, []), pace, suggestions: [] };
+  if (deadline === undefined) return forecast;
+
+  const { backlog: helped, servers } = withOwnersHelp(question, { backlog, nextRun });
+  const finishWith = (speedups: readonly Speedup[]): number => {
+    const { ends } = project(helped, speedups);
+    return ends.length < helped.queue.length ? Number.POSITIVE_INFINITY : (ends.at(-1) ?? now);
+  };
+  const finish = finishWith([]);
+  const choices =
+    finish > deadline ? smallestChanges(speedupsFor(scenario, helped, now), finishWith, deadline) : [];
+  return {
+    ...forecast,
+    ...(servers.length > 0 && { owners: { servers, finish } }),
+    suggestions: choices
+      .map((speedups) => ({ changes: speedups.map(({ what }) => what), finish: finishWith(speedups) }))
+      .filter((one) => one.finish < finish),
+  };
+}
+
+/** Each setting that is enough alone. If there is none, a combination in which no change can be smaller. */
+function smallestChanges(
+  settings: readonly (readonly Speedup[])[],
+  finishWith: (speedups: readonly Speedup[]) => number,
+  deadline: number,
+): Speedup[][] {
+  const single = settings.flatMap((steps) => steps.find((one) => finishWith([one]) <= deadline) ?? []);
+  if (single.length > 0) return single.map((one) => [one]);
+  let chosen = settings.map((steps) => steps.slice(-1));
+  const goal = Math.max(deadline, finishWith(chosen.flat()));
+  for (const [i, steps] of [...settings.entries()].toReversed()) {
+    const trials = [[], ...steps.map((one) => [one])].map((smaller) => chosen.with(i, smaller));
+    chosen = trials.find((trial) => finishWith(trial.flat()) <= goal) ?? chosen;
+  }
+  return [chosen.flat()];
+}
+
+/** Asks the scheduler how many drains of middling size it would start together on the cloud as it is. */
+function possibleDrains(
+  question: CampaignQuestion,
+  { queue }: Backlog,
+  given: ForecastInput['rules'],
+): Course['possible'] {
+  const names = queue.filter(({ guests }) => guests > 0).map(({ name }) => name);
+  const middle = Math.floor(names.length / 2);
+  const fleet = withoutReservations(question.fleet, question.reserved ?? {});
+  const count = (rules: ParallelRules): number => {
+    const pending = new Set([...names.slice(middle), ...names.slice(0, middle)]);
+    const underWay: AssignedDrain[] = [];
+    while (rules.limits.hypervisors > 1) {
+      const [first, ...rest] = pending;
+      if (first === undefined) return rules.limits.hypervisors;
+      const next = nextDrain(
+        [first, ...rest],
+        { fleet, underWay, pending, failed: [], attempted: [] },
+        rules,
+      );
+      if (next.is !== 'parallel') break;
+      underWay.push(next.drain);
+      pending.delete(next.name);
+    }
+    return Math.max(1, underWay.length);
+  };
+  const rules = {
+    ...given,
+    budgets: [],
+    clusterOf: (server: Server) => clusterOf(server, given.policy.classes),
+  };
+  const anyNetwork = { ...given.limits, links: [], migrations: undefined, perTarget: undefined };
+  return { out: count({ ...rules, limits: anyNetwork, clusterOf: () => undefined }), moving: count(rules) };
+}

@@ -8,6 +8,7 @@ import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
 import type { EngineContext, Job } from './engine/job.ts';
 import type { Cloud, Host } from './features/fleet/cloud.ts';
+import type { Bmc } from './features/hosts/bmc.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
@@ -22,6 +23,8 @@ export type { StepScope, Verdict } from './engine/job.ts';
 export interface Clients {
   readonly cloud: Cloud;
   host(hypervisor: string): Host;
+  /** The BMC of a hypervisor, if it has one. Absent if `bmc` is not configured. */
+  readonly bmc?: (hypervisor: string) => Bmc | undefined;
   readonly http: CallHttp;
   /** Absent if it is not configured. */
   readonly prometheus?: Prometheus;

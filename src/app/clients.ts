@@ -23,6 +23,7 @@ import { cloudChoiceOf } from './cloud-choice.ts';
 import { handbackIn } from './handback.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
+import { bmcsOf } from './open-bmc.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { ownServer } from './own-server.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
@@ -81,6 +82,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       host: (name): Host => ({
         run: async (argv, options) => (await hosts()).host(name).run(argv, options),
       }),
+      ...bmcsOf(config, secrets, acting),
       ...apis,
       feed: (name) => feedNamed(name, feeds),
       mailbox: (name) => mailboxNamed(name, mailboxes),

@@ -19,3 +19,8 @@ export function plainName(text: string, longest = 80): string {
     .trim();
   return line.length > longest ? `${line.slice(0, longest).toWellFormed()}…` : line;
 }
+
+/** `hv11` for `hv11.example.org`, as people write it. */
+export function shortName(hypervisor: string): string {
+  return hypervisor.split('.')[0]!;
+}

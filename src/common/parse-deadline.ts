@@ -5,9 +5,11 @@ import { DAY_MS, instantOf, MINUTE_MS, wallClockAt } from './local-time.ts';
 
 const UNITS: Readonly<Record<string, number>> = { m: MINUTE_MS, h: 60 * MINUTE_MS, d: DAY_MS, w: 7 * DAY_MS };
 
+const DAY_NAMES = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
+
 /** The formats that `parseDeadline` accepts, for people. */
 export const DEADLINE_FORMATS =
-  '2026-11-27 (that day included), 2026-11-27T17:00, or a duration from now: 8h, 3d, 2w';
+  '2026-11-27 (that day included), 2026-11-27T17:00, "Thu 12:00", or a duration from now: 8h, 3d, 2w';
 
 export interface LocalNow {
   readonly now: Date;
@@ -24,7 +26,7 @@ export function deadlineFrom(text: string, { now, zone }: LocalNow): Date | { re
 
 /**
  * Accepts a day (meaning its last minute), a time of a day in `zone`, an instant in UTC (`…T17:00Z`), or a
- * duration from `now`. The day may be `today` or `tomorrow`; a time alone is its next occurrence.
+ * duration from `now`. The day may be `today` or `tomorrow`; a weekday or a time alone is its next occurrence.
  * Undefined for anything else, including dates that do not exist.
  */
 export function parseDeadline(text: string, zone: string, now: Date): Date | undefined {
@@ -39,10 +41,17 @@ export function parseDeadline(text: string, zone: string, now: Date): Date | und
   return new Date(utc === undefined ? instantOf(wall, zone) : wall);
 }
 
-/** Puts the date in place of `today` or `tomorrow`, or in front of a time alone. */
+/** Puts the date in place of `today`, `tomorrow` or a weekday, or in front of a time alone. */
 function withDate(text: string, zone: string, now: Date): string {
   const inDays = (days: number) => new Date(wallClockAt(now.getTime(), zone) + days * DAY_MS).toISOString();
   const [today, tomorrow] = [inDays(0).slice(0, 10), inDays(1).slice(0, 10)];
   if (/^\d\d:\d\d$/.test(text)) return `${text > inDays(0).slice(11, 16) ? today : tomorrow} ${text}`;
+  const [, name = '', time = '23:59'] = /^([a-z]{3,})(?: (\d\d:\d\d))?$/.exec(text.toLowerCase()) ?? [];
+  const weekday = name === '' ? -1 : DAY_NAMES.findIndex((day) => day.startsWith(name));
+  if (weekday >= 0) {
+    const days = (weekday - new Date(today).getUTCDay() + 7) % 7;
+    const isPast = days === 0 && time <= inDays(0).slice(11, 16);
+    return `${inDays(isPast ? 7 : days).slice(0, 10)} ${time}`;
+  }
   return text.replace(/^today/, today).replace(/^tomorrow/, tomorrow);
 }

@@ -7,6 +7,7 @@ import { didYouMeanMessage, quoteValue, unknownKeys } from '../common/validation
 import { WEEKDAYS, windowFault } from '../common/window.ts';
 import type { Json } from '../engine/job.ts';
 import { announcementsSchema } from './announcements.ts';
+import { bmcSchema } from './bmc.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
 import { mailboxesSchema, mailSchema } from './mail.ts';
@@ -56,6 +57,7 @@ export function configSchema(site: SchemaContext) {
     http: httpSchema(site).prefault({}),
     clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
+    bmc: bmcSchema(site).optional(),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
     prometheus: monitoringSchema(site).optional(),

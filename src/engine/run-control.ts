@@ -248,6 +248,12 @@ export class RunControl {
     await this.#options.call('wake-run', { run: id });
   }
 
+  /** Tells a run that what it waits for has changed. Unlike `wake`, this also reaches a run that is about to park. */
+  async signal(id: string): Promise<void> {
+    await this.#options.call('wake-run', { run: id, signal: true });
+    await this.#options.notify(id);
+  }
+
   /** Runs that are due for a worker. */
   async due(): Promise<string[]> {
     const { redis, prefix } = this.#options;

@@ -18,7 +18,9 @@ export const reboot = stepType({
     effect: 'once',
     needsHost: true,
     async work({ ctx, host = '' }) {
-      const { error, verdict, why } = await rebootHypervisor({ ...ctx, options: reboot }, host);
+      // The progress of this run counts targets, not servers.
+      const inner = { ...ctx, options: reboot, progress: () => {} };
+      const { error, verdict, why } = await rebootHypervisor(inner, host);
       if (error !== undefined) throw error;
       if (verdict === 'done' || verdict === 'skipped' || verdict === 'held') return { verdict, why };
       throw new YamlStepFailure(why);

@@ -8,6 +8,7 @@ import type { Clients } from '../../context.ts';
 import { guestsProbe, LIST_DOMAINS, parseHostGuests } from '../../features/hosts/host-guests.ts';
 import { openClients, openMail } from '../clients.ts';
 import { redactor } from '../redact.ts';
+import { checkBmc } from './bmc.ts';
 import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 import { checkCloud } from './cloud.ts';
 import { checkRedis } from './redis.ts';
@@ -27,6 +28,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
       checkCloud(main, secrets).then(async (cloud) => [
         ...cloud.connections,
         ...(await checkHypervisor(config, clients, hypervisor ?? cloud.hypervisor)),
+        ...(await checkBmc(clients, hypervisor ?? cloud.hypervisor)),
         ...checkAddresses(config, cloud.names),
       ]),
       ...others.map(async ([name, cloud]) => {

@@ -1,4 +1,4 @@
-/** HTTP client for the JSON APIs of Prometheus, Alertmanager and Kubernetes. */
+/** HTTP client for JSON APIs such as those of Prometheus, Alertmanager and Kubernetes. */
 import type { z } from 'zod';
 import { inOneLine } from './body.ts';
 import { type HttpResponse, type HttpSettings, openHttpClient } from './client.ts';
@@ -19,6 +19,7 @@ interface ApiRequest<T> {
   readonly body?: object;
   /** Default: `application/json`. */
   readonly contentType?: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly answer: z.ZodType<T>;
   readonly signal?: AbortSignal;
 }
@@ -34,7 +35,7 @@ export function openJsonApi(name: string, settings: JsonApiSettings): CallApi {
   const base = url.replace(/\/+$/, '');
   const { host } = new URL(base);
 
-  return async function ask({ method, path, query = [], body, contentType, answer, signal }) {
+  return async function ask({ method, path, query = [], body, contentType, headers, answer, signal }) {
     const target = new URL(`${base}${path}`);
     for (const [key, value] of query) target.searchParams.append(key, value);
     const content = body && { 'content-type': contentType ?? 'application/json' };
@@ -42,7 +43,7 @@ export function openJsonApi(name: string, settings: JsonApiSettings): CallApi {
     const response = await send({
       method,
       url: target,
-      headers: { accept: 'application/json', ...content },
+      headers: { accept: 'application/json', ...content, ...headers },
       ...(body && { body: JSON.stringify(body) }),
       connectMs: timeoutMs,
       answerMs: timeoutMs,

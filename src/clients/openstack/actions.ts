@@ -35,6 +35,7 @@ export async function listActions(session: Session, serverId: string): Promise<S
     id,
     action,
     ours: self !== undefined && by === self,
+    ...(by === null && { byNova: true }),
   }));
 }
 

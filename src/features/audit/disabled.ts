@@ -4,7 +4,7 @@
  */
 
 import type { Hypervisor } from '../fleet/cloud.ts';
-import { enableCommand, rebootRunOf, removalReason, runOf } from '../hosts/disable-reason.ts';
+import { enableCommand, maintenanceOf, rebootRunOf, removalReason, runOf } from '../hosts/disable-reason.ts';
 import { isReserved, type Reservations, reservedRunOf } from '../hosts/reservations.ts';
 import type { RebootRecords } from '../reboot/reboot-record.ts';
 
@@ -33,6 +33,8 @@ export function adviseOnDisabled(
   const look = `nightshift show ${run}`;
   if (!ended.includes(run) || isReserved(reserved, hypervisor)) return { look };
   if (disabled === removalReason(run)) return { first: 'its removal from the cloud was not finished', look };
+  if (maintenanceOf(disabled) !== undefined)
+    return { first: 'ask whoever drained it whether the maintenance is finished', look };
   if (rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run)
     return { first: `ask whoever changed its reason: "${disabled}"`, look };
   const last = reboots[name];

@@ -29,16 +29,20 @@ export type Emptiness =
 
 /** Lists every reason against a reboot. Servers that are not running may stay. */
 export function checkEmpty({ occupancy, host, tookMs, known = [] }: EmptinessEvidence): Emptiness {
-  const reasons = [
-    ...reasonsByHost(host),
-    ...reasonsByServers(occupancy),
-    ...reasonsByAllocations(occupancy, known),
-    ...reasonsByMigrations(occupancy, known),
-  ];
+  const reasons = [...reasonsByHost(host), ...reasonsByRecords(occupancy, known)];
   if (tookMs > ONE_MOMENT_MS) {
     reasons.push(`the check took ${Math.round(tookMs / 1000)} s, too long for a consistent result (30 s)`);
   }
   return reasons.length === 0 ? { empty: true } : { empty: false, reasons };
+}
+
+/** What Nova and Placement still have on it. Enough only for a host that was seen to be empty before it went down. */
+export function reasonsByRecords(occupancy: Occupancy, known: KnownRows): string[] {
+  return [
+    ...reasonsByServers(occupancy),
+    ...reasonsByAllocations(occupancy, known),
+    ...reasonsByMigrations(occupancy, known),
+  ];
 }
 
 /**

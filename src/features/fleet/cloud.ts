@@ -147,6 +147,8 @@ export interface ServerAction {
   readonly action: string;
   /** Requested by our own user. */
   readonly ours: boolean;
+  /** Requested by no user: Nova records a stop when it finds that a guest no longer runs. */
+  readonly byNova?: true;
 }
 
 /** One consumer's allocations in Placement on the provider tree of one hypervisor. */

@@ -15,6 +15,27 @@ export function removalReason(runId: string): string {
   return `${OURS}${runId}: removal from the cloud`.slice(0, 255);
 }
 
+/** The reason under which a run disables a hypervisor for maintenance. Nova's database rejects 4-byte characters. */
+export function maintenanceReason(runId: string, why: string): string {
+  return `${OURS}${runId}: maintenance: ${why.replaceAll(/[\u{10000}-\u{10ffff}]/gu, '?')}`.slice(0, 255);
+}
+
+/** What the maintenance is for; undefined for any other reason. */
+export function maintenanceOf(reason: string): string | undefined {
+  return /^nightshift \S+: maintenance: (.*)$/.exec(reason)?.[1];
+}
+
+/** The reason under which this run disables hypervisors: a reboot, unless its context has a `disableReason`. */
+export function ownReason({
+  runId,
+  disableReason,
+}: {
+  readonly runId: string;
+  readonly disableReason?: string;
+}): string {
+  return disableReason ?? rebootReason(runId);
+}
+
 /** The run that has disabled it for any purpose; undefined if somebody else has. */
 export function runOf(reason: string): string | undefined {
   return /^nightshift (\S+): /.exec(reason)?.[1];
@@ -31,7 +52,8 @@ export function describeCordon(reason: string): string {
   if (reason === '') return 'disabled by somebody else, who gave no reason';
   if (!reason.startsWith(OURS)) return `disabled by somebody else: "${reason}"`;
   const [by] = reason.split(': ');
-  return `disabled (by ${by})`;
+  const maintenance = maintenanceOf(reason);
+  return maintenance === undefined ? `disabled (by ${by})` : `in maintenance: "${maintenance}" (by ${by})`;
 }
 
 /** OpenStack client command that enables a hypervisor, whatever the host name of its service. */

@@ -6,10 +6,10 @@ import type { HostBoot } from './host-boot.ts';
 
 /** State recorded before the reboot, to compare with. */
 export interface ExpectedAfterBoot {
-  /** Id of the old boot, which must have ended. */
-  readonly bootId: string;
-  /** The kernel that must be running. */
-  readonly next: string;
+  /** Id of the old boot, which must have ended. Absent after a maintenance, which need not include a reboot. */
+  readonly bootId?: string;
+  /** The kernel that must be running. Default: any. */
+  readonly next?: string;
   readonly serviceId: string;
   /** Nova's id of the hypervisor. If absent, it is not compared. */
   readonly hypervisorId?: string;
@@ -72,7 +72,8 @@ export function whyWontRecover(
   { bootId, next }: ExpectedAfterBoot,
   { boot }: BootObservation,
 ): string | undefined {
-  if ('away' in boot || boot.bootId === bootId || boot.running === next) return undefined;
+  if ('away' in boot || next === undefined || boot.bootId === bootId || boot.running === next)
+    return undefined;
   return wrongKernel(boot.running, next);
 }
 
@@ -81,6 +82,7 @@ function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['b
     const saw = `it does not answer: ${boot.away}`;
     return ['answers', 'new boot', 'kernel'].map((name) => ({ name, ok: false, saw }));
   }
+  if (next === undefined) return [{ name: 'answers', ok: true, saw: 'it answers' }];
   const rebooted = boot.bootId !== bootId;
   const right = boot.running === next;
   return [
@@ -95,7 +97,7 @@ function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['b
 }
 
 function checkService(
-  { serviceId, hypervisorId }: ExpectedAfterBoot,
+  { bootId, serviceId, hypervisorId }: ExpectedAfterBoot,
   service: BootObservation['service'],
   heard: readonly string[],
 ): Check[] {
@@ -127,7 +129,9 @@ function checkService(
     {
       name: 'heartbeat',
       ok: alive,
-      saw: alive ? `heard at ${heartbeats.slice(-HEARTBEATS).join(' and ')}` : whyNotHeard(heartbeats),
+      saw: alive
+        ? `heard at ${heartbeats.slice(-HEARTBEATS).join(' and ')}`
+        : whyNotHeard(heartbeats, periodOf(bootId)),
     },
     {
       name: 'service up',
@@ -139,7 +143,7 @@ function checkService(
 
 /** One heartbeat is enough here: edits of an agent's record are not dated like one. */
 function checkAgents(
-  { agents: expected = [] }: ExpectedAfterBoot,
+  { bootId, agents: expected = [] }: ExpectedAfterBoot,
   { agents, agentsHeard }: BootObservation,
 ): Check[] {
   const name = 'network agents';
@@ -150,7 +154,7 @@ function checkAgents(
     const agent = agents.find((each) => each.binary === binary);
     if (agent === undefined) return [`${binary} (Neutron has none)`];
     if (!agent.alive) return [`${binary} (not alive)`];
-    return (agentsHeard[binary] ?? []).length > 1 ? [] : [`${binary} (not heard since the reboot)`];
+    return (agentsHeard[binary] ?? []).length > 1 ? [] : [`${binary} (not heard ${periodOf(bootId)})`];
   });
   const saw =
     faults.length === 0
@@ -159,10 +163,14 @@ function checkAgents(
   return [{ name, ok: faults.length === 0, saw }];
 }
 
-function whyNotHeard([once]: readonly string[]): string {
+function periodOf(bootId: string | undefined): string {
+  return bootId === undefined ? 'since the checks began' : 'since the reboot';
+}
+
+function whyNotHeard([once]: readonly string[], period: string): string {
   return once === undefined
-    ? 'no heartbeat of its compute service since the reboot'
-    : `only one heartbeat of its compute service since the reboot, at ${once}, which may have been an edit of its record`;
+    ? `no heartbeat of its compute service ${period}`
+    : `only one heartbeat of its compute service ${period}, at ${once}, which may have been an edit of its record`;
 }
 
 function wrongKernel(running: string, next: string): string {

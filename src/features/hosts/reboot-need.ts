@@ -4,6 +4,7 @@ import { matchesWildcard } from '../../common/wildcard.ts';
 import type { CommandResult } from '../fleet/cloud.ts';
 import { BOOT_FILES_PROBE, kernelOf, whyUnbootable } from './boot-files.ts';
 import { BOOT_PROBE, parseBoot, parseLines } from './host-boot.ts';
+import { demandsOn, type RebootDemands } from './reboot-requests.ts';
 import { NAMES_PROBE } from './verify-host-name.ts';
 
 export type RebootNeed =
@@ -17,6 +18,8 @@ export type RebootNeed =
       readonly bootedAt?: string;
       /** The kernel that the boot loader starts next. */
       readonly next: string;
+      /** The reboot installs firmware. */
+      readonly firmware?: true;
     }
   /** Unknown, or the next kernel is not acceptable. Such a hypervisor is left alone. */
   | {
@@ -37,7 +40,7 @@ export interface KernelRules {
 }
 
 /** Higher exit codes mean that the shell could not run the command, or that it was killed. */
-const LAST_EXIT = 125;
+export const LAST_EXIT = 125;
 
 /** Prints the kernel that boots next, according to the boot loader, or else the newest one installed. */
 export const NEXT_KERNEL = `
@@ -73,7 +76,11 @@ export function needProbe(nextKernel: string, updateProbe = ''): readonly string
  * Parses the probe's output. Anything ambiguous is unclear, never a no. So is a need for a kernel that `rules` do not
  * allow.
  */
-export function parseNeed(answer: CommandResult, rules: KernelRules = {}): RebootNeed {
+export function parseNeed(
+  answer: CommandResult,
+  rules: KernelRules = {},
+  demands?: RebootDemands,
+): RebootNeed {
   const said = parseLines(answer.stdout);
   const boot = parseBoot(answer);
   const next = kernelOf(said.get('next') ?? '');
@@ -82,8 +89,9 @@ export function parseNeed(answer: CommandResult, rules: KernelRules = {}): Reboo
   if (next === '' || /\s/.test(next) || said.has('next_failed')) {
     return unclear('it is unknown which kernel boots next (see option nextKernel)', answer.stderr);
   }
-  const known = { ...boot, next };
-  const signs = signsOfNeed(said, boot.running, next);
+  const { reasons = [], firmware = false } = demands ? demandsOn(boot, demands) : {};
+  const known = { ...boot, next, ...(firmware && { firmware }) };
+  const signs = [...signsOfNeed(said, boot.running, next), ...reasons];
   const unfit = signs.length > 0 ? whyUnfit(answer, next, rules) : undefined;
   if (unfit !== undefined) return { need: 'unclear', why: unfit, unfit: true };
   if (signs.length > 0) return { need: 'yes', why: signs.join('; '), ...known };

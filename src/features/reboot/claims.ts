@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
+import { shortName } from '../../common/names.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
 
 /** The table of claims: hypervisor → `Claim`. */
@@ -44,9 +45,4 @@ export function idleClaims(claims: Claims, hypervisors: readonly string[], now: 
   return Object.entries(claims).flatMap(([name, claim]) =>
     known.has(name) || isOver(claim, now) ? [] : [name],
   );
-}
-
-/** `hv11` for `hv11.example.org`, as people write it. */
-function shortName(hypervisor: string): string {
-  return hypervisor.split('.')[0]!;
 }

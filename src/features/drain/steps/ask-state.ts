@@ -1,7 +1,7 @@
 /** Queries a host for its devices, units and clock, and runs the site's own checks on it. */
 
 import { messageOf, PermanentError } from '../../../common/errors.ts';
-import type { Context } from '../../../context.ts';
+import type { Context, StepScope } from '../../../context.ts';
 import { type HostState, parseState, stateProbe } from '../../hosts/host-state.ts';
 import type { Check } from '../../hosts/post-reboot-checks.ts';
 
@@ -18,10 +18,15 @@ export type StateBeforeReboot = { readonly state: HostState; readonly hypervisor
 const PROBE_MS = 60_000;
 
 /** Records the state before the reboot. Permanent error when it cannot be read, because the reboot could not be verified. */
-export async function noteState(ctx: Context<StateSettings>, name: string): Promise<StateBeforeReboot> {
-  return ctx.step(`state of ${name}`, { effect: 'read' }, async ({ signal }) => {
-    const state = await askState(ctx, name, signal);
+export async function noteState(
+  ctx: Context<StateSettings>,
+  name: string,
+  also?: (scope: StepScope) => Promise<void>,
+): Promise<StateBeforeReboot> {
+  return ctx.step(`state of ${name}`, { effect: 'read' }, async (scope) => {
+    const state = await askState(ctx, name, scope.signal);
     if ('unknown' in state) throw new PermanentError(state.unknown);
+    await also?.(scope);
     const { hypervisorId } = await ctx.cloud.service(name);
     return { state, hypervisorId };
   });

@@ -31,11 +31,13 @@ export interface GuestMove {
   readonly key: string;
   /** Move it to its target or not at all. */
   readonly onlyThere?: true;
+  /** Called while its live migration runs: why that harms the guest and must be aborted. */
+  readonly whyAbort?: (scope: MoveScope) => Promise<string | undefined>;
 }
 
 /** How the server left the hypervisor, or why it stayed. */
 export type Migrated =
-  | { readonly how: 'moved'; readonly to: string }
+  | { readonly how: 'moved'; readonly to: string; readonly inError?: true }
   | { readonly how: 'deleted' | 'stopped' }
   /** Only with `onlyThere`. */
   | { readonly how: 'refused'; readonly why: string };
@@ -79,7 +81,8 @@ export async function standingOf(
         is: 'pending',
         why: `it is on ${server.hypervisor}, and Placement still allocates it on ${from}`,
       };
-    return { is: 'over', value: { how: 'moved', to: server.hypervisor } };
+    const inError = server.status === 'ERROR';
+    return { is: 'over', value: { how: 'moved', to: server.hypervisor, ...(inError && { inError }) } };
   }
   const decision = decideDrain(server, options);
   if (decision.does === 'stays') return { is: 'over', value: { how: 'stopped' } };

@@ -158,9 +158,13 @@ class LiveMigration {
       case 'here':
         if (!this.#asked) await this.#ask();
         break;
-      case 'running':
+      case 'running': {
         await this.#follow(standing.migration);
+        // A forced migration pauses the guest on purpose.
+        const harm = this.#phase === 'runs' ? await this.#move.whyAbort?.(this.#scope) : undefined;
+        if (harm !== undefined) return this.#giveUp(harm);
         break;
+      }
     }
     const trouble = whyStuck({ ...this.#standing, nowMs: this.#nowMs }, this.#patience);
     if (trouble === undefined) return undefined;

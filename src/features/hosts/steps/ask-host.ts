@@ -4,7 +4,8 @@ import { messageOf } from '../../../common/errors.ts';
 import type { Context } from '../../../context.ts';
 import { BOOT_PROBE, type HostBoot, parseBoot } from '../host-boot.ts';
 import { guestsProbe, type HostGuests, parseHostGuests } from '../host-guests.ts';
-import { type KernelRules, needProbe, parseNeed, type RebootNeed } from '../reboot-need.ts';
+import { type KernelRules, LAST_EXIT, needProbe, parseNeed, type RebootNeed } from '../reboot-need.ts';
+import type { RebootDemands } from '../reboot-requests.ts';
 import { whyWrongHost } from '../verify-host-name.ts';
 import type { NeedSettings } from './need-options.ts';
 
@@ -20,6 +21,7 @@ export async function askNeed(
   ctx: Context<NeedSettings>,
   name: string,
   signal: AbortSignal,
+  demands?: Omit<RebootDemands, 'hasStagedFirmware'>,
 ): Promise<RebootNeed> {
   const { nextKernel, update } = ctx.options;
   const updateProbe = update === undefined ? undefined : ctx.options.updateProbe;
@@ -29,7 +31,11 @@ export async function askNeed(
       timeoutMs: updateProbe === undefined ? PROBE_MS : UPDATE_PROBE_MS,
       signal,
     });
-    const need = parseNeed(answer, update === undefined ? kernelRules(ctx.options) : files);
+    const firmwareExit = await askFirmware(ctx, name, signal);
+    if (firmwareExit > LAST_EXIT)
+      return { need: 'unclear', why: `firmwareProbe failed (exit ${firmwareExit})` };
+    const rules = update === undefined ? kernelRules(ctx.options) : files;
+    const need = parseNeed(answer, rules, demands && { ...demands, hasStagedFirmware: firmwareExit > 0 });
     // Later steps act only in the boot seen here, and so on this very machine.
     const another = need.need === 'unclear' ? undefined : whyWrongHost(answer, name);
     return another === undefined ? need : { need: 'unclear', why: another };
@@ -38,6 +44,14 @@ export async function askNeed(
     const cause = error instanceof Error && 'fault' in error ? error.fault : undefined;
     return { need: 'unclear', why: formatAway(name, error), ...(typeof cause === 'string' && { cause }) };
   }
+}
+
+/** The exit code of the site's firmware probe; 0 without one. */
+async function askFirmware(ctx: Context<NeedSettings>, name: string, signal: AbortSignal): Promise<number> {
+  const { firmwareProbe } = ctx.options;
+  if (firmwareProbe === undefined) return 0;
+  const options = { timeoutMs: UPDATE_PROBE_MS, signal };
+  return (await ctx.host(name).run(['sh', '-c', firmwareProbe], options)).exit;
 }
 
 /** The site's requirements for the kernel that boots next. */

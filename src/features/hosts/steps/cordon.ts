@@ -8,7 +8,7 @@ import { CLEANUP } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Server } from '../../fleet/cloud.ts';
 import { isFinal } from '../../fleet/is-final.ts';
-import { describeCordon, rebootReason, removalReason, wayBack } from '../disable-reason.ts';
+import { describeCordon, ownReason, removalReason, wayBack } from '../disable-reason.ts';
 import { RESERVED, type Reserved, reservedReason } from '../reservations.ts';
 import { recordDisabled } from './record-seen.ts';
 
@@ -19,6 +19,8 @@ export type Moved = {
   readonly by: 'live' | 'cold' | 'stop';
   /** Its newest action before we asked it to stop; only for `by: 'stop'`. */
   readonly action: string | null;
+  /** How it was lost during its migration, as a sentence about the server. */
+  readonly lost?: string;
 };
 
 export type Cordon = { readonly ours: true } | { readonly ours: false; readonly why: string };
@@ -40,7 +42,7 @@ export async function cordon(
   ctx: Context<unknown>,
   name: string,
   whyNot: (scope: StepScope) => Promise<string | undefined>,
-  reason = rebootReason(ctx.runId),
+  reason = ownReason(ctx),
 ): Promise<Cordon> {
   return ctx.step<Cordon>(`cordon ${name}`, { effect: 'idempotent', disruptive: true }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
@@ -69,7 +71,7 @@ export async function giveBack(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
   moved: readonly Moved[] = [],
-  reason = rebootReason(ctx.runId),
+  reason = ownReason(ctx),
 ): Promise<UncordonResult> {
   const options = { ...CLEANUP, timeoutMs: SETTLE_MS + 5 * 60_000 };
   return ctx.step<UncordonResult>(`uncordon ${name}`, options, async (scope) => {
@@ -88,7 +90,7 @@ export async function giveBack(
 /** Why it is not safe to drain or reboot it; undefined while it is disabled under this run's reason. */
 export async function whyNotOurs(ctx: Context<unknown>, name: string): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
-  if (disabled === rebootReason(ctx.runId) || disabled === removalReason(ctx.runId)) return undefined;
+  if (disabled === ownReason(ctx) || disabled === removalReason(ctx.runId)) return undefined;
   return disabled === undefined
     ? 'it was enabled in the meantime, so new servers may be placed on it'
     : describeCordon(disabled);
@@ -98,7 +100,7 @@ export async function whyNotOurs(ctx: Context<unknown>, name: string): Promise<s
 export async function assertWhole(
   { cloud, options }: Context<{ readonly pollMs: number }>,
   moved: readonly Moved[],
-  { signal, timers }: Pick<StepScope, 'signal' | 'timers'>,
+  { signal, timers, resumed }: Pick<StepScope, 'signal' | 'timers' | 'resumed'>,
 ): Promise<void> {
   for (const { id, name } of moved) {
     const over = await poll(async () => ((await isMoving(id)) ? undefined : true), {
@@ -112,10 +114,12 @@ export async function assertWhole(
   }
   // Uses the names from before: Nova does not know the name of a server whose cell is down.
   const broken = await Promise.all(
-    moved.map(async ({ id, name, by }) => {
+    moved.map(async ({ id, name, by, lost }) => {
       const server = await cloud.server(id);
-      if (server === undefined || !isBroken(server, by)) return [];
-      return [`${serverName({ id, name })} is in ${server.status}`];
+      if (server !== undefined && isBroken(server, by))
+        return [`${serverName({ id, name })} is in ${server.status}`];
+      // Whoever resumes the run has dealt with it.
+      return lost === undefined || resumed ? [] : [`${serverName({ id, name })} was lost`];
     }),
   );
   const faults = broken.flat();

@@ -35,6 +35,16 @@ export const needSettings = {
       'Shell command on the host that exits 0 when the update has nothing to do; otherwise the host needs it',
     ),
   updateWithinMinutes: z.number().positive().default(60).describe('How long the update may take'),
+  maxUptimeDays: z
+    .int()
+    .positive()
+    .optional()
+    .describe('Reboot hypervisors that have been up for this many days'),
+  firmwareProbe: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Shell command on the host that exits 0 unless staged firmware is waiting for a reboot'),
 };
 
 /** Same as `needSettings`. Absent values switch the requirement off. */
@@ -46,4 +56,6 @@ export interface NeedSettings {
   readonly bootFreeMb?: number;
   readonly update?: string | undefined;
   readonly updateProbe?: string | undefined;
+  readonly maxUptimeDays?: number | undefined;
+  readonly firmwareProbe?: string | undefined;
 }

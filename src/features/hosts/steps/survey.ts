@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../context.ts';
 import type { RebootNeed } from '../reboot-need.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../unchecked.ts';
-import { askNeed } from './ask-host.ts';
+import { findNeed } from './find-need.ts';
 import type { NeedSettings } from './need-options.ts';
 import { recordSurvey } from './record-seen.ts';
 
@@ -28,7 +28,7 @@ export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Rec
     const needs: Record<string, RebootNeed> = {};
     const askNext = async (): Promise<void> => {
       for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-        needs[name] = await askNeed(ctx, name, scope.signal);
+        needs[name] = await findNeed(ctx, name, scope);
       }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, askNext));

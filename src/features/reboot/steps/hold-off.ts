@@ -59,6 +59,8 @@ export const holdOffSettings = {
 export interface HoldOffSettings extends Deadlines {
   readonly silences: readonly z.output<typeof SilenceSchema>[];
   readonly holdOff: readonly SiteAct[];
+  /** The end of a maintenance, ISO 8601. Time limits count from then. */
+  readonly heldUntil?: string;
 }
 
 /** What a run is holding off. Starts out empty and is filled by `holdOff`. */
@@ -70,7 +72,7 @@ export interface HeldOff {
 const MINUTE_MS = 60_000;
 /** `hypervisor command` → `HoldOffRow`; a shared command has one more row, without `words`. Deleted once it is undone. */
 const HELD_OFF = 'held-off';
-type HoldOffRow = { readonly words: string; readonly since: string };
+type HoldOffRow = { readonly words: string; readonly since: string; readonly until?: string };
 /** No reboot takes this long: older rows were left behind by a killed run. */
 const LOST_MS = 12 * 60 * MINUTE_MS;
 /** How much longer a silence lasts than the longest reboot: enough for the steps in between, but not for hours. */
@@ -131,6 +133,26 @@ export async function stillHeldOff(
   }
 }
 
+/** Keeps everything held off until a new `heldUntil`. For use inside a step; returns why that failed, if it did. */
+export async function extendHoldOff(
+  ctx: Context<HoldOffSettings>,
+  name: string,
+  { held, scope }: { held: HeldOff; scope: StepScope },
+): Promise<string | undefined> {
+  for (const act of held.acts) if (act.shared) countIn(ctx, name, { act, scope });
+  return stillHeldOff(ctx, name, { held, scope });
+}
+
+function countIn(
+  ctx: Context<HoldOffSettings>,
+  name: string,
+  { act, scope }: { act: FilledAct; scope: StepScope },
+): void {
+  const row = rowFor(ctx, act, scope);
+  scope.table(HELD_OFF).set(rowOf(name, act), row);
+  scope.table(HELD_OFF).set(sharedRow(act), { ...row, words: '' });
+}
+
 /** Undoes everything in reverse order, even if some of it fails. Returns the first failure, which a person must fix. */
 export async function letGo(
   ctx: Context<HoldOffSettings>,
@@ -165,7 +187,8 @@ async function silence(
 ): Promise<void> {
   const manager = alertmanagerOf(ctx);
   const mark = silenceMark(ctx.runId, name);
-  const until = new Date(scope.now().getTime() + (longestBootTimeout(ctx.options) + margin) * MINUTE_MS);
+  const fromMs = Math.max(scope.now().getTime(), new Date(ctx.options.heldUntil ?? 0).getTime());
+  const until = new Date(fromMs + (longestBootTimeout(ctx.options) + margin) * MINUTE_MS);
   const commands = await manager.expireCommands(mark);
   await ctx.handback.write(silencesOf(name), silenceLines(name, until, commands));
   let ends = until;
@@ -206,10 +229,7 @@ async function begin(
     await ctx.step(
       `count ${name} in for ${act.name}`,
       { effect: 'idempotent', disruptive: true },
-      async (scope) => {
-        scope.table(HELD_OFF).set(rowOf(name, act), rowFor(act, scope));
-        scope.table(HELD_OFF).set(sharedRow(act), { ...rowFor(act, scope), words: '' });
-      },
+      async (scope) => countIn(ctx, name, { act, scope }),
     );
   const refused = await ctx.step(key, options, async (scope) => {
     const why = await runBefore(ctx, name, { act, scope });
@@ -232,8 +252,10 @@ async function isDoneAlready(
 ): Promise<boolean> {
   const key = `look whether ${act.name} is done before ${name}`;
   return ctx.step(key, { effect: 'read' }, async ({ signal, table, now }) => {
-    const ours = act.shared ? await table(HELD_OFF).get<HoldOffRow>(sharedRow(act)) : undefined;
-    if (ours !== undefined && !isLost(ours, now())) return false;
+    const rows = await table(HELD_OFF).all<HoldOffRow>();
+    const ours = act.shared ? rows.get(sharedRow(act)) : undefined;
+    const isInUse = heldForOthers(rows, { name, act, now: now() }).length > 0;
+    if (ours !== undefined && (isInUse || !isLost(ours, now()))) return false;
     const { exit } = await ctx.host(act.on).run(unless, { timeoutMs: COMMAND_MS, signal });
     return exit === 0;
   });
@@ -247,7 +269,7 @@ async function runBefore(
 ): Promise<string | undefined> {
   await ctx.handback.write(subjectOf(name, act), actLines(act, name));
   const why = await run(ctx, act, scope);
-  if (why === undefined) scope.table(HELD_OFF).set(rowOf(name, act), rowFor(act, scope));
+  if (why === undefined) scope.table(HELD_OFF).set(rowOf(name, act), rowFor(ctx, act, scope));
   else if (scope.attempt === 1) await ctx.handback.clear(subjectOf(name, act));
   return why;
 }
@@ -322,12 +344,16 @@ function heldForOthers(
   );
 }
 
-function isLost({ since }: HoldOffRow, now: Date): boolean {
-  return now.getTime() - Date.parse(since) > LOST_MS;
+function isLost({ since, until = since }: HoldOffRow, now: Date): boolean {
+  return now.getTime() - Date.parse(until) > LOST_MS;
 }
 
-function rowFor(act: FilledAct, { now }: StepScope): HoldOffRow {
-  return { words: wordsOf(act), since: now().toISOString() };
+function rowFor(
+  { options: { heldUntil } }: Context<HoldOffSettings>,
+  act: FilledAct,
+  { now }: StepScope,
+): HoldOffRow {
+  return { words: wordsOf(act), since: now().toISOString(), ...(heldUntil && { until: heldUntil }) };
 }
 
 /** Marks a shared command as run by Nightshift, whichever run did it first. */

@@ -1,12 +1,12 @@
 /** Disables a hypervisor that was given back once more, under the same reason as before, and enables it again. */
 import type { Context } from '../../../context.ts';
-import { rebootReason, wayBack } from '../../hosts/disable-reason.ts';
+import { ownReason, wayBack } from '../../hosts/disable-reason.ts';
 
 /** For use inside a step. Does nothing if it is already disabled, whoever did it. */
 export async function disableAgain(ctx: Context<unknown>, name: string): Promise<void> {
   const { disabled } = await ctx.cloud.service(name);
   if (disabled !== undefined) return;
-  const reason = rebootReason(ctx.runId);
+  const reason = ownReason(ctx);
   await ctx.handback.write(`hypervisor ${name}`, wayBack(name, reason));
   await ctx.cloud.cordon(name, reason);
 }
@@ -14,7 +14,7 @@ export async function disableAgain(ctx: Context<unknown>, name: string): Promise
 /** For use inside a step. Enables it if it is disabled under this run's reason; returns whether it was. */
 export async function enableAgain(ctx: Context<unknown>, name: string): Promise<boolean> {
   const { disabled } = await ctx.cloud.service(name);
-  if (disabled !== rebootReason(ctx.runId)) return false;
+  if (disabled !== ownReason(ctx)) return false;
   await ctx.cloud.uncordon(name);
   await ctx.handback.clear(`hypervisor ${name}`);
   return true;

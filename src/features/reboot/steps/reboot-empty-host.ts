@@ -5,38 +5,42 @@ import type { Context, StepScope } from '../../../context.ts';
 import { noteState } from '../../drain/steps/ask-state.ts';
 import type { Check } from '../../hosts/post-reboot-checks.ts';
 import { bootTimeoutOf, type Deadlines } from '../boot-timeout.ts';
-import { type RebootSettings, reboot } from './reboot.ts';
+import { reboot } from './reboot.ts';
 import type { Before } from './recheck.ts';
+import { type RecoverySettings, recoverIfHung } from './recover-host.ts';
+import { recordUuid } from './reset-host.ts';
 import { type HostUpdateSettings, updateHost } from './update-host.ts';
 import { type ProveSettings, verifyHost } from './verify-host.ts';
 
-export type ThroughSettings = RebootSettings & ProveSettings & HostUpdateSettings & Deadlines;
+export type ThroughSettings = RecoverySettings & ProveSettings & HostUpdateSettings & Deadlines;
 
 export type Through =
   /** It was not rebooted and can go back into service. */
   | { readonly end: 'back'; readonly why: string }
   /** It is in an unknown state. */
-  | { readonly end: 'failed'; readonly error: Error }
+  | { readonly end: 'failed'; readonly error: Error; readonly wasReset?: boolean }
   | {
       readonly end: 'proved';
       readonly checks: readonly Check[];
       readonly kernel: string;
       /** From the reboot request until it was verified. */
       readonly bootMs: number;
+      readonly askedAt: Date;
+      readonly wasReset: boolean;
     };
 
 /**
  * The state is recorded here because devices return from guests to the host only once it is empty. A hypervisor
  * whose state cannot be read, or that would boot a kernel the site does not allow, is not rebooted. For `ready`
- * see `reboot`.
+ * see `reboot`; `keepHeldOff` takes its place before a reset.
  */
 export async function rebootEmptyHost(
   ctx: Context<ThroughSettings>,
   name: string,
   before: Before,
-  ready?: (scope: StepScope) => Promise<string | undefined>,
+  { ready, keepHeldOff }: Record<'ready' | 'keepHeldOff', (scope: StepScope) => Promise<string | undefined>>,
 ): Promise<Through> {
-  const noted = await tryStep(() => noteState(ctx, name));
+  const noted = await tryStep(() => noteState(ctx, name, (scope) => recordUuid(ctx, name, scope)));
   if (!noted.ok) return { end: 'back', why: `not rebooted: ${noted.error.message}` };
 
   const updated = await tryStep(() => updateHost(ctx, name, before.next));
@@ -49,12 +53,17 @@ export async function rebootEmptyHost(
   if (!rebooted.ok) return { end: 'failed', error: rebooted.error };
   if (!rebooted.value.asked) return { end: 'back', why: `not rebooted: ${rebooted.value.why}` };
 
-  const since = ctx.now().getTime();
+  const askedAt = ctx.now();
+  const recovered = await tryStep(() => recoverIfHung(known, name, before, keepHeldOff));
+  if (!recovered.ok) return { end: 'failed', error: recovered.error };
+  const wasReset = recovered.value;
+
   const { bootId, serviceId, agents = [] } = before;
   const expected = { bootId, serviceId, agents, next, ...noted.value };
   const proved = await tryStep(() => verifyHost(known, name, expected));
-  if (!proved.ok) return { end: 'failed', error: proved.error };
-  return { end: 'proved', checks: proved.value, kernel: next, bootMs: ctx.now().getTime() - since };
+  if (!proved.ok) return { end: 'failed', error: proved.error, wasReset };
+  const bootMs = ctx.now().getTime() - askedAt.getTime();
+  return { end: 'proved', checks: proved.value, kernel: next, bootMs, askedAt, wasReset };
 }
 
 function withDeadline<Settings extends Deadlines>(

@@ -5,23 +5,29 @@ import { formatDuration } from '../../../common/format.ts';
 import { type WindowSettings, waitForWindow, whyTooLate } from '../../../common/steps/maintenance-window.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
-import { assertNotRebooted } from '../../drain/steps/assert-not-rebooted.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import type { MigrateSettings } from '../../drain/steps/live-migrate.ts';
-import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { formatStopped } from '../../drain/steps/stop-guest.ts';
 import { type WaitSettings, waitForServers } from '../../drain/steps/wait-for-servers.ts';
-import { cordon, giveBack, type Moved } from '../../hosts/steps/cordon.ts';
+import { cordon, type Moved } from '../../hosts/steps/cordon.ts';
 import { longestBootTimeout } from '../boot-timeout.ts';
-import type { RebootOutcome } from '../reboot-report.ts';
 import { assertConfigured } from './assert-configured.ts';
-import { type CanarySettings, sendCanary } from './canary.ts';
+import type { CanarySettings } from './canary.ts';
 import { type HeldOff, type HoldOffSettings, holdOff, letGo, stillHeldOff } from './hold-off.ts';
 import { rebootEmptyHost, type Through, type ThroughSettings } from './reboot-empty-host.ts';
 import { type Before, type LookSettings, type Recheck, recheck, whyChanged } from './recheck.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import { memorable, recordOutcome } from './record-outcome.ts';
-import { type SoakSettings, soak } from './soak.ts';
+import {
+  abandonDrain,
+  failed,
+  type HypervisorResult,
+  restartServers,
+  retreat,
+  returnToService,
+} from './return-to-service.ts';
+import type { SoakSettings } from './soak.ts';
 import { type TurnSettings, takeTurn } from './take-turn.ts';
 
 export type RebootHypervisorSettings = LookSettings &
@@ -36,17 +42,6 @@ export type RebootHypervisorSettings = LookSettings &
     /** Wait for servers that cannot be moved, with the hypervisor out of service. */
     readonly wait: boolean;
   };
-
-/** `error` ends the run: a failed step, from which it can be resumed, or the cancellation. */
-export interface HypervisorResult extends Omit<RebootOutcome, 'run'> {
-  /** From the end of the drain until it was verified, including the update. */
-  readonly bootMs?: number;
-  /** The kernel that it runs now. The update may have installed another one than expected. */
-  readonly kernel?: string;
-  /** The result of each check after the reboot. */
-  readonly evidence?: string;
-  readonly error?: Error;
-}
 
 /**
  * Always ends in a safe state. If the drain fails and all guests are intact, the hypervisor is given back at once.
@@ -167,22 +162,13 @@ async function drainAndReboot(
   const since = ctx.now().getTime();
   const touched = new Map<string, Moved>();
   const held: HeldOff = { silenced: false, acts: [] };
-  const back = async (why: string) => {
-    const stuck = await letGo(ctx, name, held);
-    if (stuck !== undefined) return restartServers(failed(name, stuck, why));
-    const fell = await tryStep(() => assertNotRebooted(ctx, name, before.bootId));
-    if (!fell.ok) return restartServers(failed(name, fell.error, why));
-    return retreat(ctx, name, { why, moved: [...touched.values()] });
-  };
-  /** Starts stopped servers even if the hypervisor is left to a person, provided the host is up. */
-  const restartServers = async (ended: HypervisorResult): Promise<HypervisorResult> => {
-    const stopped = await startAllAgain(ctx, name, [...touched.values()]);
-    return stopped === undefined ? ended : { ...ended, why: `${ended.why}; ${messageOf(stopped)}` };
-  };
+  const back = (why: string) =>
+    abandonDrain(ctx, name, { why, moved: [...touched.values()], held, bootId: before.bootId });
   try {
     const stuck = await drain(ctx, name, {
       touched,
       whyLate: () => whyLate(ctx, before, ctx.now()),
+      onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
     });
     if (stuck !== undefined) return await back(stuck);
     const drainedAt = ctx.now();
@@ -192,17 +178,22 @@ async function drainAndReboot(
 
     const busy = await holdOff(ctx, name, held);
     if (busy !== undefined) return await back(`not rebooted: ${busy}`);
+    const keepHeldOff = (scope: StepScope) => stillHeldOff(ctx, name, { held, scope });
     const ready = async (scope: StepScope) => {
       // A person who resumes the run decides on the time.
       const late = scope.resumed ? undefined : whyLate(ctx, before, scope.now());
-      return late ?? stillHeldOff(ctx, name, { held, scope });
+      return late ?? keepHeldOff(scope);
     };
-    const through = await rebootEmptyHost(ctx, name, before, ready);
+    const through = await rebootEmptyHost(ctx, name, before, { ready, keepHeldOff });
     if (through.end === 'back') return await back(through.why);
     const tookMs = ctx.now().getTime() - drainedAt.getTime();
     const left = await letGo(ctx, name, held);
-    if (through.end === 'failed') return failed(name, through.error, formatAll(formatStopped(touched), left));
-    if (left !== undefined) return await restartServers(failed(name, left, 'rebooted and verified'));
+    if (through.end === 'failed') {
+      const reset = through.wasReset ? 'it hung and was reset through its BMC' : undefined;
+      return failed(name, through.error, formatAll(reset, formatStopped(touched), left && messageOf(left)));
+    }
+    if (left !== undefined)
+      return await restartServers(ctx, failed(name, left, 'rebooted and verified'), [...touched.values()]);
     return { ...(await comeBack(ctx, name, { ...through, tookMs, moved: [...touched.values()] })), drainMs };
   } catch (error) {
     if (!isCancelled(error)) throw error;
@@ -226,57 +217,23 @@ async function comeBack(
     checks,
     kernel,
     bootMs,
+    askedAt,
+    wasReset,
     tookMs,
     moved,
   }: Extract<Through, { end: 'proved' }> & { readonly tookMs: number; readonly moved: readonly Moved[] },
 ): Promise<HypervisorResult> {
-  const why = `rebooted in ${formatDuration(bootMs)}, ${kernel}, ${checks.length} of ${checks.length} checks`;
-  const stopped = await startAllAgain(ctx, name, moved);
-  if (stopped !== undefined) return failed(name, stopped, why);
-  const back = await tryStep(() => giveBack(ctx, name));
-  if (!back.ok) return failed(name, back.error);
-  const left = back.value.to === 'service' ? '' : `; ${back.value.why}`;
-  const asks = await recordFutileReboot(ctx, name);
-  const after = back.value.to === 'service' ? await tryStep(() => watch(ctx, name)) : undefined;
-  if (after?.ok === false) return failed(name, after.error, why);
+  const reset = wasReset ? ' after a reset through its BMC' : '';
+  const why = `rebooted in ${formatDuration(bootMs)}${reset}, ${kernel}, ${checks.length} of ${checks.length} checks`;
+  const ended = await returnToService(ctx, name, { why, moved }, () =>
+    recordFutileReboot(ctx, name, askedAt),
+  );
+  if (ended.verdict !== 'done') return ended;
   const evidence = checks.map((check) => `${check.name}: ${check.saw}`).join('; ');
-  const said = why + left + (after?.value ?? '') + asks;
-  return { name, verdict: 'done', why: said, bootMs: tookMs, kernel, evidence };
+  return { ...ended, bootMs: tookMs, kernel, evidence };
 }
 
-/** Tests an enabled hypervisor with a canary and a soak. Returns a remark for the report. Disabled again on failure. */
-async function watch(ctx: Context<RebootHypervisorSettings>, name: string): Promise<string> {
-  await sendCanary(ctx, name);
-  try {
-    const said = await soak(ctx, name);
-    return said === undefined ? '' : `; ${said}`;
-  } catch (error) {
-    // It is already in service, so a cancelled run has nothing to give back.
-    if (isCancelled(error)) return `; soak not completed: ${error.message}`;
-    throw error;
-  }
-}
-
-/** Gives the hypervisor back without a reboot, unless a guest is broken. */
-async function retreat(
-  ctx: Context<RebootHypervisorSettings>,
-  name: string,
-  { why, moved }: { why: string; moved: readonly Moved[] },
-): Promise<HypervisorResult> {
-  const stopped = await startAllAgain(ctx, name, moved);
-  if (stopped !== undefined) return failed(name, stopped, why);
-  const back = await tryStep(() => giveBack(ctx, name, moved));
-  if (!back.ok) return failed(name, back.error, why);
-  const left = back.value.to === 'service' ? '' : `; ${back.value.why}`;
-  return { name, verdict: 'given back', why: why + left };
-}
-
-function formatAll(said: string | undefined, left: Error | undefined): string | undefined {
-  const parts = [said, left && messageOf(left)].filter((part) => part !== undefined);
+function formatAll(...all: (string | undefined)[]): string | undefined {
+  const parts = all.filter((part) => part !== undefined);
   return parts.length === 0 ? undefined : parts.join('; ');
-}
-
-function failed(name: string, error: Error, before?: string): HypervisorResult {
-  const why = before === undefined ? messageOf(error) : `${before}; ${messageOf(error)}`;
-  return { name, verdict: 'failed', why, error };
 }

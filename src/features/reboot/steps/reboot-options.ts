@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { roomSettings } from '../../drain/steps/capacity-options.ts';
 import { drainSettings } from '../../drain/steps/drain-options.ts';
+import { Monitor } from '../../drain/steps/monitor-options.ts';
 import { ownerSettings } from '../../drain/steps/owner-options.ts';
 import { LIST_DOMAINS } from '../../hosts/host-guests.ts';
 import { NEXT_KERNEL } from '../../hosts/reboot-need.ts';
@@ -24,6 +25,7 @@ export const rebootSettings = {
   reboot: z.string().default(REBOOT).describe('Shell command on the host: reboots it'),
   gate: gateSettings,
   ...drainSettings,
+  monitor: Monitor.optional(),
   ...ownerSettings,
   ...roomSettings,
   ...holdOffSettings,
@@ -39,6 +41,12 @@ export const rebootSettings = {
     .positive()
     .default(30)
     .describe('Timeout from the reboot request until all checks pass'),
+  resetIfHung: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Reset a hypervisor once through its BMC if it does not come back; needs `bmc` in the configuration',
+    ),
   ...proofSettings,
   waitDays: z
     .number()

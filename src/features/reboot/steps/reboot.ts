@@ -69,7 +69,7 @@ export async function reboot(
       verify: (scope) => didReboot(ctx, { name, bootId }, scope),
     },
     async (scope) => {
-      const why = (await ready(scope)) ?? (await whyMustNotReboot(ctx, name, scope));
+      const why = (await ready(scope)) ?? (await whyNotEmpty(ctx, name, scope));
       if (why === undefined) return requestReboot(ctx, { name, bootId }, scope);
       scope.skipped(`not rebooted: ${why}`);
       return { asked: false, why: why };
@@ -78,8 +78,8 @@ export async function reboot(
   return rebooted ?? { asked: true };
 }
 
-/** Why it must not be rebooted now. Checked immediately before the request, because an earlier result proves nothing. */
-async function whyMustNotReboot(
+/** Why it is not empty, or may not stay so. Checked immediately before acting, because an earlier result proves nothing. */
+export async function whyNotEmpty(
   ctx: Context<RebootSettings>,
   name: string,
   { signal, table }: Pick<StepScope, 'signal' | 'table'>,

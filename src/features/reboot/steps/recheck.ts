@@ -7,14 +7,17 @@ import { BANDWIDTH } from '../../drain/steps/live-migrate.ts';
 import { noticesOf } from '../../drain/steps/notify-of-maintenance.ts';
 import type { OwnerSettings } from '../../drain/steps/owner-options.ts';
 import type { Measured } from '../../fleet/bandwidth.ts';
+import type { Fleet } from '../../fleet/cloud.ts';
 import { rebootReason } from '../../hosts/disable-reason.ts';
+import type { RebootNeed } from '../../hosts/reboot-need.ts';
 import type { Reservations } from '../../hosts/reservations.ts';
-import { askNeed } from '../../hosts/steps/ask-host.ts';
+import { findNeed } from '../../hosts/steps/find-need.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 import { type Deadlines, longestBootTimeout } from '../boot-timeout.ts';
 import { type Exclusions, whyAllStopped } from '../exclusions.ts';
 import { predictSeconds } from '../prediction.ts';
 import { planReboots } from '../reboot-order.ts';
+import type { RebootPlan } from '../reboot-plan.ts';
 import { readReservations } from './keep-empty.ts';
 import { readExclusions } from './read-exclusions.ts';
 
@@ -43,6 +46,8 @@ export type Before = {
   readonly guests: number;
   /** Predicted duration of its reboot, 90th percentile. Absent in journals of older versions. */
   readonly backSeconds?: number;
+  /** The reboot installs firmware. */
+  readonly firmware?: true;
 };
 
 export type Recheck =
@@ -86,16 +91,43 @@ export async function whyChanged(
 }
 
 async function check(ctx: Context<LookSettings>, name: string, scope: StepScope): Promise<Recheck> {
-  const need = await askNeed(ctx, name, scope.signal);
+  const need = await findNeed(ctx, name, scope);
   if (need.need === 'no') return { go: false, verdict: 'skipped', why: need.why };
-  const { mbPerSecond } = ctx.options;
-  const measured = Object.fromEntries(await scope.table(BANDWIDTH).all<Measured>());
   const fleet = await ctx.cloud.fleet();
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   const holds = await relevantExclusions(ctx, scope);
   const stopped = whyAllStopped(holds);
   if (stopped !== undefined) return { go: false, verdict: 'held', why: stopped };
-  const { order, waits, held } = planReboots({
+  const { order, waits, held } = await planOne(ctx, { name, need, fleet, holds }, scope);
+  const errors = servers.filter(({ status }) => status === 'ERROR').length;
+  if (waits[0] !== undefined) {
+    const known = need.need === 'yes' && { before: { bootId: need.bootId, next: need.next, errors } };
+    return { go: 'waits', why: waits[0].why, need: need.why, ...known };
+  }
+  const why = held[0]?.why ?? 'it is no longer a hypervisor of this cloud';
+  const [planned] = order;
+  if (planned === undefined || need.need === 'unclear') return { go: false, verdict: 'held', why };
+  const service = await ctx.cloud.service(name);
+  const { bootId, next, firmware } = need;
+  const { drainSeconds, guests } = planned;
+  const alive = (await ctx.cloud.agents(name)).filter((agent) => agent.alive);
+  const agents = alive.map(({ binary }) => binary);
+  const boot = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
+  const backSeconds = predictSeconds(holds.records, boot);
+  const known = { serviceId: service.id, agents, why: need.why, errors, drainSeconds, guests, backSeconds };
+  return { go: true, before: { bootId, next, ...known, ...(firmware && { firmware }) } };
+}
+
+/** The plan of a campaign that consists of this one hypervisor. For use inside a step. */
+export async function planOne(
+  ctx: Context<LookSettings>,
+  { name, need, fleet, holds }: { name: string; need: RebootNeed; fleet: Fleet; holds: Exclusions },
+  scope: StepScope,
+): Promise<RebootPlan> {
+  const { mbPerSecond } = ctx.options;
+  const measured = Object.fromEntries(await scope.table(BANDWIDTH).all<Measured>());
+  const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
+  return planReboots({
     fleet,
     needs: { [name]: need },
     armed: ctx.armed,
@@ -113,23 +145,6 @@ async function check(ctx: Context<LookSettings>, name: string, scope: StepScope)
     notice: await noticesOf(ctx.options, scope),
     devices: await devicesFor(ctx.cloud, servers, ctx.options),
   });
-  const errors = servers.filter(({ status }) => status === 'ERROR').length;
-  if (waits[0] !== undefined) {
-    const known = need.need === 'yes' && { before: { bootId: need.bootId, next: need.next, errors } };
-    return { go: 'waits', why: waits[0].why, need: need.why, ...known };
-  }
-  const why = held[0]?.why ?? 'it is no longer a hypervisor of this cloud';
-  const [planned] = order;
-  if (planned === undefined || need.need === 'unclear') return { go: false, verdict: 'held', why };
-  const service = await ctx.cloud.service(name);
-  const { bootId, next } = need;
-  const { drainSeconds, guests } = planned;
-  const alive = (await ctx.cloud.agents(name)).filter((agent) => agent.alive);
-  const agents = alive.map(({ binary }) => binary);
-  const boot = { name, drainSeconds: 0, backSeconds: longestBootTimeout(ctx.options) * 60 };
-  const backSeconds = predictSeconds(holds.records, boot);
-  const known = { serviceId: service.id, agents, why: need.why, errors, drainSeconds, guests, backSeconds };
-  return { go: true, before: { bootId, next, ...known } };
 }
 
 function onlyOf(reservations: Reservations, name: string): Reservations {

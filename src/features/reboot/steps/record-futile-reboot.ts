@@ -2,15 +2,20 @@
 
 import { tryStep } from '../../../common/steps/try-step.ts';
 import type { Context } from '../../../context.ts';
-import { askNeed } from '../../hosts/steps/ask-host.ts';
+import { findNeed } from '../../hosts/steps/find-need.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 import { FUTILE_REBOOTS, isFutile } from '../reboot-loop-guard.ts';
 
 /** Kept until its next boot, or until the need changes. Returns a remark for the report, empty if there is no such need. */
-export async function recordFutileReboot(ctx: Context<NeedSettings>, name: string): Promise<string> {
+export async function recordFutileReboot(
+  ctx: Context<NeedSettings>,
+  name: string,
+  rebootedAt: Date,
+): Promise<string> {
   const noted = await tryStep(() =>
-    ctx.step(`need of ${name} afterwards`, { effect: 'read' }, async ({ signal, table, now }) => {
-      const futile = isFutile(await askNeed(ctx, name, signal), now());
+    ctx.step(`need of ${name} afterwards`, { effect: 'read' }, async (scope) => {
+      const { table, now } = scope;
+      const futile = isFutile(await findNeed(ctx, name, scope, rebootedAt), now());
       if (futile === undefined) table(FUTILE_REBOOTS).delete(name);
       else table(FUTILE_REBOOTS).set(name, futile);
       return futile?.why ?? null;

@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';
 import type { Context } from '../../../context.ts';
-import { describeCordon, rebootReason } from '../../hosts/disable-reason.ts';
+import { describeCordon, ownReason } from '../../hosts/disable-reason.ts';
 import { disableAgain, enableAgain } from './re-disable.ts';
 
 export interface SoakSettings {
@@ -54,7 +54,7 @@ async function disableUnhealthy(
 ): Promise<undefined> {
   await ctx.step(`take ${name} out after its soak`, { effect: 'idempotent' }, async (scope) => {
     const { disabled } = await ctx.cloud.service(name);
-    const isResumed = disabled === rebootReason(ctx.runId);
+    const isResumed = disabled === ownReason(ctx);
     const health = isResumed ? await healthOf(ctx, name, known) : ({ is: 'sick', why } as const);
     if (health.is !== 'sick') {
       scope.skipped('it is healthy again');
@@ -69,7 +69,7 @@ async function disableUnhealthy(
 
 async function healthOf(ctx: Context<unknown>, name: string, known: readonly string[]): Promise<SoakHealth> {
   const { disabled, up, forcedDown } = await ctx.cloud.service(name);
-  if (disabled !== undefined && disabled !== rebootReason(ctx.runId))
+  if (disabled !== undefined && disabled !== ownReason(ctx))
     return { is: 'theirs', why: describeCordon(disabled) };
   if (forcedDown || !up)
     return { is: 'sick', why: `its compute service is ${forcedDown ? 'forced ' : ''}down` };

@@ -43,11 +43,12 @@ export async function verifyHost(
   ctx: Context<ProveSettings>,
   name: string,
   expected: ExpectedHost,
+  key = `prove ${name}`,
 ): Promise<readonly Check[]> {
   const { backWithinMinutes, stopWithinSeconds, pollMs } = ctx.options;
   const withinMs = backWithinMinutes * 60_000;
   const options = { effect: 'read', timeoutMs: withinMs + 5 * 60_000 } as const;
-  return ctx.step(`prove ${name}`, options, async ({ signal, timers }) => {
+  return ctx.step(key, options, async ({ signal, timers }) => {
     const stopBy = timers.after(stopWithinSeconds * 1000);
     let look: HostObservation | undefined;
     let boot: BootObservation['boot'] | undefined;

@@ -1,0 +1,34 @@
+/** Maintenance of one hypervisor on demand. Started by `nightshift drain`, the API or the YAML step `drain`. */
+import { PermanentError } from '../src/common/errors.ts';
+import { defineJob } from '../src/context.ts';
+import { maintainHypervisor, previewMaintenance } from '../src/features/reboot/steps/maintain-hypervisor.ts';
+import { MaintenanceOptions } from '../src/features/reboot/steps/maintenance-options.ts';
+import { tellOperators } from '../src/features/reboot/steps/maintenance-status.ts';
+import { openMaintenance } from '../src/features/reboot/steps/plan-maintenance.ts';
+
+export default defineJob({
+  summary: 'Drain one hypervisor for maintenance, and enable it again afterwards',
+  options: MaintenanceOptions,
+
+  async run(given) {
+    const { ctx, maintenance } = await openMaintenance(given);
+    if (!ctx.acting) return { possible: !('held' in (await previewMaintenance(ctx, maintenance))) };
+
+    const { name, verdict, why, error } = await maintainHypervisor(ctx, maintenance);
+    ctx.note({ subject: `hypervisor ${name}`, verdict: verdict === 'failed' ? 'needs you' : verdict, why });
+    const headline = headlineOf(name, verdict);
+    const report = { headline: `${headline}.`, lines: [`Result: ${why}`] };
+    ctx.report(report);
+    // Only a maintenance with an end has been announced. Failures are always worth a mail.
+    if (verdict === 'done' ? maintenance.until !== null : verdict !== 'held')
+      await tellOperators(ctx, 'result', report);
+    if (error !== undefined) throw error;
+    if (verdict !== 'done') throw new PermanentError(`${headline}: ${why}`);
+    return { name, verdict, why };
+  },
+});
+
+function headlineOf(name: string, verdict: string): string {
+  if (verdict === 'done') return `The maintenance of ${name} is over`;
+  return verdict === 'failed' ? `${name} needs you and stays disabled` : `${name} was not drained`;
+}

@@ -1,0 +1,73 @@
+/** The BMCs of the configuration. A client is opened for each call, so that rotated passwords are used. */
+import { readFile } from 'node:fs/promises';
+import type { CallIronic } from '../clients/bmc/ironic.ts';
+import type { HttpSettings } from '../clients/http/client.ts';
+import { PermanentError } from '../common/errors.ts';
+import { shortName } from '../common/names.ts';
+import { matchesWildcard } from '../common/wildcard.ts';
+import type { Config } from '../config/read-config.ts';
+import type { Secret } from '../config/secret.ts';
+import type { Clients } from '../context.ts';
+import type { Bmc } from '../features/hosts/bmc.ts';
+import { fillFor } from '../features/reboot/hold-off.ts';
+import { cloudChoiceOf } from './cloud-choice.ts';
+
+type Entry = NonNullable<Config['bmc']>[number];
+
+/** The first entry that matches a hypervisor counts. Credentials from clouds.yaml are added to `secrets`. */
+export function bmcsOf(
+  { bmc: entries }: Pick<Config, 'bmc'>,
+  secrets: Secret[],
+  acting: boolean,
+): Pick<Clients, 'bmc'> {
+  if (entries === undefined) return {};
+  const bmc = (name: string): Bmc | undefined => {
+    const entry = entries.find(({ hypervisors }) =>
+      [name, shortName(name)].some((one) => matchesWildcard(one, hypervisors)),
+    );
+    if (entry === undefined) return undefined;
+    return {
+      async status(signal) {
+        const status = await (await open(entry, name, secrets)).status(signal);
+        return entry.checkUuid ? status : { power: status.power };
+      },
+      async reset(from, signal) {
+        if (!acting) throw new PermanentError('a dry run changes nothing, so it does not reset a machine');
+        await (await open(entry, name, secrets)).reset(from, signal);
+      },
+    };
+  };
+  return { bmc };
+}
+
+async function open(entry: Entry, name: string, secrets: Secret[]): Promise<Bmc> {
+  const { redfish, ipmi, ironic, user, password, ca, cipherSuite } = entry;
+  const login = user && password ? { user, password: await password.refresh() } : undefined;
+  if (ipmi !== undefined) {
+    const { openIpmi } = await import('../clients/bmc/ipmi.ts');
+    return openIpmi({ address: fillFor(ipmi, name), cipherSuite, ...login! });
+  }
+  const http = { ...(login && { login }), ...(ca && { ca: await readFile(ca, 'utf8') }) };
+  if (ironic !== undefined) {
+    const { openIronic } = await import('../clients/bmc/ironic.ts');
+    return openIronic(await connectIronic(ironic, http, secrets), fillFor(ironic.node, name));
+  }
+  const { openRedfish } = await import('../clients/bmc/redfish.ts');
+  return openRedfish({ url: fillFor(redfish!, name), ...http });
+}
+
+async function connectIronic(
+  { url, cloud, file }: NonNullable<Entry['ironic']>,
+  http: HttpSettings,
+  secrets: Secret[],
+): Promise<CallIronic> {
+  if (url !== undefined) {
+    const { openJsonApi } = await import('../clients/http/json-api.ts');
+    const request = openJsonApi('Ironic', { url: `${url.replace(/(\/v1)?\/*$/, '')}/v1`, ...http });
+    return (call, answer) => request({ ...call, answer });
+  }
+  const { openSession } = await import('../clients/openstack/session.ts');
+  const { cloudSettingsOf } = await import('./cloud-settings.ts');
+  const session = openSession(cloudSettingsOf(cloudChoiceOf({ cloud: cloud!, file }), secrets));
+  return (call, answer) => session({ ...call, service: 'baremetal', once: call.method !== 'GET' }, answer);
+}

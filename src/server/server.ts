@@ -13,6 +13,7 @@ import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_FINDINGS } from '../operator-actions/findings.ts';
@@ -74,6 +75,7 @@ const ACTIONS = [
   [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
+  CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],

@@ -5,6 +5,7 @@ import type { JobHealth } from '../engine/alerts.ts';
 import type { Mode } from '../engine/run-control.ts';
 import type { RunState } from '../engine/runs.ts';
 import type { Stats } from '../engine/stats.ts';
+import { cloudMetrics } from './cloud-metrics.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 
@@ -101,8 +102,11 @@ export function addMetrics(app: App, context: ServerContext): void {
       },
     },
     handler: async (_, reply) => {
-      update(await readStats(context));
-      return reply.type(registry.contentType).send(await registry.metrics());
+      const stats = await readStats(context);
+      const cloud =
+        stats && (await resultIfAvailable(context.ask(() => cloudMetrics(context.engine, new Date()))));
+      update(stats);
+      return reply.type(registry.contentType).send(`${await registry.metrics()}${cloud ?? ''}`);
     },
   });
 }

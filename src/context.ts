@@ -7,8 +7,9 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
-import type { EngineContext, Job } from './engine/job.ts';
+import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host } from './features/fleet/cloud.ts';
+import type { Bmc } from './features/hosts/bmc.ts';
 import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
@@ -19,12 +20,14 @@ import type { Bundles } from './features/releases/bundle.ts';
 import type { ReleaseSite } from './features/releases/release-site.ts';
 import type { OsismSite } from './features/updates/osism.ts';
 
-export type { StepScope, Verdict } from './engine/job.ts';
+export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
 
 /** Clients for outside systems, and settings of the site. */
 export interface Clients {
   readonly cloud: Cloud;
   host(hypervisor: string): Host;
+  /** The BMC of a hypervisor, if it has one. Absent if `bmc` is not configured. */
+  readonly bmc?: (hypervisor: string) => Bmc | undefined;
   readonly http: CallHttp;
   /** Absent if it is not configured. */
   readonly prometheus?: Prometheus;
@@ -61,9 +64,16 @@ export interface Clients {
   readonly window?: SiteWindow;
   /** The options of a job in the site's configuration, not validated. Absent without a configuration. */
   readonly optionsOf?: (job: string) => Readonly<Record<string, unknown>>;
+  /** When and where a job acts, by the site's configuration. Absent without a configuration. */
+  readonly scheduleOf?: (job: string) => JobSchedule;
   /** Id of the OpenStack server on which Nightshift runs. Absent or unknown to Nova if it runs elsewhere. */
   readonly ownServer?: string;
   readonly handback: Handback;
+}
+
+export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
+  /** Its starts from now on, in ms since 1970, except those during a pause. Absent if it has no schedule. */
+  readonly startsWithin?: (ms: number, scope: StepScope) => Promise<number[]>;
 }
 
 /**

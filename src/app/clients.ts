@@ -25,9 +25,11 @@ import { cloudChoiceOf } from './cloud-choice.ts';
 import { handbackIn } from './handback.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
+import { bmcsOf } from './open-bmc.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { openVulnerabilities } from './open-vulnerabilities.ts';
 import { ownServer } from './own-server.ts';
+import { scheduledStarts } from './scheduled-starts.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
@@ -85,6 +87,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       host: (name): Host => ({
         run: async (argv, options) => (await hosts()).host(name).run(argv, options),
       }),
+      ...bmcsOf(config, secrets, acting),
       ...apis,
       vulnerabilities,
       feed: (name) => feedNamed(name, feeds),
@@ -99,6 +102,11 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
+      scheduleOf: (name) => ({
+        armed: config.jobs[name]?.armed ?? false,
+        ...windowOf(config, name),
+        ...scheduledStarts(name, config.jobs[name]?.schedule, config.timezone),
+      }),
       optionsOf: (name) => config.jobs[name]?.options ?? {},
       ...(own === undefined ? {} : { ownServer: own }),
       handback,

@@ -1,4 +1,5 @@
 /** The command line: registers all commands and runs the one that was given. Usable several times in a process. */
+
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { DataFileError } from '../common/data-file.ts';
@@ -12,10 +13,14 @@ import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
@@ -65,9 +70,11 @@ export function commandLine(): Command {
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
+    ['Reboot campaigns:', actionCommands(CAMPAIGN_ACTIONS)],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
+    ['Inspect:', actionCommands([LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT])],
     ['Inspect:', registerMailCommands],
     ['Plan and rehearse:', registerFleetCommand],
     ['Plan and rehearse:', registerPlanCommands],

@@ -138,11 +138,13 @@ export async function listReplies(context: ActionContext): Promise<ShownReply[]>
     .toSorted((a, b) => Number(b.needsDecision) - Number(a.needsDecision) || newestFirst(a, b));
 }
 
-/** Throws `RefusedError` if it does not exist or is already decided. */
+/** Throws `RefusedError` if it does not exist or is already decided. An accepted offer to stop can still be declined. */
 async function findReply(id: string, { control }: ActionContext): Promise<OwnerReply> {
   const reply = await control.row<OwnerReply>(OWNER_REPLIES, id);
   if (reply === undefined) throw new RefusedError(`there is no reply ${id}; see: nightshift replies`);
-  if (reply.decision) throw refusal(reply, `was already ${reply.decision.verdict} by ${reply.decision.by}`);
+  const isRevocable = reply.answer === 'may-stop' && reply.decision?.verdict === 'accepted';
+  if (reply.decision && !isRevocable)
+    throw refusal(reply, `was already ${reply.decision.verdict} by ${reply.decision.by}`);
   return reply;
 }
 

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../src/engine/runs.ts';
+import type { OwnerReply } from '../../src/features/owners/replies.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { everywhere } from '../support/everywhere.ts';
 import { look, mailsAt, PatchedSite, rowsOf, saidTo } from '../support/patching.ts';
@@ -24,6 +25,16 @@ const TABLES = ['patch-cases', 'patch-notices', 'patch-owners', 'patch-trends', 
 const AT_ONCE = 8;
 /** More than are sent in one step. */
 const OWNERS = Array.from({ length: 60 }, (_, n) => `owner-${n}`);
+const REPLY: OwnerReply = {
+  id: 'a-1',
+  at: '2026-11-19T10:00:00.000Z',
+  from: 'bob@beta.example',
+  askedAt: '2026-11-19T09:00:00.000Z',
+  topic: 'patch',
+  server: { id: 'old', name: 'old', deadline: '2026-11-26T17:00:00Z' },
+  answer: 'fixed',
+  comment: '',
+};
 
 let testBed: TestBed;
 beforeAll(async () => {
@@ -55,6 +66,10 @@ async function tell(place: string, boundary?: number) {
     trigger: { kind: 'cron' },
     acting: true,
   });
+  await first.engine.control.setRow(
+    { table: 'owner-replies', key: REPLY.id, value: REPLY },
+    { by: 'reply link', why: 'fixed' },
+  );
   begun = true;
 
   await Promise.race([first.died, first.engine.workRunTree(ID)]);
@@ -91,7 +106,10 @@ it('has the same result wherever in the journal it dies', async () => {
   expect(whole.end.state).toBe('succeeded');
   expect(whole.end.owners).toHaveLength(OWNERS.length);
   expect(whole.end.named).toHaveLength(OWNERS.length);
-  expect(whole.end.reports).toHaveLength(1);
+  expect(whole.end.reports).toEqual([
+    expect.stringContaining('1 new reply'),
+    expect.stringContaining('notices sent'),
+  ]);
   expect(whole.boundaries).toContain('after finish-step tell 2');
   expect(whole.boundaries.length).toBeGreaterThan(20);
 });

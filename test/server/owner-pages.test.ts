@@ -259,6 +259,11 @@ describe('the reply to a patch notice', () => {
     expect(textTo(OPS, overdue)).toMatch(/server web .*CVE-1/);
     expect(await replies()).toMatchObject([{ needsDecision: true, time: `${dateOn(3)}T18:00:00.000Z` }]);
     expect(textTo(ALICE, await patchRunOn(13)).match(/CVE-\d/g)).toEqual(['CVE-2']);
+
+    const [reply] = await replies();
+    for (const verdict of ['accept', 'decline'])
+      await api.post(`/api/v1/replies/${reply!.id}/${verdict}`, { why: 'as discussed' });
+    expect(textTo(ALICE, await patchRunOn(14))).toContain('CVE-1');
   });
 
   it('"not my server" passes it to the contact of the project, and then to operators', async () => {

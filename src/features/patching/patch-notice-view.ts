@@ -167,8 +167,8 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     id: plainName(id),
     kind,
     package: plainName(shown?.package ?? ''),
-    installed: plainName(shown?.installed ?? ''),
-    fixed: plainName(shown?.fixed ?? ''),
+    installed: versionOf(shown?.installed),
+    fixed: versionOf(shown?.fixed),
     severity: severityIn(finding),
     url: linkOr(shown?.url),
     since,
@@ -178,6 +178,11 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     news: news ?? '',
     exploited: finding.exploited === true,
   };
+}
+
+/** Without the epoch 0, which package managers do not show either. */
+function versionOf(version = ''): string {
+  return plainName(version.replace(/^0:/, ''));
 }
 
 /** Earliest due date first, then by severity. */

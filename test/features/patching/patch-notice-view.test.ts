@@ -13,7 +13,7 @@ const OPENSSL = finding('CVE-2026-1234', {
   tags: ['EGI-Critical'],
   package: 'openssl',
   installed: '3.0.11',
-  fixed: '3.0.15',
+  fixed: '0:3.0.15',
 });
 
 interface NoticeInput {

@@ -146,6 +146,12 @@ windows:
 #  manager: manager.example.org              # reached through `ssh`, as a user who may run osism and docker
 #  #sequence: /etc/nightshift/osism.yaml     # the commands and their order; default: config/osism/scs.yaml
 
+# What risk-based deadlines need to know about CVEs; each is a URL or a path. Default: nothing is downloaded.
+#vulnerabilities:
+#  kev: https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json
+#  assessments: https://raw.githubusercontent.com/cisagov/vulnrichment/develop   # or a clone of that repository
+#  #ca: /etc/nightshift/mirror-ca.pem
+
 # Sources that list unpatched machines, under names of your choice. A job selects one with its option `feed`. Default:
 # none.
 #feeds:
@@ -282,13 +288,14 @@ jobs:
 #      maxOwnersPerDay: 50                   # owners mailed per day: new findings first, then reminders
 #      stopAt: { days: 14, mails: 20, bouncedPercent: 10, complainedPercent: 2 }   # stops mail to owners until an operator resets the breaker
 #      doubtAt: { servers: 10, vanishedPercent: 50 }   # a feed that shrinks this much is distrusted until an operator resets the breaker
-#      keepDays: 400                         # trends, and exemptions that have ended
+#      keepDays: 400                         # trends, closed findings, and exemptions that have ended
 #      policy:                               # your patching policy; every key is optional
 #        #timezone: Europe/London            # default: the timezone above
 #        workday: { from: "09:00", to: "17:00" }
 #        workingDays: [mon, tue, wed, thu, fri]
 #        holidays: [2026-12-24..2027-01-02]
 #        clockStart: firstSeen               # or advisory: when it was published or tagged
+#        #preset: cisa-bod-26-04             # or fedramp-vdr-b, -c, -d, or egi; follows `rules`, so remove those you do not want
 #        rules:                              # the first match applies; a finding that matches none is not a breach
 #          - { match: { tags: [EGI-Critical] }, grace: 7d, clockStart: advisory, remind: daily, critical: true }
 #          - { match: { kev: true }, grace: 14d, remind: daily, critical: true }
@@ -296,7 +303,8 @@ jobs:
 #          - { match: { severity: [critical, high, unknown] }, grace: 14d }   # also scoreMin: 7, package: ["openssl*"]
 #          - { match: { pendingSecurity: true }, grace: 30d }
 #          - { match: { notReportingFor: 7d }, grace: 7d }
-#        kev: []                             # CVEs that are known to be exploited
+#        kev: []                             # exploited CVEs, in addition to vulnerabilities.kev
+#        exposure: { trustedSources: [], publicAddresses: [], blockedAddresses: [] }   # prefixes; see jobs/patch-deadlines.md
 #        minServerAge: 7d
 #        escalation:                         # days from the due date; proposals go to operators and are never carried out automatically
 #          - { at: first, to: [owner] }

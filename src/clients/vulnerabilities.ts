@@ -1,6 +1,8 @@
 /** Reader for CISA's KEV catalog and for the SSVC assessments in CVE records, each from a URL or from disk. */
+
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
+import { decodeText } from '../common/decode-text.ts';
 import { codeOf, isRetryable, messageOf } from '../common/errors.ts';
 import { type Assessment, CVE_ID, type KevList } from '../features/patching/vulnerabilities.ts';
 import { inOneLine, readBody } from './http/body.ts';
@@ -66,7 +68,7 @@ export function openVulnerabilityReader(settings: HttpSettings = {}): Vulnerabil
 
 async function readLocal(path: string, signal: AbortSignal): Promise<string | undefined> {
   try {
-    return new TextDecoder().decode(await readFile(path, { signal }));
+    return decodeText(await readFile(path, { signal }));
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return undefined;
     throw error;

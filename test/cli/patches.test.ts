@@ -102,3 +102,15 @@ it('person export shows all rows about an address, and person erase deletes them
 function without(table: keyof typeof ALICES_ROWS) {
   return Object.fromEntries(Object.entries(ALICES_ROWS).filter(([name]) => name !== table));
 }
+
+it('lists and reports findings that were stored without records of their servers', async () => {
+  const findings = await site.nightshift('findings', '--project', 'alpha');
+  const owners = await site.nightshift('owners');
+  const misspelt = await site.nightshift('findings', '--project', 'alhpa');
+  const csv = await site.nightshift('patch-report', '--csv', 'exemptions');
+
+  expect(findings.out).toMatch(/CVE-2026-1\s+web\s+alpha\s+alice@alpha.example/);
+  expect(owners.out).toContain('Servers with findings but no known owner: 1.');
+  expect(misspelt).toMatchObject({ exit: 2, err: expect.stringContaining('did you mean alpha?') });
+  expect(csv.out).toBe('exempt,project,until,state,approved by,reason\n');
+});

@@ -115,9 +115,24 @@ describe('defragment-hypervisors', () => {
       },
       lines: [
         expect.stringMatching(/^in \d waves, 48 GiB, ~/),
-        expect.stringMatching(/^held {2}hv4 {2}no room for 10 of its 10 servers elsewhere/),
+        expect.stringMatching(/^held {2}hv4 {2}no other hypervisor in use can take 10 of its 10 servers/),
       ],
     });
+  });
+
+  it('fills a large empty hypervisor to empty two, and leaves it enabled', async () => {
+    const large = hypervisor('hv3', { capacity: { ...size(256), diskGb: 1000 } });
+    const guests = ['hv1', 'hv2'].map((on) => server(`on-${on}`, on, { size: size(100) }));
+    cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2'), large], guests);
+    cloud.mayBeOut = 2;
+    world = { ...world, cloud };
+
+    const worked = await night({ keepEmpty: 0 });
+
+    expect(emptyOnes()).toEqual(['hv1', 'hv2']);
+    expect(names(worked, 'kept')).toEqual(['hypervisor hv1', 'hypervisor hv2']);
+    expect(cloud.calls).not.toContain('cordon hv3');
+    expect(cloud.violations).toEqual([]);
   });
 
   it('moves nothing in a second run', async () => {

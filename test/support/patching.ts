@@ -31,6 +31,7 @@ export class PatchedSite {
   /** The site has no other. */
   feedName = 'pakiti';
   polls = 0;
+  vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 
   constructor(place: string, ...names: readonly string[]) {
     this.place = place;
@@ -65,7 +66,8 @@ export class PatchedSite {
       },
     });
     return testBed.engine<Clients>(JOBS, {
-      clientsFor: () => Promise.resolve({ ...clients, armed: this.armed }),
+      clientsFor: () =>
+        Promise.resolve({ ...clients, armed: this.armed, vulnerabilities: this.vulnerabilities }),
       prefix: `{${this.place}}`,
       mailHost: this.place,
       stateDir: join(testBed.stateDir, this.place),

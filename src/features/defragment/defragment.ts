@@ -5,7 +5,7 @@ import type { DefragmentPlan, DefragmentPolicy } from './defragment-plan.ts';
 import { boundServers, makespanOf } from './plan-clock.ts';
 import { balanceLoad } from './planner/balance-load.ts';
 import { bestDraft } from './planner/best-draft.ts';
-import { boundOf } from './planner/bound.ts';
+import { boundOf, withEmptyAsCandidates } from './planner/bound.ts';
 import { emptyFirst } from './planner/cheap-wins.ts';
 import { classBound } from './planner/class-bound.ts';
 import { existingViolations } from './planner/existing-violations.ts';
@@ -99,11 +99,7 @@ function boundWithFilling(
   { maxMoves }: DefragmentPolicy,
   { solve, isOver }: DefragmentTools,
 ): number {
-  const open: Model = {
-    ...model,
-    wasEmpty: new Uint8Array(model.hypervisorCount),
-    isCandidate: model.isCandidate.map((is, h) => is | model.wasEmpty[h]!),
-  };
+  const open = withEmptyAsCandidates(model);
   const byClass = solve && !isOver() ? classBound(open, maxMoves, solve) : undefined;
   return Math.min(boundOf(open, maxMoves, solve), byClass ?? Infinity);
 }

@@ -107,7 +107,7 @@ function matcherFor(match: Rule['match'], isExploited: (id: string) => boolean):
     (wanted === undefined || finding.tags.some((tag) => wanted.has(tag.toLowerCase()))) &&
     (severity === undefined || (isAdvisory(finding, kind) && severity.includes(severityOf(finding)))) &&
     (scoreMin === undefined || (finding.score ?? -1) >= scoreMin) &&
-    hasPackage(finding.package);
+    (hasPackage(finding.package) || (finding.packages?.some(hasPackage) ?? false));
 }
 
 function assessmentTest(

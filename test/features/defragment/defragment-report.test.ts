@@ -62,7 +62,7 @@ describe('a plan', () => {
     },
     {
       what: 'beside some that are empty',
-      more: { emptyBefore: 1, bound: 10 },
+      more: { emptyBefore: 1, emptyAfter: 10, bound: 10 },
       headline:
         '61 moves to empty 9 hypervisors (9 is the most possible). 1 hypervisor stands empty already.',
     },

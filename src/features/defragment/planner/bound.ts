@@ -14,6 +14,15 @@ export function boundOf(model: Model, maxMoves: number, solve?: Solve): number {
   return Math.min(alone, boundTogether(cuts, candidates, solve));
 }
 
+/** Bounds assume that empty hypervisors stay empty. On this model they may be filled, and the bound includes them. */
+export function withEmptyAsCandidates(model: Model): Model {
+  return {
+    ...model,
+    wasEmpty: new Uint8Array(model.hypervisorCount),
+    isCandidate: model.isCandidate.map((is, h) => is | model.wasEmpty[h]!),
+  };
+}
+
 function candidatesOf({ isCandidate }: Model): number[] {
   return [...isCandidate.keys()].filter((h) => isCandidate[h] === 1);
 }

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { boundOf } from '../../../../src/features/defragment/planner/bound.ts';
+import { boundOf, withEmptyAsCandidates } from '../../../../src/features/defragment/planner/bound.ts';
 import { loadSolver } from '../../../../src/features/defragment/planner/highs.ts';
 import { modelOf } from '../../../../src/features/defragment/planner/model.ts';
 import { bestOf } from './support/all-states.ts';
@@ -77,7 +77,8 @@ describe('boundOf', () => {
           ...bestOf(fleet).map(({ emptied, moves }) => (moves <= maxMoves ? emptied : 0)),
         );
 
-        expect(boundOf(model, maxMoves, solve)).toBeGreaterThanOrEqual(most);
+        const empty = model.wasEmpty.filter(Boolean).length;
+        expect(boundOf(withEmptyAsCandidates(model), maxMoves, solve)).toBeGreaterThanOrEqual(empty + most);
         expect(boundOf(model, maxMoves)).toBeGreaterThanOrEqual(boundOf(model, maxMoves, solve));
       }),
     );

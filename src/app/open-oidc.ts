@@ -1,0 +1,14 @@
+/** The client of the configured OpenID Connect provider, loaded at the first sign-in. */
+import { readFile } from 'node:fs/promises';
+import type { OidcClient } from '../clients/oidc.ts';
+import type { OidcConfig } from '../config/access.ts';
+
+export async function openOidc({ clientSecret, ca, ...config }: OidcConfig, redirectUri: string): Promise<OidcClient> {
+  const { oidcClient } = await import('../clients/oidc.ts');
+  return oidcClient({
+    ...config,
+    redirectUri,
+    clientSecret: await clientSecret?.refresh(),
+    ca: ca && (await readFile(ca, 'utf8')),
+  });
+}

@@ -1,0 +1,143 @@
+/** What JavaScript adds to the console: live updates, dialogs and keyboard shortcuts. Every page works without it. */
+import { Idiomorph } from './idiomorph.js';
+
+const RECONNECT_MS = 2000;
+/** Three missed heartbeats: a connection can die without an error, as when a phone changes networks. */
+const SILENCE_MS = 45_000;
+
+/** Fields that the person has edited; updates leave them alone. */
+const edited = new WeakSet();
+/** @type {EventSource | undefined} */
+let stream;
+let timer = 0;
+let isUpdating = false;
+let isStale = false;
+
+/** @param {Pick<URL, 'origin' | 'pathname' | 'search'>} url Taken apart, because fetch refuses URLs with credentials. */
+async function load({ origin, pathname, search }) {
+  const response = await fetch(origin + pathname + search, {
+    headers: { accept: 'text/html', 'x-requested-with': 'console.js' },
+    signal: AbortSignal.timeout(SILENCE_MS),
+  });
+  if (!response.ok) throw new Error(`status ${response.status}`);
+  return new DOMParser().parseFromString(await response.text(), 'text/html');
+}
+
+/** One request at a time, so that an old response never replaces a newer one. */
+async function update() {
+  isStale = true;
+  if (isUpdating) return;
+  isUpdating = true;
+  while (isStale) {
+    isStale = false;
+    await load(location).then(show, () => setLive(false));
+  }
+  isUpdating = false;
+}
+
+/** @param {Document} fresh */
+function show(fresh) {
+  const [before, after] = [document, fresh].map((page) => page.getElementById('content')?.dataset.needs);
+  const [oldScript, newScript] = [document, fresh].map((page) => page.querySelector('script')?.getAttribute('src'));
+  // Signed out, back from an outage, or upgraded.
+  if (before === undefined || after === undefined || oldScript !== newScript) return location.reload();
+  document.title = fresh.title;
+  for (const part of fresh.querySelectorAll('[data-live]')) {
+    const old = document.getElementById(part.id);
+    if (old) void Idiomorph.morph(old, part, { callbacks: { beforeNodeMorphed, beforeAttributeUpdated } });
+  }
+  if (Number(after) > Number(before)) document.getElementById('announcer')?.replaceChildren(`Needs you: ${after}`);
+  setLive(stream?.readyState === EventSource.OPEN);
+}
+
+/** @param {Node} node */
+function beforeNodeMorphed(node) {
+  return !edited.has(node);
+}
+
+/** @param {string} name */
+function beforeAttributeUpdated(name) {
+  return name !== 'open';
+}
+
+/** @param {boolean} isLive */
+function setLive(isLive) {
+  document.body.classList.toggle('is-live', isLive);
+  const notice = document.getElementById('not-live');
+  const time = notice?.querySelector('time');
+  if (!notice || !time) return;
+  if (notice.hidden) time.textContent = new Date().toLocaleTimeString('en-GB', { timeZone: time.dataset.zone });
+  notice.hidden = isLive;
+}
+
+/** A hidden tab has no stream, because browsers open only six connections to a server. */
+function connect() {
+  const { events } = document.body.dataset;
+  stream?.close();
+  clearTimeout(timer);
+  if (document.hidden || events === undefined) return;
+  stream = new EventSource(location.origin + events);
+  timer = setTimeout(reconnect, SILENCE_MS);
+  stream.addEventListener('error', reconnect);
+  stream.addEventListener('changed', () => {
+    clearTimeout(timer);
+    timer = setTimeout(reconnect, SILENCE_MS);
+    void update();
+  });
+}
+
+/** EventSource itself gives up after a response such as 503. The update finds out whether the session has ended. */
+function reconnect() {
+  stream?.close();
+  clearTimeout(timer);
+  timer = setTimeout(connect, RECONNECT_MS);
+  void update();
+}
+
+/** @param {HTMLAnchorElement} link Followed as usual if it does not lead to a confirmation. */
+async function openDialog(link) {
+  const page = await load(link).catch(() => undefined);
+  const question = page?.querySelector('#content .ask');
+  if (!question) return location.assign(link.href);
+  document.querySelector('dialog')?.remove();
+  const dialog = document.body.appendChild(document.createElement('dialog'));
+  dialog.setAttribute('aria-labelledby', 'question');
+  dialog.append(question);
+  dialog.addEventListener('close', () => dialog.remove());
+  dialog.querySelector('[data-back]')?.addEventListener('click', (event) => {
+    event.preventDefault();
+    dialog.close();
+  });
+  dialog.showModal();
+}
+
+addEventListener('click', (event) => {
+  const link = event.target instanceof Element && event.target.closest('a[data-ask]');
+  if (!(link instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  // Two confirmations in one document would have the same ids.
+  if (document.querySelector('#content .ask')) return;
+  event.preventDefault();
+  void openDialog(link);
+});
+
+let previousKey = '';
+addEventListener('keydown', (event) => {
+  const isTyping = event.target instanceof Element && event.target.closest('input, select, dialog');
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  const search = document.querySelector('.find input');
+  const link = document.querySelector(`#links [data-key="${CSS.escape(event.key)}"]`);
+  if (event.key === '/' && search instanceof HTMLElement) {
+    event.preventDefault();
+    search.focus();
+  }
+  if (previousKey === 'g' && link instanceof HTMLElement) link.click();
+  previousKey = event.key;
+});
+
+addEventListener('input', ({ target }) => target && edited.add(target));
+addEventListener('submit', ({ submitter }) => submitter?.setAttribute('aria-busy', 'true'));
+addEventListener('visibilitychange', connect);
+connect();
+
+// A browser uses the credentials in a bookmark only when it is asked for them.
+if (new URL(document.URL).password) document.getElementById('basic')?.querySelector('a')?.click();

@@ -1,0 +1,42 @@
+/** The markup of a confirmation, which carries a digest of each fact that it shows. */
+import { createHash } from 'node:crypto';
+import { postForm } from '../parts/actions.ts';
+import { buttons, notice } from '../parts/blocks.ts';
+import { type FormField, type FormInput, formField, hiddenFields } from '../parts/fields.ts';
+import { type Html, html } from '../parts/html.ts';
+import { icon } from '../parts/icons.ts';
+import { localPath, withQuery } from '../parts/links.ts';
+import type { ConsolePage, Visit } from '../visit.ts';
+import type { FormConfirmation } from './form.ts';
+
+/** A submission that was not carried out. */
+export interface RejectedInput extends FormInput {
+  readonly why: string;
+}
+
+export function digestOfFacts(facts: readonly string[] = []): string {
+  return facts.map((fact) => createHash('sha256').update(fact).digest('base64url').slice(0, 12)).join('.');
+}
+
+export function confirmationPage(visit: Visit, confirmation: FormConfirmation, rejected?: RejectedInput): ConsolePage {
+  const { title, facts = [], details, button } = confirmation;
+  const isNew = (fact: string): boolean => rejected !== undefined && !rejected.values.seen?.includes(digestOfFacts([fact]));
+  const items = facts.map((fact) =>
+    isNew(fact) ? html`<li>${icon('needs')}<mark>New: ${fact}</mark></li>` : html`<li>${icon('fine')}<span>${fact}</span></li>`,
+  );
+  const back = html`<a class="button" href="${localPath(visit.query.back)}" data-back>Back</a>`;
+  const controls = [confirmationFields(confirmation, rejected), buttons(back, html`<button class="first">${button}</button>`)];
+  const body = html`<section class="card ask"><div class="body">
+    <h1 id="question" tabindex="-1" autofocus>${title}</h1>
+    ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
+    ${facts.length > 0 && html`<ul class="checks">${items}</ul>`}
+    ${details && html`<div class="section quiet">${details}</div>`}
+    ${postForm(visit, withQuery(visit.path, visit.query), controls)}
+  </div></section>`;
+  return { title, body, isStatic: true };
+}
+
+function confirmationFields({ facts, fields = [], typeToConfirm }: FormConfirmation, input?: FormInput): Html {
+  const typed: FormField[] = typeToConfirm ? [{ name: 'typed', label: `Type ${typeToConfirm} to confirm`, required: true }] : [];
+  return html`${hiddenFields({ seen: digestOfFacts(facts) })}${[...fields, ...typed].map((field) => formField(field, input))}`;
+}

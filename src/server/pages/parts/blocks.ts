@@ -1,0 +1,121 @@
+/** Building blocks of pages: headings, cards, states, tables and lists. */
+import { type Html, type HtmlContent, html } from './html.ts';
+import { icon, type Tone } from './icons.ts';
+
+/** A state is shown three ways: by its word, its shape and its colour. */
+export interface Badge {
+  readonly tone: Tone;
+  readonly word: string;
+}
+
+export function badge({ tone, word }: Badge): Html {
+  return html`<span class="state ${tone}">${icon(tone)}${capitalised(word)}</span>`;
+}
+
+export function capitalised(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+export function shortened(text: string, most = 240): string {
+  return text.length > most ? `${text.slice(0, most).toWellFormed()}…` : text;
+}
+
+export function link(href: string, label: HtmlContent): Html {
+  return html`<a href="${href}">${label}</a>`;
+}
+
+export function linkButton(href: string, label: string): Html {
+  return html`<a class="button" href="${href}">${label}</a>`;
+}
+
+export function heading(title: string, parts: { lead?: HtmlContent; trail?: HtmlContent; aside?: HtmlContent } = {}): Html {
+  const { lead, trail, aside } = parts;
+  return html`<div class="head">
+    <div>${trail && html`<p class="trail">${trail}</p>`}<h1>${title}</h1>${lead && html`<p>${lead}</p>`}</div>
+    ${aside}
+  </div>`;
+}
+
+export function card(title: HtmlContent, content: HtmlContent, aside?: HtmlContent): Html {
+  return html`<section class="card"><header><h2>${title}</h2>${aside}</header>${content}</section>`;
+}
+
+export function columns(main: HtmlContent, side: HtmlContent): Html {
+  return html`<div class="cols"><div class="col">${main}</div><div class="col">${side}</div></div>`;
+}
+
+export function buttons(...all: readonly HtmlContent[]): Html {
+  return html`<div class="acts">${all}</div>`;
+}
+
+export function notice(tone: Tone, text: HtmlContent, action?: HtmlContent): Html {
+  const isUrgent = tone === 'needs' || tone === 'failed';
+  return html`<div class="notice${isUrgent && ' strong'}">${icon(tone)}<span>${text}</span>${action}</div>`;
+}
+
+export function empty(title: string, text?: HtmlContent, action?: HtmlContent): Html {
+  return html`<div class="empty"><strong>${title}</strong>${text}${action && buttons(action)}</div>`;
+}
+
+/** A remark inside a card. */
+export function remark(text: HtmlContent): Html {
+  return html`<p class="body quiet">${text}</p>`;
+}
+
+export function withDetail(main: HtmlContent, detail: HtmlContent): Html {
+  return html`${main}${detail && html`<small>${detail}</small>`}`;
+}
+
+/** Labelled values, below each other (`pairs`) or in a row (`facts`). Labels without a value are left out. */
+export function definitions(style: 'pairs' | 'facts', values: Readonly<Record<string, HtmlContent>>): Html {
+  const known = Object.entries(values).filter(([, value]) => value === 0 || Boolean(value));
+  return html`<dl class="${style}">${known.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>`;
+}
+
+/** On a phone each row becomes a block. The first cell names the row; a column titled `Actions` holds buttons. */
+export function table(titles: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html {
+  const cell = (content: HtmlContent, i: number): Html => {
+    if (i === 0) return html`<th scope="row">${content}</th>`;
+    return titles[i] === 'Actions' ? html`<td class="act">${content}</td>` : html`<td data-is="${titles[i]}">${content}</td>`;
+  };
+  const head = titles.map((title) => (title === 'Actions' || title === '' ? html`<span class="unseen">${title || 'Details'}</span>` : title));
+  return html`<table class="fold">
+    <thead><tr>${head.map((title) => html`<th scope="col">${title}</th>`)}</tr></thead>
+    <tbody>${rows.map((row) => html`<tr>${row.map(cell)}</tr>`)}</tbody>
+  </table>`;
+}
+
+export interface ListItem {
+  readonly name: HtmlContent;
+  readonly tone?: Tone;
+  readonly href?: string;
+  readonly aside?: HtmlContent;
+  readonly detail?: HtmlContent;
+}
+
+export function itemList(items: readonly ListItem[]): Html {
+  const rows = items.map(({ name, tone, href, aside, detail }) => {
+    const label = html`<span class="named">${tone && icon(tone)}${name}</span>`;
+    return html`<li>${href ? html`<a class="plain" href="${href}">${label}</a>` : label}<small>${aside}</small>${detail && html`<p>${detail}</p>`}</li>`;
+  });
+  return html`<ul class="rows">${rows}</ul>`;
+}
+
+export interface BadgeCount extends Badge {
+  readonly count: number;
+}
+
+export function countBadges(badges: readonly Badge[]): BadgeCount[] {
+  return [...Map.groupBy(badges, ({ word }) => word)].map(([word, all]) => ({ word, tone: all[0]!.tone, count: all.length }));
+}
+
+/** A bar with its legend. Drawn in SVG, because the security policy forbids style attributes. */
+export function shareBar(parts: readonly BadgeCount[]): Html {
+  const shown = parts.filter(({ count }) => count > 0);
+  const sum = (some: readonly BadgeCount[]): number => some.reduce((total, { count }) => total + count, 0);
+  const percent = (count: number): string => `${((100 * count) / sum(shown)).toFixed(2)}%`;
+  return html`<svg class="parts" aria-hidden="true">${shown.map(
+    ({ tone, count }, i) => html`<rect class="${tone}" x="${percent(sum(shown.slice(0, i)))}" width="${percent(count)}" height="100%"/>`,
+  )}</svg>
+  <ul class="legend">${shown.map(({ tone, word, count }) => html`<li>${icon(tone)} <b>${count}</b> ${word}</li>`)}</ul>`;
+}

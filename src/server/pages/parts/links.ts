@@ -1,0 +1,25 @@
+/** Addresses within the console. */
+
+export type LinkQuery = Readonly<Record<string, string | number | undefined>>;
+
+/** Leaves out parameters that are undefined or empty. */
+export function withQuery(path: string, query: LinkQuery): string {
+  const given = Object.entries(query).flatMap(([name, value = '']): [string, string][] =>
+    value === '' ? [] : [[name, String(value)]],
+  );
+  return given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`;
+}
+
+export function pathTo(section: 'runs' | 'jobs' | 'hypervisors', name: string): string {
+  return `/${section}/${encodeURIComponent(name.toWellFormed())}`;
+}
+
+/** `given` if it is a path of this console, else `fallback`. Browsers read `//host` and `/\host` as other sites. */
+export function localPath(given: string | undefined, fallback = '/'): string {
+  return given !== undefined && /^\/(?![/\\])[\x21-\x7e]*$/.test(given) ? given : fallback;
+}
+
+/** The path of `http.publicUrl`, such as `/nightshift`; empty if it has none. */
+export function basePathOf(publicUrl: string | undefined): string {
+  return publicUrl === undefined ? '' : new URL(publicUrl).pathname.replace(/\/$/, '');
+}

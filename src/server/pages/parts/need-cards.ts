@@ -1,0 +1,40 @@
+/** The cards under "Needs you". No answer is highlighted, so that a page never leans towards disruption. */
+import type { OperatorNeed } from '../needs.ts';
+import type { Visit } from '../visit.ts';
+import { confirmButton, whoMay } from './actions.ts';
+import { buttons, link, shortened } from './blocks.ts';
+import { type Html, type HtmlContent, html } from './html.ts';
+import { icon } from './icons.ts';
+import { whenWithDistance } from './times.ts';
+
+const MAX_CARDS = 5;
+const MAX_LINES = 4;
+const MAX_NAMES = 8;
+
+/** One card for each cause, with a link to all if some do not fit. */
+export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): HtmlContent {
+  if (needs.length === 0) return undefined;
+  const groups = [...Map.groupBy(needs, ({ cause, headline }) => cause ?? headline).values()].slice(0, MAX_CARDS);
+  return html`<section class="section">
+    <h2>Needs you <small>${needs.length}</small>${groups.length < needs.length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
+    ${groups.map(([first, ...others]) => needCard(visit, first!, others))}
+  </section>`;
+}
+
+export function needCard(visit: Visit, need: OperatorNeed, alike: readonly OperatorNeed[] = []): Html {
+  const { tone, headline, lines, otherwise, since, until, forms, source } = need;
+  const others = alike.slice(0, MAX_NAMES).map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
+  return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
+    ${since && html`<span class="since">since ${whenWithDistance(since, visit)}</span>`}
+    <h3>${shortened(headline)}</h3>
+    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${shortened(line, 400)}</p>`)}
+    ${lines.length > MAX_LINES && html`<p>and ${lines.length - MAX_LINES} more</p>`}
+    <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>
+    ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}
+    ${buttons(
+      forms.map((form) => confirmButton(visit, form)),
+      source && source[1] !== visit.path && html`<a class="button wide" href="${source[1]}">Open ${source[0]}</a>`,
+      forms[0] && whoMay(visit, forms[0].subject),
+    )}
+  </div></article>`;
+}

@@ -1,0 +1,71 @@
+/** Runs in words: titles instead of ids, states, and one line about how each is going. */
+import type { Engine } from '../../../engine/engine.ts';
+import type { RunQuestion } from '../../../engine/records.ts';
+import type { RunBrief, RunState } from '../../../engine/runs.ts';
+import { formatProgress } from '../../../operator-actions/describe-runs.ts';
+import { type Badge, capitalised, shortened } from './blocks.ts';
+
+export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
+  failed: { tone: 'failed', word: 'failed' },
+  quarantined: { tone: 'failed', word: 'quarantined' },
+  'needs-decision': { tone: 'needs', word: 'needs a decision' },
+  running: { tone: 'running', word: 'running' },
+  queued: { tone: 'running', word: 'queued' },
+  waiting: { tone: 'waits', word: 'waiting' },
+  cancelled: { tone: 'held', word: 'cancelled' },
+  succeeded: { tone: 'done', word: 'done' },
+};
+
+export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
+  return jobs.get(name)?.job.title ?? capitalised(name.replaceAll('-', ' '));
+}
+
+/** `Reboot hypervisors`; for a child run, `Reboot hypervisor: hv07`. */
+export function runTitle(engine: Pick<Engine, 'jobs'>, run: RunBrief): string {
+  return jobTitle(engine, run.job) + (run.parent === undefined ? '' : `: ${childName(run)}`);
+}
+
+/** The key under which its parent started it, such as `hv07`. */
+export function childName({ id, parent = '' }: RunBrief): string {
+  return id.slice(parent.length + 1);
+}
+
+export function isInTree(id: string | undefined, root: string): boolean {
+  return `${id}~`.startsWith(`${root}~`);
+}
+
+export function runBadge(run: RunBrief): Badge {
+  if (openQuestions(run).length > 0) return { tone: 'needs', word: 'needs an answer' };
+  return waitsForChild(run) ? RUN_BADGES.running : RUN_BADGES[run.state];
+}
+
+/** The error, what the run waits for, or its result. */
+export function runLine(run: RunBrief): string {
+  const { error, failedStep, waiting, headline, progress } = run;
+  if (error !== undefined) return shortened(failedStep === undefined ? error : `${failedStep}: ${error}`);
+  if (waiting !== undefined && !waitsForChild(run)) return shortened(`Waits for ${waiting.for}`);
+  return progress && run.endedAt === undefined ? formatProgress(progress) : shortened(headline ?? '');
+}
+
+export function startedBy({ trigger: { kind, by } }: RunBrief): string {
+  if (kind === 'cron') return 'the schedule';
+  return kind === 'run' ? 'another run' : (by ?? kind);
+}
+
+/** A run that an earlier release parked has only the text of its question, until it next wakes. */
+export function openQuestions({ state, questions, waiting }: RunBrief): readonly (Partial<RunQuestion> & { readonly question: string })[] {
+  if (state !== 'waiting' || waiting === undefined) return [];
+  if (questions !== undefined) return questions;
+  const [, question] = /^an answer to "(.*)"$/s.exec(waiting.for) ?? [];
+  return question === undefined ? [] : [{ question, ...(waiting.until && { until: waiting.until }) }];
+}
+
+export function canResume({ state, failedStep, acting, error }: RunBrief): boolean {
+  if (state === 'cancelled') return error?.startsWith('killed by ') === true;
+  return state === 'quarantined' || (state === 'failed' && acting && failedStep !== undefined);
+}
+
+/** To people, a campaign is running while one of its hypervisors is being worked on. */
+function waitsForChild({ id, state, waiting }: RunBrief): boolean {
+  return state === 'waiting' && waiting?.for.includes(`${id}~`) === true;
+}

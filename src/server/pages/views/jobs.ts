@@ -1,0 +1,118 @@
+/** The list of jobs, and the page of one job with its options and its preview. */
+import { formatArmed } from '../../../common/dry-run.ts';
+import type { RunBrief, RunRecord } from '../../../engine/runs.ts';
+import { pausedSchedules } from '../../../operator-actions/schedules.ts';
+import { findJob } from '../../../operator-actions/start-run.ts';
+import { findPreview } from '../forms/start-form.ts';
+import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
+import { badge, buttons, card, columns, definitions, heading, link, remark, table, withDetail } from '../parts/blocks.ts';
+import { formField } from '../parts/fields.ts';
+import { type Html, type HtmlContent, html } from '../parts/html.ts';
+import { icon } from '../parts/icons.ts';
+import { pathTo, withQuery } from '../parts/links.ts';
+import { OPTION_PREFIX, optionFields, optionTexts } from '../parts/option-fields.ts';
+import { runList } from '../parts/run-lists.ts';
+import { jobTitle, runBadge } from '../parts/run-words.ts';
+import { when } from '../parts/times.ts';
+import type { ConsolePage, Visit } from '../visit.ts';
+import { previewCard } from './job-preview.ts';
+
+const LATEST_RUNS = 7;
+/** Further options are folded, unless they are required or filled in. */
+const OPTIONS_SHOWN = 3;
+
+export async function jobsPage(visit: Visit): Promise<ConsolePage> {
+  const { engine, config } = visit;
+  const scheduleOf = await readSchedules(visit);
+  const list = async (title: string, names: readonly string[] = []): Promise<HtmlContent> => {
+    const rows = names.map(async (name) => [
+      withDetail(link(pathTo('jobs', name), jobTitle(engine, name)), engine.jobs.get(name)?.job.summary),
+      latestResults(await engine.runs.latest(name, LATEST_RUNS)),
+      scheduleOf(name).text,
+      scopeOf(visit, name),
+    ]);
+    return rows.length > 0 && card(title, html`<div class="jobs">${table(['Job', 'Latest runs', 'Schedule', 'May change'], await Promise.all(rows))}</div>`);
+  };
+  const { used, others } = Object.groupBy([...engine.jobs.keys()].toSorted(), (name) =>
+    config.jobs[name]?.armed || config.jobs[name]?.schedule ? 'used' : 'others',
+  );
+  const lead = 'Open a job to preview what it would do, and to start it.';
+  return { title: 'Jobs', body: [heading('Jobs', { lead }), await list('Armed or scheduled', used), await list('Dry runs only', others)] };
+}
+
+export async function jobPage(visit: Visit): Promise<ConsolePage> {
+  const { engine, config, query } = visit;
+  const { name, job } = findJob(engine.jobs, visit.params.name ?? '');
+  const title = jobTitle(engine, name);
+  const preview = query.preview === undefined ? undefined : await findPreview(visit, name, query.preview);
+  const latest = await engine.runs.latest(name, LATEST_RUNS);
+  const schedule = (await readSchedules(visit))(name);
+  const facts = definitions('pairs', {
+    Name: html`<code>${name}</code>`,
+    Schedule: schedule.text,
+    Window: config.jobs[name]?.window,
+    'May change': scopeOf(visit, name),
+  });
+  const main = [preview && (await previewCard(visit, preview)), optionsCard(visit, name, preview)];
+  const side = [
+    card('About this job', facts),
+    card('Latest runs', latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest), link(withQuery('/runs', { job: name }), 'All runs')),
+  ];
+  return { title, body: [heading(title, { trail: link('/jobs', 'Jobs'), lead: job.summary, aside: buttons(schedule.button) }), columns(main, side)] };
+}
+
+async function readSchedules(visit: Visit): Promise<(job: string) => { text: HtmlContent; button?: HtmlContent }> {
+  const { engine, config, zone } = visit;
+  const now = engine.clock.now();
+  const paused = await pausedSchedules(visit.control, now);
+  const ahead = engine.cron.forecast(now, 1);
+  return (job) => {
+    const cron = config.jobs[job]?.schedule;
+    if (cron === undefined) return { text: 'none' };
+    const pause = paused.find((one) => one.job === job);
+    if (pause !== undefined)
+      return {
+        text: withDetail(badge({ tone: 'held', word: 'paused' }), `by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}: ${pause.why}`),
+        button: instantButton(visit, { form: 'unpause', label: 'Resume the schedule', subject: { job } }),
+      };
+    const next = ahead.find((one) => one.job === job);
+    return {
+      text: withDetail(next ? when(next.at, { now, zone }) : 'never due', html`<code>${cron}</code>`),
+      button: confirmButton(visit, { form: 'pause', label: 'Pause the schedule', subject: { job } }),
+    };
+  };
+}
+
+function scopeOf({ config }: Visit, job: string): string {
+  const armed = config.jobs[job]?.armed ?? false;
+  if (armed === false) return 'nothing: not armed';
+  if (config.dryRun) return 'nothing: dryRun is true';
+  return armed === true ? 'everything' : formatArmed(armed);
+}
+
+function latestResults(runs: readonly RunBrief[]): HtmlContent {
+  const badges = runs.toReversed().map(runBadge);
+  const words = badges.map(({ word }) => word).join(', ');
+  return runs.length > 0 && html`<span class="past" role="img" aria-label="Oldest first: ${words}" title="${words}">${badges.map(({ tone }) => icon(tone))}</span>`;
+}
+
+function optionsCard(visit: Visit, job: string, preview: RunRecord | undefined): Html {
+  const configured = visit.config.jobs[job]?.options;
+  const fields = optionFields(findJob(visit.engine.jobs, job).job.options, configured);
+  if (!mayChange(visit, { job })) {
+    const rows = fields.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
+    return card('Options', [remark(whoMay(visit, { job })), rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows)]);
+  }
+  const usual = optionTexts(configured);
+  const previewed = Object.entries(optionTexts(preview?.options)).filter(([name, text]) => text !== usual[name]);
+  const values = { ...visit.query, ...Object.fromEntries(previewed.map(([name, text]) => [OPTION_PREFIX + name, text])) };
+  const { shown = [], more = [] } = Object.groupBy(fields, ({ name, required }, i) => (i < OPTIONS_SHOWN || required || name in values ? 'shown' : 'more'));
+  const controls = html`<div class="form">
+    ${fields.length === 0 && html`<p class="quiet">This job has no options.</p>`}
+    ${shown.map((field) => formField(field, { values, faults: {} }))}
+    ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary><div class="form">${more.map((field) => formField(field))}</div></details>`}
+    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A dry run: nothing is changed.</small>`)}
+  </div>`;
+  const hint = fields.length > 0 && html`<small>Empty fields stay as configured. Write lists as [a, b].</small>`;
+  return card('Options', postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), controls), hint);
+}

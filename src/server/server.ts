@@ -12,6 +12,7 @@ import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
@@ -67,6 +68,7 @@ const ACTIONS = [
   [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
+  CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   PERSON_ACTIONS,

@@ -54,3 +54,9 @@ export function whoMay(visit: Visit, subject: FormValues = {}): HtmlContent {
   const names = [...groups, ...tokens].filter(({ may }) => mayOperate(may, jobOfSubject(subject))).map(({ name }) => name);
   return html`<small class="wide">${names.length === 0 ? 'Nobody' : `Only ${formatList(names, 4)}`} may act on this.</small>`;
 }
+
+/** Leads to the page of a job, with some options filled in. */
+export function jobButton(visit: Visit, job: string, label: string, options: FormValues = {}): HtmlContent {
+  const query = Object.fromEntries(Object.entries(options).map(([name, value]) => [OPTION_PREFIX + name, value]));
+  return visit.engine.jobs.has(job) && mayChange(visit, { job }) && linkButton(withQuery(pathTo('jobs', job), query), `${label}…`);
+}

@@ -23,3 +23,9 @@ export function localPath(given: string | undefined, fallback = '/'): string {
 export function basePathOf(publicUrl: string | undefined): string {
   return publicUrl === undefined ? '' : new URL(publicUrl).pathname.replace(/\/$/, '');
 }
+
+/** A proxy may pass the base path on or remove it; both work. */
+export function withoutBasePath(url: string, base: string): string {
+  const rest = url.slice(base.length);
+  return base !== '' && url.startsWith(base) && /^([/?]|$)/.test(rest) ? rest.replace(/^\/?/, '/') : url;
+}

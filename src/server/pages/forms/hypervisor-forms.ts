@@ -1,0 +1,46 @@
+/** Forms that claim a hypervisor and end a claim. */
+import { NO_REASON } from '../../../operator-actions/action.ts';
+import { listClaims } from '../../../operator-actions/claims.ts';
+import { untilField, WHY_FIELD } from '../parts/fields.ts';
+import { when } from '../parts/times.ts';
+import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
+
+export const HYPERVISOR_FORMS: ConsoleForms = {
+  claim: {
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const old = (await listClaims(visit.control, visit.now)).find((claim) => claim.hypervisor === hypervisor);
+      return {
+        title: `Claim ${hypervisor}?`,
+        facts: old ? [`This replaces the claim of ${old.by}: ${old.reason}`] : [],
+        details: 'Jobs leave it alone until the claim ends. Work that has already begun on it continues.',
+        fields: [untilField('1d'), { ...WHY_FIELD, name: 'reason', help: 'Optional, shown wherever it is skipped.' }],
+        button: `Claim ${hypervisor}`,
+        async submit({ until, reason = NO_REASON }) {
+          const claim = await perform<{ until: string }>(visit, 'claimHypervisor', { params: { hypervisor }, body: { until, reason } });
+          const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
+          return old ? { text } : { text, undo: { form: 'unclaim', subject: { hypervisor } } };
+        },
+      };
+    },
+  },
+  unclaim: {
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const claim = (await listClaims(visit.control, visit.now)).find((one) => one.hypervisor === hypervisor);
+      if (claim === undefined) return nothingChanged(`${hypervisor} is not claimed.`);
+      return {
+        title: `End the claim on ${hypervisor}?`,
+        // Without facts, one press of Undo ends a claim, which must then be one's own.
+        facts: claim.by === visit.by ? [] : [`${claim.by} has claimed it: ${claim.reason}`],
+        details: 'Jobs may drain and reboot it again.',
+        fields: [WHY_FIELD],
+        button: 'End the claim',
+        async submit({ why }) {
+          await perform(visit, 'unclaimHypervisor', { params: { hypervisor }, body: { why } });
+          return { text: `${hypervisor} is no longer claimed.` };
+        },
+      };
+    },
+  },
+};

@@ -1,0 +1,89 @@
+/** The page of one hypervisor: its state with the reason, the owners it waits for, and what has happened to it. */
+import { didYouMean } from '../../../common/did-you-mean.ts';
+import { type ConsentRequest, OWNER_QUESTIONS } from '../../../features/drain/consent.ts';
+import { claimOn } from '../../../features/reboot/claims.ts';
+import { REBOOTS, type RebootRecord } from '../../../features/reboot/reboot-record.ts';
+import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
+import { listClaims } from '../../../operator-actions/claims.ts';
+import { Problem } from '../../problem.ts';
+import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
+import { badge, buttons, capitalised, card, columns, definitions, heading, itemList, link, remark, shortened, table } from '../parts/blocks.ts';
+import { fleetTiles } from '../parts/fleet-map.ts';
+import { type Html, type HtmlContent, html } from '../parts/html.ts';
+import { pathTo } from '../parts/links.ts';
+import { needsSection } from '../parts/need-cards.ts';
+import { runList, verdictBadge } from '../parts/run-lists.ts';
+import { when } from '../parts/times.ts';
+import type { ConsolePage, Visit } from '../visit.ts';
+import { noteCard } from './why.ts';
+
+export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
+  const { engine, overview, control, now } = visit;
+  const { name = '' } = visit.params;
+  const tile = fleetTiles(overview).find((one) => one.name === name);
+  if (tile === undefined) {
+    const meant = didYouMean(name, overview.hypervisors.map((one) => one.name));
+    throw new Problem('not-found', `No job has seen a hypervisor ${name}${meant ? `; did you mean ${meant}?` : ''}`);
+  }
+  const note = await engine.runs.why(`hypervisor ${name}`);
+  const claims = await listClaims(control, now);
+  const claim = claims.find((one) => claimOn({ [one.hypervisor]: one }, name));
+  const run = overview.open.get(tile.run ?? '');
+  const actions = buttons(
+    claim
+      ? confirmButton(visit, { form: 'unclaim', label: 'End the claim', subject: { hypervisor: claim.hypervisor } })
+      : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
+    !run && [jobButton(visit, 'drain-hypervisor', 'Drain', { hypervisor: name }), jobButton(visit, 'reboot-hypervisor', 'Reboot', { hypervisor: name })],
+    whoMay(visit),
+  );
+  const facts = definitions('pairs', {
+    Claimed: claim && `by ${claim.by} until ${when(claim.until, visit)}: ${claim.reason}`,
+    Zone: tile.zone,
+    Aggregates: tile.aggregates.join(', '),
+    Servers: tile.servers ?? 'not known',
+    Kernel: tile.kernel ?? 'not known',
+    Booted: tile.bootedAt && when(tile.bootedAt, visit),
+    'Last seen': when(tile.seenAt, visit),
+  });
+  const main = [
+    run && card('Current run', runList(visit, [run]), confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } })),
+    note && noteCard(visit, note),
+    run && (await consentCard(visit, run.id)),
+    await historyCard(visit, name),
+  ];
+  const body = [
+    heading(name, { trail: link('/hypervisors', 'Hypervisors'), lead: html`${badge(tile)} ${tile.why}`, aside: actions }),
+    needsSection(visit, overview.needs.filter((need) => need.run !== undefined && need.run === tile.run)),
+    columns(main, card('About this hypervisor', facts)),
+  ];
+  return { title: name, body };
+}
+
+async function consentCard(visit: Visit, run: string): Promise<HtmlContent> {
+  const requests = [...(await visit.control.rows<ConsentRequest>(OWNER_QUESTIONS))].filter(([, request]) => request.run === run);
+  const rows = requests.map(async ([server, { deadline }]) => {
+    const noted = await visit.control.answerTo(run, `stop ${server}`);
+    const button = confirmButton(visit, { form: 'consent', label: 'Record an answer', subject: { run, server } });
+    return [html`<code>${server}</code>`, when(deadline, visit), noted ? `${noted.by} recorded ${noted.answer}` : button];
+  });
+  return rows.length > 0 && card('Owners asked to agree to a stop', table(['Server', 'Answer by', 'Actions'], await Promise.all(rows)));
+}
+
+async function historyCard(visit: Visit, name: string): Promise<Html> {
+  const reboot = await visit.control.row<RebootRecord>(REBOOTS, name);
+  const { entries } = await LIST_ACTIVITY.run({ search: name, all: false, limit: 20 }, visit);
+  const byPeople = entries
+    // The search for hv1 also finds hv10.
+    .filter(({ what, run }) => `${what} ${run}`.split(/[\s~"]/).includes(name))
+    .map(({ at, by, what, why }) => ({ at, name: `${by} ${what}`, detail: shortened(why) }));
+  const byRuns = [reboot ?? []].flat().map(({ at, verdict, why, run }) => ({
+    at,
+    name: `Last reboot: ${verdict}`,
+    tone: verdictBadge(verdict).tone,
+    href: pathTo('runs', run),
+    detail: capitalised(why),
+  }));
+  const events = [...byPeople, ...byRuns].toSorted((a, b) => b.at.localeCompare(a.at));
+  const items = events.map((event) => ({ ...event, aside: when(event.at, visit) }));
+  return card('History', items.length === 0 ? remark('No reboot and no action by a person is on record.') : itemList(items));
+}

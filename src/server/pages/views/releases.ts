@@ -1,0 +1,76 @@
+/** Announced releases, led by the newest that is not installed: its bundle, its downtime and what is left to do. */
+import { formatList } from '../../../common/format.ts';
+import { type ReleaseState, releaseKey } from '../../../features/releases/release-record.ts';
+import type { ReleaseView } from '../../../features/releases/release-report.ts';
+import { listReleases } from '../../../operator-actions/releases.ts';
+import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
+import { badge, buttons, card, definitions, empty, heading, link, linkButton, table, withDetail } from '../parts/blocks.ts';
+import { type Html, type HtmlContent, html } from '../parts/html.ts';
+import type { Tone } from '../parts/icons.ts';
+import { paged } from '../parts/lists.ts';
+import { subjectPath } from '../parts/run-lists.ts';
+import { when } from '../parts/times.ts';
+import type { ConsolePage, Visit } from '../visit.ts';
+
+const TONES: Readonly<Record<ReleaseState, Tone>> = {
+  announced: 'next',
+  waiting: 'waits',
+  verified: 'done',
+  unverified: 'needs',
+  disputed: 'needs',
+  refused: 'failed',
+  withdrawn: 'held',
+};
+
+export async function releasesPage(visit: Visit): Promise<ConsolePage> {
+  const releases = await listReleases(visit.control);
+  const pending = releases.filter(({ acted, supersededBy, state }) => !acted && !supersededBy && state !== 'withdrawn');
+  const newest = [...Map.groupBy(pending, ({ product }) => product).values()].map(([first]) => first!);
+  const row = (release: ReleaseView): HtmlContent[] => [
+    withDetail(link(pathOf(release), releaseKey(release)), kindOf(release)),
+    stateOf(release),
+    when(release.announcedAt, visit),
+    release.toDo,
+    checksumButton(visit, release),
+  ];
+  const list =
+    releases.length === 0
+      ? empty('No release is known.', 'The job watch-announcements reads announcements and verifies their bundles.')
+      : card('All releases', paged(visit, 'from', releases, (some) => table(['Release', 'State', 'Announced', 'To do', 'Actions'], some.map(row))));
+  return { title: 'Releases', body: [heading('Releases'), newest.map((release) => releaseCard(visit, release)), list] };
+}
+
+function releaseCard(visit: Visit, release: ReleaseView): Html {
+  const { why, plan, cves, toDo, version } = release;
+  const facts = definitions('pairs', {
+    Bundle: html`${stateOf(release)} ${why}`,
+    Downtime: plan?.said ?? 'not known yet',
+    Approval: plan && (plan.needsApproval ? 'an operator has to agree to the update' : 'not needed'),
+    Fixes: cves.length > 0 && formatList(cves, 8),
+    'To do': toDo,
+  });
+  const actions = buttons(
+    plan?.verdict === 'update' && jobButton(visit, 'update-ai-factory', 'Preview the update', { release: version }),
+    checksumButton(visit, release),
+    linkButton(pathOf(release), 'Evidence and plan'),
+    whoMay(visit),
+  );
+  return card(releaseKey(release), html`${facts}<div class="body">${actions}</div>`, html`<small>${kindOf(release)}</small>`);
+}
+
+function checksumButton(visit: Visit, release: ReleaseView): HtmlContent {
+  const isOpen = release.state !== 'verified' && release.state !== 'withdrawn' && !release.acted;
+  return isOpen && confirmButton(visit, { form: 'confirm-release', label: 'Confirm checksum', subject: { version: releaseKey(release) } });
+}
+
+function stateOf({ state }: ReleaseView): Html {
+  return badge({ tone: TONES[state], word: state });
+}
+
+function kindOf({ level, security }: ReleaseView): string {
+  return security ? `${level}, with security fixes` : level;
+}
+
+function pathOf(release: ReleaseView): string {
+  return subjectPath(`release ${releaseKey(release)}`);
+}

@@ -110,9 +110,13 @@ function childrenOf(children: readonly ChildView[], { width, zone }: View): stri
   return renderRows({ columns: ['started', 'state', 'since', 'waits for'], rows }, width);
 }
 
-function renderNeed({ what, known, commands }: PendingAction): string[] {
+function renderNeed({ what, known, details = [], commands }: PendingAction): string[] {
   const facts = known === undefined ? commands : [['known', known] as const, ...commands];
-  return [toSingleLine(`Needs you: ${what}`), ...renderFacts(facts)];
+  return [
+    toSingleLine(`Needs you: ${what}`),
+    ...details.map((line) => `  ${toSingleLine(line)}`),
+    ...renderFacts(facts),
+  ];
 }
 
 function formatOptions(options: Json): string {

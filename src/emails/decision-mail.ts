@@ -1,6 +1,8 @@
 /** Mails that ask operators for a decision: whether a step took effect, or whether a run may continue. */
+
 import { formatDuration } from '../common/format.ts';
 import { shellQuote } from '../common/shell-quote.ts';
+import { describeValueWithDefault } from '../common/value-spec.ts';
 import type { Mail, Question } from '../engine/job.ts';
 
 export interface UnknownStep {
@@ -49,6 +51,9 @@ export function questionMail({
   question,
   withinMs,
   otherwise,
+  about = [],
+  value,
+  secondPerson,
 }: OperatorQuestion): Mail | undefined {
   if (operators.length === 0) return undefined;
   const approve = `nightshift approve ${run} ${shellQuote(key)} --answer`;
@@ -59,9 +64,12 @@ export function questionMail({
     text: [
       question,
       '',
+      ...(about.length === 0 ? [] : ['This affects:', ...about.map((line) => `  ${line}`), '']),
+      ...(value === undefined ? [] : [`Give a value with yes: ${describeValueWithDefault(value)}.`]),
+      ...(secondPerson ? ['Whoever started the run cannot approve it.'] : []),
       `The run waits for an answer. Without one within ${formatDuration(withinMs)}, it assumes ${otherwise}.`,
       '',
-      `  yes  ${approve} yes --reason '…'`,
+      `  yes  ${approve} yes${value === undefined ? '' : " --value '…'"} --reason '…'`,
       `  no   ${approve} no --reason '…'`,
       '',
       `Details: nightshift show ${run}`,

@@ -288,6 +288,7 @@ function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 
     tries,
     startedAt,
     ...(options.leavesTrace ? { leavesTrace: true } : {}),
+    ...(options.machine === undefined ? {} : { machine: options.machine }),
     ...ending,
   };
 }

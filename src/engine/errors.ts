@@ -1,6 +1,8 @@
 /** Errors by which the engine stops working on something. Jobs never need to catch them. */
+
 import { PermanentError } from '../common/errors.ts';
 import type { Effect } from './job.ts';
+import type { RunQuestion } from './records.ts';
 
 /** A step that the job calls, and the journalled step that may be its earlier form. */
 export interface StepConflict {
@@ -10,6 +12,8 @@ export interface StepConflict {
   readonly inputs: string | undefined;
   /** Key of the journalled step; equal to `key` if its effect or inputs differ. */
   readonly earlier: string;
+  /** Where the step began, if the conflict is that this process runs on another machine. */
+  readonly machine?: string;
 }
 
 /** The run has another owner or has ended: write nothing more. */
@@ -90,6 +94,8 @@ export interface Block {
   readonly frozen?: true;
   /** The step that does not match the journal. */
   readonly conflict?: StepConflict;
+  /** The questions to which it awaits answers. */
+  readonly questions?: readonly RunQuestion[];
   /** Outbox items that are posted when the run parks. */
   readonly mails?: readonly { readonly id: string; readonly body: string }[];
 }

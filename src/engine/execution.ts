@@ -5,9 +5,11 @@
  * A branch of the job that must wait never returns here. When no other branch can continue either, the run is
  * parked, and the next owner replays it.
  */
+
 import { setImmediate as turn } from 'node:timers/promises';
 import { messageOf } from '../common/errors.ts';
 import type { AcquiredRun } from './acquired-run.ts';
+import { starterOf } from './answers.ts';
 import { HANDED_OVER } from './attempt.ts';
 import type { Continuation } from './definition.ts';
 import {
@@ -98,7 +100,8 @@ export class Execution<Clients extends object> {
     this.#continuation = continuation;
     this.#check = new ReplayCheck(journal, { changed, removedSteps: job.removedSteps });
     this.#steps = new Steps({ ...deps, runId: id, resumes, acting, journal, changedTo }, this.#check);
-    this.#waits = new Waits({ ...deps, steps: this.#steps, runId: id });
+    const starter = () => starterOf(deps.redis, deps.prefix, id);
+    this.#waits = new Waits({ ...deps, steps: this.#steps, runId: id, starter });
     if (run.cancel !== undefined) this.#steps.cancel(run.cancel);
     if (run.expired) this.expire();
   }
@@ -312,14 +315,16 @@ export class Execution<Clients extends object> {
     });
   }
 
-  async #park({ wakeInMs, ...parking }: Parking): Promise<Outcome> {
+  async #park({ wakeInMs, questions = [], ...parking }: Parking): Promise<Outcome> {
     const isMismatch = parking.conflict !== undefined || parking.endQuestioned !== undefined;
-    if (isMismatch && (await this.#deps.decline('a daemon whose version of the job matches its steps')))
-      return 'waiting';
+    const machine = parking.conflict?.machine;
+    const daemon = machine === undefined ? 'whose version of the job matches its steps' : `on ${machine}`;
+    if (isMismatch && (await this.#deps.decline(`a daemon ${daemon}`))) return 'waiting';
     const { alarms } = this.#deps.clock;
     if (wakeInMs !== undefined) alarms?.set(this.#run.id, wakeInMs);
     const { rest } = await this.#call('park-run', {
       ...parking,
+      ...(questions.length === 0 ? {} : { questions: JSON.stringify(questions) }),
       ...(wakeInMs === undefined || alarms !== undefined ? {} : { wakeInMs }),
       ...(this.#steps.cancelled === undefined ? {} : { cancelKnown: true }),
     });
@@ -363,13 +368,17 @@ function joined(all: readonly Block[]): Parking | undefined {
   // A branch that waits for its turn has not been replayed completely, so a conflict may still resolve itself.
   const isQueued = all.some(({ lease, slot }) => (lease ?? slot) !== undefined);
   const blocks = isQueued ? all.filter(({ conflict }) => conflict === undefined) : all;
-  const first = blocks.find(({ state }) => state === 'needs-decision') ?? blocks[0];
+  const first =
+    blocks.find(({ state }) => state === 'needs-decision') ??
+    blocks.find(({ questions }) => questions) ??
+    blocks[0];
   if (first === undefined) return undefined;
   const { lease: _, slot: __, ...parking } = first;
   const wakes = blocks.flatMap(({ wakeInMs }) => wakeInMs ?? []);
   return {
     ...parking,
     ...(wakes.length === 0 ? {} : { wakeInMs: Math.min(...wakes) }),
+    questions: blocks.flatMap(({ questions }) => questions ?? []),
     leases: blocks.flatMap(({ lease }) => lease ?? []),
     slots: blocks.flatMap(({ slot }) => slot ?? []),
     ...(blocks.some(({ frozen }) => frozen) ? { frozen: true } : {}),

@@ -5,7 +5,9 @@
  * repeating a step would do · unknown: a step that began and whose outcome is not known · park: free the
  * worker and wait.
  */
+
 import type { z } from 'zod';
+import type { ValueSpec } from '../common/value-spec.ts';
 import type { Timers } from './clock.ts';
 import type { Answered, Json, Note, Report, Trigger } from './records.ts';
 import type { Compute } from './worker-thread.ts';
@@ -55,6 +57,11 @@ export interface StepOptions<T> {
    * again.
    */
   readonly leavesTrace?: boolean;
+  /**
+   * The name of this machine, if the effect takes place on it. If the step is interrupted, only a daemon on the same
+   * machine continues it; without one, a person is asked.
+   */
+  readonly machine?: string;
   readonly retry?: Partial<Retry>;
   /**
    * The step starts a disruption that users could notice. A freeze holds it back before it begins, a
@@ -173,6 +180,12 @@ export interface Question {
   readonly withinMs: number;
   /** The answer if nobody responds in time. */
   readonly otherwise: 'yes' | 'no';
+  /** What the answer affects, one item per line, such as `hv07: 11 servers are migrated`. */
+  readonly about?: readonly string[];
+  /** Asks for a value with the answer yes. It needs a default if `otherwise` is yes. */
+  readonly value?: ValueSpec;
+  /** Whoever started the run, or its topmost parent, may not answer yes. `otherwise` must be no. */
+  readonly secondPerson?: boolean;
 }
 
 /** How a child run ended: with its return value, or the reason why it failed. */

@@ -24,6 +24,8 @@ export interface StepRecord {
   readonly why?: string;
   /** See `StepOptions.leavesTrace`, as it was when the step began. */
   readonly leavesTrace?: true;
+  /** See `StepOptions.machine`. */
+  readonly machine?: string;
   /** A person requested another run of it. */
   readonly again?: true;
   /** A replay need not reach it: it was renamed, or it followed a failure that was resumed. */

@@ -1,6 +1,8 @@
 /** The records that the engine shows to people and programs. Each schema gives both the type and the API's response. */
+
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../common/record-type.ts';
+import { ScalarSchema, ValueSpecSchema } from '../common/value-spec.ts';
 
 export type Json =
   | string
@@ -31,6 +33,20 @@ const TriggerSchema = z.object({
 });
 export type Trigger = RecordOf<typeof TriggerSchema>;
 
+const QuestionSchema = z
+  .object({
+    key: z.string().describe('Identifies the question when it is answered'),
+    question: z.string(),
+    about: Strings.describe('What the answer affects, one item per line'),
+    until: Timestamp.optional(),
+    otherwise: z.enum(['yes', 'no']).describe('The answer if nobody responds in time'),
+    value: ValueSpecSchema.optional(),
+    notBy: z.string().optional().describe('Who may not answer yes, because they started the run'),
+  })
+  .meta({ id: 'Question' });
+/** A question to which a run awaits the answer. */
+export type RunQuestion = RecordOf<typeof QuestionSchema>;
+
 const summary = {
   id: z.string(),
   job: z.string(),
@@ -46,6 +62,7 @@ const summary = {
     .object({ for: z.string(), since: Timestamp, until: Timestamp.optional() })
     .optional()
     .describe('What it waits for, completing "waits for …"'),
+  questions: z.array(QuestionSchema).optional().describe('Its open questions; absent if there are none'),
   parent: z.string().optional().describe('The run that started it'),
   cancel: z.string().optional().describe('Who cancelled it, and why'),
   error: z.string().optional(),
@@ -139,6 +156,7 @@ export type RunRecord = RecordOf<typeof RunSchema>;
 export const AnsweredSchema = z
   .object({
     answer: z.enum(['yes', 'no']),
+    value: ScalarSchema.optional().describe('The value given with yes, if the question asks for one'),
     by: z.string(),
     why: z.string(),
   })

@@ -81,7 +81,9 @@ export class ReplayCheck {
 }
 
 /** What an operator needs to know to decide whether the step happened. */
-export function describeConflict({ key, earlier }: StepConflict): string {
+export function describeConflict({ key, earlier, machine }: StepConflict): string {
+  if (machine !== undefined)
+    return `it began on ${machine} and may still be running, but no daemon there can follow it. Start the daemon on ${machine} and resume the run, or check there and answer yes if it succeeded, or no to run it again`;
   const choice =
     key === earlier
       ? `"${key}" differs from when it ran: its effect or inputs have changed. Answer yes to keep its result, or no to run it again`

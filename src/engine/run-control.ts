@@ -2,14 +2,16 @@
  * Operator control over runs and the whole installation. Every action records who requested it, and works
  * from any process.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import { checkAnswer } from './answers.ts';
 import { redisNow } from './clock.ts';
 import { RefusedError, type StepConflict } from './errors.ts';
 import type { Answered, Json } from './job.ts';
 import { parseJournal, type StepRecord } from './journal.ts';
 import { type Reception, waitForReception } from './reception.ts';
-import type { Mode } from './records.ts';
+import type { Mode, RunQuestion } from './records.ts';
 import type { RedisTrust } from './redis-trust.ts';
 import { settleConflict } from './replay-check.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
@@ -192,20 +194,27 @@ export class RunControl {
 
   /**
    * Answers a question of a run, even before it is asked or the run exists. The first answer counts and is
-   * returned.
+   * returned. Throws `RefusedError` for an answer that does not fit an open question.
    */
-  async approve(
-    id: string,
-    { key, answer, by, why }: Actor & { key: string; answer: 'yes' | 'no' },
-  ): Promise<Answered> {
+  async approve(id: string, { key, ...answer }: Answered & { readonly key: string }): Promise<Answered> {
+    const { redis, prefix } = this.#options;
     const state = await this.#options.runs.state(id);
     if (state !== undefined && isOver(state)) throw new RefusedError(`${id} has ended already (${state})`);
-    const given: Answered = { answer, by, why };
+    const [questions, earlier] = await Promise.all([
+      redis.hget(`${prefix}:run:${id}`, 'questions'),
+      redis.hget(`${prefix}:run:${id}:answers`, key),
+    ]);
+    const asked = (JSON.parse(questions ?? '[]') as RunQuestion[]).find((question) => question.key === key);
+    const given = asked === undefined ? answer : checkAnswer(asked, answer);
+    if ('fault' in given) throw new RefusedError(`${given.fault}; the answer was not recorded`);
+    const isInvalid =
+      asked && earlier !== null && 'fault' in checkAnswer(asked, JSON.parse(earlier) as Answered);
     const { verdict, rest } = await this.#options.call('answer-question', {
       run: id,
       key,
-      by,
+      by: given.by,
       answer: JSON.stringify(given),
+      ...(isInvalid && { invalid: earlier }),
     });
     await this.#options.notify(id);
     return verdict === 'ANSWERED' ? (JSON.parse(String(rest[0])) as Answered) : given;

@@ -7,6 +7,7 @@ import {
   type ChildView,
   type LeaseTurn,
   RUN_STATES,
+  type RunQuestion,
   type RunRecord,
   type RunSummary,
   type StepView,
@@ -303,6 +304,9 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
       ? {}
       : { progress: JSON.parse(progress) as NonNullable<RunSummary['progress']> }),
     ...waitingOf(fields),
+    ...(fields.state === 'waiting' && fields.questions !== undefined
+      ? { questions: JSON.parse(fields.questions) as RunQuestion[] }
+      : {}),
     ...(knownState(fields.state) === fields.state
       ? {}
       : {

@@ -114,6 +114,8 @@ export class Steps {
       case 'unknown':
         return this.#undecided(key, record.why ?? '');
       case 'begun':
+        if (record.machine !== undefined && record.machine !== options.machine)
+          throw blockedBy({ key, effect, inputs, earlier: key, machine: record.machine });
         return this.#resolve(attempt);
     }
   }

@@ -2,16 +2,22 @@
  * Waits that take up no worker. Each check is a try of one read step whose record is overwritten. Between two
  * checks the run is parked; when woken it is replayed up to this point.
  */
+
 import { isRetryable, messageOf, PermanentError } from '../common/errors.ts';
+import { checkAnswer } from './answers.ts';
 import type { Clock } from './clock.ts';
-import { Blocked, Cancelled } from './errors.ts';
+import { Blocked, Cancelled, MisuseError } from './errors.ts';
 import type { Answered, ChildEnd, Json, Mail, Question, StepScope, Wait } from './job.ts';
 import { messageIdOf, type OutboxItem, toOutboxItems } from './outbox.ts';
+import type { RunQuestion } from './records.ts';
 import type { Steps } from './step.ts';
 
 const EVERY_MS = 60_000;
 /** Checks at least this often, even if an event should wake the run. */
 const AT_LEAST_EVERY_MS = 3_600_000;
+
+/** Lines of `about` that are kept, so that records and mails stay small. */
+const MAX_ABOUT = 50;
 
 export type WaitCondition<T> = (scope: StepScope) => Promise<T | undefined>;
 
@@ -19,6 +25,7 @@ interface PendingWait<T> extends Wait {
   /** The result when the time runs out; if absent, the step fails. */
   readonly otherwise?: () => T;
   readonly mails?: readonly OutboxItem[];
+  readonly asked?: Omit<RunQuestion, 'until'>;
 }
 
 export interface WaitDependencies {
@@ -28,6 +35,8 @@ export interface WaitDependencies {
   readonly mailHost: string;
   /** The answer to a question of this or another run, if there is one. */
   readonly answerTo: (key: string, run?: string) => Promise<Answered | undefined>;
+  /** See `starterOf`. */
+  readonly starter: () => Promise<string | undefined>;
   readonly askApproval: (key: string, question: Question) => Mail | undefined;
 }
 
@@ -54,14 +63,33 @@ export class Waits {
     );
   }
 
-  approval(key: string, question: Question): Promise<Answered> {
-    const { runId, mailHost, askApproval, answerTo } = this.#deps;
-    const mail = askApproval(key, question);
+  async approval(key: string, question: Question): Promise<Answered> {
+    const { runId, mailHost, askApproval, answerTo, starter } = this.#deps;
+    const { otherwise, value, secondPerson } = question;
+    const notBy = secondPerson ? await starter() : undefined;
+    const about = shortened(question.about ?? []);
+    const asked = {
+      key,
+      question: question.question,
+      about,
+      otherwise,
+      ...(value && { value }),
+      ...(notBy && { notBy }),
+    };
+    const unanswered = checkAnswer(asked, {
+      answer: otherwise,
+      by: 'nobody',
+      why: 'nobody answered in time',
+    });
+    if ('fault' in unanswered || (secondPerson && otherwise === 'yes'))
+      throw new MisuseError(`question "${key}" cannot default to yes: it needs a value or a second person`);
+    const mail = askApproval(key, { ...question, about });
     const wait: PendingWait<Answered> = {
+      asked,
       why: `an answer to "${question.question}"`,
       withinMs: question.withinMs,
       everyMs: AT_LEAST_EVERY_MS,
-      otherwise: () => ({ answer: question.otherwise, by: 'nobody', why: 'nobody answered in time' }),
+      otherwise: () => unanswered,
       ...(mail === undefined
         ? {}
         : {
@@ -72,7 +100,14 @@ export class Waits {
             }),
           }),
     };
-    return this.until(`approval ${key}`, wait, () => answerTo(key));
+    return this.until(`approval ${key}`, wait, async ({ log }) => {
+      const given = await answerTo(key);
+      if (given === undefined) return undefined;
+      const checked = checkAnswer(asked, given);
+      if (!('fault' in checked)) return checked;
+      log.warn(`the early answer of ${given.by} does not count`, { why: checked.fault });
+      return undefined;
+    });
   }
 
   /** Parks until the run `child` has ended, which wakes this one. */
@@ -98,7 +133,7 @@ export class Waits {
   }
 
   #parkOrTimeOut<T>(wait: PendingWait<T>, { since }: StepScope): T {
-    const { withinMs, everyMs = EVERY_MS, otherwise, mails, throughCancel } = wait;
+    const { withinMs, everyMs = EVERY_MS, otherwise, mails, throughCancel, asked } = wait;
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;
     if (steps.cancelled !== undefined && throughCancel === undefined) {
@@ -109,6 +144,8 @@ export class Waits {
       if (otherwise !== undefined) return otherwise();
       throw new PermanentError(`timed out waiting for ${why}, since ${since.toISOString()}`);
     }
+    const until =
+      Number.isFinite(leftMs) && asked ? { until: new Date(since.getTime() + withinMs).toISOString() } : {};
     throw new Blocked({
       state: 'waiting',
       why,
@@ -116,6 +153,12 @@ export class Waits {
       ...(Number.isFinite(leftMs) ? { untilMs: since.getTime() + withinMs } : {}),
       wakeInMs: Math.ceil(clock.realMs(Math.min(everyMs, leftMs, AT_LEAST_EVERY_MS))),
       ...(mails === undefined ? {} : { mails }),
+      ...(asked && { questions: [{ ...asked, ...until }] }),
     });
   }
+}
+
+function shortened(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_ABOUT) return lines;
+  return [...lines.slice(0, MAX_ABOUT - 1), `and ${lines.length - MAX_ABOUT + 1} more`];
 }

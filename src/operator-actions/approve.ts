@@ -1,7 +1,7 @@
 /** The operator action that answers a question of a run. The first answer counts. */
 import { z } from 'zod';
 import { UserError } from '../common/user-error.ts';
-import { AnsweredSchema } from '../engine/records.ts';
+import { type Answered, AnsweredSchema } from '../engine/records.ts';
 import { defineRedisAction, OptionalWhy, REASON_OPTION, type RedisActionContext } from './action.ts';
 import { questionsOf } from './describe-runs.ts';
 import { awaitReception } from './format-reception.ts';
@@ -10,6 +10,10 @@ import { findRun, isValidRunId } from './resolve-name.ts';
 const ApprovalBody = z.strictObject({
   key: z.string().min(1).max(1000).describe('Key of the question; it can be answered before it is asked'),
   answer: z.enum(['yes', 'no']),
+  value: z
+    .union([z.string().max(1000), z.number(), z.boolean()])
+    .optional()
+    .describe('With yes: the value that the question asks for'),
   why: OptionalWhy,
 });
 
@@ -32,18 +36,24 @@ export const APPROVE_RUN = defineRedisAction({
       .optional()
       .describe('Key of the question that the run waits for, if it is another one'),
   }),
-  async run({ id, key, answer, why }, context) {
+  async run({ id, key, answer, value, why }, context) {
     const { engine, by } = context;
     if (!(await isOfKnownJob(id, context))) throw new UserError(engine.describeMissingRun(id));
     const run = await engine.runs.get(id);
-    const [open = key] = run === undefined ? [] : questionsOf(run);
-    const first = await engine.control.approve(id, { key, answer, by, why });
-    return open === key ? first : { ...first, stillOpen: open };
+    const open = (run === undefined ? [] : questionsOf(run)).find((other) => other !== key);
+    const first = await engine.control.approve(id, {
+      key,
+      answer,
+      by,
+      why,
+      ...(value !== undefined && { value }),
+    });
+    return open === undefined ? first : { ...first, stillOpen: open };
   },
-  conflict: (first, { answer }) =>
-    first.answer === answer
+  conflict: (first, given) =>
+    isSameAnswer(first, given)
       ? undefined
-      : `${first.by} has already answered ${first.answer} (${first.why}), and the first answer counts`,
+      : `${first.by} has already answered ${formatAnswer(first)} (${first.why}), and the first answer counts`,
   command: [
     'approve <run> <question>',
     'answer a question of a run',
@@ -52,17 +62,22 @@ export const APPROVE_RUN = defineRedisAction({
   ],
   options: {
     answer: { flag: '--answer <answer>', help: 'your answer', choices: ['yes', 'no'] },
+    value: {
+      flag: '--value <value>',
+      help: 'with yes: the value that the question asks for',
+      optional: true,
+    },
     why: REASON_OPTION,
   },
   async resolve([run = '', key = ''], body, context) {
     const isScheduled = SCHEDULED_RUN.test(run) && (await isOfKnownJob(run, context));
     return { ...body, key, id: isScheduled ? run : await findRun(context.engine, run) };
   },
-  print({ stillOpen, ...first }, { by }, { id, key, answer }) {
+  print({ stillOpen, ...first }, { by }, { id, key, ...given }) {
     const said =
-      first.by === by && first.answer === answer
-        ? `${id}: answered "${key}" with ${answer}.`
-        : `${id}: ${first.by} had already answered "${key}" with ${first.answer}; that answer counts.`;
+      first.by === by && isSameAnswer(first, given)
+        ? `${id}: answered "${key}" with ${formatAnswer(first)}.`
+        : `${id}: ${first.by} had already answered "${key}" with ${formatAnswer(first)}; that answer counts.`;
     return [
       stillOpen === undefined ? said : `${said} The run is still waiting for an answer to "${stillOpen}".`,
     ];
@@ -76,6 +91,21 @@ export const APPROVE_RUN = defineRedisAction({
     };
   },
 });
+
+function isSameAnswer(
+  first: Answered,
+  { answer, value }: Omit<z.output<typeof ApprovalBody>, 'key'>,
+): boolean {
+  if (first.answer !== answer) return false;
+  if (answer === 'no' || value === undefined) return true;
+  return typeof first.value === 'number'
+    ? first.value === Number(value)
+    : String(first.value).trim() === String(value).trim();
+}
+
+function formatAnswer({ answer, value }: Answered): string {
+  return value === undefined ? answer : `${answer}, value ${JSON.stringify(value)}`;
+}
 
 async function isOfKnownJob(id: string, { engine, hasJob }: RedisActionContext): Promise<boolean> {
   if (!isValidRunId(id)) return false;

@@ -6,8 +6,10 @@
 import { formatCount, formatDuration, formatInstant } from '../common/format.ts';
 import { shellQuote } from '../common/shell-quote.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
+import { describeValueWithDefault } from '../common/value-spec.ts';
 import type { JobHealth } from '../engine/alerts.ts';
 import type { Sheet, Trigger } from '../engine/job.ts';
+import type { RunQuestion } from '../engine/records.ts';
 import type { Mode } from '../engine/run-control.ts';
 import type { RunRecord, RunSummary, StepView } from '../engine/runs.ts';
 
@@ -78,6 +80,8 @@ export interface PendingAction {
   readonly what: string;
   /** What is known about it, if `what` does not say so. */
   readonly known?: string;
+  /** For a question: what it affects, and the rules for the answer. */
+  readonly details?: readonly string[];
   /** The possible decisions: the meaning and the command for each. */
   readonly commands: readonly (readonly [means: string, command: string])[];
 }
@@ -99,9 +103,12 @@ export function pendingActions({
   state,
   steps,
   waiting,
+  questions,
   failedStep,
   error,
 }: RunRecord): PendingAction[] {
+  if (questions !== undefined) return questions.map((question) => answerWithDetails(id, question));
+  // Release 15c17ac stored only the keys of questions.
   if (state === 'waiting')
     return questionsOf({ state, steps }).map((question) => answerTo(id, question, waiting?.for));
   const unknown = steps.filter((step) => step.state === 'unknown');
@@ -119,13 +126,29 @@ export function pendingActions({
   return [];
 }
 
-function answerTo(id: string, question: string, what = `an answer to "${question}"`): PendingAction {
+function answerWithDetails(id: string, { key, question, about, value, notBy }: RunQuestion): PendingAction {
+  return {
+    ...answerTo(id, key, `an answer to "${question}"`, value && "yes --value '…'"),
+    details: [
+      ...(about.length === 0 ? [] : ['This affects:', ...about.map((line) => `  ${line}`)]),
+      ...(value === undefined ? [] : [`Value: ${describeValueWithDefault(value)}`]),
+      ...(notBy === undefined ? [] : [`Somebody other than ${notBy} has to approve.`]),
+    ],
+  };
+}
+
+function answerTo(
+  id: string,
+  question: string,
+  what = `an answer to "${question}"`,
+  yes = 'yes',
+): PendingAction {
   const answer = (word: string) =>
     `nightshift approve ${id} ${shellQuote(question)} --answer ${word} --reason '…'`;
   return {
     what,
     commands: [
-      ['yes', answer('yes')],
+      ['yes', answer(yes)],
       ['no', answer('no')],
     ],
   };

@@ -20,6 +20,7 @@ if not untried and (has_waited or not args.patient) then return { 'ASK', 0 } end
 
 redis.call('HSET', hash, 'state', 'waiting', 'waitingFor', args.why, 'waitingSince', now_ms,
   'declinedBy', declined_by, 'declinedUntil', text(now_ms + args.declineMs))
+redis.call('HDEL', hash, 'questions')
 disown(args.run)
 wake(args.run)
 audit(args.run, 'decline', args.node, args.why)

@@ -19,7 +19,8 @@ end
 redis.call('HSET', hash, 'state', args.state, 'waitingFor', args.why)
 redis.call('HSETNX', hash, 'waitingSince', now_ms)
 if args.sinceMs then redis.call('HSET', hash, 'waitingSince', text(args.sinceMs)) end
-redis.call('HDEL', hash, 'waitingUntil')
+redis.call('HDEL', hash, 'waitingUntil', 'questions')
+if args.questions then redis.call('HSET', hash, 'questions', args.questions) end
 if args.untilMs then redis.call('HSET', hash, 'waitingUntil', text(args.untilMs)) end
 -- A wait for a person has no timer, even if other branches of the run would check again.
 wake(args.run, args.state == 'waiting' and args.wakeInMs and now_ms + args.wakeInMs or '+inf')

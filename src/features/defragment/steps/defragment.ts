@@ -3,7 +3,7 @@
  */
 
 import { PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import { type Baseline, NOTHING_WRONG } from '../../reboot/health-gate.ts';
 import { takeBaseline } from '../../reboot/steps/await-health.ts';
@@ -48,6 +48,9 @@ async function whyRefused(ctx: DefragmentContext, { plan, emptying }: NightPlan)
       emptying.map(({ name }) => name),
       12,
     )}?`,
+    about: emptying.map(
+      ({ name, servers, gib }) => `${name}: ${formatCount(servers, 'server')} to migrate, ${gib} GiB`,
+    ),
     withinMs: approval.hours * 3_600_000,
     otherwise: 'no',
   });

@@ -83,6 +83,11 @@ async function whyDeclined(ctx: Ctx, { plan, course }: Update): Promise<string |
   if (course.agree.length === 0) return undefined;
   const { answer, by, why } = await ctx.approval('update', {
     question: `May ${nameOf(plan)} replace ${plan.installed ?? 'the installed version'}? Approval is needed because ${course.agree.join('; ')}.`,
+    about: [
+      ...course.parts.map(({ name }) => `${name} is updated`),
+      ...course.byHand.map(({ name }) => `${name} has to be updated by hand`),
+      ...course.notices.map(({ who }) => `a notice is sent to ${who}`),
+    ],
     withinMs: ASKED_MS,
     otherwise: 'no',
   });

@@ -176,11 +176,15 @@ async function orStartAgain<T>(
   }
 }
 
-async function awaitHands(ctx: Ctx, { hop, byHand, takesBack, python, published }: Upgrade): Promise<void> {
+async function awaitHands(
+  ctx: Ctx,
+  { hop, parts, byHand, takesBack, python, published }: Upgrade,
+): Promise<void> {
   const question = askWhetherDone(hop, byHand);
   const withinMs = downMs(hop, ctx.options);
   const key = `${hop.to}: by hand`;
-  const { answer, by, why } = await ctx.approval(key, { question, withinMs, otherwise: 'no' });
+  const about = parts.map(({ component, host }) => `${component} on ${host}`);
+  const { answer, by, why } = await ctx.approval(key, { question, about, withinMs, otherwise: 'no' });
   if (answer === 'no') throw new PermanentError(`the manual steps are not done (${by}: ${why})`);
   // The person, or a reboot of a host, may have started something.
   await ctx.step(`${hop.to}: stop again`, UNITS, async (scope) => {

@@ -49,7 +49,8 @@ async function upgradeEach(
     if (i === 0 || hop.major) {
       if (i > 0) await reopen(ctx, hop.from, found);
       const question = askToBegin(hops.slice(i), { byHand, minutes: ctx.options, forecast });
-      const asked = { question, withinMs: ANSWER_MS, otherwise: 'no' } as const;
+      const about = found.parts.map(({ component, host }) => `${component} on ${host}`);
+      const asked = { question, about, withinMs: ANSWER_MS, otherwise: 'no' } as const;
       const { answer, by, why } = await ctx.approval(`upgrade to ${hop.to}`, asked);
       if (answer === 'no') return `Backend.AI stays at ${hop.from}: ${by} said no: ${why}.`;
       await notify(ctx, `downtime for ${hop.to}`, downtimeMail(hops.slice(i), ctx.options));

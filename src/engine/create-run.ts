@@ -1,6 +1,7 @@
 /** Creates runs, for people, programs, schedules and other runs. Never creates the same run twice. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import type { FrontEnd } from './audit-trail.ts';
 import type { Clock } from './clock.ts';
 import { Cancelled, RefusedError } from './errors.ts';
 import type { ChildRun } from './execution.ts';
@@ -17,6 +18,8 @@ import { appliedDefaults } from './run-options.ts';
 import type { CallScript } from './scripts.ts';
 
 export interface NewRun {
+  /** For the audit trail, if a person starts it. */
+  readonly audit?: { readonly via: FrontEnd; readonly why: string };
   readonly job: string;
   readonly options: Json;
   readonly trigger: Trigger;
@@ -46,14 +49,14 @@ export class RunFactory<Clients> {
   /** See `Engine.create`. */
   async create(wanted: NewRun): Promise<string> {
     const { call, clock, notify } = this.#options;
-    const { job: name, options, trigger, acting, id, request } = wanted;
+    const { job: name, options, id, request } = wanted;
     const checked = this.#job(name).job.options.safeParse(options);
     if (!checked.success) throw checked.error;
     const run = id ?? `${name}~${timestampForId(clock.now())}-${randomBytes(2).toString('hex')}`;
     const hashed = request === undefined ? undefined : hashRequest(request);
     const { verdict, rest } = await call('create-run', {
       run,
-      ...this.fieldsOf({ job: name, options, trigger, acting }),
+      ...this.fieldsOf(wanted),
       ...(hashed === undefined ? {} : { request: hashed }),
     });
     if (verdict === 'ASKED') {
@@ -87,7 +90,7 @@ export class RunFactory<Clients> {
   }
 
   /** The fields of a new run, as the scripts expect them. */
-  fieldsOf({ job: name, options, trigger, acting }: Omit<NewRun, 'id' | 'request'>): object {
+  fieldsOf({ job: name, options, trigger, acting, audit }: Omit<NewRun, 'id' | 'request'>): object {
     const { definition, source, job } = this.#job(name);
     return {
       job: name,
@@ -100,6 +103,7 @@ export class RunFactory<Clients> {
       defaults: JSON.stringify(appliedDefaults(job.options, options)),
       ...(source === undefined ? {} : { source }),
       by: trigger.by ?? trigger.kind,
+      ...audit,
       ...(job.timeoutMs === undefined ? {} : { timeoutMs: job.timeoutMs }),
     };
   }

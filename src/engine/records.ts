@@ -64,6 +64,7 @@ const summary = {
     .describe('What it waits for, completing "waits for …"'),
   questions: z.array(QuestionSchema).optional().describe('Its open questions; absent if there are none'),
   parent: z.string().optional().describe('The run that started it'),
+  headline: z.string().optional().describe('The first line of its report'),
   cancel: z.string().optional().describe('Who cancelled it, and why'),
   error: z.string().optional(),
   failedStep: z.string().optional(),

@@ -30,6 +30,7 @@ export const APPROVE_RUN = defineRedisAction({
   ],
   params: z.object({ id: z.string() }),
   body: ApprovalBody,
+  response: AnsweredSchema,
   result: AnsweredSchema.extend({
     stillOpen: z
       .string()
@@ -41,7 +42,7 @@ export const APPROVE_RUN = defineRedisAction({
     if (!(await isOfKnownJob(id, context))) throw new UserError(engine.describeMissingRun(id));
     const run = await engine.runs.get(id);
     const open = (run === undefined ? [] : questionsOf(run)).find((other) => other !== key);
-    const first = await engine.control.approve(id, {
+    const first = await context.control.approve(id, {
       key,
       answer,
       by,

@@ -9,7 +9,7 @@ export function addActionRoute(
   { engine, config, ask }: ServerContext,
   action: OperatorAction,
 ): void {
-  const { id, params, body, query, result } = action;
+  const { id, params, body, query, response: result = action.result } = action;
   const [method, path, summary] = action.route;
   const isList = result instanceof z.ZodArray;
   const response: z.ZodType = isList ? z.object({ [id]: result }) : result;
@@ -29,7 +29,9 @@ export function addActionRoute(
         ...(request.params as object),
         ...((query ? request.query : body && request.body) as object | undefined),
       };
-      const value = await ask(() => action.run(input, actionContext({ engine, config }, userOf(request))));
+      const value = await ask(() =>
+        action.run(input, actionContext({ engine, config }, userOf(request), 'api')),
+      );
       const conflict = action.conflict?.(value, input);
       if (conflict !== undefined) throw new Problem('refused', conflict);
       return isList ? { [id]: value } : value;

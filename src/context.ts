@@ -1,4 +1,5 @@
 /** The type of `ctx` in jobs, and `defineJob`. Importing it in a job has no side effects. */
+
 import type { z } from 'zod';
 import type { Armed } from './common/dry-run.ts';
 import type { CallHttp } from './common/http-call.ts';
@@ -7,7 +8,9 @@ import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
 import type { EngineContext, Job } from './engine/job.ts';
-import type { Cloud, Host } from './features/fleet/cloud.ts';
+import type { Cloud, Host, HostAccess } from './features/fleet/cloud.ts';
+import type { InventoryHost } from './features/hosts/host-inventory.ts';
+import type { LocalMachine } from './features/hosts/local-machine.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
@@ -21,7 +24,18 @@ export type { StepScope, Verdict } from './engine/job.ts';
 /** Clients for outside systems, and settings of the site. */
 export interface Clients {
   readonly cloud: Cloud;
-  host(hypervisor: string): Host;
+  /** A hypervisor, or any other host; an inventory host is `host(name, access)`. */
+  host(name: string, access?: HostAccess): Host;
+  /** The hosts of all inventories. Absent if none is configured. */
+  readonly inventory?: () => Promise<readonly InventoryHost[]>;
+  /** The daemon's machine. Absent unless the job is in `localCommands.jobs`. */
+  readonly local?: LocalMachine;
+  /**
+   * The current value of a secret. Throws a PermanentError unless it is granted to the job. It is masked in logs and
+   * errors; pass text that might contain it through `redact` before a step returns, reports or mails it.
+   */
+  readonly secret?: (name: string) => Promise<string>;
+  readonly redact?: (text: string) => string;
   readonly http: CallHttp;
   /** Absent if it is not configured. */
   readonly prometheus?: Prometheus;

@@ -77,6 +77,7 @@ const RULES: Record<string, Rule> = {
       'context',
       'engine',
       'features/fleet',
+      'features/hosts',
       'features/reboot/steps',
     ],
     packages: ['zod'],

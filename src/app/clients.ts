@@ -2,6 +2,7 @@
  * Creates all clients from the configuration, each on first use: an idle daemon stays small, and a job that needs no
  * cloud runs without one.
  */
+
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -21,16 +22,20 @@ import type { PatchFeed } from '../features/patching/patch-feed.ts';
 import type { AnnouncementSource } from '../features/releases/announcement-source.ts';
 import { cloudChoiceOf } from './cloud-choice.ts';
 import { handbackIn } from './handback.ts';
+import { JobSecrets } from './job-secrets.ts';
+import { machinesFor } from './machines.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { ownServer } from './own-server.ts';
+import { textRedactor } from './redact.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
 export interface OpenedClients {
   /** The clients in a run's `ctx`. Opens nothing: errors appear on the first call to a client. */
   forRun(run: { readonly job: string; readonly acting: boolean }): Clients;
+  readonly jobSecrets: JobSecrets;
   readonly deliver: Deliver;
   /** Includes sources that can be watched, see `AnnouncementSource.watch`. */
   readonly announcementSources: readonly AnnouncementSource[];
@@ -72,15 +77,21 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
     mailbox: (name) => mailboxNamed(name, mailboxes),
     onClose: (end) => void closing.push(end),
   });
+  const jobSecrets = new JobSecrets(config.secrets, secrets);
+  const redact = textRedactor(secrets);
   const own = ownServer();
   const handback = handbackIn(join(config.stateDir, 'handback'));
 
   return {
+    jobSecrets,
     forRun: ({ job, acting }) => ({
       cloud: acting ? actingCloud : dryRunCloud,
-      host: (name): Host => ({
-        run: async (argv, options) => (await hosts()).host(name).run(argv, options),
+      host: (name, access): Host => ({
+        run: async (argv, options) => (await hosts()).host(name, access).run(argv, options),
       }),
+      ...machinesFor(config, job),
+      secret: (name) => jobSecrets.reveal(job, name),
+      redact,
       ...apis,
       feed: (name) => feedNamed(name, feeds),
       mailbox: (name) => mailboxNamed(name, mailboxes),

@@ -107,7 +107,10 @@ export async function openInstallation({
     redis,
     stateDir,
     jobs,
-    clientsFor: async (run) => clients.forRun(run),
+    clientsFor: async (run) => {
+      await clients.jobSecrets.preload(run.job);
+      return clients.forRun(run);
+    },
     deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,

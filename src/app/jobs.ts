@@ -1,7 +1,9 @@
 /** Loads jobs: those that come with Nightshift, and the site's own in TypeScript or YAML. */
+
 import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import { PermanentError, readingFault } from '../common/errors.ts';
@@ -86,7 +88,9 @@ async function loadYamlJob(
     return fault('the file name of a job must have only lower-case letters, digits and -, and end in .yaml');
   if (scripts.has(name))
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
-  const read = readYamlJob(name, await readFile(file, 'utf8'));
+  const read = readYamlJob(name, await readFile(file, 'utf8'), (script) =>
+    readFileSync(resolve(dirname(file), script), 'utf8'),
+  );
   if ('faults' in read) return { name, faults: read.faults.map((one) => ({ ...one, file })) };
   const { job, source } = read;
   return { name, job, source, definition: `sha256:${createHash('sha256').update(source).digest('hex')}` };

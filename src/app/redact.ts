@@ -4,7 +4,7 @@ import { revisionOf, type Secret } from '../config/secret.ts';
 const MASK = '[secret]';
 
 /** Shorter secrets would match by chance in many lines. */
-const MIN_LENGTH = 4;
+export const MIN_SECRET_LENGTH = 4;
 
 /** Names of fields whose values are always masked. A bare `key` is not, as steps and tables use it. */
 const SECRET_NAME =
@@ -17,8 +17,7 @@ const SECRET_NAME =
  * opened.
  */
 export function redactor(secrets: readonly Secret[]): (line: string) => string {
-  let known = 0;
-  let hide = hider([]);
+  const hide = textRedactor(secrets);
   function clean(value: unknown, name = ''): unknown {
     if (value === null || typeof value === 'boolean') return value;
     if (SECRET_NAME.test(name)) return MASK;
@@ -28,15 +27,24 @@ export function redactor(secrets: readonly Secret[]): (line: string) => string {
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [hide(key), clean(inner, key)]));
   }
   return (line) => {
-    if (revisionOf(secrets) !== known) {
-      known = revisionOf(secrets);
-      hide = hider(secrets);
-    }
     try {
       return JSON.stringify(clean(JSON.parse(line)));
     } catch {
       return hide(line);
     }
+  };
+}
+
+/** Like `redactor`, but changes nothing in a text except the given secrets. */
+export function textRedactor(secrets: readonly Secret[]): (text: string) => string {
+  let known = 0;
+  let hide = hider([]);
+  return (text) => {
+    if (revisionOf(secrets) !== known) {
+      known = revisionOf(secrets);
+      hide = hider(secrets);
+    }
+    return hide(text);
   };
 }
 
@@ -56,7 +64,7 @@ function hider(secrets: readonly Secret[]): (text: string) => string {
 function partsOf(secret: string): string[] {
   const password = unescape(URL.parse(secret)?.password ?? '');
   const parts = [secret, ...secret.split(/\r?\n/), password];
-  return parts.filter((part) => part.length >= MIN_LENGTH);
+  return parts.filter((part) => part.length >= MIN_SECRET_LENGTH);
 }
 
 /** Unlike decodeURIComponent, leaves invalid percent signs unchanged. */

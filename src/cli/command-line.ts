@@ -1,4 +1,5 @@
 /** The command line: registers all commands and runs the one that was given. Usable several times in a process. */
+
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { DataFileError } from '../common/data-file.ts';
@@ -32,6 +33,7 @@ import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
+import { registerHostsCommand } from './hosts-command.ts';
 import { registerInitCommand } from './init-command.ts';
 import { registerJobTestCommands } from './job-test-commands.ts';
 import { registerMailCommands } from './mail-commands.ts';
@@ -68,6 +70,7 @@ export function commandLine(): Command {
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
     ['Inspect:', registerMailCommands],
+    ['Inspect:', registerHostsCommand],
     ['Plan and rehearse:', registerFleetCommand],
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],

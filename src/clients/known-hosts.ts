@@ -102,13 +102,36 @@ export function hostKeyAlgorithms(lines: readonly KnownHost[], names: LookupName
   return ALGORITHMS.toSorted((a, b) => Number(isListed(b)) - Number(isListed(a)));
 }
 
+/** A key that no known_hosts file lists yet. */
+export interface NewHostKey {
+  /** The host that presented it, which may be a jump host. */
+  readonly host: string;
+  readonly fingerprint: string;
+  /** The command that prints the fingerprint on the host itself. */
+  readonly check: string;
+  /** Its entry for a known_hosts file. */
+  readonly line: string;
+}
+
+export function describeHostKey(
+  { name, listAs }: { readonly name: string; readonly listAs: string },
+  key: Buffer,
+): NewHostKey {
+  return {
+    host: name,
+    fingerprint: fingerprint(key),
+    check: `ssh-keygen -lf /etc/ssh/ssh_host_${shortType(key)}_key.pub`,
+    line: `${listAs} ${typeOf(key)} ${key.toString('base64')}`,
+  };
+}
+
 /** One line that says why a key is refused and what to do; undefined if it is trusted. */
 export function explainRefusal(
   verdict: HostKeyVerdict,
   host: { readonly name: string; readonly listAs: string; readonly file: string },
   key: Buffer,
 ): string | undefined {
-  const line = `${host.listAs} ${typeOf(key)} ${key.toString('base64')}`;
+  const { line, check } = describeHostKey(host, key);
   const shown = `${typeOf(key)} ${fingerprint(key)}`;
   switch (verdict.verdict) {
     case 'trusted':
@@ -119,7 +142,7 @@ export function explainRefusal(
         (verdict.authority
           ? ` ${locationOf(verdict.authority)} names a certificate authority for it, but host certificates are not supported.`
           : '') +
-        ` Compare it with the key on the host itself (ssh-keygen -lf /etc/ssh/ssh_host_${shortType(key)}_key.pub); if it is the same: echo ${shellQuote(line)} >> ${shellQuote(host.file)}`
+        ` Compare it with the key on the host itself (${check}); if it is the same: echo ${shellQuote(line)} >> ${shellQuote(host.file)}`
       );
     case 'changed':
       return (

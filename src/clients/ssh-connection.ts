@@ -4,11 +4,13 @@ import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import ssh2, { type AgentAuthMethod, type Client, type ParsedKey, type PublicKeyAuthMethod } from 'ssh2';
 import {
+  describeHostKey,
   explainRefusal,
   fingerprint,
   hostKeyAlgorithms,
   type KnownHost,
   lookupNames,
+  type NewHostKey,
   parseKnownHosts,
   verifyHostKey,
 } from './known-hosts.ts';
@@ -27,16 +29,26 @@ export class SshError extends Error {
   readonly why: string;
   /** The fault and its remedy without the host's name, so that hosts with the same fault can be grouped. */
   readonly fault?: string;
+  /** The key, if the connection was refused only because it is unknown. */
+  readonly newKey?: NewHostKey;
 
   constructor(
     message: string,
-    how: { retryable: boolean; sent?: boolean; why?: string; fault?: string; cause?: unknown },
+    how: {
+      retryable: boolean;
+      sent?: boolean;
+      why?: string;
+      fault?: string;
+      newKey?: NewHostKey;
+      cause?: unknown;
+    },
   ) {
     super(message, 'cause' in how ? { cause: how.cause } : {});
     this.retryable = how.retryable;
     this.sent = how.sent ?? false;
     this.why = how.why ?? message;
     if (how.fault !== undefined) this.fault = how.fault;
+    if (how.newKey !== undefined) this.newKey = how.newKey;
   }
 }
 
@@ -59,6 +71,8 @@ export interface SshEndpoint {
   readonly user: string;
   readonly host: string;
   readonly port: number;
+  /** See `HostAccess.keyName`. */
+  readonly keyName?: string;
   /** It is a jump host, so its errors affect all hosts and name it. */
   readonly isJump?: true;
   /** A sentence to add if the host cannot be reached. */
@@ -106,7 +120,8 @@ async function connectHop(
   via?: SshConnection,
 ): Promise<SshConnection> {
   const known = await readKnownHosts(login.knownHosts);
-  const names = lookupNames([to.host, to.name], to.port);
+  const names =
+    to.keyName === undefined ? lookupNames([to.host, to.name], to.port) : lookupNames([to.keyName], 22);
   // Without noDelay, delayed ACKs slow the handshake down from 35 to 200 ms.
   const socket = via
     ? await forward(via, to, login.connectTimeoutMs, signal)
@@ -158,7 +173,11 @@ async function connectHop(
         verdict.verdict === 'unknown' && !to.isJump
           ? `the host key is unknown: ${host.file} has none for this host. Compare the key with the one on the host itself, and add it (nightshift why hypervisor NAME shows the line)`
           : undefined;
-      seen.refusal = new SshError(refused, { retryable: false, ...(fault !== undefined && { fault }) });
+      seen.refusal = new SshError(refused, {
+        retryable: false,
+        ...(fault !== undefined && { fault }),
+        ...(verdict.verdict === 'unknown' && { newKey: describeHostKey(host, key) }),
+      });
       return false;
     },
     readyTimeout: login.connectTimeoutMs,

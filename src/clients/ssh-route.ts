@@ -1,5 +1,7 @@
 /** The address of a host and the jump hosts in front of it, in the notation of `ssh`. Pure functions. */
+
 import { isIPv6 } from 'node:net';
+import type { HostAccess } from '../features/fleet/cloud.ts';
 import { type SshEndpoint, SshError, type SshRoute } from './ssh-connection.ts';
 
 export interface RouteSettings {
@@ -13,16 +15,19 @@ export interface RouteSettings {
 }
 
 /** A host that is itself a jump host is reached through those before it. @throws SshError for an invalid address */
-export function routeTo(name: string, settings: RouteSettings): SshRoute {
+export function routeTo(name: string, settings: RouteSettings, access: HostAccess = {}): SshRoute {
   const { user, port = 22, addresses = {} } = settings;
-  const address = Object.hasOwn(addresses, name) ? addresses[name] : undefined;
+  const address = access.address ?? (Object.hasOwn(addresses, name) ? addresses[name] : undefined);
   const similar = address === undefined && Object.keys(addresses).find((key) => isSimilar(key, name));
   const to = {
     ...endpointOf(address ?? name, user, port),
     name,
+    ...(access.user !== undefined && { user: access.user }),
+    ...(access.port !== undefined && { port: access.port }),
+    ...(access.keyName !== undefined && { keyName: access.keyName }),
     ...(similar && { hint: misnamed(similar, name) }),
   };
-  const jumps = jumpsOf(settings);
+  const jumps = jumpsOf({ user, jump: access.jump ?? settings.jump });
   const own = jumps.findIndex((jump) => jump.host === to.host && jump.port === to.port);
   return { jumps: own === -1 ? jumps : jumps.slice(0, own), to };
 }

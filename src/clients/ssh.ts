@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientChannel } from 'ssh2';
 import { shellQuote } from '../common/shell-quote.ts';
 import { assertMayAct } from '../common/step-guard.ts';
-import type { CommandOptions, CommandResult, Host } from '../features/fleet/cloud.ts';
+import type { CommandOptions, CommandResult, Host, HostAccess } from '../features/fleet/cloud.ts';
 import {
   connect,
   type SshConnection,
@@ -51,7 +51,7 @@ export interface SshHost extends Host {
 }
 
 export interface SshHosts {
-  host(hypervisor: string): SshHost;
+  host(name: string, access?: HostAccess): SshHost;
   /** Aborts running commands. After two seconds, nothing keeps the process alive. */
   close(): void;
 }
@@ -76,10 +76,10 @@ export function sshHosts(settings: SshSettings): SshHosts {
     if (argv.length === 0 || argv.some((word) => word.includes('\0'))) {
       throw new SshError(`${to.name}: ${JSON.stringify(argv)} is not a valid command`, { retryable: false });
     }
-    const { timeoutMs, signal, onLine } = options;
+    const { timeoutMs, signal, onLine, input } = options;
     const timeout = AbortSignal.timeout(timeoutMs);
     const stop = AbortSignal.any([timeout, closing.signal, ...(signal ? [signal] : [])]);
-    const command: SshCommand = { argv, stop, ...(onLine && { onLine }) };
+    const command: SshCommand = { argv, stop, input, ...(onLine && { onLine }) };
     let connection: SshConnection | undefined;
     try {
       connection = await connect(login, route, stop);
@@ -95,22 +95,24 @@ export function sshHosts(settings: SshSettings): SshHosts {
   }
 
   return {
-    host(hypervisor) {
-      const route = routeTo(hypervisor, settings);
+    host(name, access) {
+      const route = routeTo(name, settings, access);
       return { run: (argv, options) => run(route, argv, options) };
     },
     close: () => closing.abort(),
   };
 }
 
-interface SshCommand extends Pick<CommandOptions, 'onLine'> {
+interface SshCommand extends Pick<CommandOptions, 'onLine' | 'input'> {
   readonly argv: readonly string[];
   readonly stop: AbortSignal;
 }
 
 /** If `stop` aborts, terminates the command and throws the reason. */
-async function execute(connection: SshConnection, { argv, stop, onLine }: SshCommand): Promise<SshResult> {
-  const channel = await begin(connection, argv, stop);
+async function execute(connection: SshConnection, command: SshCommand): Promise<SshResult> {
+  const { argv, stop, onLine, input } = command;
+  const channel = await begin(connection, command);
+  if (input !== undefined) channel.end(input);
   const stdout = collect(channel, (line) => onLine?.('stdout', line));
   const stderr = collect(channel.stderr, (line) => onLine?.('stderr', line));
   try {
@@ -131,15 +133,11 @@ async function execute(connection: SshConnection, { argv, stop, onLine }: SshCom
   }
 }
 
-async function begin(
-  connection: SshConnection,
-  argv: readonly string[],
-  stop: AbortSignal,
-): Promise<ClientChannel> {
+async function begin(connection: SshConnection, { argv, stop, input }: SshCommand): Promise<ClientChannel> {
   assertMayAct();
   const begun = Promise.withResolvers<ClientChannel>();
   try {
-    connection.client.exec(commandLine(argv), (error, channel) => {
+    connection.client.exec(commandLine(argv, input !== undefined), (error, channel) => {
       if (error === undefined) begun.resolve(channel);
       else if ('reason' in error) begun.reject(notSent(connection.to, argv, error.message, error));
       else
@@ -152,8 +150,8 @@ async function begin(
 }
 
 /** `exec` makes signals reach the command instead of the shell. ssh2 cannot send signals once it has closed stdin. */
-function commandLine(argv: readonly string[]): string {
-  return `exec ${argv.map(shellQuote).join(' ')} </dev/null`;
+function commandLine(argv: readonly string[], hasInput: boolean): string {
+  return `exec ${argv.map(shellQuote).join(' ')}${hasInput ? '' : ' </dev/null'}`;
 }
 
 function collect(stream: Readable, onLine: (line: string) => void): Output {

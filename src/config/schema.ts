@@ -1,4 +1,5 @@
 /** Schema of the configuration file: all settings, their valid values and their defaults. */
+
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
@@ -9,6 +10,7 @@ import type { Json } from '../engine/job.ts';
 import { announcementsSchema } from './announcements.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
+import { jobAccessKeys } from './job-access.ts';
 import { mailboxesSchema, mailSchema } from './mail.ts';
 import { optionFaults } from './options.ts';
 import {
@@ -56,6 +58,7 @@ export function configSchema(site: SchemaContext) {
     http: httpSchema(site).prefault({}),
     clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
+    ...jobAccessKeys(site),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
     prometheus: monitoringSchema(site).optional(),

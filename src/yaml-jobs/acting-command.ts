@@ -1,5 +1,5 @@
 /**
- * A command that changes something on a host. It survives the daemon that started it: the process that resumes the run
+ * The command of a step on a host. It survives the daemon that started it: the process that resumes the run
  * follows it to its end, and it never runs twice at the same time. On timeout, cancellation or halt it is killed on the
  * host with its children. A host without `flock` runs it as a plain command, whose outcome is unknown after a crash.
  */
@@ -49,23 +49,25 @@ export class ActingCommand {
   }
 
   /** Starts the command unless it is still running. Throws if it did not end by itself. */
-  async run(scope: StepScope): Promise<CommandResult> {
+  async run(scope: StepScope, input?: string): Promise<CommandResult> {
     const { once, timeoutMs } = this.#order;
     this.#outcome = undefined;
-    const end = await this.#follow(scope, { untilMs: scope.now().getTime() + timeoutMs, begin: true }).catch(
-      (error: unknown) => {
-        if (!(error instanceof NotStarted)) throw error;
-        this.#outcome = { state: 'none' };
-        scope.revoked.throwIfAborted();
-        throw once || !error.retryable ? new PermanentError(error.message, { cause: error }) : error;
-      },
-    );
+    const end = await this.#follow(scope, {
+      untilMs: scope.now().getTime() + timeoutMs,
+      begin: true,
+      input,
+    }).catch((error: unknown) => {
+      if (!(error instanceof NotStarted)) throw error;
+      this.#outcome = { state: 'none' };
+      scope.revoked.throwIfAborted();
+      throw once || !error.retryable ? new PermanentError(error.message, { cause: error }) : error;
+    });
     if (end.state === 'unable') {
       this.#outcome = { state: 'plain' };
       scope.log.warn('runs as a plain command: if this daemon dies, the outcome will be unknown', {
         why: end.why,
       });
-      return runCommand(this.#ctx, this.#order, scope);
+      return runCommand(this.#ctx, { ...this.#order, input }, scope);
     }
     this.#outcome = end;
     if (end.state === 'ended') return end;
@@ -125,10 +127,14 @@ export class ActingCommand {
   /** Follows the command to its end. Kills it on timeout, or when the step is revoked. */
   async #follow(
     scope: StepScope,
-    { untilMs, begin = false }: { readonly untilMs: number; readonly begin?: boolean },
+    {
+      untilMs,
+      begin = false,
+      input,
+    }: { readonly untilMs: number; readonly input?: string | undefined; readonly begin?: boolean },
   ): Promise<CommandOutcome | Extract<CommandEnd, { state: 'unable' }>> {
     const { signal, revoked, log } = scope;
-    const detached = this.#detached(scope);
+    const detached = this.#detached(scope, input);
     const onLine = logOutput(log);
     const how = { untilMs, signal: AbortSignal.any([signal, revoked]), onLine };
     const end = await (begin ? detached.begin(how, REACH_MS) : detached.follow(how)).catch(
@@ -149,10 +155,10 @@ export class ActingCommand {
     return last.state === 'late' ? { state: 'runs' } : last;
   }
 
-  #detached(scope: StepScope): Detached {
+  #detached(scope: StepScope, input?: string): Detached {
     return new Detached(
       this.#ctx,
-      { ...this.#order, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
+      { ...this.#order, input, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
       scope,
     );
   }
@@ -161,7 +167,7 @@ export class ActingCommand {
   describe(outcome: CommandOutcome, scope: StepScope): { readonly what: string; readonly how: string } {
     const { host, argv, timeoutMs } = this.#order;
     const { zone = 'UTC' } = this.#ctx;
-    const what = `${formatCommandOn({ host, argv })}, started ${formatInstant(scope.since, zone)},`;
+    const what = `${formatCommandOn(this.#order)}, started ${formatInstant(scope.since, zone)},`;
     const checkProcesses = `check with \`${howToFind({ host, argv })}\``;
     const checkState = `check with \`${howToLook({ host, tag: this.#tag }, scope)}\``;
     switch (outcome.state) {

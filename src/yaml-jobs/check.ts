@@ -1,88 +1,9 @@
-/** Checks of a YAML job beyond its schema: names in templates, values that a shell would interpret, and step order. */
-import { didYouMeanMessage, type Fault } from '../common/validation-messages.ts';
-import type { Parts, PositionedStep } from './definition.ts';
-import { isGiven, type Option } from './options.ts';
-import { isBroken, namesIn } from './template.ts';
-
-/** Keys whose values may contain templates. */
-const TEMPLATE_KEYS = new Set([
-  'ssh',
-  'on',
-  'stdout',
-  'stderr',
-  'contains',
-  'question',
-  'subject',
-  'text',
-  'options',
-  'url',
-  'headers',
-  'body',
-  'aggregate',
-  'zone',
-]);
-
-interface KnownNames {
-  /** The valid options, and the names of all. */
-  readonly options: Readonly<Record<string, Option>>;
-  readonly declared: readonly string[];
-  readonly hasTargets: boolean;
-}
-
-/** Unknown names in templates, and templates where none are allowed. */
-export function templateFaults(parts: Parts, { options, declared, hasTargets }: KnownNames): Fault[] {
-  const known = [
-    ...declared.map((name) => `options.${name}`),
-    'run.id',
-    ...(hasTargets ? ['target.name', 'target.zone'] : []),
-  ];
-  const { options: _, ...rest } = parts;
-  return textsIn(rest, []).flatMap(({ path, text }): Fault[] => {
-    const names = namesIn(text);
-    if (isBroken(text))
-      return [
-        {
-          path,
-          message:
-            'contains {{ that is not closed or contains braces; to pass braces to a program, write {{ "{{" }}',
-        },
-      ];
-    if (names.length > 0 && !mayHaveTemplate(path))
-      return [{ path, message: 'templates are not allowed here' }];
-    return names.flatMap((name) => {
-      const message = nameFault(name, { known, options, path });
-      return message === undefined ? [] : [{ path, message: `{{ ${name} }}: ${message}` }];
-    });
-  });
-}
-
-function nameFault(
-  name: string,
-  {
-    known,
-    options,
-    path,
-  }: { known: readonly string[]; options: Readonly<Record<string, Option>>; path: readonly PropertyKey[] },
-): string | undefined {
-  if (name.startsWith('.'))
-    return `unknown name; to pass it to a program unchanged, write {{ "{{${name}}}" }}`;
-  if (!known.includes(name)) {
-    const qualified = known.find((candidate) => candidate.split('.')[1] === name);
-    return qualified === undefined
-      ? didYouMeanMessage('name', name, known)
-      : `unknown name, did you mean \`${qualified}\`?`;
-  }
-  if (path[0] === 'targets' && !name.startsWith('options.'))
-    return 'is not known yet when the targets are selected';
-  const option = options[name.replace(/^options\./, '')];
-  if (!name.startsWith('options.') || option === undefined || isGiven(option)) return undefined;
-  return 'may have no value: make the option `required`, or give it a `default`';
-}
-
-function mayHaveTemplate(path: readonly PropertyKey[]): boolean {
-  if (path[0] === 'targets') return path[1] === 'where' && path[2] !== undefined;
-  return path.at(-1) !== 'matches' && path.some((part) => TEMPLATE_KEYS.has(String(part)));
-}
+/** Checks of a YAML job beyond its schema: values that a shell would interpret, and step order. */
+import { type Fault, formatPath } from '../common/validation-messages.ts';
+import type { PositionedStep } from './definition.ts';
+import { type RawStep, templatesOf } from './raw-steps.ts';
+import type { Targets } from './targets.ts';
+import { namesIn } from './template.ts';
 
 /** Programs that interpret an argument as code. */
 const INTERPRETERS = new Set([
@@ -104,8 +25,9 @@ const INTERPRETERS = new Set([
 const JOINERS = new Set(['ssh', 'eval', 'watch']);
 
 /** Templates in arguments that a shell or interpreter would execute as code. */
-export function commandFaults(parts: Parts): Fault[] {
-  return commandsIn(parts, []).flatMap(({ path, words }) =>
+export function commandFaults(steps: readonly RawStep[]): Fault[] {
+  const commands = steps.flatMap((step) => commandsIn(templatesOf(step), step.path));
+  return commands.flatMap(({ path, words }) =>
     words.flatMap((word, i): Fault[] => {
       if (namesIn(word).length === 0) return [];
       const interpreter = interpreterOf(words.slice(0, i));
@@ -130,25 +52,25 @@ function interpreterOf(before: readonly string[]): string | undefined {
 /** Steps that are not allowed in their position. */
 export function orderFaults(
   placed: readonly PositionedStep[],
-  { hasTargets, batch }: { hasTargets: boolean; batch: number },
+  { hasTargets, targets }: { hasTargets: boolean; targets: Targets | undefined },
 ): Fault[] {
   return [
     ...nameFaults(placed),
     ...hostFaults(placed, hasTargets),
     ...barrierFaults(placed),
-    ...aloneFaults(placed, { hasTargets, batch }),
+    ...aloneFaults(placed, { hasTargets, targets }),
   ];
 }
 
 function nameFaults(placed: readonly PositionedStep[]): Fault[] {
-  return placed.flatMap(({ list, index, step }, i) => {
+  return placed.flatMap(({ path, step }, i) => {
     const first = placed.findIndex((other) => other.step.label === step.label);
     if (first === i) return [];
     const other = placed[first]!;
     return [
       {
-        path: [list, index, 'name'],
-        message: `${step.label} is already the name of ${other.list}[${other.index}]`,
+        path: [...path, 'name'],
+        message: `${step.label} is already the name of ${formatPath(other.path)}`,
       },
     ];
   });
@@ -157,21 +79,21 @@ function nameFaults(placed: readonly PositionedStep[]): Fault[] {
 function hostFaults(placed: readonly PositionedStep[], hasTargets: boolean): Fault[] {
   return placed
     .filter(({ step }) => !hasTargets && step.action.needsHost && step.on === undefined)
-    .map(({ list, index }) => ({
-      path: [list, index],
-      message: 'has no hypervisor to run on: give the job `targets`, or the step `on: hv01.example.org`',
+    .map(({ path }) => ({
+      path,
+      message: 'has no host to run on: give the job `targets`, or the step `on: hv01.example.org`',
     }));
 }
 
 /** A step that runs once for the whole job must not be between steps that run on each target: all targets would wait for it. */
 function barrierFaults(placed: readonly PositionedStep[]): Fault[] {
-  const steps = placed.filter(({ list }) => list === 'steps');
+  const steps = placed.filter(({ list, parent }) => list === 'steps' && parent === undefined);
   const first = steps.findIndex(({ step }) => step.each);
   const last = steps.findLastIndex(({ step }) => step.each);
   return steps
     .filter(({ step }, i) => i > first && i < last && !step.each)
-    .map(({ list, index }) => ({
-      path: [list, index],
+    .map(({ path }) => ({
+      path,
       message:
         'runs once, but is between steps that run on each target: move it before or after them, or use {{ target.name }} in it',
     }));
@@ -179,13 +101,15 @@ function barrierFaults(placed: readonly PositionedStep[]): Fault[] {
 
 function aloneFaults(
   placed: readonly PositionedStep[],
-  { hasTargets, batch }: { hasTargets: boolean; batch: number },
+  { hasTargets, targets }: { hasTargets: boolean; targets: Targets | undefined },
 ): Fault[] {
+  const { batch = 1, from = 'hypervisors' } = targets ?? {};
   const alone = placed.filter(({ kind }) => kind.alone);
-  return alone.flatMap(({ list, index }, i) => {
-    const fault = (message: string) => ({ path: [list, index], message });
+  return alone.flatMap(({ path }, i) => {
+    const fault = (message: string) => ({ path, message });
     return [
       ...(hasTargets ? [] : [fault('runs on each target, but the job has no `targets`')]),
+      ...(from === 'hypervisors' ? [] : [fault(`works only on hypervisors, not on ${from}`)]),
       ...(batch > 1
         ? [fault(`runs on one hypervisor at a time, so \`targets.batch\` cannot be ${batch}`)]
         : []),
@@ -194,22 +118,14 @@ function aloneFaults(
   });
 }
 
-function textsIn(
-  value: unknown,
-  path: readonly PropertyKey[],
-): { path: readonly PropertyKey[]; text: string }[] {
-  if (typeof value === 'string') return [{ path, text: value }];
-  return partsIn(value).flatMap(([key, part]) => textsIn(part, [...path, key]));
-}
-
-/** Every command under a key `ssh`. */
+/** Every command under a key `ssh` or `local`. */
 function commandsIn(
   value: unknown,
   path: readonly PropertyKey[],
 ): { path: readonly PropertyKey[]; words: readonly string[] }[] {
   return partsIn(value).flatMap(([key, part]) => {
     const here = [...path, key];
-    if (key !== 'ssh' || !Array.isArray(part)) return commandsIn(part, here);
+    if ((key !== 'ssh' && key !== 'local') || !Array.isArray(part)) return commandsIn(part, here);
     return [{ path: here, words: part.map(String) }];
   });
 }

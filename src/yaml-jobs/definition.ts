@@ -1,6 +1,8 @@
 /** Types of a parsed YAML job. */
 
 import type { Option } from './options.ts';
+import type { RawStep } from './raw-steps.ts';
+import type { StepCondition } from './schemas.ts';
 import type { StepAction, StepType } from './step-type.ts';
 import type { Targets } from './targets.ts';
 
@@ -11,14 +13,20 @@ export interface YamlStep {
   readonly action: StepAction;
   /** Whether it runs once per target; otherwise once per run. */
   readonly each: boolean;
-  /** The hypervisor on which its commands run, if not the target; a template. */
+  /** The host on which its commands run, if not the target; a template. */
   readonly on?: string;
-  /** Whether the next step runs even if this one fails. */
+  readonly when?: StepCondition;
+  /** Names of its outputs that other steps use. */
+  readonly wanted: readonly string[];
+  /** Steps that run if it fails. */
+  readonly handler: readonly YamlStep[];
+  /** Whether the next step runs even if this one fails, provided that its handler succeeds. */
   readonly continueOnError: boolean;
 }
 
 export interface Definition {
   readonly name: string;
+  readonly title?: string;
   readonly summary: string;
   readonly options: Readonly<Record<string, Option>>;
   readonly targets?: Targets;
@@ -26,21 +34,15 @@ export interface Definition {
   readonly steps: readonly YamlStep[];
   readonly onError: readonly YamlStep[];
   readonly finally: readonly YamlStep[];
+  /** Names of the secrets and the target variables that its steps use. */
+  readonly secrets: readonly string[];
+  readonly targetVars: readonly string[];
+  /** Whether a step runs on the daemon's machine. */
+  readonly runsLocally: boolean;
 }
-
-export const STEP_LISTS = ['steps', 'onError', 'finally'] as const;
-export type StepList = (typeof STEP_LISTS)[number];
 
 /** A valid step with its position in the file. */
-export interface PositionedStep {
-  readonly list: StepList;
-  readonly index: number;
+export interface PositionedStep extends RawStep {
   readonly step: YamlStep;
   readonly kind: StepType;
-}
-
-/** The parts of a file as far as they exist, so that all can be checked despite faults elsewhere. */
-export interface Parts extends Readonly<Record<StepList, readonly unknown[]>> {
-  readonly options: Readonly<Record<string, unknown>>;
-  readonly targets: unknown;
 }

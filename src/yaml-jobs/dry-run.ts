@@ -5,8 +5,8 @@ import { tryStep } from '../common/steps/try-step.ts';
 import type { Context } from '../context.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { type StepEnvironment, whyNotNeeded } from './run-step.ts';
-import { formatWhere, type Target, type TargetSelection } from './targets.ts';
-import { fillKnown, type Values } from './template.ts';
+import { formatWhere, nounOf, type Target, type TargetSelection, withTargetValues } from './targets.ts';
+import { fillKnown, namesIn, type Values } from './template.ts';
 
 interface Planned {
   readonly name: string;
@@ -22,14 +22,22 @@ export async function dryRun(
   ctx: Context<unknown>,
   { definition, chosen, values }: { definition: Definition; chosen: TargetSelection; values: Values },
 ): Promise<void> {
-  const around = { ctx, job: definition.name, values, isCleanup: false, report: () => ({ headline: '' }) };
+  const noun = nounOf(definition.targets);
+  const around = {
+    ctx,
+    job: definition.name,
+    values: new Map(values),
+    targets: chosen.order,
+    isCleanup: false,
+    report: () => ({ headline: '' }),
+  };
   const planned: Planned[] = [];
   for (let i = 0; i < chosen.order.length; i += AT_ONCE) {
     const some = chosen.order.slice(i, i + AT_ONCE);
     planned.push(...(await Promise.all(some.map((target) => plan(definition.steps, around, target)))));
-    ctx.progress(planned.length, chosen.order.length, 'hypervisors');
+    ctx.progress(planned.length, chosen.order.length, `${noun}s`);
   }
-  for (const { name, why } of chosen.held) ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
+  for (const { name, why } of chosen.held) ctx.note({ subject: `${noun} ${name}`, verdict: 'held', why });
   const rows = planned.map(({ name, needed, skipped }, i) => [
     i + 1,
     name,
@@ -43,16 +51,22 @@ export async function dryRun(
     ...listOf('finally', definition.finally, values),
   ];
   const headline = headlineOf(definition, { planned, chosen, values });
-  const columns = ['#', 'hypervisor', 'would do', 'would not'];
+  const columns = ['#', noun, 'would do', 'would not'];
   ctx.report(rows.length === 0 ? { headline, lines } : { headline, sheet: { columns, rows }, lines });
 }
 
 /** The steps that a target needs. Steps that cannot be checked count as skipped, with the reason. */
 async function plan(steps: readonly YamlStep[], around: StepEnvironment, target: Target): Promise<Planned> {
-  const values = new Map([...around.values, ['target.name', target.name], ['target.zone', target.zone]]);
+  const values = withTargetValues(around.values, target);
   const needed: string[] = [];
   const skipped: string[] = [];
   for (const step of steps.filter(({ each }) => each)) {
+    const { when, on, action } = step;
+    const unknown = namesIn([when, action.unless && [action.unless, on]]).find((name) => !values.has(name));
+    if (unknown !== undefined) {
+      needed.push(`${step.label} (depends on ${unknown})`);
+      continue;
+    }
     const check = await tryStep(() => whyNotNeeded(step, { ...around, values, target }));
     if (!check.ok) skipped.push(`${step.label}: cannot tell (${check.error.message})`);
     else if (check.value === undefined) needed.push(step.label);
@@ -67,7 +81,7 @@ function headlineOf(
 ): string {
   if (targets === undefined) return 'The job has no targets; its steps run once.';
   const total = planned.length + chosen.held.length;
-  if (total === 0) return `No hypervisor is ${formatWhere(targets.where, values)}.`;
+  if (total === 0) return `No ${nounOf(targets)} is ${formatWhere(targets, values)}.`;
   const idle = planned.filter(({ needed }) => needed.length === 0).length;
   const parts = [
     [planned.length - idle, 'to work on'],
@@ -75,14 +89,22 @@ function headlineOf(
     [chosen.held.length, 'held'],
   ] as const;
   const said = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
-  return `${formatCount(total, 'hypervisor')} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets.where, values)}: ${said.join(', ')}, ${targets.batch} at a time.`;
+  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets, values)}: ${said.join(', ')}, ${targets.batch} at a time.`;
 }
 
 function listOf(title: string, steps: readonly YamlStep[], values: Values): string[] {
-  return steps.map(({ label, action, each, on }) => {
+  return steps.flatMap(({ label, action, each, on, when, handler }) => {
     const where = each ? 'on each' : 'once';
-    const there = on === undefined ? '' : ` (on ${fillKnown(on, values)})`;
+    const host = action.isLocal ? "the daemon's machine" : on;
+    const there = host === undefined ? '' : ` (on ${host})`;
+    const condition =
+      when === undefined
+        ? ''
+        : `, if ${when.value} is ${when.is === undefined ? 'not ' : ''}${JSON.stringify(when.is ?? when.isNot)}`;
     const effect = action.effect === undefined ? '' : `, ${action.effect}`;
-    return `${title}  ${label}  ${where}${effect}: ${fillKnown(action.says, values)}${there}`;
+    return [
+      `${title}  ${label}  ${where}${effect}: ${fillKnown(action.says + there + condition, values)}`,
+      ...listOf(`if ${label} fails`, handler, values),
+    ];
   });
 }

@@ -1,6 +1,6 @@
 /** Compares the result of a command with what was expected, and describes the difference. */
 import type { CommandResult } from '../features/fleet/cloud.ts';
-import type { ExpectedResult, ExpectedText } from './schemas.ts';
+import type { ExpectedResult, ExpectedText, StepCondition } from './schemas.ts';
 import { fillString, type Values } from './template.ts';
 
 /** Maximum length of output in messages. */
@@ -8,23 +8,27 @@ const MAX_SHOWN = 200;
 
 /**
  * The difference from the expectation; undefined if there is none. For a probe with expected output the exit code does
- * not matter, because `systemctl is-active` exits with 3 when it prints `inactive`.
+ * not matter, because `systemctl is-active` exits with 3 when it prints `inactive`. `shown` is the result to quote.
  */
 export function mismatch(
   result: CommandResult,
   expected: ExpectedResult,
-  { values, probe }: { readonly values: Values; readonly probe: boolean },
+  {
+    values,
+    probe,
+    shown,
+  }: { readonly values: Values; readonly probe: boolean; readonly shown: CommandResult },
 ): string | undefined {
   const { exit, stdout, stderr } = expected;
   const reads = stdout !== undefined || stderr !== undefined;
   const codes = exit === undefined ? (probe && reads ? undefined : [0]) : [exit].flat();
-  if (codes !== undefined && !codes.includes(result.exit)) return `exit ${result.exit}: ${lastWords(result)}`;
+  if (codes !== undefined && !codes.includes(result.exit)) return `exit ${result.exit}: ${lastWords(shown)}`;
   for (const [stream, wanted] of [
     ['stdout', stdout],
     ['stderr', stderr],
   ] as const) {
     if (wanted === undefined || fits(result[stream], wanted, values)) continue;
-    return `${stream} is ${quoted(result[stream])}, not ${formatWanted(wanted, values)}`;
+    return `${stream} is ${quoted(shown[stream])}, not ${formatWanted(wanted, values)}`;
   }
   return undefined;
 }
@@ -46,6 +50,13 @@ export function formatWanted(wanted: ExpectedText, values: Values): string {
   if (typeof wanted === 'string') return quoted(fillString(wanted, values));
   if ('contains' in wanted) return `text that contains ${quoted(fillString(wanted.contains, values))}`;
   return `text that matches ${wanted.matches}`;
+}
+
+/** Why the condition of a step does not hold; undefined if it does. */
+export function whyUnmet({ value, is, isNot = '' }: StepCondition, values: Values): string | undefined {
+  const found = fillString(value, values);
+  const holds = is === undefined ? !fits(found, isNot, values) : fits(found, is, values);
+  return holds ? undefined : `${value.replaceAll(/\{\{\s*|\s*\}\}/g, '')} is ${quoted(found)}`;
 }
 
 function lastWords({ stderr, stdout }: CommandResult): string {

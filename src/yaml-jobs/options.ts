@@ -1,19 +1,13 @@
 /** Option declarations of YAML jobs, and the schema for their values. */
 import { z } from 'zod';
-import { patternFault } from './schemas.ts';
+import { Pattern } from './schemas.ts';
 
 const Shared = { required: z.boolean().default(false), about: z.string().default('') };
 
 const Text = z.strictObject({
   type: z.literal('string'),
   /** Must match the whole value. */
-  pattern: z
-    .string()
-    .superRefine((pattern, ctx) => {
-      const message = patternFault(pattern);
-      if (message !== undefined) ctx.addIssue({ code: 'custom', message });
-    })
-    .optional(),
+  pattern: Pattern.optional(),
   default: z.string().optional(),
   ...Shared,
 });
@@ -31,15 +25,44 @@ const Choice = z.strictObject({
   default: z.string().optional(),
   ...Shared,
 });
+const List = z.strictObject({
+  type: z.literal('list'),
+  /** Each item must be one of `values` or, without them, match `pattern`. */
+  values: Choice.shape.values.optional(),
+  pattern: Pattern.optional(),
+  default: z.array(z.string()).optional(),
+  ...Shared,
+});
+
+const ONLY_FOR_OPTIONS = { required: true, about: true } as const;
+
+/** The value that a question asks for, declared like an option. */
+export const AskedValue = z.discriminatedUnion(
+  'type',
+  [
+    Text.omit(ONLY_FOR_OPTIONS),
+    Whole.omit(ONLY_FOR_OPTIONS),
+    Truth.omit(ONLY_FOR_OPTIONS),
+    Choice.omit(ONLY_FOR_OPTIONS),
+  ],
+  { error: 'needs a type: one of string, integer, boolean, enum' },
+);
 
 export type Option =
+  | z.output<typeof List>
   | z.output<typeof Text>
   | z.output<typeof Whole>
   | z.output<typeof Truth>
   | z.output<typeof Choice>;
 
 /** Schema of the declaration for each type of option. */
-export const OPTION_TYPES = { string: Text, integer: Whole, boolean: Truth, enum: Choice } as const;
+export const OPTION_TYPES = {
+  string: Text,
+  integer: Whole,
+  boolean: Truth,
+  enum: Choice,
+  list: List,
+} as const;
 
 /** Whether the option always has a value, so that templates may use it. */
 export function isGiven(option: Option): boolean {
@@ -82,10 +105,14 @@ export function optionsSchema(options: Readonly<Record<string, Option>>): z.ZodO
   });
 }
 
-function valueOf(option: Option): z.ZodType<string | number | boolean> {
+function valueOf(option: Option): z.ZodType<string | number | boolean | string[]> {
   switch (option.type) {
     case 'string':
-      return option.pattern === undefined ? NoFlag : z.string().regex(RegExp(`^(?:${option.pattern})$`, 'u'));
+      return textOf(option.pattern);
+    case 'list':
+      return z
+        .array(option.values === undefined ? textOf(option.pattern) : z.enum(option.values))
+        .min(option.required ? 1 : 0);
     case 'integer':
       return z
         .int()
@@ -96,6 +123,10 @@ function valueOf(option: Option): z.ZodType<string | number | boolean> {
     case 'enum':
       return z.enum(option.values);
   }
+}
+
+function textOf(pattern: string | undefined): z.ZodType<string> {
+  return pattern === undefined ? NoFlag : z.string().regex(RegExp(`^(?:${pattern})$`, 'u'));
 }
 
 /** Refuses values that a command would read as a flag. */

@@ -7,21 +7,32 @@ import { messageOf, PermanentError } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
 import { whyNotNow } from '../common/window.ts';
 import type { Context } from '../context.ts';
-import type { Json } from '../engine/job.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { dryRun } from './dry-run.ts';
+import { checkGrants } from './grants.ts';
 import { runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
 import { runOnTarget, type TargetResult } from './run-target.ts';
+import { initialValues, outputsByTarget } from './run-values.ts';
 import { isFailure } from './step-type.ts';
 import { formatTargetReport, type TargetResults } from './target-results.ts';
-import { chooseTargets, formatWhere, type Target, type TargetSelection } from './targets.ts';
+import { listCandidates } from './target-sources.ts';
+import {
+  chooseTargets,
+  filterCandidates,
+  formatWhere,
+  nounOf,
+  type Target,
+  type TargetSelection,
+  withTargetValues,
+} from './targets.ts';
 import type { Values } from './template.ts';
 
 type Ctx = Context<Readonly<Record<string, unknown>>>;
 
 /** Throws if a person is needed or the run was cancelled, after cleanup. */
 export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<void> {
-  const values = valuesOf(ctx);
+  const values = initialValues(ctx, definition);
+  await checkGrants(ctx, definition);
   const chosen = await choose(ctx, definition, values);
   if (!ctx.acting) return dryRun(ctx, { definition, chosen, values });
   await new JobExecution(ctx, { definition, chosen, values }).run();
@@ -33,6 +44,8 @@ class JobExecution {
   readonly #chosen: TargetSelection;
   readonly #around: StepEnvironment;
   readonly #ends: TargetResult[];
+  /** The values of each target that has started, by its name. */
+  readonly #targetValues = new Map<string, Values>();
   readonly #remarks: string[] = [];
   readonly #where: string | undefined;
 
@@ -43,11 +56,17 @@ class JobExecution {
     this.#ctx = ctx;
     this.#definition = definition;
     this.#chosen = chosen;
-    this.#where =
-      definition.targets === undefined ? undefined : formatWhere(definition.targets.where, values);
+    this.#where = definition.targets === undefined ? undefined : formatWhere(definition.targets, values);
     this.#ends = chosen.held.map(({ name, why }) => ({ name, verdict: 'held', why }));
     const report = () => formatTargetReport(this.#board);
-    this.#around = { ctx, job: definition.name, values, isCleanup: false, report };
+    this.#around = {
+      ctx,
+      job: definition.name,
+      values: new Map(values),
+      targets: chosen.order,
+      isCleanup: false,
+      report,
+    };
   }
 
   async run(): Promise<void> {
@@ -65,6 +84,7 @@ class JobExecution {
     const { held, order } = this.#chosen;
     return {
       ends: this.#ends,
+      noun: nounOf(this.#definition.targets),
       total: held.length + order.length,
       where: this.#where,
       remarks: this.#remarks,
@@ -85,6 +105,8 @@ class JobExecution {
         return undefined;
       }
       const error = await this.#targets();
+      for (const [name, lines] of outputsByTarget(this.#definition, this.#targetValues))
+        this.#around.values.set(name, lines);
       if (error !== undefined) return error;
       const late = await this.#once(after);
       if (late !== undefined) this.#remarks.push(late);
@@ -117,7 +139,7 @@ class JobExecution {
       }
       const ends = await Promise.all(order.slice(i, i + batch).map((target) => this.#runTarget(target)));
       this.#ends.push(...ends);
-      this.#ctx.progress(this.#ends.length, this.#board.total, 'hypervisors');
+      this.#ctx.progress(this.#ends.length, this.#board.total, `${this.#board.noun}s`);
       this.#ctx.report(formatTargetReport(this.#board));
       const cancelled = ends.find(({ error }) => isCancelled(error))?.error;
       const failed = this.#ends.filter(({ verdict }) => verdict === 'failed');
@@ -145,8 +167,8 @@ class JobExecution {
   }
 
   async #runTarget(target: Target): Promise<TargetResult> {
-    const { name, zone } = target;
-    const values = new Map([...this.#around.values, ['target.name', name], ['target.zone', zone]]);
+    const values = withTargetValues(this.#around.values, target);
+    this.#targetValues.set(target.name, values);
     const end = await runOnTarget(this.#definition, { ...this.#around, values, target });
     this.#note(end);
     return end;
@@ -182,26 +204,22 @@ class JobExecution {
   #note({ name, verdict, why }: TargetResult): void {
     const shownVerdict = verdict === 'failed' ? 'needs you' : verdict;
     this.#ctx.note({
-      subject: `hypervisor ${name}`,
+      subject: `${this.#board.noun} ${name}`,
       verdict: shownVerdict,
       why: `${this.#definition.name}: ${why}`,
     });
   }
 }
 
-async function choose(ctx: Ctx, { targets }: Definition, values: Values): Promise<TargetSelection> {
+async function choose(
+  ctx: Ctx,
+  { targets, targetVars }: Definition,
+  values: Values,
+): Promise<TargetSelection> {
   if (targets === undefined) return { order: [], held: [] };
-  const { where } = targets;
   // A dry run of an unarmed job still shows all targets.
   const armed = ctx.acting || ctx.armed !== false ? ctx.armed : true;
   return ctx.step<TargetSelection>('targets', { effect: 'read' }, async () =>
-    chooseTargets((await ctx.cloud.fleet()).hypervisors, { where, armed, values }),
+    chooseTargets(filterCandidates(await listCandidates(ctx, targets), targets, values), armed, targetVars),
   );
-}
-
-function valuesOf(ctx: Ctx): Values {
-  const options = Object.entries(ctx.options).map(
-    ([name, value]) => [`options.${name}`, value as Json] as const,
-  );
-  return new Map<string, Json>([...options, ['run.id', ctx.runId]]);
 }

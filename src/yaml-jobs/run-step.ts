@@ -1,35 +1,37 @@
 /** Runs a single step: checks whether it is needed, executes it, and handles its failure. */
 import { messageOf } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
+import type { Json } from '../engine/job.ts';
 import type { YamlStep } from './definition.ts';
+import { whyUnmet } from './expectation.ts';
+import type { StepOutputs } from './outputs.ts';
 import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
+import { placeOf } from './step-place.ts';
 import { isFailure, type StepContext, type StepEnd } from './step-type.ts';
 import type { Target } from './targets.ts';
-import { fillString } from './template.ts';
 
-/** Context shared by all steps of a target or run. */
-export type StepEnvironment = Omit<StepContext, 'key' | 'host'> & { readonly target?: Target };
+/** Context shared by all steps of a target or run. Each step adds its outputs to `values`. */
+export type StepEnvironment = Omit<StepContext, 'key' | 'host' | 'wanted' | 'values'> & {
+  readonly values: Map<string, Json>;
+};
 
 /** The step's key in the journal: `restart-agents hv07`. */
 function keyOf({ label }: YamlStep, target: Target | undefined): string {
   return target === undefined ? label : `${label} ${target.name}`;
 }
 
-function hostOf({ on }: YamlStep, { target, values }: StepEnvironment): string | undefined {
-  return on === undefined ? target?.name : fillString(on, values);
-}
-
 /** Why the step can be skipped; undefined if it is needed. A journal step of its own, so a failed check starts nothing. */
 export async function whyNotNeeded(step: YamlStep, around: StepEnvironment): Promise<string | undefined> {
   const { unless } = step.action;
-  const host = hostOf(step, around);
-  if (unless === undefined || host === undefined) return undefined;
+  const unmet = step.when && whyUnmet(step.when, around.values);
+  if (unmet !== undefined || unless === undefined) return unmet;
+  const { ctx, host = '' } = placeOf(step, around);
   const options = { effect: 'read', timeoutMs: 2 * PROBE_TIMEOUT_MS } as const;
   const found = await around.ctx.step<string | null>(
     `unless ${keyOf(step, around.target)}`,
     options,
     async (scope) => {
-      const seen = await runProbe(around, { probe: unless, host }, scope.signal);
+      const seen = await runProbe({ ...around, ctx }, { probe: unless, host }, scope.signal);
       if ('fault' in seen) return null;
       scope.skipped(seen.fits);
       return seen.fits;
@@ -45,33 +47,71 @@ export async function runStep(
   remark: (words: string) => void,
 ): Promise<StepEnd> {
   const key = keyOf(step, around.target);
+  const publish = (outputs: StepOutputs): void => {
+    for (const [name, value] of Object.entries(outputs))
+      around.values.set(`steps.${step.label}.${name}`, value);
+  };
   try {
-    const why = await whyNotNeeded(step, around);
-    if (why !== undefined) return { verdict: 'skipped', why };
-    const work = () => step.action.work({ ...around, key, host: hostOf(step, around) });
-    return await (step.action.usesChildRun ? withoutLease(around, work) : work());
+    const end = await runIfNeeded(step, around);
+    publish({ ...end.outputs, outcome: end.verdict, error: '' });
+    return end;
   } catch (error) {
-    if (!isFailure(error) || !step.continueOnError) throw error;
+    if (!isFailure(error)) throw error;
+    publish({ outcome: 'failed', error: messageOf(error) });
+    const isHandled = await runHandler(step, around, remark);
+    if (!isHandled || !step.continueOnError) throw error;
     remark(`${key} failed, and its onError is continue: ${messageOf(error)}`);
     return { verdict: 'done', why: '' };
   }
 }
 
-/** Name of the lease that a run holds while it works on a target. */
-export function leaseOf({ name }: Target): string {
-  return `hypervisor ${name}`;
+async function runIfNeeded(step: YamlStep, around: StepEnvironment): Promise<StepEnd> {
+  const why = await whyNotNeeded(step, around);
+  if (why !== undefined) return { verdict: 'skipped', why };
+  const at = { ...around, ...placeOf(step, around), key: keyOf(step, around.target), wanted: step.wanted };
+  return step.action.usesChildRun ? withoutLease(around, () => step.action.work(at)) : step.action.work(at);
 }
 
-export function takeLease({ ctx, job }: StepEnvironment, target: Target): Promise<void> {
-  return ctx.lease(leaseOf(target), `${job} works on it`);
+/** Runs the handler of a failed step like cleanup, but only up to its first failure. Resolves with whether it succeeded. */
+async function runHandler(
+  { label, handler }: YamlStep,
+  around: StepEnvironment,
+  remark: (words: string) => void,
+): Promise<boolean> {
+  try {
+    for (const step of handler) await runStep(step, { ...around, isCleanup: true }, remark);
+    return true;
+  } catch (error) {
+    if (!isFailure(error)) throw error;
+    remark(`the error handler of ${label} failed: ${messageOf(error)}`);
+    return false;
+  }
+}
+
+/** The leases that a run holds while it works on a target. An inventory host may be a hypervisor, too. */
+function leasesOf({ name, kind, access }: Target): string[] {
+  if (kind === 'server') return [`server ${access?.keyName}`];
+  return [...(kind === 'host' ? [`host ${name}`] : []), `hypervisor ${name}`];
+}
+
+export async function takeLease({ ctx, job }: StepEnvironment, target: Target): Promise<void> {
+  for (const lease of leasesOf(target)) await ctx.lease(lease, `${job} works on it`);
+}
+
+export async function releaseLease({ ctx }: StepEnvironment, target: Target): Promise<void> {
+  for (const lease of leasesOf(target).toReversed()) await ctx.release(lease);
 }
 
 /** Releases the target's lease during `work`, because another run may need it. */
 async function withoutLease<T>(around: StepEnvironment, work: () => Promise<T>): Promise<T> {
-  const { ctx, target } = around;
+  const { target } = around;
   if (target === undefined) return work();
-  await ctx.release(leaseOf(target));
-  const result = await work();
+  await releaseLease(around, target);
+  const result = await work().catch(async (error: unknown) => {
+    // Error handlers and later steps need the lease, too.
+    if (isFailure(error)) await takeLease(around, target);
+    throw error;
+  });
   await takeLease(around, target);
   return result;
 }

@@ -2,7 +2,7 @@
 import { messageOf } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
-import { leaseOf, runCleanupSteps, runStep, type StepEnvironment, takeLease } from './run-step.ts';
+import { releaseLease, runCleanupSteps, runStep, type StepEnvironment, takeLease } from './run-step.ts';
 import { isFailure } from './step-type.ts';
 import type { TargetEnd } from './target-results.ts';
 import type { Target } from './targets.ts';
@@ -13,14 +13,14 @@ export interface TargetResult extends TargetEnd {
 }
 
 /**
- * Runs the target's steps in order, then `onError` if one failed, then `finally` in any case. Holds the hypervisor's lease
+ * Runs the target's steps in order, then `onError` if one failed, then `finally` in any case. Holds the target's lease
  * meanwhile, so that no other run touches it.
  */
 export async function runOnTarget(
   definition: Definition,
   around: StepEnvironment & { target: Target },
 ): Promise<TargetResult> {
-  const { ctx, target } = around;
+  const { target } = around;
   const { name } = target;
   try {
     await takeLease(around, target);
@@ -34,7 +34,7 @@ export async function runOnTarget(
     ...(result.verdict === 'failed' ? await runCleanupSteps(ofTarget(definition.onError), cleanup) : []),
     ...(await runCleanupSteps(ofTarget(definition.finally), cleanup)),
   ];
-  await ctx.release(leaseOf(target));
+  await releaseLease(around, target);
   if (faults.length === 0) return result;
   const why = [...(result.verdict === 'done' || result.verdict === 'skipped' ? [] : [result.why]), ...faults];
   return { ...result, verdict: 'failed', why: why.join('; ') };
@@ -56,7 +56,8 @@ async function runSteps(
     }
   } catch (error) {
     if (isCancelled(error)) return { name, verdict: 'held', why: messageOf(error), error };
-    if (isFailure(error)) return { name, verdict: 'failed', why: messageOf(error), error };
+    if (isFailure(error))
+      return { name, verdict: 'failed', why: [messageOf(error), ...remarks].join('; '), error };
     throw error;
   }
   const verdict = changed || skips.length === 0 ? 'done' : 'skipped';

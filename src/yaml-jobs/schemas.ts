@@ -22,22 +22,23 @@ export function durationFault(given: unknown): string {
 const NOT_A_LIST =
   'must be a list of arguments, as in [systemctl, restart, nova-compute]; commands are not run by a shell';
 
+export const Argument = z
+  .string({ error: ({ input }) => (input === undefined ? undefined : noText(input)) })
+  .refine((word) => !word.includes('\0'), { error: 'must not contain a NUL character' });
+
+export const Retries = z.strictObject({ tries: z.int().min(2).max(100), pause: Duration.prefault('5s') });
+
 /** A command as a list of arguments. They reach the program unchanged: they are quoted for the remote shell. */
 export const Command = z
-  .array(
-    z.string({ error: ({ input }) => noText(input) }).refine((word) => !word.includes('\0'), {
-      error: 'must not contain a NUL character',
-    }),
-    { error: ({ input }) => (input === undefined ? undefined : NOT_A_LIST) },
-  )
+  .array(Argument, { error: ({ input }) => (input === undefined ? undefined : NOT_A_LIST) })
   .min(1);
 
-const Pattern = z.string().superRefine((pattern, ctx) => {
+export const Pattern = z.string().superRefine((pattern, ctx) => {
   const message = patternFault(pattern);
   if (message !== undefined) ctx.addIssue({ code: 'custom', message });
 });
 
-export function patternFault(pattern: string): string | undefined {
+function patternFault(pattern: string): string | undefined {
   try {
     RegExp(pattern, 'u');
     return undefined;
@@ -51,6 +52,13 @@ export const Text = z.union(
   [z.string(), z.strictObject({ contains: z.string().min(1) }), z.strictObject({ matches: Pattern })],
   { error: 'must be a string (the whole output), { contains: text } or { matches: regular expression }' },
 );
+
+/** The condition under which a step runs. */
+export const When = z
+  .strictObject({ value: z.string(), is: Text.optional(), isNot: Text.optional() })
+  .refine(({ is, isNot }) => (is === undefined) !== (isNot === undefined), {
+    error: 'needs either `is` or `isNot`',
+  });
 
 const Exit = z.int().min(0).max(255);
 
@@ -69,3 +77,4 @@ export const Probe = Expectation.extend({ ssh: Command });
 export type ExpectedText = z.output<typeof Text>;
 export type ExpectedResult = z.output<typeof Expectation>;
 export type ProbeSpec = z.output<typeof Probe>;
+export type StepCondition = z.output<typeof When>;

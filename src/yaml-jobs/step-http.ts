@@ -1,12 +1,16 @@
 /** Step type `http`: a single HTTP request. */
+
 import { z } from 'zod';
 import { messageOf, PermanentError } from '../common/errors.ts';
 import { formatInstant } from '../common/format.ts';
 import type { HttpAnswer } from '../common/http-call.ts';
 import { quoteValue } from '../common/validation-messages.ts';
+import { webFault } from '../config/forms.ts';
 import type { Effect, Verdict } from '../engine/job.ts';
 import { fits, formatWanted } from './expectation.ts';
-import { Duration, type ExpectedText, Text } from './schemas.ts';
+import { revealSecrets } from './grants.ts';
+import { extractOutputs, type StepOutputs } from './outputs.ts';
+import { Duration, type ExpectedText, Retries, Text } from './schemas.ts';
 import {
   DONE,
   EffectWord,
@@ -16,23 +20,25 @@ import {
   stepType,
   YamlStepFailure,
 } from './step-type.ts';
-import { fill, fillString } from './template.ts';
+import { asString, fill, fillString, namesUnder } from './template.ts';
 
 const Status = z.int().min(100).max(599);
 const Url = z.string().regex(/^https?:\/\/[^\s{}/]+(\/[^\r\n]*)?$/, {
   error: ({ input }) =>
     `${quoteValue(input)} is not a valid URL: use http://host/… or https://host/… (the host cannot be a template)`,
 });
-/** Headers with credentials are refused: the job's file is stored in Redis and readable by many. */
+/** Headers whose values must come from a secret: the job's file is stored in Redis and readable by many. */
 const SECRET = /^(authorization|proxy-authorization|cookie|.*(token|key|secret).*)$/i;
 const Headers = z
   .record(z.string(), z.string().regex(/^[^\r\n]*$/, { error: 'must be a single line' }))
   .superRefine((headers, ctx) => {
-    for (const name of Object.keys(headers).filter((name) => SECRET.test(name)))
+    for (const name of Object.keys(headers).filter(
+      (name) => SECRET.test(name) && namesUnder('secrets', headers[name]).length === 0,
+    ))
       ctx.addIssue({
         code: 'custom',
         path: [name],
-        message: 'is a secret; secrets are not allowed in job files',
+        message: 'is a secret; secrets are not allowed in job files: write {{ secrets.NAME }}',
       });
   });
 
@@ -57,7 +63,7 @@ const Step = z
     ...FallibleStepKeys,
     effect: EffectWord.exclude(['verify']).optional(),
     timeout: Duration.optional(),
-    retry: z.strictObject({ tries: z.int().min(2).max(100), pause: Duration.prefault('5s') }).optional(),
+    retry: Retries.optional(),
     expect: z
       .strictObject({ status: z.union([Status, z.array(Status).min(1)]).optional(), body: Text.optional() })
       .prefault({}),
@@ -70,6 +76,8 @@ const Step = z
         ['retry'],
         'conflicts with the effect `once`, which is never retried automatically: use `effect: idempotent` if repeating is harmless',
       );
+    if (namesUnder('secrets', step.http).length > 0 && webFault(step.http.url) !== undefined)
+      fault(['http', 'url'], 'receives a secret, so it must be an https://… URL without a user');
     if (step.http.body !== undefined && READS.has(step.http.method))
       fault(['http', 'body'], `cannot be sent with ${step.http.method}`);
   });
@@ -82,6 +90,7 @@ export const http = stepType({
     says: `${step.http.method} ${step.http.url}`,
     effect: effectOf(step),
     needsHost: false,
+    outputs: ['status', 'body', 'json'],
     work: (at) => work(step, at),
   }),
 });
@@ -95,7 +104,7 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
   const { timeout: timeoutMs = TIMEOUT_MS, retry } = step;
   const effect = effectOf(step);
   const call = callOf(step.http, at);
-  await ctx.step<void>(
+  const outputs = await ctx.step<StepOutputs | void>(
     key,
     {
       effect,
@@ -109,8 +118,9 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
       ...(effect === 'once' && { verify: async ({ since }) => unclearVerdict(call, since, ctx.zone) }),
     },
     async ({ signal, revoked, log }) => {
+      const request = callOf(step.http, await revealSecrets(at, step.http));
       const answer = await ctx
-        .http(call, { timeoutMs, signal: AbortSignal.any([signal, revoked]), ca: step.http.ca })
+        .http(request, { timeoutMs, signal: AbortSignal.any([signal, revoked]), ca: step.http.ca })
         .catch((error: unknown) => {
           if (effect === 'once' && error instanceof Error && 'sent' in error && error.sent === false)
             throw new PermanentError(`the request was not sent: ${messageOf(error)}`, { cause: error });
@@ -118,12 +128,16 @@ async function work(step: Http, at: StepContext): Promise<StepEnd> {
         });
       log.info('response received', { status: answer.status });
       const fault = responseFault(answer, step.expect, at);
-      if (fault === undefined) return;
-      if (retry === undefined) throw new PermanentError(fault);
-      throw Object.assign(new Error(fault), { retryable: true });
+      const body = (ctx.redact?.(answer.body) ?? answer.body).trim();
+      const found =
+        fault === undefined
+          ? extractOutputs(at.wanted, { fields: { status: answer.status, body }, text: body })
+          : { fault };
+      if ('outputs' in found) return found.outputs;
+      throw Object.assign(new Error(found.fault), { retryable: retry !== undefined });
     },
   );
-  return DONE;
+  return { ...DONE, outputs: outputs ?? undefined };
 }
 
 /** Only a person can find out whether the service received the request. */
@@ -137,12 +151,9 @@ function unclearVerdict(
 }
 
 /** Fills in the templates. Values in the URL are encoded, so slashes and dots in them cannot change its path. */
-function callOf({ method, url, headers, body }: Http['http'], { values }: StepContext) {
+function callOf({ method, url, headers, body }: Http['http'], { values }: Pick<StepContext, 'values'>) {
   const encoded = new Map(
-    [...values].map(([name, value]) => [
-      name,
-      encodeURIComponent(typeof value === 'string' ? value : JSON.stringify(value)),
-    ]),
+    [...values].map(([name, value]) => [name, encodeURIComponent(asString(value).toWellFormed())]),
   );
   const filledUrl = fillString(url, encoded);
   if (DOTS.test(filledUrl))

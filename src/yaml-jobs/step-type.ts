@@ -1,12 +1,15 @@
 /** Interface of step types: schema, description and execution. Also the schema parts that they share. */
+
 import { z } from 'zod';
 import { didYouMean } from '../common/did-you-mean.ts';
 import { PermanentError } from '../common/errors.ts';
 import { quoteValue } from '../common/validation-messages.ts';
 import type { Context } from '../context.ts';
 import type { Effect, Report } from '../engine/job.ts';
-import { Duration, Probe, type ProbeSpec } from './schemas.ts';
-import type { Values } from './template.ts';
+import type { StepOutputs } from './outputs.ts';
+import { Duration, Probe, type ProbeSpec, Retries, When } from './schemas.ts';
+import type { Target } from './targets.ts';
+import { UnusableValue, type Values } from './template.ts';
 
 /** Context in which a step runs. */
 export interface StepContext {
@@ -16,7 +19,12 @@ export interface StepContext {
   /** Key of the step, unique in the run. */
   readonly key: string;
   readonly values: Values;
-  /** The hypervisor on which its commands run, if any. */
+  readonly target?: Target;
+  /** All targets of the run. */
+  readonly targets: readonly Target[];
+  /** Names of its outputs that other steps use. */
+  readonly wanted: readonly string[];
+  /** The machine on which its commands run, if any. */
   readonly host: string | undefined;
   /** Whether it belongs to `onError` or `finally`, which run even if the run is cancelled or frozen. */
   readonly isCleanup: boolean;
@@ -25,7 +33,11 @@ export interface StepContext {
 }
 
 /** Result of a step that did not fail. `held`: a person refused, so later steps do not start. */
-export type StepEnd = { readonly verdict: 'done' | 'skipped' | 'held'; readonly why: string };
+export type StepEnd = {
+  readonly verdict: 'done' | 'skipped' | 'held';
+  readonly why: string;
+  readonly outputs?: StepOutputs | undefined;
+};
 
 export const DONE: StepEnd = { verdict: 'done', why: '' };
 
@@ -35,8 +47,14 @@ export interface StepAction {
   readonly says: string;
   /** What repeating it would do; undefined if it cannot be repeated by accident. */
   readonly effect?: Effect;
-  /** Whether its commands need a hypervisor. */
+  /** Whether its commands need a target or `on`. */
   readonly needsHost: boolean;
+  /** Whether its commands run on the daemon's machine. */
+  readonly isLocal?: boolean;
+  /** Whether it runs once for each target, although its commands run elsewhere. */
+  readonly perTarget?: boolean;
+  /** Names of its outputs, besides those that every step has. */
+  readonly outputs?: readonly string[];
   /** Another run does the work, and may need the target's lease. */
   readonly usesChildRun?: true;
   /** Probe that runs first: if it matches, the step is skipped. */
@@ -74,7 +92,11 @@ export class YamlStepFailure extends PermanentError {
 
 /** Whether the error ends only the work on one target, not the run. */
 export function isFailure(error: unknown): error is Error {
-  return error instanceof YamlStepFailure || (error instanceof Error && error.name === 'StepFailed');
+  return (
+    error instanceof YamlStepFailure ||
+    error instanceof UnusableValue ||
+    (error instanceof Error && error.name === 'StepFailed')
+  );
 }
 
 /** Such as `restart-agents`. Used in ids and on command lines without quoting. */
@@ -84,7 +106,7 @@ const Name = z.string().regex(/^[a-z][a-z0-9-]*$/, {
 });
 
 /** Keys of every step. */
-export const NamedStepKeys = { name: Name.optional() };
+export const NamedStepKeys = { name: Name.optional(), when: When.optional() };
 
 /** Keys of steps that can fail. */
 export const FallibleStepKeys = {
@@ -112,7 +134,7 @@ export const ActingStepKeys = {
   unless: Probe.optional(),
   verify: Probe.optional(),
   timeout: Duration.optional(),
-  retry: z.strictObject({ tries: z.int().min(2).max(100), pause: Duration.prefault('5s') }).optional(),
+  retry: Retries.optional(),
 };
 
 /** Checks that `effect`, `verify` and `retry` are compatible. */

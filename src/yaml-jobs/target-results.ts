@@ -14,6 +14,8 @@ export interface TargetEnd {
 export interface TargetResults {
   /** Results of the selected targets, each at most once. */
   readonly ends: readonly TargetEnd[];
+  /** What the targets are: hypervisor, host or server. */
+  readonly noun: string;
   /** Number of selected targets, including those held from the start. */
   readonly total: number;
   /** Completes "No hypervisor is …"; undefined if the job has no targets. */
@@ -31,7 +33,7 @@ const VERDICTS = [
 ] as const;
 
 /** Counts every target once; those without a result are still to come. */
-export function formatTargetReport({ ends, total, where, remarks }: TargetResults): Report {
+export function formatTargetReport({ ends, noun, total, where, remarks }: TargetResults): Report {
   const of = (verdict: TargetEnd['verdict']) =>
     ends.filter((end) => end.verdict === verdict).toSorted((a, b) => byName(a.name, b.name));
   const counts = VERDICTS.map(([verdict, word]) => [of(verdict).length, word] as const);
@@ -41,8 +43,8 @@ export function formatTargetReport({ ends, total, where, remarks }: TargetResult
     .map(([n, word]) => `${n} ${word}`);
   const done = of('done').map(({ name }) => name);
   const headlineOf = (): string => {
-    if (total > 0) return `${formatCount(total, 'hypervisor')}: ${parts.join(', ')}.`;
-    if (where !== undefined) return `No hypervisor is ${where}.`;
+    if (total > 0) return `${formatCount(total, noun)}: ${parts.join(', ')}.`;
+    if (where !== undefined) return `No ${noun} is ${where}.`;
     return remarks.length === 0 ? 'All steps succeeded.' : 'Not all steps succeeded.';
   };
   return {

@@ -1,105 +1,122 @@
-/** Selection of the hypervisors that a YAML job runs on. */
+/** The `targets` of a YAML job, and their selection among hypervisors, inventory hosts or cloud servers. */
 import { z } from 'zod';
 import { type Armed, whyNotArmed } from '../common/dry-run.ts';
 import { byName } from '../common/names.ts';
-import type { Hypervisor } from '../features/fleet/cloud.ts';
+import type { Json } from '../engine/job.ts';
+import type { HostAccess } from '../features/fleet/cloud.ts';
 import { Duration } from './schemas.ts';
-import { fillString, type Values } from './template.ts';
+import { compileFilter, FILTERS, type TargetFacts, type TargetFilter } from './target-filter.ts';
+import type { Values } from './template.ts';
 
-const Words = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)], {
-  error: 'must be a string or a list of strings',
-});
+const NOUNS = { hypervisors: 'hypervisor', hosts: 'host', servers: 'server' } as const;
 
-const Where = z.strictObject({
-  aggregate: Words.optional(),
-  zone: Words.optional(),
-  /** `*` matches any characters. */
-  name: Words.optional(),
-  /** Whether its compute service is up. */
-  up: z.boolean().optional(),
-  /** Whether its compute service is enabled. */
-  enabled: z.boolean().optional(),
-});
+/** The schema of `targets` whose `from` is given: it decides which filters exist. */
+export function targetsSchema(from: unknown) {
+  const filter: z.ZodType<TargetFilter> =
+    FILTERS[from === 'hosts' || from === 'servers' ? from : 'hypervisors'];
+  const exclusion = filter.refine((given) => Object.keys(given).length > 0, {
+    error: 'is empty, so it would exclude every target',
+    when: ({ issues }) => issues.length === 0,
+  });
+  const forServers = z
+    .string()
+    .min(1)
+    .refine(() => from === 'servers', { error: 'is used only with `from: servers`' })
+    .optional();
+  return z.strictObject({
+    from: z.enum(['hypervisors', 'hosts', 'servers']),
+    where: filter.default({}),
+    except: z.preprocess((given) => [given].flat(), z.array(exclusion)).default([]),
+    user: forServers,
+    /** A wildcard that chooses among the addresses of a server. */
+    address: forServers,
+    batch: z.int().min(1).default(1),
+    maxFailed: z.int().min(0).default(0),
+    /** Maximum duration of one target: it starts only if the window stays open that long. */
+    takes: Duration.prefault('1m'),
+  });
+}
 
-export const Targets = z.strictObject({
-  from: z.enum(['hypervisors']),
-  where: Where.prefault({}),
-  batch: z.int().min(1).default(1),
-  maxFailed: z.int().min(0).default(0),
-  /** Maximum duration of one target: it starts only if the window stays open that long. */
-  takes: Duration.prefault('1m'),
-});
+export type Targets = z.output<ReturnType<typeof targetsSchema>>;
 
-export type Targets = z.output<typeof Targets>;
+export type Target = {
+  /** Unique in the run. */
+  readonly name: string;
+  readonly zone: string;
+  /** Absent for a hypervisor. */
+  readonly kind?: 'host' | 'server';
+  readonly access?: HostAccess;
+  /** Only those that the job uses, because others may hold passwords. */
+  readonly vars?: Readonly<Record<string, string>>;
+};
 
-export type Target = { readonly name: string; readonly zone: string };
+export interface TargetCandidate {
+  readonly target: Target;
+  readonly facts: TargetFacts;
+  /** Why no command can run on it. */
+  readonly unusable?: string | undefined;
+}
 
-/** The hypervisors that match the filter: `order` is processed, `held` is not. */
+/** The machines that match the filters: `order` is processed, `held` is not. */
 export type TargetSelection = {
   readonly order: readonly Target[];
   readonly held: readonly { readonly name: string; readonly why: string }[];
 };
 
-/** Selects the matching hypervisors, sorted by name. Those that the job is not armed for are held. */
+/** The candidates that match `where` and none of `except`, sorted by name. */
+export function filterCandidates(
+  candidates: readonly TargetCandidate[],
+  { where, except }: Pick<Targets, 'where' | 'except'>,
+  values: Values,
+): TargetCandidate[] {
+  const wanted = compileFilter(where, values);
+  const exclusions = except.map((filter) => compileFilter(filter, values));
+  return candidates
+    .filter(({ facts }) => wanted.holds(facts) && !exclusions.some((exclusion) => exclusion.holds(facts)))
+    .toSorted((a, b) => byName(a.target.name, b.target.name));
+}
+
+/** Holds the candidates that are unusable, or for which the job is not armed. */
 export function chooseTargets(
-  hypervisors: readonly Hypervisor[],
-  {
-    where,
-    armed,
-    values,
-  }: { readonly where: Targets['where']; readonly armed: Armed; readonly values: Values },
+  matching: readonly TargetCandidate[],
+  armed: Armed,
+  usedVars: readonly string[],
 ): TargetSelection {
-  const matching = hypervisors
-    .filter((hypervisor) => fits(hypervisor, where, values))
-    .toSorted((a, b) => byName(a.name, b.name));
-  const unarmed = (hypervisor: Hypervisor) => whyNotArmed(armed, hypervisor.aggregates);
-  return {
-    order: matching
-      .filter((hypervisor) => unarmed(hypervisor) === undefined)
-      .map(({ name, zone = '' }) => ({ name, zone })),
-    held: matching.flatMap((hypervisor) => {
-      const why = unarmed(hypervisor);
-      return why === undefined ? [] : [{ name: hypervisor.name, why }];
-    }),
-  };
+  const order: Target[] = [];
+  const held: { name: string; why: string }[] = [];
+  const projects = typeof armed === 'object' && 'projects' in armed ? armed.projects : [];
+  for (const { target, facts, unusable } of matching) {
+    const isInProject = projects.some((project) => facts.project?.includes(project));
+    const why = (isInProject ? undefined : whyNotArmed(armed, facts.aggregate ?? [])) ?? unusable;
+    const vars = Object.entries(facts.vars ?? {}).filter(([name]) => usedVars.includes(name));
+    if (why !== undefined) held.push({ name: target.name, why });
+    else order.push(vars.length === 0 ? target : { ...target, vars: Object.fromEntries(vars) });
+  }
+  return { order, held };
+}
+
+export function nounOf(targets: Targets | undefined): string {
+  return NOUNS[targets?.from ?? 'hypervisors'];
 }
 
 /** `in aggregate general, up`: completes the sentence "No hypervisor is …". */
-export function formatWhere(where: Targets['where'], values: Values): string {
-  const { aggregate, zone, name, up, enabled } = where;
-  const parts = [
-    aggregate === undefined ? '' : `in aggregate ${wordsOf(aggregate, values).join(' or ')}`,
-    zone === undefined ? '' : `in zone ${wordsOf(zone, values).join(' or ')}`,
-    name === undefined ? '' : `called ${wordsOf(name, values).join(' or ')}`,
-    up === undefined ? '' : up ? 'up' : 'down',
-    enabled === undefined ? '' : enabled ? 'enabled' : 'disabled',
-  ];
-  return parts.filter((part) => part !== '').join(', ') || 'in this cloud';
+export function formatWhere({ from, where, except }: Targets, values: Values): string {
+  const wanted =
+    compileFilter(where, values).says || (from === 'hosts' ? 'in the inventories' : 'in this cloud');
+  const exclusions = except.map((filter) => compileFilter(filter, values).says);
+  return exclusions.length === 0 ? wanted : `${wanted} (except those ${exclusions.join(', and those ')})`;
 }
 
-function fits(
-  { name, zone, aggregates, up, disabled }: Hypervisor,
-  where: Targets['where'],
+/** A copy of `values` with those of the target. */
+export function withTargetValues(
   values: Values,
-): boolean {
-  const among = (wanted: string | readonly string[] | undefined, found: readonly string[]) =>
-    wanted === undefined || wordsOf(wanted, values).some((word) => found.includes(word));
-  const isCalled =
-    where.name === undefined || wordsOf(where.name, values).some((pattern) => globOf(pattern).test(name));
-  return (
-    among(where.aggregate, aggregates) &&
-    among(where.zone, zone === undefined ? [] : [zone]) &&
-    isCalled &&
-    (where.up === undefined || where.up === up) &&
-    (where.enabled === undefined || where.enabled === (disabled === undefined))
-  );
-}
-
-function wordsOf(words: string | readonly string[], values: Values): string[] {
-  return [words].flat().map((word) => fillString(word, values));
-}
-
-function globOf(pattern: string): RegExp {
-  const literal = pattern.replaceAll(/[.+?^${}()|[\]\\]/g, String.raw`\$&`);
-  return RegExp(`^${literal.replaceAll(/\*+/g, '.*')}$`, 'u');
+  { name, zone, access, vars = {} }: Target,
+): Map<string, Json> {
+  return new Map([
+    ...values,
+    ['target.name', name],
+    ['target.zone', zone],
+    ['target.address', access?.address ?? name],
+    ...Object.entries(vars).map(([key, value]) => [`target.vars.${key}`, value] as const),
+  ]);
 }

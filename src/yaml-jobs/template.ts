@@ -4,6 +4,7 @@
  * Own code, because template libraries add loops, filters and leniency, which are unsafe in command lines. A name is either
  * known or a fault, and inserted values are never expanded again.
  */
+import { PermanentError } from '../common/errors.ts';
 import type { Json } from '../engine/job.ts';
 
 /** Values by name: `options.version`, `target.name`. */
@@ -18,6 +19,18 @@ export function namesIn(value: unknown): string[] {
     [...text.matchAll(TEMPLATE)].map(([, name]) => name!.trim()),
   );
   return [...new Set(names.filter((name) => literalOf(name) === undefined))];
+}
+
+/** The used names that start with `prefix` and a dot, without these. */
+export function namesUnder(prefix: string, value: unknown): string[] {
+  return namesIn(value).flatMap((name) =>
+    name.startsWith(`${prefix}.`) ? [name.slice(prefix.length + 1)] : [],
+  );
+}
+
+/** A value that is known only at run time is missing or unusable, so the step that needs it fails. */
+export class UnusableValue extends PermanentError {
+  override readonly name = 'UnusableValue';
 }
 
 /** Whether the text contains opening braces that do not form a template. */
@@ -35,8 +48,13 @@ export function fill(value: Json, values: Values): Json {
 
 /** Fills in all templates in a string; the result is always a string. */
 export function fillString(text: string, values: Values): string {
+  return asString(fillText(text, values));
+}
+
+/** Like `fillString`, but a text that is only the template of a list becomes one word for each item. */
+export function fillWords(text: string, values: Values): string[] {
   const filled = fillText(text, values);
-  return typeof filled === 'string' ? filled : JSON.stringify(filled);
+  return Array.isArray(filled) ? filled.map(asString) : [asString(filled)];
 }
 
 /** Fills in known names and leaves unknown templates unchanged; for display. */
@@ -52,8 +70,17 @@ function fillText(text: string, values: Values): Json {
 
 function valueOf(name: string, values: Values): Json {
   const value = known(name, values);
-  if (value === undefined) throw new TypeError(`{{${name}}} has no value, although the file was checked`);
-  return value;
+  if (value !== undefined) return value;
+  throw new UnusableValue(`{{ ${name.trim()} }} has no value: ${whyMissing(name.trim(), values)}`);
+}
+
+function whyMissing(name: string, values: Values): string {
+  const [root, step] = name.split('.');
+  if (root !== 'steps') return 'it is not set for this target';
+  const outcome = values.get(`steps.${step}.outcome`);
+  if (outcome === undefined) return `${step} has not run`;
+  if (outcome === 'skipped') return `${step} was skipped`;
+  return outcome === 'failed' ? `${step} failed` : `the output of ${step} was not recorded`;
 }
 
 function known(name: string, values: Values): Json | undefined {
@@ -70,7 +97,9 @@ function literalOf(name: string): string | undefined {
   }
 }
 
-function asString(value: Json): string {
+/** A list of strings is joined with commas; other structures become JSON. */
+export function asString(value: Json): string {
+  if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value.join(',');
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

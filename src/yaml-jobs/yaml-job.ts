@@ -7,6 +7,7 @@ import type { Clients } from '../context.ts';
 import type { Job } from '../engine/job.ts';
 import type { Definition } from './definition.ts';
 import { optionsSchema } from './options.ts';
+import { inlineScripts } from './raw-steps.ts';
 import { readDefinition } from './read-definition.ts';
 import { runYamlJob } from './run-job.ts';
 
@@ -20,14 +21,23 @@ export interface YamlJob {
 /** Version of the stored format. */
 const FORMAT_VERSION = 1;
 
-/** The job defined by `text`, or all faults of the text in order of position. */
-export function readYamlJob(name: string, text: string): YamlJob | { readonly faults: readonly Fault[] } {
+/** The job defined by `text`, or all faults of the text in order of position. `readFile` reads its script files. */
+export function readYamlJob(
+  name: string,
+  text: string,
+  readFile?: (path: string) => string,
+): YamlJob | { readonly faults: readonly Fault[] } {
   const yaml = parseYaml(text);
   if (yaml.faults.length > 0) return { faults: yaml.faults };
   if (yaml.data === undefined) return { faults: [{ path: [], message: 'the file is empty' }] };
+  const unread = readFile === undefined ? [] : inlineScripts(yaml.data, readFile);
   const read = readDefinition(name, yaml.data);
-  if ('definition' in read) return { job: jobOf(read.definition), source: sourceOf(name, yaml.data) };
-  const placed = read.faults.map((fault) => ({ ...fault, ...yaml.placeOf(fault.path) }));
+  if ('definition' in read && unread.length === 0)
+    return { job: jobOf(read.definition), source: sourceOf(name, yaml.data) };
+  const placed = [...unread, ...('faults' in read ? read.faults : [])].map((fault) => ({
+    ...fault,
+    ...yaml.placeOf(fault.path),
+  }));
   return {
     faults: placed.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)),
   };
@@ -35,6 +45,10 @@ export function readYamlJob(name: string, text: string): YamlJob | { readonly fa
 
 /** The job of a stored definition. Throws when this version of Nightshift cannot read it. */
 export function restoreYamlJob(source: string): YamlJob['job'] {
+  return jobOf(restoreDefinition(source));
+}
+
+export function restoreDefinition(source: string): Definition {
   const { runbook, name, definition } = JSON.parse(source) as {
     runbook: number;
     name: string;
@@ -45,15 +59,16 @@ export function restoreYamlJob(source: string): YamlJob['job'] {
       `its format version is ${runbook}, and this version of Nightshift reads ${FORMAT_VERSION}`,
     );
   const read = readDefinition(name, definition);
-  if ('definition' in read) return jobOf(read.definition);
+  if ('definition' in read) return read.definition;
   throw new PermanentError(
     read.faults.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
   );
 }
 
 function jobOf(definition: Definition): YamlJob['job'] {
-  const { summary, options, timeoutMs } = definition;
+  const { title, summary, options, timeoutMs } = definition;
   return {
+    ...(title === undefined ? {} : { title }),
     summary,
     options: optionsSchema(options),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),

@@ -14,7 +14,7 @@ import { RUN_STATES } from '../../src/engine/runs.ts';
 import { OPTION_TYPES } from '../../src/yaml-jobs/options.ts';
 import { JobFile } from '../../src/yaml-jobs/read-definition.ts';
 import { STEP_TYPES } from '../../src/yaml-jobs/step-types.ts';
-import { Targets } from '../../src/yaml-jobs/targets.ts';
+import { targetsSchema } from '../../src/yaml-jobs/targets.ts';
 import { openTestServer, READ } from '../server/support/server.ts';
 import { openSite } from '../support/nightshift.ts';
 import {
@@ -51,7 +51,7 @@ async function listInterfaces(): Promise<InterfaceListing> {
     ...(await listApi(server.url, READ)),
     ...listSchemas('configuration', config.shape),
     ...listSchemas('job', Object.fromEntries(jobs)),
-    ...listSchemas('YAML', { job: JobFile, targets: Targets }),
+    ...listSchemas('YAML', { job: JobFile, targets: targetsSchema('hypervisors') }),
     ...listSchemas('YAML option', OPTION_TYPES),
     ...listSchemas('YAML step', Object.fromEntries(steps)),
   ]);

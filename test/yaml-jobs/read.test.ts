@@ -39,7 +39,9 @@ describe('a YAML job is refused', () => {
     [
       'with a step without type',
       jobWith('  - name: rest'),
-      ['5:5 steps.0 has no type: a step needs one of ssh, http, wait, approval, mail, job, reboot'],
+      [
+        '5:5 steps.0 has no type: a step needs one of ssh, script, local, ansible, http, wait, approval, mail, job, reboot',
+      ],
     ],
     [
       'with a step of two types',
@@ -118,7 +120,7 @@ describe('a YAML job is refused', () => {
     [
       'without a hypervisor to run on',
       'summary: x\nsteps:\n  - ssh: [a]',
-      ['3:5 steps.0 has no hypervisor to run on: give the job `targets`, or the step `on: hv01.example.org`'],
+      ['3:5 steps.0 has no host to run on: give the job `targets`, or the step `on: hv01.example.org`'],
     ],
     [
       'with a single step between steps on targets',
@@ -145,7 +147,9 @@ describe('a YAML job is refused', () => {
     [
       'with a secret in it',
       jobWith('  - http: { url: "https://x/", headers: { Authorization: me } }'),
-      ['5:43 steps.0.http.headers.Authorization is a secret; secrets are not allowed in job files'],
+      [
+        '5:43 steps.0.http.headers.Authorization is a secret; secrets are not allowed in job files: write {{ secrets.NAME }}',
+      ],
     ],
     [
       'with a template as the host of a URL',
@@ -169,9 +173,9 @@ describe('a YAML job is refused', () => {
     ],
     [
       'with invalid targets',
-      'summary: x\ntargets: { from: servers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
+      'summary: x\ntargets: { from: routers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
       [
-        '2:12 targets.from "servers" is not hypervisors',
+        '2:12 targets.from "routers" is not one of hypervisors, hosts, servers',
         '2:36 targets.where.aggregat unknown key, did you mean `aggregate`?',
         '2:51 targets.batch 0 is too small: at least 1',
       ],
@@ -182,8 +186,11 @@ describe('a YAML job is refused', () => {
 
   it.each([
     ['{ type: strin }', ['type "strin": unknown type, did you mean `string`?']],
-    ['{}', ['needs a type: one of string, integer, boolean, enum']],
-    ['text', ['"text" is not a valid option: declare it as { type: string } (or integer, boolean, enum)']],
+    ['{}', ['needs a type: one of string, integer, boolean, enum, list']],
+    [
+      'text',
+      ['"text" is not a valid option: declare it as { type: string } (or integer, boolean, enum, list)'],
+    ],
     ['{ type: string, pattern: "(" }', ['pattern "(" is not a valid regular expression']],
     ['{ type: integer, min: 3, default: 1 }', ['default 1 is not a valid value of this option']],
     ['{ type: string, pattern: a+, default: ab }', ['default "ab" is not a valid value of this option']],
@@ -303,4 +310,38 @@ describe('a YAML job is accepted', () => {
       'steps.0: unknown step, did you mean `wait`?',
     );
   });
+});
+
+it.each([
+  ['{ ssh: [login, "{{ secrets.a }}"] }', 'would be visible here'],
+  ['{ mail: { to: operators, subject: a, text: "{{ secrets.a }}" } }', 'would be visible here'],
+  ['{ job: { name: a, options: { env: "{{ secrets.a }}" } } }', 'would be visible here'],
+  ['{ ssh: [a], onError: { steps: [{ script: a, args: ["{{ secrets.a }}"] }] } }', 'would be visible here'],
+  ['{ http: { url: "http://example.org/", headers: { token: "{{ secrets.a }}" } } }', 'must be an https'],
+  ['{ script: "rm {{ target.name }}" }', 'scripts are uploaded unchanged'],
+  ['{ local: [sh, -c, "rm {{ steps.first.stdout }}"] }', 'as code'],
+  ['{ ansible: { playbook: "{{ steps.first.stdout }}" } }', 'templates are not allowed here'],
+  ['{ ssh: [a], env: { "A;B": c } }', 'not a valid variable name'],
+  ['{ ssh: ["{{ steps.frist.stdout }}"] }', 'did you mean `first`?'],
+  ['{ ssh: ["{{ steps.first.stdot }}"] }', 'did you mean `stdout`?'],
+  ['{ name: own, ssh: ["{{ steps.own.stdout }}"] }', 'own has not run yet'],
+  ['{ ssh: [a], when: { value: a } }', 'either `is` or `isNot`'],
+  ['{ local: [a], onError: { steps: [{ ssh: [b] }] } }', 'has no target'],
+  ['{ approval: { question: a, within: 1h, otherwise: "yes", secondPerson: true } }', 'cannot be yes'],
+  [
+    '{ approval: { question: a, within: 1h, value: { type: string, pattern: "(", default: a } } }',
+    'regular expression',
+  ],
+  ['{ approval: { question: a, within: 1h, value: { type: integer, max: 3, default: 4 } } }', 'at most 3'],
+])('the step %s is refused', (step, why) => {
+  expect(faultsIn(jobWith(`  - { name: first, ssh: [a] }\n  - ${step}`))).toEqual([
+    expect.stringContaining(why),
+  ]);
+});
+
+it('a script file is stored with the definition, without Windows line ends', () => {
+  const read = readYamlJob('job', jobWith('  - script: { file: a.sh }'), () => '\uFEFF#!/bin/sh\r\nid\r\n');
+  const source = 'source' in read ? read.source : '';
+  expect(source).toContain(JSON.stringify('#!/bin/sh\nid\n'));
+  expect(restoreYamlJob(source).summary).toBe('x');
 });

@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import { readYamlJob } from '../../src/yaml-jobs/yaml-job.ts';
 
 const FOLDER = join(import.meta.dirname, '../../config/jobs');
+const read = (file: string): string => readFileSync(join(FOLDER, file), 'utf8');
 
-it.each(readdirSync(FOLDER).filter((file) => !/\.(md|ts)$/.test(file)))('the sample %s is valid', (file) => {
+it.each(readdirSync(FOLDER).filter((file) => /\.ya?ml$/.test(file)))('the sample %s is valid', (file) => {
   expect(file).toMatch(/^[a-z][a-z0-9-]*\.yaml$/);
-  expect(readYamlJob(file, readFileSync(join(FOLDER, file), 'utf8'))).not.toHaveProperty('faults');
+  expect(readYamlJob(file, read(file), read)).not.toHaveProperty('faults');
 });

@@ -1,4 +1,5 @@
 /** Connection checks of everything that the configuration names. They only read, and send no mail. */
+
 import { join } from 'node:path';
 import { unusedAddresses } from '../../clients/ssh-route.ts';
 import { formatCount } from '../../common/format.ts';
@@ -10,6 +11,7 @@ import { openClients, openMail } from '../clients.ts';
 import { redactor } from '../redact.ts';
 import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 import { checkCloud } from './cloud.ts';
+import { checkJobAccess } from './job-access.ts';
 import { checkRedis } from './redis.ts';
 
 const COMMAND_MS = 30_000;
@@ -34,6 +36,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
         return connections.map((one) => ({ ...one, name: `${one.name} of ${name}` }));
       }),
       checkRelay(config),
+      ...checkJobAccess(config, opened),
       ...Object.keys(config.feeds).map((name) => checkFeed(name, clients)),
       ...Object.keys(config.mailboxes).map((name) => checkMailbox(name, clients)),
       ...checkMonitoring(clients),

@@ -9,7 +9,7 @@ import type { CommandOptions, CommandResult } from '../../features/fleet/cloud.t
 import { isRetryable, messageOf, PermanentError } from '../errors.ts';
 import { fingerprint } from '../fingerprint.ts';
 import { asTyped, shellQuote } from '../shell-quote.ts';
-import { DETACHED, ENDED, HELLO } from './detached-script.ts';
+import { DETACHED, END_OF_INPUT, ENDED, HELLO } from './detached-script.ts';
 import { poll } from './pause.ts';
 
 export interface DetachedCommand {
@@ -21,6 +21,8 @@ export interface DetachedCommand {
   readonly tag?: string;
   /** Whether stdout and stderr are kept apart; otherwise they form one stream, in order. */
   readonly streamsApart: boolean;
+  /** A shell program for its standard input, which is never written to disk. Implies `streamsApart`. */
+  readonly input?: string | undefined;
   /** Never starts it a second time, whatever its outcome, unless a person had the step repeated. */
   readonly onlyOnce?: boolean;
   /** Pause before an unresponsive host is tried again. */
@@ -187,12 +189,15 @@ export class Detached {
   /** Calls the script on the host and parses its first line; the rest is output of the command. */
   async #call(act: Act, { onLine, ...options }: CommandOptions): Promise<HostReply> {
     const { host, argv, streamsApart, onlyOnce = false } = this.#command;
-    const how = [this.#try, streamsApart ? 'apart' : '', onlyOnce ? 'once' : ''];
+    const input = act === 'begin' ? this.#command.input : undefined;
+    const streams = streamsApart ? 'apart' : '';
+    const how = [this.#try, input ? 'input' : streams, onlyOnce ? 'once' : ''];
     const more = act === 'begin' ? [...how, ...argv] : ['', '', ''];
     const result = await this.#ctx
       .host(host)
       .run(['sh', '-c', DETACHED, 'nightshift', act, nameOf(this.#command, this.#scope), ...more], {
         ...options,
+        ...(input && { input: `${input}\n${END_OF_INPUT}` }),
         ...(onLine && { onLine: withoutMarkers(onLine) }),
       });
     const [first = ''] = result.stdout.split('\n', 1);

@@ -16,6 +16,9 @@ export const HELLO = 'nightshift ';
  */
 export const ENDED = 'nightshift: ended ';
 
+/** Last line of the input, by which the host knows that it has received all of it. */
+export const END_OF_INPUT = '# nightshift: end of input';
+
 /** How long a host keeps the folders. */
 export const KEPT_DAYS = 31;
 /** Seconds that a command has to end after SIGTERM before it is killed, and then after SIGKILL. */
@@ -29,13 +32,13 @@ shift 3
 exec 3>"$dir/log"
 if [ "$apart" ]; then exec 4>"$dir/err"; else exec 4>&3; fi
 umask "$mask"
-setsid sh -c "echo \\$\\$ >\\"\\$1\\"; shift; exec \\"\\$@\\"" sh "$dir/pid" "$@" >&3 2>&4 3>&- 4>&- 9>&- </dev/null
+setsid sh -c "echo \\$\\$ >\\"\\$1\\"; shift; exec \\"\\$@\\"" sh "$dir/pid" "$@" >&3 2>&4 3>&- 4>&- 9>&-
 echo $? >"$dir/exit"`;
 
 /**
  * `$1` the action, `$2` the name of the folder, `$3` the try (its number, when the step first began, when the
  * try started), `$4` not empty if the streams are kept apart, `$5` not empty if it may be started only once
- * since the step first began, the rest is the command.
+ * since the step first began, the rest is the command. If `$4` is `input`, the command gets our standard input.
  *
  * `look` prints its state. `follow` prints its output and how it ended. `begin` starts it and then follows
  * it, unless this very try was already started, another one is still running (which then counts as this one),
@@ -68,13 +71,16 @@ begin() {
   flock 9
   { echo "$try" >"$dir/begun"; } 2>/dev/null || { : >"$dir/begun"; unable "$dir cannot be written"; }
   rm -f "$dir/plain"
-  if setsid --fork true 2>/dev/null; then
-    setsid --fork sh -c "$runner" runner "$dir" "$mask" "$apart" "$@" </dev/null >/dev/null 2>&1 8>&- 9>&9
-  else
-    setsid sh -c "$runner" runner "$dir" "$mask" "$apart" "$@" </dev/null >/dev/null 2>&1 8>&- 9>&9 &
-  fi
+  if [ "$input" ]; then printf %s "$input" | start "$@"; else start "$@" </dev/null; fi
   exec 9>&-
   know
+}
+start() {
+  if setsid --fork true 2>/dev/null; then
+    setsid --fork sh -c "$runner" runner "$dir" "$mask" "$apart" "$@" >/dev/null 2>&1 8>&- 9>&9
+  else
+    { setsid sh -c "$runner" runner "$dir" "$mask" "$apart" "$@" <&6 6<&- >/dev/null 2>&1 8>&- 9>&9 & } 6<&0
+  fi
 }
 
 same() { [ "$1 $2" = "$4 $5" ]; }
@@ -153,6 +159,11 @@ stop() {
 for need in flock setsid; do command -v "$need" >/dev/null 2>&1 || unable "it has no $need"; done
 know
 if [ "$act" = begin ]; then
+  unset input
+  if [ "$apart" = input ]; then
+    input=$(cat)
+    case $input in *'${END_OF_INPUT}') ;; *) exit 1 ;; esac
+  fi
   mask=$(umask)
   umask 077
   if writable; then

@@ -300,7 +300,19 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
+/** How to reach a host, where that differs from the site's SSH settings. */
+export type HostAccess = {
+  readonly address?: string | undefined;
+  readonly user?: string | undefined;
+  readonly port?: number | undefined;
+  readonly jump?: string | undefined;
+  /** The only name under which its host key is looked up, like OpenSSH's HostKeyAlias. */
+  readonly keyName?: string | undefined;
+};
+
 export interface CommandOptions {
+  /** Its standard input; empty by default. A remote command with input keeps running if the call is aborted. */
+  readonly input?: string | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Called with each complete line of output as it arrives. */

@@ -1,0 +1,73 @@
+/** The hosts in the output of `ansible-inventory --list`, with the SSH settings that their variables give. */
+import { z } from 'zod';
+import { HOST_NAME, type InventoryHost } from './host-inventory.ts';
+
+/** Ansible wraps text that comes from inventory plugins. */
+const Text = z.union([
+  z.union([z.string(), z.number(), z.boolean()]).transform(String),
+  z.object({ __ansible_unsafe: z.string() }).transform((wrapped) => wrapped.__ansible_unsafe),
+]);
+const Listing = z.record(
+  z.string(),
+  z.object({
+    hosts: z.array(Text).default([]),
+    children: z.array(Text).default([]),
+    /** Only in the entry `_meta`. */
+    hostvars: z.record(z.string(), z.record(z.string(), z.unknown())).default({}),
+  }),
+);
+const Tags = z
+  .union([z.array(Text), Text.transform((text) => text.split(/[\s,]+/).filter(Boolean))])
+  .catch([]);
+
+const IMPLICIT_GROUPS = new Set(['all', 'ungrouped']);
+
+export function hostsOfAnsible(inventory: string, output: unknown): InventoryHost[] {
+  const { _meta, ...groups } = Listing.parse(output);
+  const membersOf = (group: string): string[] => {
+    const { hosts = [], children = [] } = groups[group] ?? {};
+    return [...hosts, ...children.flatMap(membersOf)];
+  };
+  const memberships = Object.keys(groups).flatMap((group) =>
+    [...new Set(membersOf(group))].map((name) => ({ name, group })),
+  );
+  return [...Map.groupBy(memberships, ({ name }) => name)].map(([name, own]) => {
+    const raw = _meta?.hostvars[name] ?? {};
+    const vars = Object.fromEntries(
+      Object.entries(raw).flatMap(([key, value]) => {
+        const { data } = Text.safeParse(value);
+        return data === undefined ? [] : [[key, data]];
+      }),
+    );
+    return {
+      name,
+      inventories: [inventory],
+      groups: own.map(({ group }) => group).filter((group) => !IMPLICIT_GROUPS.has(group)),
+      tags: Tags.parse(raw.nightshift_tags),
+      vars: Object.fromEntries(Object.entries(vars).filter(([, value]) => !isJinja(value))),
+      ...accessOf(name, vars),
+    };
+  });
+}
+
+function accessOf(name: string, vars: InventoryHost['vars']): Pick<InventoryHost, 'access' | 'unusable'> {
+  const unusable = (why: string) => ({ access: {}, unusable: why });
+  const [address, user, port] = ['host', 'user', 'port'].map(
+    (key) => vars[`ansible_ssh_${key}`] ?? vars[`ansible_${key}`],
+  );
+  const flags = `${vars.ansible_ssh_common_args ?? ''} ${vars.ansible_ssh_extra_args ?? ''}`;
+  const connection = vars.ansible_connection ?? 'ssh';
+  if (!/(ssh|smart|paramiko)$/.test(connection))
+    return unusable(`its ansible_connection is ${connection}, not SSH`);
+  if ([address, user, port, flags].some(isJinja))
+    return unusable('its connection variables contain Jinja expressions, which only Ansible evaluates');
+  if (/ProxyCommand/i.test(flags)) return unusable('ProxyCommand is not supported; use ProxyJump');
+  if (!HOST_NAME.test(name)) return unusable('its name is not a valid host name');
+  if (port !== undefined && !/^\d+$/.test(port)) return unusable(`its port ${port} is not a number`);
+  const jump = /(?:ProxyJump[= ]|(?<!\S)-J ?)["']?([^\s"']+)/i.exec(flags)?.[1];
+  return { access: { address, user, port: port === undefined ? undefined : Number(port), jump } };
+}
+
+function isJinja(text = ''): boolean {
+  return /\{[{%]/.test(text);
+}

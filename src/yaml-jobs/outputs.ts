@@ -1,0 +1,72 @@
+/** The outputs of a step, such as `{{ steps.version.stdout }}`. Only those that the job uses are journalled. */
+import { z } from 'zod';
+import type { Json } from '../engine/job.ts';
+import { Pattern } from './schemas.ts';
+
+export type StepOutputs = Readonly<Record<string, Json>>;
+
+/** Outputs of every step: `done`, `skipped` or `failed`, and why it failed. */
+export const COMMON_OUTPUTS = ['outcome', 'error'];
+export const COMMAND_OUTPUTS = ['stdout', 'stderr', 'exit', 'json'];
+const MAX_LENGTH = 32_768;
+
+/** Regular expressions by the name of the output that they extract. */
+export const Captures = z.record(z.string(), Pattern).superRefine((captures, ctx) => {
+  for (const name of Object.keys(captures)) {
+    const fault = (message: string) => ctx.addIssue({ code: 'custom', path: [name], message });
+    if (!/^[A-Za-z]\w*$/.test(name)) fault('is not a valid output name (letters, digits and _)');
+    if ([...COMMON_OUTPUTS, ...COMMAND_OUTPUTS].includes(name)) fault('is the name of a built-in output');
+  }
+});
+
+interface OutputSource {
+  readonly fields: StepOutputs;
+  /** What `json` and captures are read from. */
+  readonly text: string;
+  readonly captures?: Readonly<Record<string, string>>;
+}
+
+export type ExtractedOutputs = { readonly outputs: StepOutputs | undefined } | { readonly fault: string };
+
+/** The wanted outputs, or why one of them cannot be provided. */
+export function extractOutputs(wanted: readonly string[], source: OutputSource): ExtractedOutputs {
+  const outputs: Record<string, Json> = {};
+  for (const name of wanted) {
+    const found = extract(name, source);
+    if ('fault' in found) return { fault: `a later step needs its output ${name}, but ${found.fault}` };
+    if (JSON.stringify(found.value).length > MAX_LENGTH)
+      return { fault: `its output ${name} is longer than ${MAX_LENGTH} characters; select a part of it` };
+    outputs[name] = found.value;
+  }
+  return { outputs: wanted.length === 0 ? undefined : outputs };
+}
+
+function extract(
+  name: string,
+  { fields, text, captures = {} }: OutputSource,
+): { value: Json } | { fault: string } {
+  if (Object.hasOwn(fields, name)) return { value: fields[name]! };
+  if (Object.hasOwn(captures, name)) {
+    const match = RegExp(captures[name]!, 'mu').exec(text);
+    return match === null
+      ? { fault: `nothing matches ${captures[name]}` }
+      : { value: match.length > 1 ? (match[1] ?? '') : match[0] };
+  }
+  let value: Json;
+  try {
+    value = JSON.parse(text, keepLargeIntegers) as Json;
+  } catch {
+    return { fault: 'the output is not JSON' };
+  }
+  for (const key of name.split('.').slice(1)) {
+    if (value === null || typeof value !== 'object' || !Object.hasOwn(value, key))
+      return { fault: `the JSON has no ${key}` };
+    value = (value as StepOutputs)[key]!;
+  }
+  return { value };
+}
+
+/** A 64-bit id would otherwise be rounded to another id. */
+function keepLargeIntegers(_: string, value: unknown, context?: { source?: string }): unknown {
+  return Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value;
+}

@@ -81,6 +81,7 @@ const RULES: Record<string, Rule> = {
       'context',
       'engine',
       'features/fleet',
+      'features/hosts',
       'features/reboot/steps',
     ],
     packages: ['zod'],

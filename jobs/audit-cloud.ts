@@ -38,6 +38,7 @@ const Options = z.strictObject({
 type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
+  title: 'Audit the cloud',
   summary: 'List what is wrong with the cloud: leftovers, stuck servers, hypervisors that cannot be drained',
   options: Options,
 

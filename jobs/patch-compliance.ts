@@ -6,6 +6,7 @@ import { PatchOptions } from '../src/features/patching/steps/patch-options.ts';
 import { reportCompliance } from '../src/features/patching/steps/report-compliance.ts';
 
 export default defineJob({
+  title: 'Check patch compliance',
   summary: 'Tell the owners of unpatched servers what to do, and by when',
   options: PatchOptions,
 

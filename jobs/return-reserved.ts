@@ -21,6 +21,7 @@ const LOOK_EVERY_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 export default defineJob({
+  title: 'Return reserved hypervisors',
   summary: 'Enable hypervisors that were kept empty for a campaign which did not take them',
   options: Options,
 

@@ -55,6 +55,7 @@ type Ctx = Context<z.output<typeof Options>>;
 const REGISTERS_WITHIN_MS = 30 * 60_000;
 
 export default defineJob({
+  title: 'Scale OSISM',
   summary: 'Add a compute node to a cloud that OSISM manages, or drain and remove one',
   options: Options,
 

@@ -44,6 +44,7 @@ const Options = z.strictObject({
 });
 
 export default defineJob({
+  title: 'Update AI Factory',
   summary: 'Carry out the update to a release of AI Factory, component by component',
   options: Options,
 

@@ -85,6 +85,7 @@ type Ctx = Context<z.output<typeof Options>>;
 type Remarks = (edpm: EdpmState) => readonly string[];
 
 export default defineJob({
+  title: 'Update EDPM',
   summary: 'Update OpenStack and the nodes of its EDPM data plane, phase by phase',
   version: 2,
   options: Options,

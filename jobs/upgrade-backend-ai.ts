@@ -129,6 +129,7 @@ function entriesAsPlanned(hops: readonly Hop[]): MigrationPlan {
 }
 
 export default defineJob({
+  title: 'Upgrade Backend.AI',
   summary: 'Upgrade a Backend.AI cluster, release by release',
   version: 2,
   options: Options,

@@ -77,6 +77,7 @@ const UPGRADES = 'osism-upgrades';
 type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
 
 export default defineJob({
+  title: 'Upgrade OSISM',
   summary: 'Upgrade a cloud that OSISM manages, or replace the containers of a few services',
   version: 2,
   options: Options,

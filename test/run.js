@@ -22,6 +22,7 @@ import {
   ROOT,
 } from '../src/setup/install-prerequisites.js';
 import {
+  CHROMIUM,
   CLUSTER_PROGRAMS,
   LAB_PROGRAMS,
   MAIL_PROGRAMS,
@@ -41,16 +42,17 @@ const LAB = join(ROOT, 'test', 'lab', 'openstack', 'up');
 /** @returns {Promise<Tally>} */
 async function check() {
   await installPackages(TEST_RUN);
-  const checks = {
-    tsc: [],
-    oxlint: ['--type-aware', '--deny-warnings'],
-    biome: ['check'],
-    knip: [],
-    vitest: ['run', '-c', 'test/vitest.config.ts', 'test/imports.test.ts'],
-  };
+  const checks = [
+    ['tsc'],
+    ['tsc', '-p', 'src/server/pages/browser'],
+    ['oxlint', '--type-aware', '--deny-warnings'],
+    ['biome', 'check'],
+    ['knip'],
+    ['vitest', 'run', '-c', 'test/vitest.config.ts', 'test/imports.test.ts'],
+  ];
 
   const failed = [];
-  for (const [program, args] of Object.entries(checks)) {
+  for (const [program = '', ...args] of checks) {
     if (interruption()) break;
     console.log(`\n${[program, ...args].join(' ')}`);
     if ((await run(program, args, environment())) !== 0) failed.push(program);
@@ -104,7 +106,7 @@ async function containers(args) {
 async function installTestPrerequisites() {
   await installPackages(TEST_RUN);
   await installPrograms(TEST_PROGRAMS, TEST_RUN);
-  await provideIfPossible([...MONITORING_PROGRAMS, ...MAIL_PROGRAMS, ...CLUSTER_PROGRAMS]);
+  await provideIfPossible([...MONITORING_PROGRAMS, ...MAIL_PROGRAMS, ...CLUSTER_PROGRAMS, CHROMIUM]);
 }
 
 /**

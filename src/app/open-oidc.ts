@@ -3,7 +3,10 @@ import { readFile } from 'node:fs/promises';
 import type { OidcClient } from '../clients/oidc.ts';
 import type { OidcConfig } from '../config/access.ts';
 
-export async function openOidc({ clientSecret, ca, ...config }: OidcConfig, redirectUri: string): Promise<OidcClient> {
+export async function openOidc(
+  { clientSecret, ca, ...config }: OidcConfig,
+  redirectUri: string,
+): Promise<OidcClient> {
   const { oidcClient } = await import('../clients/oidc.ts');
   return oidcClient({
     ...config,

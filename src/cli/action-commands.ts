@@ -57,6 +57,7 @@ export function redisActionContext({ engine, settings, view }: RedisContext): Re
     stateDir: settings.stateDir,
     hasJob,
     by: currentUser(),
+    via: 'cli',
     now: view.now,
     zone: view.zone,
   };

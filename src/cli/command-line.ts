@@ -1,7 +1,7 @@
 /** The command line: registers all commands and runs the one that was given. Usable several times in a process. */
 
-import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { version } from '../app/version.ts';
 import { DataFileError } from '../common/data-file.ts';
 import { messageOf } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
@@ -25,6 +25,7 @@ import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
+import { SESSION_ACTIONS } from '../operator-actions/sessions.ts';
 import { actionCommands } from './action-commands.ts';
 import { registerAnnouncementCommand } from './announcement-command.ts';
 import { registerBundleCommands } from './bundle-commands.ts';
@@ -50,12 +51,9 @@ import { registerServiceCommands } from './service-commands.ts';
 import { registerTokenCommand } from './token-command.ts';
 
 export function commandLine(): Command {
-  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
-    version: string;
-  };
   const program = new Command('nightshift')
     .description('Runs maintenance jobs on OpenStack clouds, such as draining and rebooting hypervisors.')
-    .version(version)
+    .version(version())
     .option('-c, --config <file>', 'configuration file')
     .option('--json', 'print JSON for scripts')
     .configureHelp({ showGlobalOptions: true })
@@ -94,6 +92,7 @@ export function commandLine(): Command {
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
     ['Installation:', registerHealthCommand],
+    ['Installation:', actionCommands(SESSION_ACTIONS)],
     ['Installation:', actionCommands(PERSON_ACTIONS)],
   ] as const) {
     program.commandsGroup(group);

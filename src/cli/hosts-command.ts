@@ -8,9 +8,10 @@ import { mapWithLimit } from '../common/concurrency-limit.ts';
 import { formatCount } from '../common/format.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 import { UserError } from '../common/user-error.ts';
+import { type RawOptions, valuesOf } from '../operator-actions/job-options.ts';
 import { currentUser, type GlobalOptions, terminalFor } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
-import { parseOptions, type RawOptions, valuesOf } from './job-options.ts';
+import { parseOptions } from './option-flag.ts';
 import { renderTable } from './table.ts';
 import type { Terminal } from './terminal.ts';
 

@@ -1,6 +1,6 @@
 /** `nightshift test` and `nightshift drill`. They need no daemon and no cloud; the simulation is loaded on demand. */
 import type { Command } from 'commander';
-import { parseOptions } from './job-options.ts';
+import { parseOptions } from './option-flag.ts';
 
 export function registerJobTestCommands(program: Command): void {
   const register = (name: 'test' | 'drill'): Command =>

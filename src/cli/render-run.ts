@@ -14,7 +14,7 @@ import {
   pendingActions,
   runFacts,
 } from '../operator-actions/describe-runs.ts';
-import { nonDefaultOptions } from './job-options.ts';
+import { nonDefaultOptions } from '../operator-actions/job-options.ts';
 import { renderFacts, renderReport, type View } from './render-runs.ts';
 import { renderRows, renderTable, truncate } from './table.ts';
 

@@ -1,8 +1,9 @@
 /** Shortcuts that run a read-only job and print its report: `audit` and `shadow report`. */
 import type { Command } from 'commander';
+import { type RawOptions, valuesOf } from '../operator-actions/job-options.ts';
 import { findJob, startRun } from '../operator-actions/start-run.ts';
 import { type CommandContext, currentUser, withInstallation } from './command-context.ts';
-import { parseOptions, type RawOptions, valuesOf } from './job-options.ts';
+import { parseOptions } from './option-flag.ts';
 import { runInForeground } from './run-in-foreground.ts';
 
 /** A command that runs a job: its name, and the job options that are also flags. */

@@ -4,6 +4,7 @@ import type { Installation } from '../app/installation.ts';
 import { ConfigError } from '../config/read-config.ts';
 import { formatMode } from '../operator-actions/describe-runs.ts';
 import { formatReception } from '../operator-actions/format-reception.ts';
+import { type RawOptions, valuesOf } from '../operator-actions/job-options.ts';
 import { findRun } from '../operator-actions/resolve-name.ts';
 import { RESUME_RUN } from '../operator-actions/run-control.ts';
 import { findJob, startRun } from '../operator-actions/start-run.ts';
@@ -17,7 +18,7 @@ import {
   withRedis,
 } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
-import { parseOptions, type RawOptions, valuesOf } from './job-options.ts';
+import { parseOptions } from './option-flag.ts';
 import { runInForeground } from './run-in-foreground.ts';
 
 export function registerRunCommands(program: Command): void {

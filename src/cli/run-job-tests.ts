@@ -17,10 +17,10 @@ import {
   verdictOfDrill,
   verdictOfTest,
 } from '../job-testing/verdicts.ts';
+import { type RawOptions, valuesOf } from '../operator-actions/job-options.ts';
 import { type GlobalOptions, terminalFor } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { interruptSignal } from './exit-handling.ts';
-import { type RawOptions, valuesOf } from './job-options.ts';
 
 interface Options extends GlobalOptions {
   readonly jobs?: string;

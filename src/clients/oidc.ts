@@ -26,7 +26,11 @@ export interface OidcClient {
   /** `fresh`: the provider must authenticate the person again. */
   authorizationUrl(checks: OidcChecks, fresh: boolean): Promise<string>;
   /** Redeems the query of the callback. UserInfo is consulted if the ID token lacks one of the `wanted` claims. */
-  claims(query: string, checks: OidcChecks, wanted: readonly string[]): Promise<Readonly<Record<string, unknown>>>;
+  claims(
+    query: string,
+    checks: OidcChecks,
+    wanted: readonly string[],
+  ): Promise<Readonly<Record<string, unknown>>>;
 }
 
 export function oidcClient(settings: OidcSettings): OidcClient {
@@ -54,7 +58,8 @@ export function oidcClient(settings: OidcSettings): OidcClient {
         });
         // With an expected nonce, the grant fails unless there is an ID token.
         const claims = tokens.claims()!;
-        if (wanted.every((name) => name in claims) || !provider.serverMetadata().userinfo_endpoint) return claims;
+        if (wanted.every((name) => name in claims) || !provider.serverMetadata().userinfo_endpoint)
+          return claims;
         return { ...(await oidc.fetchUserInfo(provider, tokens.access_token, claims.sub)), ...claims };
       }),
   };
@@ -69,9 +74,17 @@ async function withProvider<T>(
   const url = new URL(issuer);
   const authentication = clientSecret === undefined ? oidc.None() : oidc.ClientSecretBasic(clientSecret);
   // The configuration allows http:// only on this machine.
-  const execute = [oidc.enableNonRepudiationChecks, ...(url.protocol === 'http:' ? [oidc.allowInsecureRequests] : [])];
+  const execute = [
+    oidc.enableNonRepudiationChecks,
+    ...(url.protocol === 'http:' ? [oidc.allowInsecureRequests] : []),
+  ];
   try {
-    return await use(await oidc.discovery(url, clientId, {}, authentication, { execute, [oidc.customFetch]: fetchWith(http) }));
+    return await use(
+      await oidc.discovery(url, clientId, {}, authentication, {
+        execute,
+        [oidc.customFetch]: fetchWith(http),
+      }),
+    );
   } catch (cause) {
     throw new Error(reasonOf(cause), { cause });
   } finally {
@@ -83,7 +96,10 @@ function fetchWith(http: HttpClient): oidc.CustomFetch {
   return async (url, { method, headers, body }) => {
     const form = body instanceof URLSearchParams && { body: body.toString() };
     const response = await http.send({ method, url: new URL(url), headers, answerMs: ANSWER_MS, ...form });
-    const received = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
+    const received = Object.entries(response.headers).map(([name, value]): [string, string] => [
+      name,
+      String(value),
+    ]);
     return new Response(response.text || null, { status: response.status, headers: received });
   };
 }
@@ -93,6 +109,8 @@ function reasonOf(error: unknown): string {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError)
     return error.error_description ?? error.error;
   if (error instanceof oidc.WWWAuthenticateChallengeError)
-    return error.cause[0]?.parameters.error_description ?? 'the provider refused the credentials of this client';
+    return (
+      error.cause[0]?.parameters.error_description ?? 'the provider refused the credentials of this client'
+    );
   return messageOf(error instanceof oidc.ClientError && error.cause instanceof Error ? error.cause : error);
 }

@@ -5,9 +5,11 @@ export function serverName({ name, id }: { readonly name: string; readonly id: s
   return `${name} ${id.slice(0, 4)}…`;
 }
 
+let naturalOrder: Intl.Collator | undefined;
+
 /** Natural sort order: hv2 before hv10. */
 export function byName(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true });
+  return (naturalOrder ??= new Intl.Collator('en', { numeric: true })).compare(a, b);
 }
 
 /** A name from outside as a single line, without control and formatting characters, truncated. */

@@ -11,7 +11,9 @@ export type Permission = 'read' | 'operate' | { readonly operate: readonly strin
 export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission> {
   const forms = z.union([z.enum(['read', 'operate']), z.strictObject({ operate: z.array(Word).min(1) })], {
     error: ({ input }) =>
-      input === undefined ? 'is missing' : `${quoteValue(input)} is not one of read, operate, { operate: [job, …] }`,
+      input === undefined
+        ? 'is missing'
+        : `${quoteValue(input)} is not one of read, operate, { operate: [job, …] }`,
   });
   return forms.superRefine((may, ctx) => {
     if (typeof may === 'string') return;

@@ -7,6 +7,7 @@ import { cronFault } from '../common/cron.ts';
 import { didYouMeanMessage, quoteValue, unknownKeys } from '../common/validation-messages.ts';
 import { WEEKDAYS, windowFault } from '../common/window.ts';
 import type { Json } from '../engine/job.ts';
+import { oidcSchema, permissionSchema } from './access.ts';
 import { announcementsSchema } from './announcements.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
@@ -181,6 +182,7 @@ function heartbeatSchema(site: SchemaContext) {
 export const Listen = text(form.listenFault).transform(form.parseListen).prefault('127.0.0.1:7460');
 
 function httpSchema(site: SchemaContext) {
+  const jobs = Object.keys(site.jobs);
   const keys = z.strictObject({
     listen: Listen,
     /** Never ends with a slash. */
@@ -189,11 +191,12 @@ function httpSchema(site: SchemaContext) {
       .optional(),
     tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
     insecure: z.boolean().default(false),
+    oidc: oidcSchema(site, jobs).optional(),
     tokens: z
-      .array(z.strictObject({ name: Word, may: z.enum(['read', 'operate']), sha256: text(form.digestFault) }))
+      .array(z.strictObject({ name: Word, may: permissionSchema(jobs), sha256: text(form.digestFault) }))
       .default([]),
   });
-  return keys.superRefine(({ listen, tls, insecure, tokens }, ctx) => {
+  return keys.superRefine(({ listen, tls, insecure, tokens, oidc, publicUrl }, ctx) => {
     const fault = (key: PropertyKey[], message: string) =>
       ctx.addIssue({ code: 'custom', path: key, message });
     if (!form.isLoopback(listen.host) && !tls && !insecure) {
@@ -203,6 +206,7 @@ function httpSchema(site: SchemaContext) {
         `${listen.host} is reachable from other machines, so tokens must be encrypted: ${ways}`,
       );
     }
+    if (oidc && !publicUrl) fault(['oidc'], 'requires publicUrl, to which the provider sends people back');
     if (tls && insecure) fault(['insecure'], 'excludes tls');
     tokens.forEach(({ name }, i) => {
       const first = tokens.findIndex((token) => token.name === name);

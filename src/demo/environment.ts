@@ -1,6 +1,6 @@
 /** Opens the parts of the demo: a simulated cloud, an ordinary installation that manages it, and their clock. */
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, utimesSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { type Installation, openInstallation } from '../app/installation.ts';
 import { messageOf } from '../common/errors.ts';
@@ -10,7 +10,7 @@ import { type OpenServer, openServer } from '../server/server.ts';
 import { openSimulator, type Simulator } from '../simulator/simulator.ts';
 import { type DemoClock, demoClock } from './clock.ts';
 import { cloudFile, type DemoSettings, type Folder, stateDir } from './folder.ts';
-import { PATCHES_AT, PATCHES_FILE, type SiteJobs, siteFiles } from './site.ts';
+import { PATCHES_AT, PATCHES_FILE, type SiteJobs, siteFiles, TOKEN } from './site.ts';
 
 export interface DemoEnvironment {
   readonly installation: Installation;
@@ -87,7 +87,7 @@ async function openDaemon(
   });
   const { engine, config, log } = installation;
   try {
-    return { installation, server: await openServer({ engine, config, log }) };
+    return { installation, server: await openServer({ engine, config, log, demoToken: TOKEN }) };
   } catch (error) {
     await installation.close();
     throw error;
@@ -124,10 +124,4 @@ async function listenOnce(port: number): Promise<number | undefined> {
   } finally {
     await new Promise<void>((closed) => probe.close(() => closed()));
   }
-}
-
-/** The version in package.json. */
-export function version(): string {
-  const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
-  return (JSON.parse(text) as { version: string }).version;
 }

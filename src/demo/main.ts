@@ -7,13 +7,14 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
+import { version } from '../app/version.ts';
 import { type DemoOptions, parseDemoOptions } from '../cli/demo-command.ts';
 import { codeOfError, EXIT } from '../cli/exit-codes.ts';
 import { programAsTyped } from '../cli/invocation.ts';
 import { wrap } from '../cli/table.ts';
 import { PermanentError } from '../common/errors.ts';
 import type { RehearsalProgress } from '../rehearse/rehearse.ts';
-import { type DemoEnvironment, openDemo, version } from './environment.ts';
+import { type DemoEnvironment, openDemo } from './environment.ts';
 import { countChanges, seedFleet, sizeOf } from './fleet.ts';
 import {
   beginNight,

@@ -42,17 +42,12 @@ export function formatIntroduction(beginning: Introduction): string[] {
     `  cloud  ${cloudUrl}  Keystone, Nova, Placement and SSH`,
     `  mail   kept in ${folder}/mail, nothing leaves this machine`,
     `  api    ${apiUrl}  token: ${token}`,
-    `  page   ${pageUrl(apiUrl, token)}  overview in a browser`,
+    `  web    ${apiUrl}/  open the console to watch the night live`,
     '',
     `Night of ${formatDay(at, 'UTC')}, start by ${window.startBy}, back by ${window.backBy} UTC (${formatPace(pace)})`,
     ...resumed,
     '',
   ];
-}
-
-/** Contains the token as password, so that a click is enough. */
-function pageUrl(apiUrl: string, token: string): string {
-  return `${apiUrl.replace('//', `//demo:${token}@`)}/`;
 }
 
 /** `a simulated minute takes a second`. */
@@ -140,6 +135,7 @@ export function suggestionsFor({
   const unfinished = runs.flatMap(({ notes }) => notes).filter(({ verdict }) => verdict !== 'done');
   const example = unfinished.find(({ verdict }) => verdict === 'waits') ?? unfinished[0];
   const suggestions: (readonly [string, string] | undefined)[] = [
+    apiUrl === undefined ? undefined : ['the web console', `${apiUrl}/`],
     ['what happened', `${nightshift} runs`],
     run && ['step by step', `${nightshift} show ${run.id}`],
     example && [
@@ -147,7 +143,6 @@ export function suggestionsFor({
       `${nightshift} why ${example.subject}`,
     ],
     ['the mails', `${folder}/mail`],
-    apiUrl === undefined ? undefined : ['in a browser', pageUrl(apiUrl, token)],
     apiUrl === undefined
       ? undefined
       : ['the api', `curl -H 'Authorization: Bearer ${token}' ${apiUrl}/api/v1/runs`],

@@ -30,6 +30,7 @@ import { RunLogs } from './run-log.ts';
 import { RunQueue } from './run-queue.ts';
 import { isOver, Runs } from './runs.ts';
 import { type CallScript, scriptsOn } from './scripts.ts';
+import { Sessions } from './sessions.ts';
 import { SharedLogs } from './shared-log.ts';
 import { collectStats, type Stats } from './stats.ts';
 import { Worker } from './worker.ts';
@@ -125,6 +126,7 @@ export class Engine<Clients extends object = object> {
   readonly control: RunControl;
   readonly cron: Cron;
   readonly audit: AuditTrail;
+  readonly sessions: Sessions;
   readonly logs: RunLogs;
   readonly jobs: Registry<Clients>;
   readonly redisName: string;
@@ -158,6 +160,7 @@ export class Engine<Clients extends object = object> {
     const call = scriptsOn(this.#redis, this.#prefix, this.#trust);
     this.#call = options.around?.(call) ?? call;
     this.runs = new Runs(this.#redis, this.#prefix);
+    this.sessions = new Sessions(this.#redis, this.#prefix, this.#call);
     this.audit = new AuditTrail(this.#redis, this.#prefix);
     const { redact = (text) => text } = options;
     const shared = options.redis.isPrivate ? undefined : new SharedLogs(this.#redis, call, this.#prefix);
@@ -334,9 +337,24 @@ export class Engine<Clients extends object = object> {
     return heldSchedules(this.#redis, this.#prefix);
   }
 
+  /** The clock that runs and schedules see. */
+  get clock(): Clock {
+    return this.#clock;
+  }
+
+  /** A value that changes with every write to runs, tables and the mode. */
+  async revision(): Promise<string> {
+    return (await this.#redis.hmget(`${this.#prefix}:meta`, 'epoch', 'seq')).join(' ');
+  }
+
+  /** The ids of the daemons that are running, here or elsewhere. */
+  async daemons(): Promise<string[]> {
+    return this.#redis.zrangebyscore(`${this.#prefix}:nodes`, await this.#now(), '+inf');
+  }
+
   /** True while a daemon is running, here or elsewhere. */
   async daemonLives(): Promise<boolean> {
-    return (await this.#redis.zcount(`${this.#prefix}:nodes`, await this.#now(), '+inf')) > 0;
+    return (await this.daemons()).length > 0;
   }
 
   /**

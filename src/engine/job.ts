@@ -278,6 +278,8 @@ export interface EngineContext<Options> {
 }
 
 export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
+  /** A few words, shown in the web console. Default: derived from the name. */
+  readonly title?: string;
   /** One sentence, imperative. */
   readonly summary: string;
   readonly options: Schema;

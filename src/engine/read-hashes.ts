@@ -13,7 +13,11 @@ return cjson.encode(rows)`;
 const BATCH = 500;
 
 /** One object per key, without the fields that are not set. */
-export async function readHashes(redis: Redis, keys: readonly string[], fields: readonly string[]): Promise<Record<string, string>[]> {
+export async function readHashes(
+  redis: Redis,
+  keys: readonly string[],
+  fields: readonly string[],
+): Promise<Record<string, string>[]> {
   const rows: Record<string, string>[] = [];
   for (let from = 0; from < keys.length; from += BATCH) {
     const batch = keys.slice(from, from + BATCH);

@@ -3,6 +3,7 @@ import type { Redis } from 'ioredis';
 import type { StepConflict } from './errors.ts';
 import type { Json, Note, Report, Trigger } from './job.ts';
 import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
+import { readHashes } from './read-hashes.ts';
 import {
   type ChildView,
   type LeaseTurn,
@@ -27,7 +28,26 @@ export function isOver(state: RunState): boolean {
   return TERMINAL.has(state);
 }
 
+/** A summary without the options, which can be large. */
+export type RunBrief = Omit<RunSummary, 'options' | 'definition'>;
+
+const CHILD_FIELDS = [
+  'state',
+  'createdAt',
+  'startedAt',
+  'endedAt',
+  'waitingFor',
+  'waitingSince',
+  'waitingUntil',
+];
+const FILTER_FIELDS = ['state', 'parent', 'acting'];
+const BRIEF_FIELDS = [
+  ...CHILD_FIELDS,
+  ...'job trigger acting parent progress report questions cancel error failedStep owner'.split(' '),
+];
+
 export interface RunFilter {
+  readonly acting?: boolean;
   readonly job?: string | undefined;
   readonly state?: RunState | undefined;
   readonly limit?: number;
@@ -87,15 +107,13 @@ export class Runs {
       this.#redis.lrange(`${key}:children`, '0', '-1'),
     ]);
     if (fields.state === undefined) return undefined;
-    const started = children.map(async (child) =>
-      childOf(child, await this.#redis.hgetall(`${this.#prefix}:run:${child}`)),
-    );
+    const started = await this.#fields(children, CHILD_FIELDS);
     const steps = [...parseJournal(Object.entries(journal).flat())].toSorted(([, a], [, b]) => a.n - b.n);
     return {
       ...summaryOf(id, fields),
       ...(fields.result === undefined ? {} : { result: JSON.parse(fields.result) as Json }),
       ...(fields.report === undefined ? {} : { report: JSON.parse(fields.report) as Report }),
-      children: (await Promise.all(started)).flat(),
+      children: started.flatMap((child, i) => childOf(children[i]!, child)),
       notes: Object.values(notes).map((note) => JSON.parse(note) as Note),
       steps: withConflict(
         steps.map(([key, record]) => viewOf(key, record)),
@@ -104,6 +122,30 @@ export class Runs {
       claims: Number(fields.claims),
       resumes: Number(fields.resumes ?? 0),
     };
+  }
+
+  /** Those of these runs that exist, in the same order. Fast enough for thousands. */
+  async briefs(ids: readonly string[]): Promise<RunBrief[]> {
+    const rows = await this.#fields(ids, BRIEF_FIELDS);
+    return rows.flatMap((fields, i) => (fields.state === undefined ? [] : summaryOf(ids[i]!, fields)));
+  }
+
+  /** The latest runs of a job, newest first. */
+  async latest(job: string, count: number): Promise<RunBrief[]> {
+    return this.briefs(await this.#redis.zrevrange(`${this.#prefix}:runs:${job}`, 0, count - 1));
+  }
+
+  /** Keys of the steps that a run is executing now. */
+  async stepsUnderWay(id: string): Promise<string[]> {
+    return this.#redis.zrange(`${this.#prefix}:run:${id}:steps`, '0', '-1');
+  }
+
+  #fields(ids: readonly string[], fields: readonly string[]): Promise<Record<string, string>[]> {
+    return readHashes(
+      this.#redis,
+      ids.map((id) => `${this.#prefix}:run:${id}`),
+      fields,
+    );
   }
 
   /** The state of the run; undefined if there is none with that id. */
@@ -135,26 +177,33 @@ export class Runs {
   }
 
   /** Newest first, starting after a position. Reads a bounded number of runs, however few match. */
-  async page({ job, state, topLevel, limit = 50 }: RunFilter, after?: RunPlace): Promise<RunPage> {
+  async page({ job, state, topLevel, acting, limit = 50 }: RunFilter, after?: RunPlace): Promise<RunPage> {
     const index = job === undefined ? `${this.#prefix}:runs` : `${this.#prefix}:runs:${job}`;
+    const matches = (fields: Record<string, string> = {}): boolean =>
+      fields.state !== undefined &&
+      (state === undefined || knownState(fields.state) === state) &&
+      (acting === undefined || acting === (fields.acting === '1')) &&
+      !(topLevel && fields.parent !== undefined);
     const runs: RunSummary[] = [];
     let place = after;
-    const batch = state === undefined && !topLevel ? Math.min(limit, BATCH) : BATCH;
+    const batch = state === undefined && acting === undefined && !topLevel ? Math.min(limit, BATCH) : BATCH;
     for (let reads = 0; reads < MAX_READS; reads += batch) {
       const places = await this.#after(index, place, batch);
-      const rows = await Promise.all(
-        places.map((one) => this.#redis.hgetall(`${this.#prefix}:run:${one.id}`)),
+      const filterFields = await this.#fields(
+        places.map(({ id }) => id),
+        FILTER_FIELDS,
       );
-      for (const [i, { id }] of places.entries()) {
-        const fields = rows[i] ?? {};
-        place = places[i];
-        if (fields.state === undefined || (state !== undefined && knownState(fields.state) !== state))
-          continue;
-        if (topLevel && fields.parent !== undefined) continue;
-        runs.push(summaryOf(id, fields));
-        if (runs.length === limit) return withNext(runs, place);
+      const candidates = places.filter((_, i) => matches(filterFields[i]));
+      const rows = await Promise.all(
+        candidates.map(({ id }) => this.#redis.hgetall(`${this.#prefix}:run:${id}`)),
+      );
+      for (const [i, candidate] of candidates.entries()) {
+        // The run may have changed between the two reads.
+        if (matches(rows[i])) runs.push(summaryOf(candidate.id, rows[i]!));
+        if (runs.length === limit) return { runs, next: candidate };
       }
       if (places.length < batch) return { runs };
+      place = places.at(-1);
     }
     return withNext(runs, place);
   }
@@ -206,13 +255,8 @@ export class Runs {
 
   /** For each lease, the run that holds it. */
   async holders(leases: readonly string[]): Promise<(string | undefined)[]> {
-    const replies = await this.#redis
-      .pipeline(leases.map((name) => ['hget', `${this.#prefix}:lease:${name}`, 'run']))
-      .exec();
-    return (replies ?? []).map(([error, run]) => {
-      if (error !== null) throw error;
-      return typeof run === 'string' ? run : undefined;
-    });
+    const keys = leases.map((name) => `${this.#prefix}:lease:${name}`);
+    return (await readHashes(this.#redis, keys, ['run'])).map(({ run }) => run);
   }
 
   /** Ids of the runs that this one started, in order. */

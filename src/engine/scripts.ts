@@ -43,6 +43,7 @@ export type ScriptName =
   | 'update-run-status'
   | 'fire-schedule'
   | 'unschedule'
+  | 'write-session'
   | 'wake-run';
 
 /** Result of a script: its verdict and further values. Only `OK` means that it has written. */

@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { DAY_MS, MINUTE_MS } from '../common/local-time.ts';
+import type { FrontEnd } from './audit-trail.ts';
 import type { Actor } from './run-control.ts';
 import type { CallScript } from './scripts.ts';
 
@@ -42,7 +43,14 @@ export class Sessions {
     const secret = randomBytes(32).toString('base64url');
     const id = idOf(secret);
     const session = JSON.stringify({ ...fields, id, createdAt: now, usedAt: now });
-    await this.#call('write-session', { act: 'sign-in', id, session, by: fields.name, why: `from ${fields.address}` });
+    await this.#call('write-session', {
+      act: 'sign-in',
+      id,
+      session,
+      by: fields.name,
+      via: 'console',
+      why: `from ${fields.address}`,
+    });
     return secret;
   }
 
@@ -64,7 +72,7 @@ export class Sessions {
     return current.toSorted((a, b) => b.usedAt.localeCompare(a.usedAt));
   }
 
-  async end(id: string, actor: Actor): Promise<void> {
+  async end(id: string, actor: Actor & { readonly via: FrontEnd }): Promise<void> {
     await this.#call('write-session', { act: 'sign-out', id, ...actor });
   }
 

@@ -19,6 +19,7 @@ export interface RedisActionContext {
   readonly hasJob: (name: string) => Promise<boolean>;
   /** The user or the token, for the audit log. */
   readonly by: string;
+  readonly via: FrontEnd;
   readonly now: Date;
   readonly zone: string;
 }
@@ -34,7 +35,17 @@ export function actionContext(
 ): ActionContext {
   const { stateDir, timezone: zone } = config;
   const hasJob = async (name: string) => engine.jobs.has(name);
-  return { engine, control: engine.control.via(via), config, stateDir, hasJob, by, now: new Date(), zone };
+  return {
+    engine,
+    control: engine.control.via(via),
+    config,
+    stateDir,
+    hasJob,
+    by,
+    via,
+    now: new Date(),
+    zone,
+  };
 }
 
 export interface OperatorAction<

@@ -86,6 +86,8 @@ const PHRASES = Object.entries({
   kill: 'killed a run',
   resume: 'resumed a run',
   decide: 'decided on a step',
+  'sign-in': 'signed in',
+  'sign-out': 'ended a session',
   freeze: 'froze all jobs',
   halt: 'halted all jobs',
   thaw: 'ended the freeze',

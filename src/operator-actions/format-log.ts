@@ -35,9 +35,13 @@ export function logRenderer(zone: string): (json: string) => string[] {
 export function renderLogLine(json: string, zone = 'UTC'): string {
   const line = parseLine(json);
   if (line === undefined) return toSingleLine(json);
+  return `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line)}`.trimEnd();
+}
+
+/** A line without its time. */
+export function formatLogMessage(line: ParsedLogLine): string {
   const again = (line.try ?? 1) > 1 ? ` (try ${line.try})` : '';
   return [
-    new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone }),
     line.step === undefined ? '' : `${line.step}${again}`,
     line.level === 'info' ? line.message : `${line.level}: ${line.message}`,
     ...Object.entries(line)

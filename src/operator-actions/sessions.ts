@@ -28,7 +28,13 @@ export const SESSION_ACTIONS: readonly RedisAction[] = [
     command: ['sessions', 'list who is signed in to the web console', 'Lists sessions of the web console.'],
     print(sessions) {
       if (sessions.length === 0) return ['Nobody is signed in.'];
-      const rows = sessions.map(({ name, method, address, usedAt, id }) => [name, method, address, { at: usedAt }, id]);
+      const rows = sessions.map(({ name, method, address, usedAt, id }) => [
+        name,
+        method,
+        address,
+        { at: usedAt },
+        id,
+      ]);
       return [{ columns: ['name', 'method', 'from', 'last used', 'id'], rows }];
     },
   }),
@@ -39,11 +45,14 @@ export const SESSION_ACTIONS: readonly RedisAction[] = [
     params: z.object({ who: z.string().min(1) }),
     body: ReasonBody,
     result: z.object({ ended: z.array(SessionSchema) }),
-    async run({ who, why }, { engine, by, now }) {
+    async run({ who, why }, { engine, by, via, now }) {
       const ended = (await engine.sessions.list(now)).filter(({ id, name }) => id === who || name === who);
       if (ended.length === 0)
-        throw new RefusedError(`no session has the name or id ${JSON.stringify(who)}; see: nightshift sessions`);
-      for (const { id, name } of ended) await engine.sessions.end(id, { by, why: `session of ${name}: ${why}` });
+        throw new RefusedError(
+          `no session has the name or id ${JSON.stringify(who)}; see: nightshift sessions`,
+        );
+      for (const { id, name } of ended)
+        await engine.sessions.end(id, { by, via, why: `session of ${name}: ${why}` });
       return { ended: ended.map(withoutCredential) };
     },
     command: [

@@ -1,9 +1,11 @@
-/** API authentication (bearer or basic) and rate limiting. Runs before anything of a request body is read. */
+/** Authentication, permissions of the API, and rate limiting. They apply before anything of a request body is read. */
 import rateLimit from '@fastify/rate-limit';
 import type { FastifyRequest } from 'fastify';
 import type { App, ServerContext } from './context.ts';
+import { identify } from './pages/access/identify.ts';
+import { formatPermission, jobOfRoute, mayOperate } from './permissions.ts';
 import { Problem } from './problem.ts';
-import { basicToBearer, findToken } from './tokens.ts';
+import { findToken, type Token } from './tokens.ts';
 
 const NO_TOKENS =
   'No API token is configured. Create one with `nightshift token NAME --may operate`, add the line that it prints to ' +
@@ -18,14 +20,19 @@ const BASIC = {
 };
 
 /** Applies to every request, also to unknown paths. */
-export async function registerAuth(app: App, { config, limits }: ServerContext): Promise<void> {
+export async function registerAuth(app: App, context: ServerContext): Promise<void> {
+  const { config, limits } = context;
   const { tokens } = config.http;
   app.decorateRequest('token', undefined);
+  app.decorateRequest('visitor', undefined);
   await app.register(rateLimit, {
     global: false,
     timeWindow: 60_000,
-    keyGenerator: ({ token, ip }) => (token === undefined ? `address ${ip}` : `token ${token.name}`),
-    max: ({ token }) => (token === undefined ? limits.anonymousPerMinute : limits.perMinute),
+    keyGenerator: ({ token, visitor, ip }) => {
+      if (visitor !== undefined) return `visitor ${visitor.session?.id ?? visitor.name}`;
+      return token === undefined ? `address ${ip}` : `token ${token.name}`;
+    },
+    max: ({ token, visitor }) => (token || visitor ? limits.perMinute : limits.anonymousPerMinute),
     allowList: isOpen,
     errorResponseBuilder: (_, { max, ttl }) => {
       const seconds = Math.ceil(ttl / 1000);
@@ -35,13 +42,13 @@ export async function registerAuth(app: App, { config, limits }: ServerContext):
   });
 
   app.addHook('onRequest', async (request) => {
-    const { authorization } = request.headers;
-    request.token = findToken(isPage(request) ? basicToBearer(authorization) : authorization, tokens);
+    if (isPage(request)) request.visitor = await identify(request, context);
+    else request.token = findToken(request.headers.authorization, tokens);
   });
   // Between the two hooks, so that failed guesses count as well.
   app.addHook('onRequest', app.rateLimit());
   app.addHook('onRequest', async (request) => {
-    if (isOpen(request)) return;
+    if (isOpen(request) || request.visitor || request.routeOptions.config.console === 'public') return;
     if (request.token === undefined) {
       const { challenge, how } = isPage(request) ? BASIC : BEARER;
       const isMissing = request.headers.authorization === undefined;
@@ -49,13 +56,21 @@ export async function registerAuth(app: App, { config, limits }: ServerContext):
       const headers = { 'www-authenticate': challenge };
       throw new Problem('no-token', tokens.length === 0 ? NO_TOKENS : detail, { headers });
     }
-    if (request.token.may === 'read' && !isReadOnly(request.method)) {
-      throw new Problem(
-        'token-may-only-read',
-        `The token ${request.token.name} is read-only; this request needs one with \`may: operate\``,
-      );
-    }
+    if (!isReadOnly(request.method)) assertMayChange(request.token, request);
   });
+}
+
+function assertMayChange({ name, may }: Token, { routeOptions, params }: FastifyRequest): void {
+  if (mayOperate(may, jobOfRoute(routeOptions.url ?? '', params as object))) return;
+  if (may === 'read')
+    throw new Problem(
+      'token-may-only-read',
+      `The token ${name} is read-only; this request needs one with \`may: operate\``,
+    );
+  throw new Problem(
+    'forbidden',
+    `The token ${name} ${formatPermission(may)}; see its \`may\` in http.tokens`,
+  );
 }
 
 /** True for requests that change nothing. */
@@ -68,5 +83,5 @@ function isOpen({ routeOptions }: FastifyRequest): boolean {
 }
 
 function isPage({ routeOptions }: FastifyRequest): boolean {
-  return routeOptions.config.page === true;
+  return routeOptions.config.console !== undefined;
 }

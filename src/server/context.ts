@@ -8,9 +8,11 @@ import type {
   RawServerDefault,
 } from 'fastify';
 import type { z } from 'zod';
+import type { Permission } from '../config/access.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../engine/job.ts';
+import type { ConsoleSession } from '../engine/sessions.ts';
 import type { RequestLimits } from './limits.ts';
 import { PROBLEM_TYPE, ProblemBody } from './problem.ts';
 import type { QueryRedis } from './redis-timeout.ts';
@@ -42,18 +44,29 @@ export interface ServerContext {
   readonly limits: RequestLimits;
   /** Aborts when the server closes. */
   readonly closing: AbortSignal;
+  /** See `ServerOptions`. */
+  readonly demoToken: string | undefined;
+}
+
+/** Somebody who uses the console. Without a session they may only read. */
+export interface Visitor {
+  readonly name: string;
+  readonly may: Permission;
+  readonly session?: ConsoleSession & { readonly secret: string };
 }
 
 declare module 'fastify' {
   interface FastifyRequest {
     /** The token that the request was authenticated with. */
     token: Token | undefined;
+    /** Takes the place of the token on routes of the console. */
+    visitor: Visitor | undefined;
   }
   interface FastifyContextConfig {
     /** Available without a token. */
     open?: true;
-    /** A page for browsers, which send the token as a password. */
-    page?: true;
+    /** A route of the console. Public ones need no sign-in but, unlike `open` ones, are rate limited. */
+    console?: 'private' | 'public';
   }
 }
 

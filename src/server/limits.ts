@@ -11,11 +11,15 @@ export interface RequestLimits {
   /** Requests per minute with one token, and without a token from one address. */
   readonly perMinute: number;
   readonly anonymousPerMinute: number;
-  /** Maximum number of logs followed at the same time. */
+  /** Maximum number of logs followed at the same time, and of live pages. */
   readonly followers: number;
   readonly heartbeatMs: number;
   /** How often a followed log is read. */
   readonly pollMs: number;
+  /** How often a live page is checked for changes. */
+  readonly liveMs: number;
+  /** How long the start of a job from the console waits for its dry run to be repeated; less than `idleMs`. */
+  readonly recheckMs: number;
   /** How long Redis may take to respond to a probe; a request waits for at most two of them. */
   readonly silenceMs: number;
   /** Time limit for a query while Redis responds to probes. */
@@ -34,6 +38,8 @@ export const LIMITS: RequestLimits = {
   followers: 100,
   heartbeatMs: 15_000,
   pollMs: 250,
+  liveMs: 1000,
+  recheckMs: 25_000,
   silenceMs: 450,
   answerMs: 10_000,
   shutdownMs: 1000,

@@ -1,14 +1,14 @@
 /** OpenAPI document, generated from the schemas of the routes. */
-import { readFileSync } from 'node:fs';
 import swagger from '@fastify/swagger';
 import { createJsonSchemaTransform, createJsonSchemaTransformObject } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { version } from '../app/version.ts';
 import { type App, ERROR_RESPONSES } from './context.ts';
 
 const DESCRIPTION = `Start, inspect and control maintenance jobs of an OpenStack cloud.
 
 Every request needs a token (\`Authorization: Bearer …\`). Read-only tokens allow GET; tokens that may operate allow
-everything. Errors are application/problem+json and say what to do.`;
+everything, or changes to certain jobs and their runs. Errors are application/problem+json and say what to do.`;
 
 const zodToJsonConfig = {
   /** Omits what would bind clients to this version: that no other fields exist, and the range of integers. */
@@ -29,13 +29,10 @@ const toComponents = createJsonSchemaTransformObject({ zodToJsonConfig });
 
 /** Registers the generator; it includes all routes that are declared afterwards. */
 export async function registerOpenApi(app: App): Promise<void> {
-  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
-    version: string;
-  };
   await app.register(swagger, {
     openapi: {
       openapi: '3.1.0',
-      info: { title: 'Nightshift', version, description: DESCRIPTION },
+      info: { title: 'Nightshift', version: version(), description: DESCRIPTION },
       components: { securitySchemes: { token: { type: 'http', scheme: 'bearer' } } },
       security: [{ token: [] }],
     },

@@ -14,7 +14,10 @@ export function jobOfRun(id: string): string | undefined {
 }
 
 /** The job that a request to this route of the API concerns, if it concerns just one. */
-export function jobOfRoute(route: string, params: { readonly id?: string; readonly job?: string }): string | undefined {
+export function jobOfRoute(
+  route: string,
+  params: { readonly id?: string; readonly job?: string },
+): string | undefined {
   if (route.includes('/runs/:id')) return jobOfRun(params.id ?? '');
   return route.includes('/:job') ? params.job : undefined;
 }

@@ -5,6 +5,7 @@ const KINDS = {
   'unreadable-request': [400, 'The request is malformed'],
   'no-token': [401, 'Authentication required'],
   'token-may-only-read': [403, 'This token is read-only'],
+  forbidden: [403, 'Not allowed'],
   'not-found': [404, 'Not found'],
   'method-not-allowed': [405, 'Method not allowed'],
   'request-too-slow': [408, 'The request took too long to arrive'],

@@ -1,8 +1,9 @@
-/** HTTP server of the daemon: API, metrics and web pages. */
+/** HTTP server of the daemon: API, metrics and the web console. */
 
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { createSecureContext } from 'node:tls';
+import cookies from '@fastify/cookie';
 import fastify from 'fastify';
 import { serializerCompiler } from 'fastify-type-provider-zod';
 import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
@@ -26,6 +27,7 @@ import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
+import { SESSION_ACTIONS } from '../operator-actions/sessions.ts';
 import { addActionRoute } from './action-routes.ts';
 import { isReadOnly, registerAuth } from './auth.ts';
 import { checkRequest } from './check-request.ts';
@@ -38,7 +40,8 @@ import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
-import { addPages } from './pages/routes.ts';
+import { basePathOf, withoutBasePath } from './pages/parts/links.ts';
+import { addConsole, answerUnknownPages } from './pages/routes.ts';
 import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
@@ -50,6 +53,8 @@ export interface ServerOptions {
   readonly config: Config;
   readonly log: Log;
   readonly limits?: Partial<RequestLimits>;
+  /** Only for the demo: a token that the sign-in page fills in. */
+  readonly demoToken?: string;
   /** Called when everything else is ready, to free the port. */
   readonly beforeListen?: () => Promise<void>;
 }
@@ -77,6 +82,7 @@ const ACTIONS = [
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
+  SESSION_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -96,13 +102,17 @@ export async function openServer({
   config,
   log,
   limits: given,
+  demoToken,
   beforeListen,
 }: ServerOptions): Promise<OpenServer> {
   const limits = { ...LIMITS, ...given };
   const closing = new AbortController();
   const ask = withRedisTimeout({ probe: () => engine.control.mode(), ...limits });
   const certificate = await certificateOf(config);
-  const app = await appFor({ engine, config, log, ask, limits, closing: closing.signal }, certificate);
+  const app = await appFor(
+    { engine, config, log, ask, limits, demoToken, closing: closing.signal },
+    certificate,
+  );
   const { host, port } = config.http.listen;
   try {
     await app.ready();
@@ -130,7 +140,9 @@ export async function openServer({
 async function appFor(context: ServerContext, certificate: Certificate | undefined): Promise<App> {
   const { limits, log } = context;
   const handleError = createErrorHandler(context);
+  const basePath = basePathOf(context.config.http.publicUrl);
   const app = fastify({
+    rewriteUrl: ({ url = '/' }) => withoutBasePath(url, basePath),
     serverFactory: (handler) => createHttpServer(handler, limits, certificate),
     clientErrorHandler: refuseConnection,
     frameworkErrors: (error, request, reply) => void handleError(error, request, reply as never),
@@ -154,6 +166,8 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
     log.info('HTTP API request', { by: token.name, method, path: url, status: statusCode });
   });
 
+  await app.register(cookies);
+  answerUnknownPages(app, context);
   await registerAuth(app, context);
   await registerOpenApi(app);
   const refuseOtherMethods = refuseWrongMethods(app);
@@ -164,7 +178,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
   addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
-  addPages(app, context);
+  await addConsole(app, context, ACTIONS.flat());
   addOpenApiRoute(app);
   refuseOtherMethods();
   return app;

@@ -1,9 +1,10 @@
 /** Token lookup. Only hashes are stored, and they are compared in constant time. */
 import { createHash, timingSafeEqual } from 'node:crypto';
+import type { Permission } from '../config/access.ts';
 
 export interface Token {
   readonly name: string;
-  readonly may: 'read' | 'operate';
+  readonly may: Permission;
   /** SHA-256 of the token, in hexadecimal digits. */
   readonly sha256: string;
 }

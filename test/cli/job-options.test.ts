@@ -2,7 +2,8 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { ownJobs } from '../../src/app/jobs.ts';
-import { nonDefaultOptions, parseOptions, type RawOptions, valuesOf } from '../../src/cli/job-options.ts';
+import { parseOptions } from '../../src/cli/option-flag.ts';
+import { nonDefaultOptions, type RawOptions, valuesOf } from '../../src/operator-actions/job-options.ts';
 
 const SCHEMA = z.strictObject({
   version: z.string(),

@@ -50,6 +50,9 @@ export const CLUSTER_PROGRAMS = [
 /** The lab installs what else it needs by itself. @type {readonly Program[]} */
 export const LAB_PROGRAMS = [...TEST_PROGRAMS, { any: ['/usr/bin/python3'], debian: 'python3' }];
 
+/** Without it, the browser tests of the console are skipped. */
+export const CHROMIUM = { any: ['/usr/bin/chromium'], debian: 'chromium' };
+
 /** Why a real OpenStack cannot be brought up here; undefined if it can. */
 export function whyNoLab() {
   if (!isDebian() || release('VERSION_ID') !== '12')

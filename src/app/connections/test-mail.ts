@@ -9,7 +9,12 @@ import { type Connection, runCheck } from './check.ts';
 /** Never rejects. The result contains no secrets. */
 export async function sendTestMail(config: Config, by: string): Promise<Connection> {
   const to = config.operators.mail;
-  const target = { name: 'test mail', address: '`mail.smtp`', ca: '`mail.ca`', fix: 'Check `mail` and `operators.mail`.' };
+  const target = {
+    name: 'test mail',
+    address: '`mail.smtp`',
+    ca: '`mail.ca`',
+    fix: 'Check `mail` and `operators.mail`.',
+  };
   const result = await runCheck(target, async () => {
     const transport = await openMail(config);
     const mail = {

@@ -9,7 +9,10 @@ const STYLES = ['base', 'frame', 'content', 'fleet', 'forms', 'phone'];
 const ASSETS = {
   'console.css': ['text/css', STYLES.map((name) => read(`browser/${name}.css`)).join('')],
   'console.js': ['text/javascript', read('browser/console.js')],
-  'idiomorph.js': ['text/javascript', `${read(import.meta.resolve('idiomorph/dist/idiomorph.min.js'))}\nexport { Idiomorph };`],
+  'idiomorph.js': [
+    'text/javascript',
+    `${read(import.meta.resolve('idiomorph/dist/idiomorph.min.js'))}\nexport { Idiomorph };`,
+  ],
   'logo.svg': ['image/svg+xml', read('browser/logo.svg')],
 } as const;
 

@@ -15,17 +15,26 @@ export function isFromBrowser({ headers }: FastifyRequest): boolean {
   return headers.accept?.includes('text/html') === true;
 }
 
-export async function sendErrorPage(error: unknown, reply: FastifyReply, context: ConsoleContext): Promise<FastifyReply> {
+export async function sendErrorPage(
+  error: unknown,
+  reply: FastifyReply,
+  context: ConsoleContext,
+): Promise<FastifyReply> {
   const { request } = reply;
   const { config } = context;
   const { status, title, detail } = applyProblem(error, { request, reply, context });
   if (status === 401 && request.routeOptions.url !== BASIC_PATH) {
     // The challenge would make a browser open its own password dialog.
-    if (isFromBrowser(request) || request.routeOptions.url === '/events') reply.removeHeader('www-authenticate');
+    if (isFromBrowser(request) || request.routeOptions.url === '/events')
+      reply.removeHeader('www-authenticate');
     const canReturn = request.method === 'GET' || request.url.startsWith('/do/');
-    if (isFromBrowser(request)) return redirect(reply, config, withQuery('/sign-in', { next: canReturn ? request.url : '' }));
+    if (isFromBrowser(request))
+      return redirect(reply, config, withQuery('/sign-in', { next: canReturn ? request.url : '' }));
   }
-  const visit = request.visitor && (status === 403 || status === 404) && (await resultIfAvailable(visitOf(request, context)));
+  const visit =
+    request.visitor &&
+    (status === 403 || status === 404) &&
+    (await resultIfAvailable(visitOf(request, context)));
   if (visit) return sendPage(reply, visit, { title, body: heading(title, { lead: detail }), isStatic: true });
   const outage = html`<p>No job takes a further step without Redis. Servers keep running, and a hypervisor that is being worked on
     stays disabled. Runs continue by themselves when Redis is back.</p>
@@ -38,6 +47,11 @@ export async function sendErrorPage(error: unknown, reply: FastifyReply, context
 export function sendUnknownPage(reply: FastifyReply, config: Config, known: readonly string[]): FastifyReply {
   const [path = ''] = reply.request.url.slice(0, 200).split('?');
   const meant = didYouMean(path, known);
-  const hint = meant === undefined ? link('/', 'Go to the start page') : html`Did you mean ${link(meant, meant)}?`;
-  return sendBarePage(reply.code(404), config, { title: 'Not found', body: html`<h1>There is no such page</h1><p>${hint}</p>`, isStatic: true });
+  const hint =
+    meant === undefined ? link('/', 'Go to the start page') : html`Did you mean ${link(meant, meant)}?`;
+  return sendBarePage(reply.code(404), config, {
+    title: 'Not found',
+    body: html`<h1>There is no such page</h1><p>${hint}</p>`,
+    isStatic: true,
+  });
 }

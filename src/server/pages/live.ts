@@ -14,7 +14,8 @@ export function addEventRoute(app: App, context: ServerContext): void {
   app.get('/events', { ...PAGE, exposeHeadRoute: false }, (_, reply) => {
     // A client that disconnected during authentication emits no further `close`.
     if (reply.raw.destroyed) return reply.code(204).send();
-    if (streams >= context.limits.followers) throw new Problem('too-many-requests', `${streams} pages are already live`);
+    if (streams >= context.limits.followers)
+      throw new Problem('too-many-requests', `${streams} pages are already live`);
     streams += 1;
     const disconnected = new AbortController();
     reply.raw.once('close', () => {
@@ -22,7 +23,9 @@ export function addEventRoute(app: App, context: ServerContext): void {
       disconnected.abort();
     });
     reply.headers({ 'cache-control': 'no-store', 'x-accel-buffering': 'no' }).type('text/event-stream');
-    return reply.send(Readable.from(changes(context, AbortSignal.any([disconnected.signal, context.closing]))));
+    return reply.send(
+      Readable.from(changes(context, AbortSignal.any([disconnected.signal, context.closing]))),
+    );
   });
 }
 
@@ -31,7 +34,7 @@ async function* changes({ engine, ask, limits }: ServerContext, signal: AbortSig
   let seen: string | undefined;
   let sentAt = Number.NEGATIVE_INFINITY;
   while (!signal.aborted) {
-    const revision = await resultIfAvailable(ask(() => engine.briefs.revision()));
+    const revision = await resultIfAvailable(ask(() => engine.revision()));
     if (revision !== seen || performance.now() - sentAt >= limits.heartbeatMs) {
       [seen, sentAt] = [revision, performance.now()];
       yield 'event: changed\ndata:\n\n';

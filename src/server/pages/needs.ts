@@ -25,9 +25,14 @@ export interface OperatorNeed {
 }
 
 /** What stops everything comes first, then what expires soonest. */
-export async function readNeeds(engine: Engine, open: readonly RunBrief[], hypervisors: readonly HypervisorStatus[]): Promise<OperatorNeed[]> {
+export async function readNeeds(
+  engine: Engine,
+  open: readonly RunBrief[],
+  hypervisors: readonly HypervisorStatus[],
+): Promise<OperatorNeed[]> {
   const failed = hypervisors.filter(({ state }) => state === 'failed');
-  const expiry = ({ until }: OperatorNeed): number => (until === undefined ? Number.MAX_VALUE : Date.parse(until));
+  const expiry = ({ until }: OperatorNeed): number =>
+    until === undefined ? Number.MAX_VALUE : Date.parse(until);
   return [
     ...redisNeeds(engine),
     ...open.flatMap((run) => runNeeds(engine, run)).toSorted((a, b) => expiry(a) - expiry(b)),
@@ -41,7 +46,15 @@ export async function readNeeds(engine: Engine, open: readonly RunBrief[], hyper
 function redisNeeds({ doubt, newerFormat }: Engine): OperatorNeed[] {
   if (doubt === undefined) return [];
   const forms = newerFormat ? [] : [{ form: 'accept-redis', label: 'Accept this Redis' }];
-  return [{ tone: 'failed', headline: 'The data in Redis cannot be used', lines: [doubt], otherwise: 'no job starts or continues.', forms }];
+  return [
+    {
+      tone: 'failed',
+      headline: 'The data in Redis cannot be used',
+      lines: [doubt],
+      otherwise: 'no job starts or continues.',
+      forms,
+    },
+  ];
 }
 
 function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
@@ -49,18 +62,34 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
   const questions = openQuestions(run);
   if (state !== 'needs-decision' && questions.length === 0) return [];
   const title = runTitle(engine, run);
-  const shared = { tone: 'needs', run: id, since: waiting?.since, source: [title, pathTo('runs', id)] } as const;
+  const shared = {
+    tone: 'needs',
+    run: id,
+    since: waiting?.since,
+    source: [title, pathTo('runs', id)],
+  } as const;
   if (state === 'needs-decision') {
     const forms = [{ form: 'decide', label: 'Decide', subject: { run: id } }];
     const lines = [`It waits for ${waiting?.for ?? 'somebody to check it'}.`];
-    return [{ ...shared, headline: `${title} needs a decision`, lines, otherwise: 'the run keeps waiting, and nothing is undone.', forms }];
+    return [
+      {
+        ...shared,
+        headline: `${title} needs a decision`,
+        lines,
+        otherwise: 'the run keeps waiting, and nothing is undone.',
+        forms,
+      },
+    ];
   }
   return questions.map(({ key, question, about = [], until, otherwise }) => ({
     ...shared,
     headline: question,
     lines: about,
     until,
-    otherwise: until === undefined ? 'the run keeps waiting.' : `the answer is ${otherwise ?? 'the default of the job'}.`,
+    otherwise:
+      until === undefined
+        ? 'the run keeps waiting.'
+        : `the answer is ${otherwise ?? 'the default of the job'}.`,
     forms: [
       { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' } },
       { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
@@ -68,8 +97,13 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
   }));
 }
 
-async function hypervisorNeeds({ runs }: Engine, failed: readonly HypervisorStatus[]): Promise<OperatorNeed[]> {
-  const briefs = new Map((await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]));
+async function hypervisorNeeds(
+  { runs }: Engine,
+  failed: readonly HypervisorStatus[],
+): Promise<OperatorNeed[]> {
+  const briefs = new Map(
+    (await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]),
+  );
   return failed.map(({ name, why, run = '' }) => ({
     tone: 'failed',
     headline: `${name} was left out of service`,
@@ -79,7 +113,10 @@ async function hypervisorNeeds({ runs }: Engine, failed: readonly HypervisorStat
     since: briefs.get(run)?.endedAt,
     run,
     source: [name, pathTo('hypervisors', name)],
-    forms: [...resumeLinks(briefs.get(run)), { form: 'claim', label: 'Claim', subject: { hypervisor: name } }],
+    forms: [
+      ...resumeLinks(briefs.get(run)),
+      { form: 'claim', label: 'Claim', subject: { hypervisor: name } },
+    ],
   }));
 }
 
@@ -98,14 +135,18 @@ async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {
 /** A run that failed because of a hypervisor gets no second card. */
 async function jobNeeds(engine: Engine, failed: readonly HypervisorStatus[]): Promise<OperatorNeed[]> {
   const failing = [...(await engine.health())].flatMap(([job, health]) =>
-    health.state === 'failing' && !failed.some(({ run }) => isInTree(run, health.run)) ? [{ job, ...health }] : [],
+    health.state === 'failing' && !failed.some(({ run }) => isInTree(run, health.run))
+      ? [{ job, ...health }]
+      : [],
   );
   const briefs = await engine.runs.briefs(failing.map(({ run }) => run));
   return failing.map(({ job, run, since, failures, error }) => ({
     tone: 'failed',
     headline: `${jobTitle(engine, job)} failed${failures > 1 ? ` ${formatCount(failures, 'time')} in a row` : ''}`,
     lines: [error],
-    otherwise: engine.cron.has(job) ? 'it is not tried again before its next scheduled run.' : 'it is not tried again.',
+    otherwise: engine.cron.has(job)
+      ? 'it is not tried again before its next scheduled run.'
+      : 'it is not tried again.',
     since,
     run,
     source: [jobTitle(engine, job), pathTo('runs', run)],
@@ -125,5 +166,7 @@ function scheduleNeeds(engine: Engine): OperatorNeed[] {
 }
 
 function resumeLinks(run: RunBrief | undefined): FormLink[] {
-  return run !== undefined && canResume(run) ? [{ form: 'resume', label: 'Resume', subject: { run: run.id } }] : [];
+  return run !== undefined && canResume(run)
+    ? [{ form: 'resume', label: 'Resume', subject: { run: run.id } }]
+    : [];
 }

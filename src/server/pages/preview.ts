@@ -34,7 +34,9 @@ function linesOf({ id, definition, options, report, notes }: Plan): Map<string, 
     ...Object.entries(options ?? {}).map(([name, value]) => `Option ${name}: ${JSON.stringify(value)}`),
     `Version of the job: ${definition}`,
   ];
-  const alike = Map.groupBy(lines, (line) => line.replaceAll(id, '').replace(INSTANT, '').replace(TIME_OF_DAY, '').replace(DURATION, ''));
+  const alike = Map.groupBy(lines, (line) =>
+    line.replaceAll(id, '').replace(INSTANT, '').replace(TIME_OF_DAY, '').replace(DURATION, ''),
+  );
   return new Map([...alike].flatMap(([key, same]) => same.map((line, i) => [`${i} ${key}`, line] as const)));
 }
 

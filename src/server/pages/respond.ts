@@ -31,9 +31,13 @@ const HEADERS = {
 const MESSAGE_LENGTH = 600;
 
 export function sendPage(reply: FastifyReply, visit: Visit, page: ConsolePage): FastifyReply {
-  const count = visit.overview.needsCount;
+  const count = visit.overview.needs.length;
   const title = count === 0 ? page.title : `(${count}) ${page.title}`;
-  return sendDocument(reply, visit.config, { ...page, title, body: frame(visit, page.body, takeMessage(reply, visit)) });
+  return sendDocument(reply, visit.config, {
+    ...page,
+    title,
+    body: frame(visit, page.body, takeMessage(reply, visit)),
+  });
 }
 
 /** A page without navigation, which needs neither a visitor nor Redis. */
@@ -42,9 +46,14 @@ export function sendBarePage(reply: FastifyReply, config: Config, page: ConsoleP
 }
 
 /** The message is shown once, on the next page. */
-export function redirect(reply: FastifyReply, config: Config, path: string, message?: FormOutcome): FastifyReply {
+export function redirect(
+  reply: FastifyReply,
+  config: Config,
+  path: string,
+  message?: FormOutcome,
+): FastifyReply {
   const session = reply.request.visitor?.session;
-  if (message !== undefined && session !== undefined) {
+  if (message?.text && session !== undefined) {
     const json = JSON.stringify({ ...message, text: shortened(message.text, MESSAGE_LENGTH) });
     writeCookie(reply, config, 'message', sign(Buffer.from(json).toString('base64url'), session.secret));
   }
@@ -60,7 +69,11 @@ function takeMessage(reply: FastifyReply, { config, visitor: { session } }: Visi
   return value === null ? undefined : (JSON.parse(Buffer.from(value, 'base64url').toString()) as FormOutcome);
 }
 
-function sendDocument(reply: FastifyReply, config: Config, { title, body, isStatic }: ConsolePage): FastifyReply {
+function sendDocument(
+  reply: FastifyReply,
+  config: Config,
+  { title, body, isStatic }: ConsolePage,
+): FastifyReply {
   const { markup } = html`<!doctype html>
     <html lang="en" data-theme="${readCookie(reply.request, config, 'theme')}">
     <head>

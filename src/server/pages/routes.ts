@@ -74,7 +74,11 @@ export const FORMS = {
   ...SETTINGS_FORMS,
 };
 
-export async function addConsole(server: App, serverContext: ServerContext, actions: readonly OperatorAction[]): Promise<void> {
+export async function addConsole(
+  server: App,
+  serverContext: ServerContext,
+  actions: readonly OperatorAction[],
+): Promise<void> {
   const { engine, config } = serverContext;
   const context = { ...serverContext, actions, readOverview: overviewReader(engine) };
   // In a plugin, so that the API keeps its own body parser and error handler.
@@ -95,7 +99,12 @@ export async function addConsole(server: App, serverContext: ServerContext, acti
     addPageRoutes(app, context);
     addFormRoutes(app, context, FORMS);
     app.post('/theme', PAGE, ({ body }, reply) => {
-      writeCookie(reply, config, 'theme', THEMES.find((theme) => theme === formValuesOf(body).theme));
+      writeCookie(
+        reply,
+        config,
+        'theme',
+        THEMES.find((theme) => theme === formValuesOf(body).theme),
+      );
       return redirect(reply, config, '/settings');
     });
   });
@@ -105,7 +114,8 @@ export async function addConsole(server: App, serverContext: ServerContext, acti
 export function answerUnknownPages(server: App, { config }: ServerContext): void {
   const known = Object.keys(PAGES).filter((path) => !/[:.]/.test(path));
   server.addHook('onRequest', async (request, reply) => {
-    if (request.is404 && isFromBrowser(request) && !request.url.startsWith('/api/')) return sendUnknownPage(reply, config, known);
+    if (request.is404 && isFromBrowser(request) && !request.url.startsWith('/api/'))
+      return sendUnknownPage(reply, config, known);
   });
 }
 
@@ -116,7 +126,10 @@ function addPageRoutes(app: App, context: ConsoleContext): void {
       const result = await context.ask(() => handler(visit));
       if ('body' in result) return sendPage(reply, visit, result);
       if ('redirect' in result) return redirect(reply, context.config, result.redirect);
-      reply.headers({ 'content-disposition': `attachment; filename="${result.fileName}"`, 'cache-control': 'no-store' });
+      reply.headers({
+        'content-disposition': `attachment; filename="${result.fileName}"`,
+        'cache-control': 'no-store',
+      });
       return reply.type(result.type).send(result.content);
     });
 }

@@ -34,14 +34,16 @@ export interface ConsoleDownload {
   readonly content: string | NodeJS.ReadableStream;
 }
 
-export type PageHandler = (visit: Visit) => Promise<ConsolePage | ConsoleDownload | { readonly redirect: string }>;
+export type PageHandler = (
+  visit: Visit,
+) => Promise<ConsolePage | ConsoleDownload | { readonly redirect: string }>;
 
 export async function visitOf(request: FastifyRequest, context: ConsoleContext): Promise<Visit> {
   const { visitor, url, params, query } = request;
   if (visitor === undefined) throw new Error('an anonymous request passed authentication');
   return {
     ...context,
-    ...actionContext(context, visitor.name),
+    ...actionContext(context, visitor.name, 'console'),
     visitor,
     path: url.split('?', 1)[0]!,
     params: formValuesOf(params),

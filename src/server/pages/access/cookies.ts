@@ -36,9 +36,15 @@ export function csrfToken(sessionSecret: string): string {
 
 function nameOf(request: FastifyRequest, config: Config, kind: CookieKind): string {
   // Browsers share cookies between ports, so two consoles on localhost would sign each other out.
-  return isEncrypted(request, config) ? `__Host-nightshift-${kind}` : `nightshift-${request.port || 80}-${kind}`;
+  return isEncrypted(request, config)
+    ? `__Host-nightshift-${kind}`
+    : `nightshift-${request.port || 80}-${kind}`;
 }
 
 function isEncrypted({ headers }: FastifyRequest, { http }: Config): boolean {
-  return http.tls !== undefined || http.publicUrl?.startsWith('https:') === true || headers['x-forwarded-proto'] === 'https';
+  return (
+    http.tls !== undefined ||
+    http.publicUrl?.startsWith('https:') === true ||
+    headers['x-forwarded-proto'] === 'https'
+  );
 }

@@ -17,7 +17,10 @@ import { formValuesOf } from '../parts/fields.ts';
 import { csrfToken, readCookie } from './cookies.ts';
 
 /** A token in a header only allows reading, because browsers add Basic credentials to requests from any site. */
-export async function identify(request: FastifyRequest, { engine, config, ask }: ServerContext): Promise<Visitor | undefined> {
+export async function identify(
+  request: FastifyRequest,
+  { engine, config, ask }: ServerContext,
+): Promise<Visitor | undefined> {
   const secret = readCookie(request, config, 'session');
   const session = secret && (await ask(() => engine.sessions.use(secret, new Date())));
   const may = session && permissionOf(session, config);
@@ -27,17 +30,27 @@ export async function identify(request: FastifyRequest, { engine, config, ask }:
 }
 
 /** By the current configuration; undefined once the token, the provider or the groups have been removed from it. */
-export function permissionOf({ credential }: Pick<ConsoleSession, 'credential'>, { http }: Config): Permission | undefined {
-  if ('tokenSha256' in credential) return http.tokens.find(({ sha256 }) => sha256 === credential.tokenSha256)?.may;
-  return http.oidc?.issuer === credential.issuer ? permissionOfGroups(credential.groups, http.oidc.groups) : undefined;
+export function permissionOf(
+  { credential }: Pick<ConsoleSession, 'credential'>,
+  { http }: Config,
+): Permission | undefined {
+  if ('tokenSha256' in credential)
+    return http.tokens.find(({ sha256 }) => sha256 === credential.tokenSha256)?.may;
+  return http.oidc?.issuer === credential.issuer
+    ? permissionOfGroups(credential.groups, http.oidc.groups)
+    : undefined;
 }
 
 export function assertSameOrigin({ headers, host }: FastifyRequest, { http }: Config): void {
   const origin = URL.parse(headers.origin ?? '');
-  const isOwnOrigin = origin !== null && (origin.host === host || origin.origin === URL.parse(http.publicUrl ?? '')?.origin);
+  const isOwnOrigin =
+    origin !== null && (origin.host === host || origin.origin === URL.parse(http.publicUrl ?? '')?.origin);
   const site = headers['sec-fetch-site'];
   if (site === undefined ? isOwnOrigin : site === 'same-origin') return;
-  throw new Problem('forbidden', 'This form was not sent from a page of this console, so nothing was changed. Behind a proxy, set http.publicUrl');
+  throw new Problem(
+    'forbidden',
+    'This form was not sent from a page of this console, so nothing was changed. Behind a proxy, set http.publicUrl',
+  );
 }
 
 export function assertCsrfToken({ visitor, body }: FastifyRequest): void {
@@ -46,5 +59,8 @@ export function assertCsrfToken({ visitor, body }: FastifyRequest): void {
   const expected = Buffer.from(csrfToken(visitor.session.secret));
   const given = Buffer.from(formValuesOf(body).csrf ?? '');
   if (given.length === expected.length && timingSafeEqual(given, expected)) return;
-  throw new Problem('forbidden', 'This form is from another session, so nothing was changed. Open the page again');
+  throw new Problem(
+    'forbidden',
+    'This form is from another session, so nothing was changed. Open the page again',
+  );
 }

@@ -40,20 +40,32 @@ export function addOidcRoutes(app: App, context: ServerContext, oidc: OidcConfig
   app.get(CALLBACK, PUBLIC_PAGE, async (request, reply) => {
     const [secret, next] = readCookie(request, config, 'oidc')?.split(' ') ?? [];
     writeCookie(reply, config, 'oidc');
-    if (!secret) return refuse(reply.code(403), 'it was begun in another browser, or more than ten minutes ago', next);
+    if (!secret)
+      return refuse(reply.code(403), 'it was begun in another browser, or more than ten minutes ago', next);
     const query = request.url.replace(/^[^?]*\??/, '');
     const person = await open()
       .then((client) => client.claims(query, checksOf(secret), [oidc.nameClaim, oidc.groupsClaim]))
-      .then((claims) => personOf(claims, oidc), (error: unknown) => ({ refused: messageOf(error) }));
+      .then(
+        (claims) => personOf(claims, oidc),
+        (error: unknown) => ({ refused: messageOf(error) }),
+      );
     if ('refused' in person) return refuse(reply.code(403), person.refused, next);
     const credential = { issuer: oidc.issuer, groups: person.groups };
-    await beginSession(reply, context, { name: person.name, credential, lastsMs: oidc.sessionHours * 3_600_000 });
+    await beginSession(reply, context, {
+      name: person.name,
+      credential,
+      lastsMs: oidc.sessionHours * 3_600_000,
+    });
     return redirect(reply, config, localPath(next));
   });
 }
 
 function checksOf(secret: string): Record<'state' | 'nonce' | 'verifier', string> {
-  return { state: derive(secret, 'state'), nonce: derive(secret, 'nonce'), verifier: derive(secret, 'verifier') };
+  return {
+    state: derive(secret, 'state'),
+    nonce: derive(secret, 'nonce'),
+    verifier: derive(secret, 'verifier'),
+  };
 }
 
 /** The person's name and those of their groups that have a permission. */
@@ -69,10 +81,15 @@ export function personOf(
   if (name === '') return missing(nameClaim, 'nameClaim');
   if (member === undefined) return missing(groupsClaim, 'groupsClaim');
   const groups = Object.keys(configured).filter((group) => [member].flat().includes(group));
-  return groups.length > 0 ? { name, groups } : { refused: `${name} is in none of the groups in http.oidc.groups` };
+  return groups.length > 0
+    ? { name, groups }
+    : { refused: `${name} is in none of the groups in http.oidc.groups` };
 }
 
 /** A claim by its name, or by a path such as Keycloak's `realm_access.roles`. */
 function claimAt(claims: Claims, name: string): unknown {
-  return claims[name] ?? name.split('.').reduce<unknown>((outer, key) => (outer as Claims | undefined)?.[key], claims);
+  return (
+    claims[name] ??
+    name.split('.').reduce<unknown>((outer, key) => (outer as Claims | undefined)?.[key], claims)
+  );
 }

@@ -30,9 +30,16 @@ export function addSignInRoutes(app: App, context: ServerContext): void {
     const token = findToken(`Bearer ${given.trim()}`, config.http.tokens);
     if (token === undefined) {
       log.warn('sign-in refused: unknown token', { address: ip });
-      return sendSignIn(reply.code(403), context, { next, fault: 'This token is not listed in http.tokens.' });
+      return sendSignIn(reply.code(403), context, {
+        next,
+        fault: 'This token is not listed in http.tokens.',
+      });
     }
-    await beginSession(reply, context, { name: token.name, credential: { tokenSha256: token.sha256 }, lastsMs: TOKEN_SESSION_MS });
+    await beginSession(reply, context, {
+      name: token.name,
+      credential: { tokenSha256: token.sha256 },
+      lastsMs: TOKEN_SESSION_MS,
+    });
     return redirect(reply, config, localPath(next));
   });
 
@@ -42,7 +49,9 @@ export function addSignInRoutes(app: App, context: ServerContext): void {
     return redirect(reply, config, '/sign-in');
   });
 
-  app.get(BASIC_PATH, PAGE, ({ query }, reply) => redirect(reply, config, localPath(formValuesOf(query).next)));
+  app.get(BASIC_PATH, PAGE, ({ query }, reply) =>
+    redirect(reply, config, localPath(formValuesOf(query).next)),
+  );
 }
 
 export async function beginSession(
@@ -53,16 +62,29 @@ export async function beginSession(
   const { engine, config, ask } = context;
   await endSession(reply, context, 'signed in again');
   const now = new Date();
-  const session = { ...person, address: reply.request.ip, expiresAt: new Date(now.getTime() + lastsMs).toISOString() };
+  const session = {
+    ...person,
+    address: reply.request.ip,
+    expiresAt: new Date(now.getTime() + lastsMs).toISOString(),
+  };
   writeCookie(reply, config, 'session', await ask(() => engine.sessions.create(session, now)));
 }
 
-async function endSession({ request }: FastifyReply, { engine, ask }: ServerContext, why: string): Promise<void> {
+async function endSession(
+  { request }: FastifyReply,
+  { engine, ask }: ServerContext,
+  why: string,
+): Promise<void> {
   const session = request.visitor?.session;
-  if (session !== undefined) await ask(() => engine.sessions.end(session.id, { by: session.name, why }));
+  if (session !== undefined)
+    await ask(() => engine.sessions.end(session.id, { by: session.name, why, via: 'console' }));
 }
 
-export function sendSignIn(reply: FastifyReply, { config, demoToken }: ServerContext, { next, again, fault }: FormValues): FastifyReply {
+export function sendSignIn(
+  reply: FastifyReply,
+  { config, demoToken }: ServerContext,
+  { next, again, fault }: FormValues,
+): FastifyReply {
   const { tokens, oidc, publicUrl } = config.http;
   const help = demoToken && 'The token of the demo is already filled in.';
   const byToken = html`<form method="post" action="/sign-in">
@@ -75,7 +97,9 @@ export function sendSignIn(reply: FastifyReply, { config, demoToken }: ServerCon
     add the line that it prints to <code>http.tokens</code>, and run <code>nightshift reload</code>.</p>`;
   // A link, because the security policy stops forms that lead to another site. It starts from the public address,
   // to which the provider returns, so that the cookie is found.
-  const byProvider = oidc && html`<a class="button first" href="${publicUrl}${withQuery('/sign-in/oidc', { next, again })}">Sign in with ${oidc.label}</a>`;
+  const byProvider =
+    oidc &&
+    html`<a class="button first" href="${publicUrl}${withQuery('/sign-in/oidc', { next, again })}">Sign in with ${oidc.label}</a>`;
   const body = html`<h1>Sign in</h1>
     ${again && html`<p>This action cannot be undone, so please sign in again first.</p>`}
     ${fault && html`<div role="alert">${notice('failed', fault)}</div>`}

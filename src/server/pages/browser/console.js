@@ -38,7 +38,9 @@ async function update() {
 /** @param {Document} fresh */
 function show(fresh) {
   const [before, after] = [document, fresh].map((page) => page.getElementById('content')?.dataset.needs);
-  const [oldScript, newScript] = [document, fresh].map((page) => page.querySelector('script')?.getAttribute('src'));
+  const [oldScript, newScript] = [document, fresh].map((page) =>
+    page.querySelector('script')?.getAttribute('src'),
+  );
   // Signed out, back from an outage, or upgraded.
   if (before === undefined || after === undefined || oldScript !== newScript) return location.reload();
   document.title = fresh.title;
@@ -46,7 +48,8 @@ function show(fresh) {
     const old = document.getElementById(part.id);
     if (old) void Idiomorph.morph(old, part, { callbacks: { beforeNodeMorphed, beforeAttributeUpdated } });
   }
-  if (Number(after) > Number(before)) document.getElementById('announcer')?.replaceChildren(`Needs you: ${after}`);
+  if (Number(after) > Number(before))
+    document.getElementById('announcer')?.replaceChildren(`Needs you: ${after}`);
   setLive(stream?.readyState === EventSource.OPEN);
 }
 
@@ -66,7 +69,8 @@ function setLive(isLive) {
   const notice = document.getElementById('not-live');
   const time = notice?.querySelector('time');
   if (!notice || !time) return;
-  if (notice.hidden) time.textContent = new Date().toLocaleTimeString('en-GB', { timeZone: time.dataset.zone });
+  if (notice.hidden)
+    time.textContent = new Date().toLocaleTimeString('en-GB', { timeZone: time.dataset.zone });
   notice.hidden = isLive;
 }
 

@@ -15,7 +15,11 @@ const CONSENT_FIELD: FormField = {
   name: 'answer',
   label: 'The answer of the owner',
   radios: [
-    ['yes', 'It may be stopped', 'After the notice period it is stopped for the reboot, and then started again.'],
+    [
+      'yes',
+      'It may be stopped',
+      'After the notice period it is stopped for the reboot, and then started again.',
+    ],
     ['no', 'It must keep running', 'It is not stopped.'],
   ],
 };
@@ -30,7 +34,9 @@ export const ANSWER_FORMS: ConsoleForms = {
       const asked = openQuestions(run).find((one) => (one.key ?? key) === key);
       if (asked === undefined) {
         const first = await visit.control.answerTo(run.id, key);
-        return first ? alreadyAnswered(first) : nothingChanged('The run is not waiting for this answer at the moment.');
+        return first
+          ? alreadyAnswered(first)
+          : nothingChanged('The run is not waiting for this answer at the moment.');
       }
       if (answer === 'yes' && asked.notBy?.toLowerCase() === visit.by.toLowerCase())
         return nothingChanged('You started this run, so somebody else has to answer yes.');
@@ -63,16 +69,24 @@ export const ANSWER_FORMS: ConsoleForms = {
 };
 
 async function giveAnswer(visit: Visit, id: string, key: string, given: FormValues): Promise<FormOutcome> {
-  const first = await perform<Answered>(visit, 'approveRun', { params: { id }, body: { key, ...given } }).catch(async (error: unknown) => {
+  const first = await perform<Answered>(visit, 'approveRun', {
+    params: { id },
+    body: { key, ...given },
+  }).catch(async (error: unknown) => {
     // Somebody else's answer may have ended the run a moment ago.
     const hasContinued = error instanceof RefusedError && (await visit.engine.runs.state(id)) !== 'waiting';
     return (hasContinued && (await visit.control.answerTo(id, key))) || Promise.reject(error as Error);
   });
-  return first.by === visit.by && first.answer === given.answer ? { text: `You answered ${first.answer}.` } : alreadyAnswered(first);
+  return first.by === visit.by && first.answer === given.answer
+    ? { text: `You answered ${first.answer}.` }
+    : alreadyAnswered(first);
 }
 
 function alreadyAnswered({ by, answer, why }: Answered): FormOutcome {
-  return { tone: 'needs', text: `${by} has already answered ${answer} (${why}). The first answer counts, so yours changed nothing.` };
+  return {
+    tone: 'needs',
+    text: `${by} has already answered ${answer} (${why}). The first answer counts, so yours changed nothing.`,
+  };
 }
 
 function valueField(spec: ValueSpec): FormField {

@@ -13,7 +13,11 @@ const SUBJECT_FIELDS: readonly FormField[] = [
   { name: 'cve', label: 'Finding', help: 'A CVE, security-updates, reboot-required or not-reporting.' },
   { name: 'server', label: 'Server id' },
   { name: 'project', label: 'Project id' },
-  { name: 'image', label: 'Image id', help: 'Fill in at least one of these four. All that you fill in must match.' },
+  {
+    name: 'image',
+    label: 'Image id',
+    help: 'Fill in at least one of these four. All that you fill in must match.',
+  },
 ];
 
 export const COMPLIANCE_FORMS: ConsoleForms = {
@@ -21,7 +25,7 @@ export const COMPLIANCE_FORMS: ConsoleForms = {
     async open(visit) {
       const { server, cve } = visit.query;
       if (server === undefined) return exemption(visit, SUBJECT_FIELDS);
-      const { findings } = await listFindings({ search: server, limit: Number.POSITIVE_INFINITY }, visit);
+      const { findings } = await listFindings({ search: server, limit: Number.MAX_SAFE_INTEGER }, visit);
       const finding = findings.find((one) => one.server.id === server && one.id === cve);
       if (finding === undefined) return nothingChanged('This finding is no longer open.');
       const facts = [
@@ -55,18 +59,27 @@ export const COMPLIANCE_FORMS: ConsoleForms = {
       const id = subjectOf(visit, 'id');
       const reply = (await listReplies(visit)).find((one) => one.id === id);
       if (reply === undefined) return nothingChanged('This reply no longer exists.');
-      if (reply.decision) return nothingChanged(`${reply.decision.by} has already ${reply.decision.verdict} this reply.`);
+      if (reply.decision)
+        return nothingChanged(`${reply.decision.by} has already ${reply.decision.verdict} this reply.`);
       const accepts = visit.query.verdict === 'accept';
-      const granted = reply.answer === 'more-time' ? 'The findings in the notice are exempt until that date.' : 'This records that you will stop the server; Nightshift does not stop it.';
+      const granted =
+        reply.answer === 'more-time'
+          ? 'The findings in the notice are exempt until that date.'
+          : 'This records that you will stop the server; Nightshift does not stop it.';
       return {
         title: `${accepts ? 'Accept' : 'Decline'} the reply of ${reply.from}?`,
-        facts: [`${reply.server.name}: ${reply.summary}`, ...(reply.comment ? [`Comment: ${reply.comment}`] : [])],
+        facts: [
+          `${reply.server.name}: ${reply.summary}`,
+          ...(reply.comment ? [`Comment: ${reply.comment}`] : []),
+        ],
         details: accepts ? granted : 'The owner gets notices about this server again.',
         fields: [{ ...WHY_FIELD, help: OWNER_READS }],
         button: accepts ? 'Accept the reply' : 'Decline the reply',
         async submit({ why = accepts ? '' : NO_REASON }) {
           await perform(visit, accepts ? 'acceptReply' : 'declineReply', { params: { id }, body: { why } });
-          return { text: `${accepts ? 'Accepted' : 'Declined'}. The next run of patch-compliance tells the owner.` };
+          return {
+            text: `${accepts ? 'Accepted' : 'Declined'}. The next run of patch-compliance tells the owner.`,
+          };
         },
       };
     },
@@ -92,8 +105,11 @@ export const COMPLIANCE_FORMS: ConsoleForms = {
       const { tables } = await perform<{ tables: Record<string, object> }>(visit, 'exportPerson', { params });
       return {
         title: `Erase ${params.address}?`,
-        facts: Object.entries(tables).map(([table, rows]) => `Records in ${table}: ${Object.keys(rows).length}`),
-        details: 'Runs, logs and mails keep the address until their retention ends. If the person still owns servers, new records are created.',
+        facts: Object.entries(tables).map(
+          ([table, rows]) => `Records in ${table}: ${Object.keys(rows).length}`,
+        ),
+        details:
+          'Runs, logs and mails keep the address until their retention ends. If the person still owns servers, new records are created.',
         fields: [WHY_FIELD],
         typeToConfirm: params.address,
         button: 'Erase this person',
@@ -113,7 +129,8 @@ function exemption(visit: Visit, subjectFields: readonly FormField[]): FormConfi
     fields: [...subjectFields, untilField('2w'), { ...WHY_FIELD, name: 'reason', help: OWNER_READS }],
     button: 'Add the exemption',
     async submit({ until, reason = NO_REASON, ...entered }) {
-      const { server, cve, project, image } = subjectFields.length > 0 ? entered : { server: visit.query.server, cve: visit.query.cve };
+      const { server, cve, project, image } =
+        subjectFields.length > 0 ? entered : { server: visit.query.server, cve: visit.query.cve };
       await perform(visit, 'exempt', { body: { server, cve, project, image, until, reason } });
       return { text: 'The exemption was added.' };
     },

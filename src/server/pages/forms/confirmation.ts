@@ -18,14 +18,24 @@ export function digestOfFacts(facts: readonly string[] = []): string {
   return facts.map((fact) => createHash('sha256').update(fact).digest('base64url').slice(0, 12)).join('.');
 }
 
-export function confirmationPage(visit: Visit, confirmation: FormConfirmation, rejected?: RejectedInput): ConsolePage {
+export function confirmationPage(
+  visit: Visit,
+  confirmation: FormConfirmation,
+  rejected?: RejectedInput,
+): ConsolePage {
   const { title, facts = [], details, button } = confirmation;
-  const isNew = (fact: string): boolean => rejected !== undefined && !rejected.values.seen?.includes(digestOfFacts([fact]));
+  const isNew = (fact: string): boolean =>
+    rejected !== undefined && !rejected.values.seen?.includes(digestOfFacts([fact]));
   const items = facts.map((fact) =>
-    isNew(fact) ? html`<li>${icon('needs')}<mark>New: ${fact}</mark></li>` : html`<li>${icon('fine')}<span>${fact}</span></li>`,
+    isNew(fact)
+      ? html`<li>${icon('needs')}<mark>New: ${fact}</mark></li>`
+      : html`<li>${icon('fine')}<span>${fact}</span></li>`,
   );
   const back = html`<a class="button" href="${localPath(visit.query.back)}" data-back>Back</a>`;
-  const controls = [confirmationFields(confirmation, rejected), buttons(back, html`<button class="first">${button}</button>`)];
+  const controls = [
+    confirmationFields(confirmation, rejected),
+    buttons(back, html`<button class="first">${button}</button>`),
+  ];
   const body = html`<section class="card ask"><div class="body">
     <h1 id="question" tabindex="-1" autofocus>${title}</h1>
     ${rejected && html`<div role="alert">${notice('needs', rejected.why)}</div>`}
@@ -36,7 +46,12 @@ export function confirmationPage(visit: Visit, confirmation: FormConfirmation, r
   return { title, body, isStatic: true };
 }
 
-function confirmationFields({ facts, fields = [], typeToConfirm }: FormConfirmation, input?: FormInput): Html {
-  const typed: FormField[] = typeToConfirm ? [{ name: 'typed', label: `Type ${typeToConfirm} to confirm`, required: true }] : [];
+function confirmationFields(
+  { facts, fields = [], typeToConfirm }: FormConfirmation,
+  input?: FormInput,
+): Html {
+  const typed: FormField[] = typeToConfirm
+    ? [{ name: 'typed', label: `Type ${typeToConfirm} to confirm`, required: true }]
+    : [];
   return html`${hiddenFields({ seen: digestOfFacts(facts) })}${[...fields, ...typed].map((field) => formField(field, input))}`;
 }

@@ -30,11 +30,17 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
     return outcome;
   }
 
-  async function handle(form: ConsoleForm, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+  async function handle(
+    form: ConsoleForm,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<FastifyReply> {
     const visit = await visitOf(request, context);
     const { session } = visit.visitor;
-    const signIn = (again?: 1) => redirect(reply, config, withQuery('/sign-in', { next: request.url, again }));
-    const finish = (outcome: FormOutcome) => redirect(reply, config, outcome.next ?? localPath(visit.query.back), outcome);
+    const signIn = (again?: 1) =>
+      redirect(reply, config, withQuery('/sign-in', { next: request.url, again }));
+    const finish = (outcome: FormOutcome) =>
+      redirect(reply, config, outcome.next ?? localPath(visit.query.back), outcome);
     if (session === undefined) return signIn();
     if (!mayChange(visit, form.scope && { [form.scope]: visit.query[form.scope] })) throw forbidden(visit);
 
@@ -44,25 +50,42 @@ export function addFormRoutes(app: App, context: ConsoleContext, forms: ConsoleF
     const earlier = submissions.get(key);
     if (earlier !== undefined) return finish(await earlier);
     if (!('submit' in opened)) return finish(opened);
-    if (opened.typeToConfirm && visit.now.getTime() - Date.parse(session.createdAt) > RECENT_SIGN_IN_MS) return signIn(1);
+    if (opened.typeToConfirm && visit.now.getTime() - Date.parse(session.createdAt) > RECENT_SIGN_IN_MS)
+      return signIn(1);
     if (request.method !== 'POST') return sendPage(reply, visit, confirmationPage(visit, opened));
-    return remember(key, submit(opened, values)).then(finish, (error: unknown) => showAgain(reply, visit, opened, error));
+    return remember(key, submit(opened, values)).then(finish, (error: unknown) =>
+      showAgain(reply, visit, opened, error),
+    );
   }
 
   for (const [name, form] of Object.entries(forms))
-    app.route({ ...PAGE, method: ['GET', 'POST'], url: `/do/${name}`, handler: (request, reply) => handle(form, request, reply) });
+    app.route({
+      ...PAGE,
+      method: ['GET', 'POST'],
+      url: `/do/${name}`,
+      handler: (request, reply) => handle(form, request, reply),
+    });
 }
 
 async function submit(confirmation: FormConfirmation, values: FormValues): Promise<FormOutcome> {
   const { facts, typeToConfirm } = confirmation;
   if ((values.seen ?? '') !== digestOfFacts(facts))
-    throw new Problem('refused', 'The facts have changed since you opened this, so nothing was done. Please check them again');
-  if (typeToConfirm && values.typed?.trim() !== typeToConfirm) throw faulty([{ path: 'typed', message: `This is not ${typeToConfirm}.` }]);
+    throw new Problem(
+      'refused',
+      'The facts have changed since you opened this, so nothing was done. Please check them again',
+    );
+  if (typeToConfirm && values.typed?.trim() !== typeToConfirm)
+    throw faulty([{ path: 'typed', message: `This is not ${typeToConfirm}.` }]);
   return confirmation.submit(values);
 }
 
 /** The form with what was entered, and each fault at its field. */
-function showAgain(reply: FastifyReply, visit: Visit, confirmation: FormConfirmation, error: unknown): FastifyReply {
+function showAgain(
+  reply: FastifyReply,
+  visit: Visit,
+  confirmation: FormConfirmation,
+  error: unknown,
+): FastifyReply {
   const { request } = reply;
   const { detail, faults = [] } = applyProblem(error, { request, reply, context: visit });
   const names = new Set(['typed', ...(confirmation.fields ?? []).map(({ name }) => name)]);

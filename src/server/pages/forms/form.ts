@@ -1,7 +1,7 @@
 /** The definition of a form below `/do/`, and the way from a form to an operator action. */
 import type { z } from 'zod';
 import { formatPath, issuesOf, zodMessage } from '../../../common/validation-messages.ts';
-import { jobOfRoute, formatPermission, mayOperate } from '../../permissions.ts';
+import { formatPermission, jobOfRoute, mayOperate } from '../../permissions.ts';
 import { faulty, Problem } from '../../problem.ts';
 import type { FormField, FormValues } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';

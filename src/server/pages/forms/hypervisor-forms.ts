@@ -9,15 +9,23 @@ export const HYPERVISOR_FORMS: ConsoleForms = {
   claim: {
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
-      const old = (await listClaims(visit.control, visit.now)).find((claim) => claim.hypervisor === hypervisor);
+      const old = (await listClaims(visit.control, visit.now)).find(
+        (claim) => claim.hypervisor === hypervisor,
+      );
       return {
         title: `Claim ${hypervisor}?`,
         facts: old ? [`This replaces the claim of ${old.by}: ${old.reason}`] : [],
         details: 'Jobs leave it alone until the claim ends. Work that has already begun on it continues.',
-        fields: [untilField('1d'), { ...WHY_FIELD, name: 'reason', help: 'Optional, shown wherever it is skipped.' }],
+        fields: [
+          untilField('1d'),
+          { ...WHY_FIELD, name: 'reason', help: 'Optional, shown wherever it is skipped.' },
+        ],
         button: `Claim ${hypervisor}`,
         async submit({ until, reason = NO_REASON }) {
-          const claim = await perform<{ until: string }>(visit, 'claimHypervisor', { params: { hypervisor }, body: { until, reason } });
+          const claim = await perform<{ until: string }>(visit, 'claimHypervisor', {
+            params: { hypervisor },
+            body: { until, reason },
+          });
           const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
           return old ? { text } : { text, undo: { form: 'unclaim', subject: { hypervisor } } };
         },

@@ -13,7 +13,11 @@ const MODE_FIELD: FormField = {
   label: 'How much to stop',
   radios: [
     ['freeze', 'Freeze: start nothing new', 'Migrations and reboots in progress finish. Cleanup continues.'],
-    ['halt', 'Halt: also abort migrations', 'Servers stay where they are. Use this when storage or the network is in trouble.'],
+    [
+      'halt',
+      'Halt: also abort migrations',
+      'Servers stay where they are. Use this when storage or the network is in trouble.',
+    ],
   ],
 };
 
@@ -22,8 +26,14 @@ export const INSTALLATION_FORMS: ConsoleForms = {
   freeze: {
     open: (visit) => ({
       title: 'Stop new work?',
-      details: ['Every job pauses at its next safe point, until somebody thaws.', ...workInProgress(visit)].map((line) => html`<p>${line}</p>`),
-      fields: [{ ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' }, { ...WHY_FIELD, help: 'Optional, shown on every page.' }],
+      details: [
+        'Every job pauses at its next safe point, until somebody thaws.',
+        ...workInProgress(visit),
+      ].map((line) => html`<p>${line}</p>`),
+      fields: [
+        { ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' },
+        { ...WHY_FIELD, help: 'Optional, shown on every page.' },
+      ],
       button: 'Stop new work',
       async submit({ mode, why }) {
         // A form that was opened before somebody else halted must not weaken that halt.
@@ -54,11 +64,15 @@ export const INSTALLATION_FORMS: ConsoleForms = {
     async open(visit) {
       const name = subjectOf(visit, 'name');
       const breaker = (await listBreakers(visit.control)).find((one) => one.name === name);
-      if (breaker?.state !== 'open') return nothingChanged(breaker?.by ? `${breaker.by} has already reset this breaker.` : 'This breaker is not open.');
+      if (breaker?.state !== 'open')
+        return nothingChanged(
+          breaker?.by ? `${breaker.by} has already reset this breaker.` : 'This breaker is not open.',
+        );
       return {
         title: `Reset the breaker "${name}"?`,
         facts: [`Why it opened: ${breaker.why}`],
-        details: 'Past failures no longer count, and the jobs that it stopped make changes again at their next start.',
+        details:
+          'Past failures no longer count, and the jobs that it stopped make changes again at their next start.',
         fields: [WHY_FIELD],
         button: 'Reset the breaker',
         async submit({ why = NO_REASON }) {
@@ -74,7 +88,8 @@ export const INSTALLATION_FORMS: ConsoleForms = {
       return {
         title: 'Continue with a Redis that lost data?',
         facts: [engine.doubt],
-        details: 'Schedules start again. Unfinished runs wait for a decision, because they may have done more than Redis remembers.',
+        details:
+          'Schedules start again. Unfinished runs wait for a decision, because they may have done more than Redis remembers.',
         typeToConfirm: 'accept',
         button: 'Accept this Redis',
         async submit() {
@@ -87,10 +102,18 @@ export const INSTALLATION_FORMS: ConsoleForms = {
 };
 
 function workInProgress({ engine, overview: { open, hypervisors } }: Visit): string[] {
-  const jobs = new Set(open.values().filter(({ acting }) => acting).map(({ job }) => job));
+  const jobs = new Set(
+    open
+      .values()
+      .filter(({ acting }) => acting)
+      .map(({ job }) => job),
+  );
   const names = hypervisors.filter(({ state }) => state === 'in-progress').map(({ name }) => name);
   return [
-    `Jobs with open runs: ${formatList([...jobs].toSorted().map((job) => jobTitle(engine, job)), 6)}.`,
+    `Jobs with open runs: ${formatList(
+      [...jobs].toSorted().map((job) => jobTitle(engine, job)),
+      6,
+    )}.`,
     ...(names.length === 0 ? [] : [`Hypervisors in progress: ${formatList(names, 8)}.`]),
   ];
 }

@@ -21,7 +21,11 @@ export const JOB_FORMS: ConsoleForms = {
         fields: optionFields(job.options, visit.config.jobs[name]?.options),
         button: 'Preview',
         async submit(values) {
-          const { id } = await dryRun(visit, { job: name, options: optionsFrom(values, job.options) }, PREVIEW_WAIT_MS);
+          const { id } = await dryRun(
+            visit,
+            { job: name, options: optionsFrom(values, job.options) },
+            PREVIEW_WAIT_MS,
+          );
           return { text: '', next: withQuery(pathTo('jobs', name), { preview: id }) };
         },
       };
@@ -33,7 +37,8 @@ export const JOB_FORMS: ConsoleForms = {
       const job = subjectOf(visit, 'job');
       return {
         title: `Pause the schedule of "${jobTitle(visit.engine, job)}"?`,
-        details: 'Runs in progress continue. Runs that fall into the pause are not made up. Without an end, it lasts until somebody resumes the schedule.',
+        details:
+          'Runs in progress continue. Runs that fall into the pause are not made up. Without an end, it lasts until somebody resumes the schedule.',
         fields: [untilField(), WHY_FIELD],
         button: 'Pause the schedule',
         async submit({ until, why }) {

@@ -9,14 +9,18 @@ export const RELEASE_FORMS: ConsoleForms = {
       const version = subjectOf(visit, 'version');
       return {
         title: `Confirm the checksum of ${version}`,
-        details: 'The next run of watch-announcements checks the bundle against it. Take it from a source that you trust, not from the announcement.',
+        details:
+          'The next run of watch-announcements checks the bundle against it. Take it from a source that you trust, not from the announcement.',
         fields: [
           { name: 'sha256', label: 'SHA-256', help: '64 hexadecimal digits.', required: true },
           { ...WHY_FIELD, label: 'Where is it from?' },
         ],
         button: 'Confirm the checksum',
         async submit({ sha256, why = NO_REASON }) {
-          await perform(visit, 'confirmRelease', { params: { version }, body: { sha256: sha256?.trim().toLowerCase(), why } });
+          await perform(visit, 'confirmRelease', {
+            params: { version },
+            body: { sha256: sha256?.trim().toLowerCase(), why },
+          });
           return { text: `The checksum of ${version} is confirmed.` };
         },
       };

@@ -1,21 +1,37 @@
 /** Forms that stop, kill and resume a run, and decide on a step whose outcome is unknown. */
 import { formatList } from '../../../common/format.ts';
 import { isOver, type RunRecord, type StepView } from '../../../engine/runs.ts';
+import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { parseValue } from '../../../operator-actions/parse-value.ts';
 import { findRun } from '../../find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { canResume, childName, isInTree, runBadge, runTitle } from '../parts/run-words.ts';
 import type { Visit } from '../visit.ts';
-import { type ConsoleForm, type ConsoleForms, type FormConfirmation, nothingChanged, perform, subjectOf } from './form.ts';
+import {
+  type ConsoleForm,
+  type ConsoleForms,
+  type FormConfirmation,
+  nothingChanged,
+  perform,
+  subjectOf,
+} from './form.ts';
 
 const WHEN_FIELD: FormField = {
   name: 'when',
   label: 'When to stop',
   initial: 'after',
   radios: [
-    ['after', 'After the current hypervisor', 'Hypervisors in progress are finished, and no further one is started.'],
-    ['now', 'Now', 'A hypervisor that is being drained goes back into service without a reboot. Moved servers stay where they are.'],
+    [
+      'after',
+      'After the current hypervisor',
+      'Hypervisors in progress are finished, and no further one is started.',
+    ],
+    [
+      'now',
+      'Now',
+      'A hypervisor that is being drained goes back into service without a reboot. Moved servers stay where they are.',
+    ],
   ],
 };
 
@@ -29,7 +45,11 @@ const DECISION_FIELDS: readonly FormField[] = [
       ['failed', 'It did not happen: do not retry', 'The step counts as failed.'],
     ],
   },
-  { name: 'value', label: 'Result of the step', help: 'Only if it happened and the job needs the result; YAML or JSON.' },
+  {
+    name: 'value',
+    label: 'Result of the step',
+    help: 'Only if it happened and the job needs the result; YAML or JSON.',
+  },
   WHY_FIELD,
 ];
 
@@ -47,7 +67,7 @@ function runForm(open: (visit: Visit, run: RunRecord) => FormConfirmation | Form
 
 function stop(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
   if (isOver(run.state)) return nothingChanged('This run has already ended.');
-  const isCampaign = run.job === 'reboot-hypervisors' && run.acting;
+  const isCampaign = run.job === CAMPAIGN_JOB && run.acting;
   return {
     title: `Stop "${runTitle(visit.engine, run)}"?`,
     facts: affectedHypervisors(visit, run),
@@ -57,7 +77,9 @@ function stop(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
     async submit({ when, why }) {
       const isLater = isCampaign && when !== 'now';
       await perform(visit, isLater ? 'stopCampaign' : 'cancelRun', { params: { id: run.id }, body: { why } });
-      return { text: isLater ? 'The run starts no further hypervisor.' : 'The run is stopping; it cleans up first.' };
+      return {
+        text: isLater ? 'The run starts no further hypervisor.' : 'The run is stopping; it cleans up first.',
+      };
     },
   };
 }
@@ -67,12 +89,16 @@ function kill(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
   return {
     title: `Kill "${runTitle(visit.engine, run)}" without cleanup?`,
     facts: affectedHypervisors(visit, run),
-    details: 'Disabled hypervisors stay disabled, and commands on hosts may keep running. Use this only if stopping does not work.',
+    details:
+      'Disabled hypervisors stay disabled, and commands on hosts may keep running. Use this only if stopping does not work.',
     fields: [WHY_FIELD],
     typeToConfirm: run.parent === undefined ? run.job : childName(run),
     button: 'Kill this run',
     async submit({ why }) {
-      const { said } = await perform<{ said: string }>(visit, 'killRun', { params: { id: run.id }, body: { why } });
+      const { said } = await perform<{ said: string }>(visit, 'killRun', {
+        params: { id: run.id },
+        body: { why },
+      });
       return { text: said };
     },
   };
@@ -87,7 +113,9 @@ function resumeOrDecide(visit: Visit, run: RunRecord): FormConfirmation | FormOu
     title: `Resume "${runTitle(visit.engine, run)}"?`,
     facts: [
       run.waiting ? `It waits for ${run.waiting.for}.` : `Why it ended: ${run.error ?? run.state}`,
-      run.failedStep ? `The step "${run.failedStep}" is tried again, then the run continues.` : 'It continues after its last completed step.',
+      run.failedStep
+        ? `The step "${run.failedStep}" is tried again, then the run continues.`
+        : 'It continues after its last completed step.',
       ...affectedHypervisors(visit, run),
     ],
     fields: [WHY_FIELD],
@@ -102,7 +130,10 @@ function resumeOrDecide(visit: Visit, run: RunRecord): FormConfirmation | FormOu
 function decide(visit: Visit, run: RunRecord, step: StepView): FormConfirmation {
   return {
     title: `Did "${step.key}" happen?`,
-    facts: [`The outcome of "${step.key}" is unknown: ${step.why ?? 'nothing was recorded'}`, ...affectedHypervisors(visit, run)],
+    facts: [
+      `The outcome of "${step.key}" is unknown: ${step.why ?? 'nothing was recorded'}`,
+      ...affectedHypervisors(visit, run),
+    ],
     fields: DECISION_FIELDS,
     button: 'Record the decision',
     async submit({ happened, value, why }) {
@@ -114,6 +145,8 @@ function decide(visit: Visit, run: RunRecord, step: StepView): FormConfirmation 
 }
 
 function affectedHypervisors({ overview }: Visit, { id }: RunRecord): string[] {
-  const names = overview.hypervisors.filter(({ run, state }) => state !== 'up-to-date' && isInTree(run, id)).map(({ name }) => name);
+  const names = overview.hypervisors
+    .filter(({ run, state }) => state !== 'up-to-date' && isInTree(run, id))
+    .map(({ name }) => name);
   return names.length === 0 ? [] : [`Hypervisors of this run: ${formatList(names, 12)}.`];
 }

@@ -38,7 +38,9 @@ export const SETTINGS_FORMS: ConsoleForms = {
       async submit() {
         const { sendTestMail } = await import('../../../app/connections/test-mail.ts');
         const { result, detail, fix } = await sendTestMail(config, by);
-        return result === 'ok' ? { text: detail } : { tone: 'failed', text: `The test mail failed: ${detail}. ${fix}` };
+        return result === 'ok'
+          ? { text: detail }
+          : { tone: 'failed', text: `The test mail failed: ${detail}. ${fix}` };
       },
     }),
   },

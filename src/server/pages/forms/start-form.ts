@@ -26,7 +26,8 @@ export const START_FORM: ConsoleForm = {
     const job = subjectOf(visit, 'job');
     const preview = await findPreview(visit, job, subjectOf(visit, 'preview'));
     const started = await startedFrom(visit, preview);
-    if (started !== undefined) return { ...nothingChanged('This preview has already been started.'), next: pathTo('runs', started) };
+    if (started !== undefined)
+      return { ...nothingChanged('This preview has already been started.'), next: pathTo('runs', started) };
     const obstacle = whyNotStartable(visit, preview);
     if (obstacle !== undefined) return nothingChanged(obstacle);
     const armed = visit.config.jobs[job]?.armed;
@@ -37,7 +38,9 @@ export const START_FORM: ConsoleForm = {
         `Preview: ${preview.report?.headline ?? 'the dry run reported nothing.'}`,
         `It may make changes ${typeof armed === 'object' ? `in ${formatArmed(armed)}` : 'everywhere'}.`,
         ...overrides,
-        ...(visit.overview.mode.mode === '' ? [] : ['Jobs are frozen, so it waits before its first disruptive step.']),
+        ...(visit.overview.mode.mode === ''
+          ? []
+          : ['Jobs are frozen, so it waits before its first disruptive step.']),
       ],
       details: 'The dry run is repeated first. If its result differs from the preview, nothing starts.',
       fields: [WHY_FIELD],
@@ -59,11 +62,17 @@ export function startedFrom({ engine }: Visit, { id }: RunRecord): Promise<strin
   return engine.runOf(startRequest(id));
 }
 
-export function whyNotStartable({ config, now }: Visit, { job, state, endedAt = '' }: RunRecord): string | undefined {
+export function whyNotStartable(
+  { config, now }: Visit,
+  { job, state, endedAt = '' }: RunRecord,
+): string | undefined {
   const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
-  if (!allowed.acting) return `It cannot make changes: ${allowed.why}. That needs dryRun: false and jobs.${job}.armed in the configuration.`;
+  if (!allowed.acting)
+    return `It cannot make changes: ${allowed.why}. That needs dryRun: false and jobs.${job}.armed in the configuration.`;
   if (state !== 'succeeded') return 'A job can be started here only after a successful dry run.';
-  return now.getTime() - Date.parse(endedAt) > PREVIEW_VALID_MS ? 'This preview is more than 15 minutes old; preview the job again.' : undefined;
+  return now.getTime() - Date.parse(endedAt) > PREVIEW_VALID_MS
+    ? 'This preview is more than 15 minutes old; preview the job again.'
+    : undefined;
 }
 
 /** Starts a dry run and waits for its end, but no longer than `waitMs`. */
@@ -73,7 +82,9 @@ export async function dryRun(
   waitMs: number,
 ): Promise<RunRecord> {
   const { engine, ask, by, limits, closing } = visit;
-  const { id } = await ask(() => startRun(visit, { ...wanted, go: false, via: 'console', trigger: { kind: 'http', by } }));
+  const { id } = await ask(() =>
+    startRun(visit, { ...wanted, go: false, via: 'console', trigger: { kind: 'http', by } }),
+  );
   const deadline = performance.now() + waitMs;
   while (performance.now() < deadline && !closing.aborted) {
     await sleep(limits.pollMs);
@@ -86,17 +97,36 @@ async function recheckAndStart(visit: Visit, preview: RunRecord, why: string): P
   const { job } = preview;
   const options = preview.options as Options;
   if (!(await isFreshRecheck(visit, preview))) {
-    const recheck = await dryRun(visit, { job, options, why: 'to check the preview before the start' }, visit.limits.recheckMs);
+    const recheck = await dryRun(
+      visit,
+      { job, options, why: 'to check the preview before the start' },
+      visit.limits.recheckMs,
+    );
     const next = withQuery(pathTo('jobs', job), { preview: recheck.id, before: preview.id });
     if (!isOver(recheck.state))
-      return { tone: 'waits', next, text: 'Nothing has started yet, because the dry run is still being repeated. Press Start within a minute after it ends.' };
-    if (recheck.state !== 'succeeded') return { tone: 'failed', next, text: 'Nothing was started, because the repeated dry run did not succeed.' };
+      return {
+        tone: 'waits',
+        next,
+        text: 'Nothing has started yet, because the dry run is still being repeated. Press Start within a minute after it ends.',
+      };
+    if (recheck.state !== 'succeeded')
+      return {
+        tone: 'failed',
+        next,
+        text: 'Nothing was started, because the repeated dry run did not succeed.',
+      };
     if (changesBetween(preview, recheck))
-      return { tone: 'needs', next, text: 'Nothing was started, because the facts have changed since the preview. Please check the new one.' };
+      return {
+        tone: 'needs',
+        next,
+        text: 'Nothing was started, because the facts have changed since the preview. Please check the new one.',
+      };
   }
   const trigger = { kind: 'http', by: visit.by } as const;
   const request = startRequest(preview.id);
-  const { id } = await visit.ask(() => startRun(visit, { job, options, why, trigger, request, go: true, via: 'console' }));
+  const { id } = await visit.ask(() =>
+    startRun(visit, { job, options, why, trigger, request, go: true, via: 'console' }),
+  );
   return { text: 'The run has started.', next: pathTo('runs', id) };
 }
 
@@ -104,7 +134,13 @@ async function isFreshRecheck(visit: Visit, preview: RunRecord): Promise<boolean
   const { before } = visit.query;
   const ended = Date.parse(preview.endedAt ?? '');
   const wasSlow = ended - Date.parse(preview.createdAt) >= visit.limits.recheckMs;
-  if (before === undefined || before === preview.id || !wasSlow || visit.now.getTime() - ended > RECHECK_VALID_MS) return false;
+  if (
+    before === undefined ||
+    before === preview.id ||
+    !wasSlow ||
+    visit.now.getTime() - ended > RECHECK_VALID_MS
+  )
+    return false;
   return changesBetween(await findPreview(visit, preview.job, before), preview) === undefined;
 }
 
@@ -114,7 +150,8 @@ function startRequest(preview: string): IdempotentRequest {
 
 function overriddenSafeguards({ engine, config }: Visit, { job, options }: RunRecord): string[] {
   const { limit, outsideWindow, ...others } = options as Options;
-  const usual = engine.jobs.get(job)?.job.options.safeParse({ ...others, ...config.jobs[job]?.options }).data as Options | undefined;
+  const usual = engine.jobs.get(job)?.job.options.safeParse({ ...others, ...config.jobs[job]?.options })
+    .data as Options | undefined;
   const isAbove = typeof limit === 'number' && typeof usual?.limit === 'number' && limit > usual.limit;
   return [
     ...(outsideWindow === true ? ['It ignores the maintenance window.'] : []),

@@ -28,7 +28,10 @@ export function linkButton(href: string, label: string): Html {
   return html`<a class="button" href="${href}">${label}</a>`;
 }
 
-export function heading(title: string, parts: { lead?: HtmlContent; trail?: HtmlContent; aside?: HtmlContent } = {}): Html {
+export function heading(
+  title: string,
+  parts: { lead?: HtmlContent; trail?: HtmlContent; aside?: HtmlContent } = {},
+): Html {
   const { lead, trail, aside } = parts;
   return html`<div class="head">
     <div>${trail && html`<p class="trail">${trail}</p>`}<h1>${title}</h1>${lead && html`<p>${lead}</p>`}</div>
@@ -76,9 +79,13 @@ export function definitions(style: 'pairs' | 'facts', values: Readonly<Record<st
 export function table(titles: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html {
   const cell = (content: HtmlContent, i: number): Html => {
     if (i === 0) return html`<th scope="row">${content}</th>`;
-    return titles[i] === 'Actions' ? html`<td class="act">${content}</td>` : html`<td data-is="${titles[i]}">${content}</td>`;
+    return titles[i] === 'Actions'
+      ? html`<td class="act">${content}</td>`
+      : html`<td data-is="${titles[i]}">${content}</td>`;
   };
-  const head = titles.map((title) => (title === 'Actions' || title === '' ? html`<span class="unseen">${title || 'Details'}</span>` : title));
+  const head = titles.map((title) =>
+    title === 'Actions' || title === '' ? html`<span class="unseen">${title || 'Details'}</span>` : title,
+  );
   return html`<table class="fold">
     <thead><tr>${head.map((title) => html`<th scope="col">${title}</th>`)}</tr></thead>
     <tbody>${rows.map((row) => html`<tr>${row.map(cell)}</tr>`)}</tbody>
@@ -106,7 +113,11 @@ export interface BadgeCount extends Badge {
 }
 
 export function countBadges(badges: readonly Badge[]): BadgeCount[] {
-  return [...Map.groupBy(badges, ({ word }) => word)].map(([word, all]) => ({ word, tone: all[0]!.tone, count: all.length }));
+  return [...Map.groupBy(badges, ({ word }) => word)].map(([word, all]) => ({
+    word,
+    tone: all[0]!.tone,
+    count: all.length,
+  }));
 }
 
 /** A bar with its legend. Drawn in SVG, because the security policy forbids style attributes. */
@@ -115,7 +126,8 @@ export function shareBar(parts: readonly BadgeCount[]): Html {
   const sum = (some: readonly BadgeCount[]): number => some.reduce((total, { count }) => total + count, 0);
   const percent = (count: number): string => `${((100 * count) / sum(shown)).toFixed(2)}%`;
   return html`<svg class="parts" aria-hidden="true">${shown.map(
-    ({ tone, count }, i) => html`<rect class="${tone}" x="${percent(sum(shown.slice(0, i)))}" width="${percent(count)}" height="100%"/>`,
+    ({ tone, count }, i) =>
+      html`<rect class="${tone}" x="${percent(sum(shown.slice(0, i)))}" width="${percent(count)}" height="100%"/>`,
   )}</svg>
   <ul class="legend">${shown.map(({ tone, word, count }) => html`<li>${icon(tone)} <b>${count}</b> ${word}</li>`)}</ul>`;
 }

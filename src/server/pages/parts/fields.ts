@@ -1,4 +1,6 @@
 /** Form fields, each with its label, help text and fault. */
+
+import { DEADLINE_FORMATS } from '../../../common/parse-deadline.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { selectOptions } from './lists.ts';
 
@@ -25,7 +27,21 @@ export interface FormInput {
 
 export const WHY_FIELD: FormField = { name: 'why', label: 'Why?', help: 'Optional, for the audit trail.' };
 
-export function formField(field: FormField, { values, faults }: FormInput = { values: {}, faults: {} }): Html {
+/** Required if it has an initial value. */
+export function untilField(initial?: string): FormField {
+  return {
+    name: 'until',
+    label: 'Until',
+    help: `For example ${DEADLINE_FORMATS}.`,
+    initial,
+    required: initial !== undefined,
+  };
+}
+
+export function formField(
+  field: FormField,
+  { values, faults }: FormInput = { values: {}, faults: {} },
+): Html {
   const { name, label, help, required, secret, select, radios, placeholder } = field;
   const value = (secret ? undefined : values[name]) ?? field.initial;
   const id = `field-${name}`;
@@ -54,6 +70,10 @@ export function hiddenFields(values: FormValues): HtmlContent {
 
 /** The fields of a parsed query string or form that have exactly one value, which is not blank. */
 export function formValuesOf(parsed: unknown): FormValues {
-  const entries = Object.entries<unknown>(parsed ?? {});
-  return Object.fromEntries(entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string' && entry[1].trim() !== ''));
+  const entries = Object.entries(parsed ?? {});
+  return Object.fromEntries(
+    entries.filter(
+      (entry): entry is [string, string] => typeof entry[1] === 'string' && entry[1].trim() !== '',
+    ),
+  );
 }

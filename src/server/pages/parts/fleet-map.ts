@@ -29,8 +29,10 @@ const BADGES: Readonly<Record<HypervisorStatus['state'], Badge>> = {
 export function fleetTiles({ hypervisors, open }: Overview): FleetTile[] {
   const tiles = hypervisors.map((hypervisor): FleetTile => {
     const run = open.get(hypervisor.run ?? '');
-    if (hypervisor.state === 'in-progress' && run?.waiting) return { ...hypervisor, ...runBadge(run), why: runLine(run) };
-    if (hypervisor.state === 'up-to-date' && hypervisor.run) return { ...hypervisor, tone: 'done', word: 'rebooted' };
+    if (hypervisor.state === 'in-progress' && run?.waiting)
+      return { ...hypervisor, ...runBadge(run), why: runLine(run) };
+    if (hypervisor.state === 'up-to-date' && hypervisor.run)
+      return { ...hypervisor, tone: 'done', word: 'rebooted' };
     return { ...hypervisor, ...BADGES[hypervisor.state] };
   });
   return tiles.toSorted(byUrgency);
@@ -39,8 +41,9 @@ export function fleetTiles({ hypervisors, open }: Overview): FleetTile[] {
 export function tileGrid(tiles: readonly FleetTile[], size: 'big' | 'small'): Html {
   const items = tiles
     .toSorted((a, b) => byName(a.name, b.name))
-    .map(({ name, tone, word }) =>
-      html`<li><a class="tile ${tone}" href="${pathTo('hypervisors', name)}"><span>${name.split('.', 1)}</span>${icon(tone)}<small>${word}</small></a></li>`,
+    .map(
+      ({ name, tone, word }) =>
+        html`<li><a class="tile ${tone}" href="${pathTo('hypervisors', name)}"><span>${name.split('.', 1)}</span>${icon(tone)}<small>${word}</small></a></li>`,
     );
   return html`<ul class="fleet ${size}">${items}</ul>`;
 }
@@ -59,10 +62,15 @@ export function fleetMap(tiles: readonly FleetTile[]): Html[] {
 
 /** Each hypervisor counts for its smallest aggregate, usually its rack. A tile shows the most urgent state in it. */
 function aggregateGrid(tiles: readonly FleetTile[]): Html {
-  const members = Map.groupBy(tiles.flatMap(({ aggregates }) => aggregates), (name) => name);
+  const members = Map.groupBy(
+    tiles.flatMap(({ aggregates }) => aggregates),
+    (name) => name,
+  );
   const sizeOf = (name: string): number => members.get(name)?.length ?? 0;
-  const groups = Map.groupBy(tiles, ({ aggregates }) =>
-    aggregates.filter((name) => sizeOf(name) > 2).toSorted((a, b) => sizeOf(a) - sizeOf(b))[0] ?? '',
+  const groups = Map.groupBy(
+    tiles,
+    ({ aggregates }) =>
+      aggregates.filter((name) => sizeOf(name) > 2).toSorted((a, b) => sizeOf(a) - sizeOf(b))[0] ?? '',
   );
   const items = [...groups]
     .toSorted(([a], [b]) => byName(a, b))

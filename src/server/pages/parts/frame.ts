@@ -10,6 +10,7 @@ import { hourAndMinute, when } from './times.ts';
 
 /** What a form did, or why it did nothing. */
 export interface FormOutcome {
+  /** Empty if the next page says it all. */
   readonly text: string;
   /** Default: `done`. */
   readonly tone?: Tone;
@@ -62,7 +63,7 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
         ${notice('needs', html`<strong>Not live since <time data-zone="${zone}"></time>.</strong> The daemon or its Redis does not respond, so this page may be out of date. Trying again.`)}
       </div>
       ${outcome && html`<div id="outcome" role="status" tabindex="-1" autofocus>${notice(outcome.tone ?? 'done', outcome.text, undo)}</div>`}
-      <div id="content" class="col" data-live data-needs="${overview.needsCount}">${notices(visit)}${content}</div>
+      <div id="content" class="col" data-live data-needs="${overview.needs.length}">${notices(visit)}${content}</div>
     </main>
     <nav class="tabs" id="tabs" data-live aria-label="Main pages">${navigation(visit, [...MAIN_SECTIONS, ['/more', 'More', 'dots']], currentTab)}</nav>`;
 }
@@ -83,8 +84,10 @@ function brand(cloud: string | undefined): Html {
   return html`<a class="brand" href="/"><img class="mark" src="${assetPath('logo.svg')}" alt=""><span>Nightshift<small>${cloud}</small></span></a>`;
 }
 
-function navigation({ overview: { needsCount } }: Visit, sections: readonly Section[], current: string): Html[] {
-  const count = needsCount > 0 && html`<span class="count">${needsCount}<span class="unseen"> waiting for you</span></span>`;
+function navigation({ overview: { needs } }: Visit, sections: readonly Section[], current: string): Html[] {
+  const count =
+    needs.length > 0 &&
+    html`<span class="count">${needs.length}<span class="unseen"> waiting for you</span></span>`;
   return sections.map(
     ([path, title, shape, shortcut]) =>
       html`<a href="${path}" data-key="${shortcut}"${path === current && html` aria-current="page"`}>${icon(shape)}${title}${path === '/' && count}</a>`,

@@ -17,7 +17,9 @@ export type Html = Markup;
 export type HtmlContent = Html | string | number | false | null | undefined | readonly HtmlContent[];
 
 export function html(literals: TemplateStringsArray, ...values: readonly HtmlContent[]): Html {
-  return new Markup(literals.map((literal, i) => literal.replaceAll(/\n +/g, '\n') + render(values[i])).join(''));
+  return new Markup(
+    literals.map((literal, i) => literal.replaceAll(/\n +/g, '\n') + render(values[i])).join(''),
+  );
 }
 
 function render(value: HtmlContent): string {

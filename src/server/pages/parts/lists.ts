@@ -14,8 +14,13 @@ export function hereWith({ path, query }: Location, changes: LinkQuery): string 
 }
 
 /** The number of items that the parameter `name` skips. */
-export function offsetOf({ query }: Location, name = 'from'): number {
+function offsetOf({ query }: Location, name = 'from'): number {
   return /^\d{1,9}$/.test(query[name] ?? '') ? Number(query[name]) : 0;
+}
+
+/** The current page, for actions that list page by page. */
+export function pageQuery(here: Location): { limit: number; page: number } {
+  return { limit: PAGE_SIZE, page: 1 + Math.floor(offsetOf(here) / PAGE_SIZE) };
 }
 
 export function pager(here: Location, total: number, name = 'from'): HtmlContent {
@@ -30,13 +35,22 @@ export function pager(here: Location, total: number, name = 'from'): HtmlContent
 }
 
 /** One page of `items`, with links to the others. */
-export function paged<T>(here: Location, name: string, items: readonly T[], render: (page: readonly T[]) => HtmlContent): Html {
+export function paged<T>(
+  here: Location,
+  name: string,
+  items: readonly T[],
+  render: (page: readonly T[]) => HtmlContent,
+): Html {
   const from = offsetOf(here, name);
   return html`${render(items.slice(from, from + PAGE_SIZE))}${pager(here, items.length, name)}`;
 }
 
 /** Links that each set the parameter `name` to one value. */
-export function chips(here: Location, name: string, choices: readonly (readonly [value: string, label: HtmlContent])[]): Html {
+export function chips(
+  here: Location,
+  name: string,
+  choices: readonly (readonly [value: string, label: HtmlContent])[],
+): Html {
   const links = choices.map(([value, label]) => {
     const href = hereWith(here, { [name]: value, from: '', cursor: '' });
     return html`<a href="${href}"${value === (here.query[name] ?? '') && html` aria-current="true"`}>${label}</a>`;
@@ -53,10 +67,19 @@ export function searchBox({ query }: Location, label: string): Html {
 }
 
 /** `choices` maps values to labels. */
-export function filterSelect({ query }: Location, name: string, choices: Readonly<Record<string, string>>): Html {
+export function filterSelect(
+  { query }: Location,
+  name: string,
+  choices: Readonly<Record<string, string>>,
+): Html {
   return html`<select name="${name}" aria-label="Filter by ${name}">${selectOptions(Object.entries(choices), query[name])}</select>`;
 }
 
-export function selectOptions(choices: readonly (readonly [value: string, label: string])[], selected = ''): Html[] {
-  return choices.map(([value, label]) => html`<option value="${value}"${value === selected && ' selected'}>${label}</option>`);
+export function selectOptions(
+  choices: readonly (readonly [value: string, label: string])[],
+  selected = '',
+): Html[] {
+  return choices.map(
+    ([value, label]) => html`<option value="${value}"${value === selected && ' selected'}>${label}</option>`,
+  );
 }

@@ -14,7 +14,10 @@ const MAX_NAMES = 8;
 /** One card for each cause, with a link to all if some do not fit. */
 export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): HtmlContent {
   if (needs.length === 0) return undefined;
-  const groups = [...Map.groupBy(needs, ({ cause, headline }) => cause ?? headline).values()].slice(0, MAX_CARDS);
+  const groups = [...Map.groupBy(needs, ({ cause, headline }) => cause ?? headline).values()].slice(
+    0,
+    MAX_CARDS,
+  );
   return html`<section class="section">
     <h2>Needs you <small>${needs.length}</small>${groups.length < needs.length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
     ${groups.map(([first, ...others]) => needCard(visit, first!, others))}
@@ -23,7 +26,9 @@ export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): Html
 
 export function needCard(visit: Visit, need: OperatorNeed, alike: readonly OperatorNeed[] = []): Html {
   const { tone, headline, lines, otherwise, since, until, forms, source } = need;
-  const others = alike.slice(0, MAX_NAMES).map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
+  const others = alike
+    .slice(0, MAX_NAMES)
+    .map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
   return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
     ${since && html`<span class="since">since ${whenWithDistance(since, visit)}</span>`}
     <h3>${shortened(headline)}</h3>
@@ -33,7 +38,9 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
     ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}
     ${buttons(
       forms.map((form) => confirmButton(visit, form)),
-      source && source[1] !== visit.path && html`<a class="button wide" href="${source[1]}">Open ${source[0]}</a>`,
+      source &&
+        source[1] !== visit.path &&
+        html`<a class="button wide" href="${source[1]}">Open ${source[0]}</a>`,
       forms[0] && whoMay(visit, forms[0].subject),
     )}
   </div></article>`;

@@ -9,10 +9,19 @@ import type { FormField, FormValues } from './fields.ts';
 export const OPTION_PREFIX = 'options.';
 
 /** Required options first. An empty field keeps the configured value or the default, which its placeholder shows. */
-export function optionFields(schema: z.ZodType, configured: Readonly<Record<string, Json>> = {}): FormField[] {
+export function optionFields(
+  schema: z.ZodType,
+  configured: Readonly<Record<string, Json>> = {},
+): FormField[] {
   const { properties = {}, required = [] } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
   const fields = Object.entries(properties).map(([name, property]): FormField => {
-    const { title, description, type, default: fallback, enum: allowed } = typeof property === 'object' ? property : {};
+    const {
+      title,
+      description,
+      type,
+      default: fallback,
+      enum: allowed,
+    } = typeof property === 'object' ? property : {};
     const usual = textOf(configured[name] ?? fallback ?? '');
     const choices = (type === 'boolean' ? [true, false] : allowed)?.map(textOf);
     return {
@@ -21,7 +30,12 @@ export function optionFields(schema: z.ZodType, configured: Readonly<Record<stri
       help: description,
       required: required.includes(name) && !(name in configured),
       placeholder: usual === '[]' || usual === '{}' ? '' : usual,
-      ...(choices && { select: [['', usual && `as configured: ${usual}`], ...choices.map((choice) => [choice, choice] as const)] }),
+      ...(choices && {
+        select: [
+          ['', usual && `as configured: ${usual}`],
+          ...choices.map((choice) => [choice, choice] as const),
+        ],
+      }),
     };
   });
   return fields.toSorted((a, b) => Number(b.required) - Number(a.required));

@@ -28,7 +28,9 @@ export function verdictBadge(verdict: string): Badge {
 
 /** Failures first; otherwise the order stays. */
 export function urgentFirst(runs: Iterable<RunBrief>): RunBrief[] {
-  return Array.from(runs, (run) => ({ run, tone: runBadge(run).tone })).toSorted(byUrgency).map(({ run }) => run);
+  return Array.from(runs, (run) => ({ run, tone: runBadge(run).tone }))
+    .toSorted(byUrgency)
+    .map(({ run }) => run);
 }
 
 export function runList(visit: Visit, runs: readonly RunBrief[]): Html {
@@ -44,23 +46,38 @@ export function runList(visit: Visit, runs: readonly RunBrief[]): Html {
 }
 
 /** The steps that each running run is executing, by its id. */
-export async function currentSteps({ engine }: Visit, runs: readonly RunBrief[]): Promise<ReadonlyMap<string, string>> {
+export async function currentSteps(
+  { engine }: Visit,
+  runs: readonly RunBrief[],
+): Promise<ReadonlyMap<string, string>> {
   const running = runs.filter(({ state }) => state === 'running');
-  const steps = running.map(async ({ id }) => [id, shortened((await engine.runs.stepsUnderWay(id)).join(', '))] as const);
+  const steps = running.map(
+    async ({ id }) => [id, shortened((await engine.runs.stepsUnderWay(id)).join(', '))] as const,
+  );
   return new Map(await Promise.all(steps));
 }
 
 /** The table and the lines of a report or a note. */
 export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 'headline'>): HtmlContent {
-  const text = (some: readonly string[]): Html => html`<p class="body lines">${some.map((line) => shortened(line, 1000)).join('\n')}</p>`;
+  const text = (some: readonly string[]): Html =>
+    html`<p class="body lines">${some.map((line) => shortened(line, 1000)).join('\n')}</p>`;
   return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
 }
 
 function sheetTable(visit: Visit, { columns, rows }: Sheet): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
-    typeof value === 'object' && value !== null ? when(value.at, visit) : shortened(String(value ?? '–'), 400);
-  return paged(visit, 'rows', rows, (some) =>
-    html`<div class="sheet" tabindex="0">${table(columns, some.map((row) => row.map(cell)))}</div>`,
+    typeof value === 'object' && value !== null
+      ? when(value.at, visit)
+      : shortened(String(value ?? '–'), 400);
+  return paged(
+    visit,
+    'rows',
+    rows,
+    (some) =>
+      html`<div class="sheet" tabindex="0">${table(
+        columns,
+        some.map((row) => row.map(cell)),
+      )}</div>`,
   );
 }
 

@@ -53,7 +53,11 @@ export function startedBy({ trigger: { kind, by } }: RunBrief): string {
 }
 
 /** A run that an earlier release parked has only the text of its question, until it next wakes. */
-export function openQuestions({ state, questions, waiting }: RunBrief): readonly (Partial<RunQuestion> & { readonly question: string })[] {
+export function openQuestions({
+  state,
+  questions,
+  waiting,
+}: RunBrief): readonly (Partial<RunQuestion> & { readonly question: string })[] {
   if (state !== 'waiting' || waiting === undefined) return [];
   if (questions !== undefined) return questions;
   const [, question] = /^an answer to "(.*)"$/s.exec(waiting.for) ?? [];

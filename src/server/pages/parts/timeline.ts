@@ -17,9 +17,14 @@ export interface TimeAxis {
 }
 
 /** `runs` must have the newest first. */
-export function timeline({ engine, now, zone }: Visit, runs: readonly RunBrief[], { from, to, startBy = to }: TimeAxis): Html {
+export function timeline(
+  { engine, now, zone }: Visit,
+  runs: readonly RunBrief[],
+  { from, to, startBy = to }: TimeAxis,
+): Html {
   const span = to.getTime() - from.getTime();
-  const x = (at: string | Date): number => Math.max(0, Math.min(100, (100 * (new Date(at).getTime() - from.getTime())) / span));
+  const x = (at: string | Date): number =>
+    Math.max(0, Math.min(100, (100 * (new Date(at).getTime() - from.getTime())) / span));
   const percent = (value: number): string => `${value.toFixed(1)}%`;
   const bar = (run: RunBrief): Html => {
     const width = Math.max(MIN_WIDTH, x(run.endedAt ?? now) - x(run.createdAt));
@@ -34,7 +39,8 @@ export function timeline({ engine, now, zone }: Visit, runs: readonly RunBrief[]
       </svg></div>`;
   });
   const labels = ['start', 'middle', 'middle', 'middle', 'end'].map(
-    (anchor, i) => html`<text x="${25 * i}%" y="20" text-anchor="${anchor}">${hourAndMinute(new Date(from.getTime() + (span * i) / 4), zone)}</text>`,
+    (anchor, i) =>
+      html`<text x="${25 * i}%" y="20" text-anchor="${anchor}">${hourAndMinute(new Date(from.getTime() + (span * i) / 4), zone)}</text>`,
   );
   return html`<div class="night"><div class="lane"><span></span><svg aria-hidden="true">${labels}</svg></div>${lanes}</div>`;
 }

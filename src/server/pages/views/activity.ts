@@ -2,7 +2,17 @@
 import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
 import { jobOfRun } from '../../permissions.ts';
 import { Problem } from '../../problem.ts';
-import { buttons, card, empty, heading, link, linkButton, shortened, table, withDetail } from '../parts/blocks.ts';
+import {
+  buttons,
+  card,
+  empty,
+  heading,
+  link,
+  linkButton,
+  shortened,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { csvDownload } from '../parts/csv-download.ts';
 import { hiddenFields } from '../parts/fields.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
@@ -11,7 +21,11 @@ import { jobTitle } from '../parts/run-words.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 
-const FRONT_ENDS: Readonly<Record<string, string>> = { cli: 'command line', api: 'API', link: 'link in a mail' };
+const FRONT_ENDS: Readonly<Record<string, string>> = {
+  cli: 'command line',
+  api: 'API',
+  link: 'link in a mail',
+};
 
 export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const { engine, query } = visit;
@@ -19,7 +33,14 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const rows = entries.map(({ at, by, via, what, run, why }) => [
     withDetail(by || 'Nightshift', FRONT_ENDS[via] ?? via),
     when(at, visit),
-    withDetail(shortened(what), run && link(pathTo('runs', run), [jobTitle(engine, jobOfRun(run) ?? run), ...run.split('~').slice(2)].join(': '))),
+    withDetail(
+      shortened(what),
+      run &&
+        link(
+          pathTo('runs', run),
+          [jobTitle(engine, jobOfRun(run) ?? run), ...run.split('~').slice(2)].join(': '),
+        ),
+    ),
     shortened(why, 1000),
   ]);
   const body = [
@@ -32,7 +53,9 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
       filterSelect(visit, 'who', { '': 'All people', me: 'Only me', all: 'People and daemons' }),
       searchBox(visit, 'Name, action or reason'),
     ]),
-    rows.length === 0 ? empty('No matching entries on this page.') : card('Newest first', table(['Who', 'When', 'What', 'Why'], rows)),
+    rows.length === 0
+      ? empty('No matching entries on this page.')
+      : card('Newest first', table(['Who', 'When', 'What', 'Why'], rows)),
     next && buttons(linkButton(hereWith(visit, { cursor: next }), 'Older entries')),
   ];
   return { title: 'Activity', body };
@@ -45,8 +68,16 @@ export async function activityCsv(visit: Visit): Promise<ConsoleDownload> {
   });
 }
 
-function matchingEntries(visit: Visit, limit: number, cursor: string | undefined): ReturnType<typeof LIST_ACTIVITY.run> {
+function matchingEntries(
+  visit: Visit,
+  limit: number,
+  cursor: string | undefined,
+): ReturnType<typeof LIST_ACTIVITY.run> {
   const { who, run, q: search } = visit.query;
-  if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success) throw new Problem('not-found', 'This is not a page of the activity list');
-  return LIST_ACTIVITY.run({ by: who === 'me' ? visit.by : undefined, all: who === 'all', run, search, limit, cursor }, visit);
+  if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success)
+    throw new Problem('not-found', 'This is not a page of the activity list');
+  return LIST_ACTIVITY.run(
+    { by: who === 'me' ? visit.by : undefined, all: who === 'all', run, search, limit, cursor },
+    visit,
+  );
 }

@@ -4,10 +4,21 @@ import { FINDING_STATES, type FindingState } from '../../../features/patching/fi
 import type { ComplianceState } from '../../../features/patching/policy.ts';
 import { type ListedFinding, listFindings, readFindingCounts } from '../../../operator-actions/findings.ts';
 import { confirmButton, jobButton } from '../parts/actions.ts';
-import { badge, buttons, capitalised, card, heading, link, remark, shareBar, table, withDetail } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  capitalised,
+  card,
+  heading,
+  link,
+  remark,
+  shareBar,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import type { Tone } from '../parts/icons.ts';
-import { filterForm, filterSelect, offsetOf, PAGE_SIZE, pager, searchBox } from '../parts/lists.ts';
+import { filterForm, filterSelect, pageQuery, pager, searchBox } from '../parts/lists.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -20,8 +31,17 @@ const TABS = {
   '/compliance/addresses': 'Bounces',
 };
 
-const FINDING_TONES: Readonly<Record<FindingState, Tone>> = { overdue: 'failed', open: 'waits', exempt: 'held' };
-const SERVER_TONES: Readonly<Partial<Record<ComplianceState, Tone>>> = { compliant: 'done', vulnerable: 'failed', 'needs-reboot': 'needs' };
+const FINDING_TONES: Readonly<Record<FindingState, Tone>> = {
+  overdue: 'failed',
+  open: 'waits',
+  exempt: 'held',
+};
+const SERVER_TONES: Readonly<Partial<Record<ComplianceState, Tone>>> = {
+  compliant: 'done',
+  vulnerable: 'failed',
+  outdated: 'needs',
+'reboot-pending': 'waits',
+};
 
 /** The summary and the tabs that all compliance pages share. */
 export async function complianceTab(visit: Visit, title: string, content: HtmlContent): Promise<ConsolePage> {
@@ -31,12 +51,15 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     word: state.replaceAll('-', ' '),
     count,
   }));
-  const sum = (rows: readonly { count: number }[]): number => rows.reduce((total, { count }) => total + count, 0);
+  const sum = (rows: readonly { count: number }[]): number =>
+    rows.reduce((total, { count }) => total + count, 0);
   const overdue = sum(counts?.findings.filter(({ state }) => state === 'overdue') ?? []);
   const lead = counts
     ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue.`
     : 'No totals are on record yet. The job patch-compliance collects them.';
-  const tabs = Object.entries(TABS).map(([path, name]) => html`<a href="${path}"${path === visit.path && html` aria-current="page"`}>${name}</a>`);
+  const tabs = Object.entries(TABS).map(
+    ([path, name]) => html`<a href="${path}"${path === visit.path && html` aria-current="page"`}>${name}</a>`,
+  );
   const body = [
     heading('Compliance', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
     counts && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
@@ -48,12 +71,23 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
 
 export async function findingsPage(visit: Visit): Promise<ConsolePage> {
   const state = FINDING_STATES.find((known) => known === visit.query.state);
-  const { total, findings } = await listFindings({ search: visit.query.q, state, limit: PAGE_SIZE, offset: offsetOf(visit) }, visit);
+  const { total, findings } = await listFindings(
+    { search: visit.query.q, state, ...pageQuery(visit) },
+    visit,
+  );
   const filters = filterForm(visit.path, [
-    filterSelect(visit, 'state', { '': 'Any state', overdue: 'Overdue', open: 'Not yet due', exempt: 'Exempt' }),
+    filterSelect(visit, 'state', {
+      '': 'Any state',
+      overdue: 'Overdue',
+      open: 'Not yet due',
+      exempt: 'Exempt',
+    }),
     searchBox(visit, 'Server, project, owner or CVE'),
   ]);
-  const list = table(['Server', 'State', 'Finding', 'Owner', 'Actions'], findings.map((finding) => rowOf(visit, finding)));
+  const list = table(
+    ['Server', 'State', 'Finding', 'Owner', 'Actions'],
+    findings.map((finding) => rowOf(visit, finding)),
+  );
   const content = total === 0 ? remark('No findings to list.') : [list, pager(visit, total)];
   return complianceTab(visit, 'Compliance', card(html`Findings <small>${total}</small>`, content, filters));
 }
@@ -61,14 +95,24 @@ export async function findingsPage(visit: Visit): Promise<ConsolePage> {
 function rowOf(visit: Visit, finding: ListedFinding): HtmlContent[] {
   const { id, state, due, exemptUntil, server, project, owner, lastNotified, exploited, exposure } = finding;
   const serverPath = subjectPath(`server ${server.id}`);
-  const risks = [exploited && 'known to be exploited', exposure === 'exposed' && 'reachable from the Internet'];
+  const risks = [
+    exploited && 'known to be exploited',
+    exposure === 'exposed' && 'reachable from the Internet',
+  ];
   return [
     withDetail(link(serverPath, server.name || server.id), `project ${project.name}`),
-    withDetail(badge({ tone: FINDING_TONES[state], word: state }), state === 'exempt' && exemptUntil ? `until ${when(exemptUntil, visit)}` : `due ${when(due, visit)}`),
+    withDetail(
+      badge({ tone: FINDING_TONES[state], word: state }),
+      state === 'exempt' && exemptUntil ? `until ${when(exemptUntil, visit)}` : `due ${when(due, visit)}`,
+    ),
     withDetail(id, risks.filter(Boolean).join(', ')),
     owner === undefined
       ? withDetail('not found', link(serverPath, 'How to set one'))
-      : withDetail(link(subjectPath(`owner ${owner}`), owner), lastNotified ? `notified ${when(lastNotified, visit)}` : 'not notified yet'),
-    state !== 'exempt' && confirmButton(visit, { form: 'exempt', label: 'Exempt', subject: { server: server.id, cve: id } }),
+      : withDetail(
+          link(subjectPath(`owner ${owner}`), owner),
+          lastNotified ? `notified ${when(lastNotified, visit)}` : 'not notified yet',
+        ),
+    state !== 'exempt' &&
+      confirmButton(visit, { form: 'exempt', label: 'Exempt', subject: { server: server.id, cve: id } }),
   ];
 }

@@ -7,7 +7,20 @@ import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
 import { listClaims } from '../../../operator-actions/claims.ts';
 import { Problem } from '../../problem.ts';
 import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
-import { badge, buttons, capitalised, card, columns, definitions, heading, itemList, link, remark, shortened, table } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  capitalised,
+  card,
+  columns,
+  definitions,
+  heading,
+  itemList,
+  link,
+  remark,
+  shortened,
+  table,
+} from '../parts/blocks.ts';
 import { fleetTiles } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
@@ -22,8 +35,14 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const { name = '' } = visit.params;
   const tile = fleetTiles(overview).find((one) => one.name === name);
   if (tile === undefined) {
-    const meant = didYouMean(name, overview.hypervisors.map((one) => one.name));
-    throw new Problem('not-found', `No job has seen a hypervisor ${name}${meant ? `; did you mean ${meant}?` : ''}`);
+    const meant = didYouMean(
+      name,
+      overview.hypervisors.map((one) => one.name),
+    );
+    throw new Problem(
+      'not-found',
+      `No job has seen a hypervisor ${name}${meant ? `; did you mean ${meant}?` : ''}`,
+    );
   }
   const note = await engine.runs.why(`hypervisor ${name}`);
   const claims = await listClaims(control, now);
@@ -31,9 +50,16 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const run = overview.open.get(tile.run ?? '');
   const actions = buttons(
     claim
-      ? confirmButton(visit, { form: 'unclaim', label: 'End the claim', subject: { hypervisor: claim.hypervisor } })
+      ? confirmButton(visit, {
+          form: 'unclaim',
+          label: 'End the claim',
+          subject: { hypervisor: claim.hypervisor },
+        })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
-    !run && [jobButton(visit, 'drain-hypervisor', 'Drain', { hypervisor: name }), jobButton(visit, 'reboot-hypervisor', 'Reboot', { hypervisor: name })],
+    !run && [
+      jobButton(visit, 'drain-hypervisor', 'Drain', { hypervisor: name }),
+      jobButton(visit, 'reboot-hypervisor', 'Reboot', { hypervisor: name }),
+    ],
     whoMay(visit),
   );
   const facts = definitions('pairs', {
@@ -46,27 +72,55 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     'Last seen': when(tile.seenAt, visit),
   });
   const main = [
-    run && card('Current run', runList(visit, [run]), confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } })),
+    run &&
+      card(
+        'Current run',
+        runList(visit, [run]),
+        confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
+      ),
     note && noteCard(visit, note),
     run && (await consentCard(visit, run.id)),
     await historyCard(visit, name),
   ];
   const body = [
-    heading(name, { trail: link('/hypervisors', 'Hypervisors'), lead: html`${badge(tile)} ${tile.why}`, aside: actions }),
-    needsSection(visit, overview.needs.filter((need) => need.run !== undefined && need.run === tile.run)),
+    heading(name, {
+      trail: link('/hypervisors', 'Hypervisors'),
+      lead: html`${badge(tile)} ${tile.why}`,
+      aside: actions,
+    }),
+    needsSection(
+      visit,
+      overview.needs.filter((need) => need.run !== undefined && need.run === tile.run),
+    ),
     columns(main, card('About this hypervisor', facts)),
   ];
   return { title: name, body };
 }
 
 async function consentCard(visit: Visit, run: string): Promise<HtmlContent> {
-  const requests = [...(await visit.control.rows<ConsentRequest>(OWNER_QUESTIONS))].filter(([, request]) => request.run === run);
+  const requests = [...(await visit.control.rows<ConsentRequest>(OWNER_QUESTIONS))].filter(
+    ([, request]) => request.run === run,
+  );
   const rows = requests.map(async ([server, { deadline }]) => {
     const noted = await visit.control.answerTo(run, `stop ${server}`);
-    const button = confirmButton(visit, { form: 'consent', label: 'Record an answer', subject: { run, server } });
-    return [html`<code>${server}</code>`, when(deadline, visit), noted ? `${noted.by} recorded ${noted.answer}` : button];
+    const button = confirmButton(visit, {
+      form: 'consent',
+      label: 'Record an answer',
+      subject: { run, server },
+    });
+    return [
+      html`<code>${server}</code>`,
+      when(deadline, visit),
+      noted ? `${noted.by} recorded ${noted.answer}` : button,
+    ];
   });
-  return rows.length > 0 && card('Owners asked to agree to a stop', table(['Server', 'Answer by', 'Actions'], await Promise.all(rows)));
+  return (
+    rows.length > 0 &&
+    card(
+      'Owners asked to agree to a stop',
+      table(['Server', 'Answer by', 'Actions'], await Promise.all(rows)),
+    )
+  );
 }
 
 async function historyCard(visit: Visit, name: string): Promise<Html> {
@@ -85,5 +139,8 @@ async function historyCard(visit: Visit, name: string): Promise<Html> {
   }));
   const events = [...byPeople, ...byRuns].toSorted((a, b) => b.at.localeCompare(a.at));
   const items = events.map((event) => ({ ...event, aside: when(event.at, visit) }));
-  return card('History', items.length === 0 ? remark('No reboot and no action by a person is on record.') : itemList(items));
+  return card(
+    'History',
+    items.length === 0 ? remark('No reboot and no action by a person is on record.') : itemList(items),
+  );
 }

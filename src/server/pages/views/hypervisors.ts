@@ -4,7 +4,21 @@ import { byName } from '../../../common/names.ts';
 import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { latestForecast } from '../../../operator-actions/campaigns.ts';
 import { jobButton } from '../parts/actions.ts';
-import { badge, buttons, capitalised, card, columns, countBadges, empty, heading, itemList, link, remark, shortened, table } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  capitalised,
+  card,
+  columns,
+  countBadges,
+  empty,
+  heading,
+  itemList,
+  link,
+  remark,
+  shortened,
+  table,
+} from '../parts/blocks.ts';
 import { type FleetTile, fleetMap, fleetTiles } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
@@ -28,17 +42,38 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
   const fleet = fleetTiles(visit.overview);
   const refresh = jobButton(visit, CAMPAIGN_JOB, 'Refresh with a dry run');
   if (fleet[0] === undefined)
-    return { title, body: [heading(title), empty('No job has read the cloud yet.', `Every run of ${CAMPAIGN_JOB} or audit-cloud fills this page.`, refresh)] };
+    return {
+      title,
+      body: [
+        heading(title),
+        empty(
+          'No job has read the cloud yet.',
+          `Every run of ${CAMPAIGN_JOB} or audit-cloud fills this page.`,
+          refresh,
+        ),
+      ],
+    };
 
   const place = aggregate ?? zone;
-  const all = fleet.filter((tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)));
+  const all = fleet.filter(
+    (tile) => (!zone || tile.zone === zone) && (!aggregate || tile.aggregates.includes(aggregate)),
+  );
   const shown = all.filter(({ word }) => !state || word === state);
   const runs = new Set(all.flatMap(({ run }) => run ?? []));
   const lead = html`<strong>${capitalised(formatCount(all.length, 'hypervisor'))}${place && ` in ${place}`}</strong>, read from the cloud ${when(fleet[0].seenAt, visit)}.`;
-  const states = countBadges(all).map(({ tone, word, count }) => [word, html`${icon(tone)} ${capitalised(word)} ${count}`] as const);
+  const states = countBadges(all).map(
+    ({ tone, word, count }) => [word, html`${icon(tone)} ${capitalised(word)} ${count}`] as const,
+  );
   const body = [
-    heading(title, { lead, trail: place && link('/hypervisors', 'All hypervisors'), aside: buttons(refresh) }),
-    needsSection(visit, visit.overview.needs.filter(({ run = '' }) => runs.has(run))),
+    heading(title, {
+      lead,
+      trail: place && link('/hypervisors', 'All hypervisors'),
+      aside: buttons(refresh),
+    }),
+    needsSection(
+      visit,
+      visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
+    ),
     chips(visit, 'state', [['', `All ${all.length}`], ...states]),
     columns(fleetMap(shown), [await forecastCard(visit), kernelsCard(all)]),
     shown.length === 0 ? empty('No hypervisor matches.') : listCard(visit, shown),
@@ -48,7 +83,8 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
 
 async function forecastCard(visit: Visit): Promise<Html> {
   const forecast = await latestForecast(visit.control);
-  if (forecast === undefined) return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
+  if (forecast === undefined)
+    return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
   const lines = forecast.lines.slice(0, 6).map((line) => html`<p class="quiet">${shortened(line)}</p>`);
   const content = html`<div class="body section"><p><strong>${forecast.headline}</strong></p>${lines}</div>`;
   return card('Forecast', content, link(pathTo('runs', forecast.run), when(forecast.at, visit)));
@@ -56,7 +92,10 @@ async function forecastCard(visit: Visit): Promise<Html> {
 
 function kernelsCard(tiles: readonly FleetTile[]): Html {
   const kernels = [...Map.groupBy(tiles, ({ kernel }) => kernel ?? '')].toSorted(([a], [b]) => byName(b, a));
-  const items = kernels.map(([kernel, all]) => ({ name: kernel || 'not known', aside: formatCount(all.length, 'hypervisor') }));
+  const items = kernels.map(([kernel, all]) => ({
+    name: kernel || 'not known',
+    aside: formatCount(all.length, 'hypervisor'),
+  }));
   return card('Running kernels', itemList(items));
 }
 
@@ -71,7 +110,11 @@ function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
     shortened(tile.why),
   ];
   const sorted = tiles.toSorted(ORDERS.get(sort) ?? ORDERS.get('state'));
-  const list = paged(visit, 'from', sorted, (some) => table(['Hypervisor', 'State', 'Zone', 'Servers', 'Kernel', 'Why'], some.map(row)));
-  const orders = [...ORDERS.keys()].map((key) => (key === sort ? html`<b>${key}</b>` : link(`${hereWith(visit, { sort: key, from: '' })}#list`, key)));
+  const list = paged(visit, 'from', sorted, (some) =>
+    table(['Hypervisor', 'State', 'Zone', 'Servers', 'Kernel', 'Why'], some.map(row)),
+  );
+  const orders = [...ORDERS.keys()].map((key) =>
+    key === sort ? html`<b>${key}</b>` : link(`${hereWith(visit, { sort: key, from: '' })}#list`, key),
+  );
   return html`<div id="list">${card('List', list, html`<span class="tools">Sort by ${orders}</span>`)}</div>`;
 }

@@ -22,7 +22,9 @@ export async function previewCard(visit: Visit, preview: RunRecord): Promise<Htm
       : html`<p>${badge(runBadge(preview))} ${runLine(preview)}</p>`;
   const content = [
     html`<div class="body section" aria-live="polite">${summary}</div>`,
-    report?.sheet || report?.lines?.length ? reportDetails(visit, report) : notes.length > 0 && notesTable(visit, notes),
+    report?.sheet || report?.lines?.length
+      ? reportDetails(visit, report)
+      : notes.length > 0 && notesTable(visit, notes),
     html`<div class="body">${buttons(await nextStep(visit, preview), link(pathTo('runs', id), 'All details of the dry run'))}</div>`,
   ];
   return card('What it would do', content, html`<small>as of ${whenWithDistance(createdAt, visit)}</small>`);

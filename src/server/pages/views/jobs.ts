@@ -5,7 +5,18 @@ import { pausedSchedules } from '../../../operator-actions/schedules.ts';
 import { findJob } from '../../../operator-actions/start-run.ts';
 import { findPreview } from '../forms/start-form.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
-import { badge, buttons, card, columns, definitions, heading, link, remark, table, withDetail } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  card,
+  columns,
+  definitions,
+  heading,
+  link,
+  remark,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { formField } from '../parts/fields.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
@@ -31,13 +42,26 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
       scheduleOf(name).text,
       scopeOf(visit, name),
     ]);
-    return rows.length > 0 && card(title, html`<div class="jobs">${table(['Job', 'Latest runs', 'Schedule', 'May change'], await Promise.all(rows))}</div>`);
+    return (
+      rows.length > 0 &&
+      card(
+        title,
+        html`<div class="jobs">${table(['Job', 'Latest runs', 'Schedule', 'May change'], await Promise.all(rows))}</div>`,
+      )
+    );
   };
   const { used, others } = Object.groupBy([...engine.jobs.keys()].toSorted(), (name) =>
     config.jobs[name]?.armed || config.jobs[name]?.schedule ? 'used' : 'others',
   );
   const lead = 'Open a job to preview what it would do, and to start it.';
-  return { title: 'Jobs', body: [heading('Jobs', { lead }), await list('Armed or scheduled', used), await list('Dry runs only', others)] };
+  return {
+    title: 'Jobs',
+    body: [
+      heading('Jobs', { lead }),
+      await list('Armed or scheduled', used),
+      await list('Dry runs only', others),
+    ],
+  };
 }
 
 export async function jobPage(visit: Visit): Promise<ConsolePage> {
@@ -56,12 +80,24 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
   const main = [preview && (await previewCard(visit, preview)), optionsCard(visit, name, preview)];
   const side = [
     card('About this job', facts),
-    card('Latest runs', latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest), link(withQuery('/runs', { job: name }), 'All runs')),
+    card(
+      'Latest runs',
+      latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest),
+      link(withQuery('/runs', { job: name }), 'All runs'),
+    ),
   ];
-  return { title, body: [heading(title, { trail: link('/jobs', 'Jobs'), lead: job.summary, aside: buttons(schedule.button) }), columns(main, side)] };
+  return {
+    title,
+    body: [
+      heading(title, { trail: link('/jobs', 'Jobs'), lead: job.summary, aside: buttons(schedule.button) }),
+      columns(main, side),
+    ],
+  };
 }
 
-async function readSchedules(visit: Visit): Promise<(job: string) => { text: HtmlContent; button?: HtmlContent }> {
+async function readSchedules(
+  visit: Visit,
+): Promise<(job: string) => { text: HtmlContent; button?: HtmlContent }> {
   const { engine, config, zone } = visit;
   const now = engine.clock.now();
   const paused = await pausedSchedules(visit.control, now);
@@ -72,7 +108,10 @@ async function readSchedules(visit: Visit): Promise<(job: string) => { text: Htm
     const pause = paused.find((one) => one.job === job);
     if (pause !== undefined)
       return {
-        text: withDetail(badge({ tone: 'held', word: 'paused' }), `by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}: ${pause.why}`),
+        text: withDetail(
+          badge({ tone: 'held', word: 'paused' }),
+          `by ${pause.by}${pause.until ? ` until ${when(pause.until, visit)}` : ''}: ${pause.why}`,
+        ),
         button: instantButton(visit, { form: 'unpause', label: 'Resume the schedule', subject: { job } }),
       };
     const next = ahead.find((one) => one.job === job);
@@ -93,26 +132,48 @@ function scopeOf({ config }: Visit, job: string): string {
 function latestResults(runs: readonly RunBrief[]): HtmlContent {
   const badges = runs.toReversed().map(runBadge);
   const words = badges.map(({ word }) => word).join(', ');
-  return runs.length > 0 && html`<span class="past" role="img" aria-label="Oldest first: ${words}" title="${words}">${badges.map(({ tone }) => icon(tone))}</span>`;
+  return (
+    runs.length > 0 &&
+    html`<span class="past" role="img" aria-label="Oldest first: ${words}" title="${words}">${badges.map(({ tone }) => icon(tone))}</span>`
+  );
 }
 
 function optionsCard(visit: Visit, job: string, preview: RunRecord | undefined): Html {
   const configured = visit.config.jobs[job]?.options;
   const fields = optionFields(findJob(visit.engine.jobs, job).job.options, configured);
   if (!mayChange(visit, { job })) {
-    const rows = fields.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
-    return card('Options', [remark(whoMay(visit, { job })), rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows)]);
+    const rows = fields.map(({ label, placeholder, help }) => [
+      label,
+      html`<code>${placeholder}</code>`,
+      help,
+    ]);
+    return card('Options', [
+      remark(whoMay(visit, { job })),
+      rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows),
+    ]);
   }
   const usual = optionTexts(configured);
-  const previewed = Object.entries(optionTexts(preview?.options)).filter(([name, text]) => text !== usual[name]);
-  const values = { ...visit.query, ...Object.fromEntries(previewed.map(([name, text]) => [OPTION_PREFIX + name, text])) };
-  const { shown = [], more = [] } = Object.groupBy(fields, ({ name, required }, i) => (i < OPTIONS_SHOWN || required || name in values ? 'shown' : 'more'));
+  const previewed = Object.entries(optionTexts(preview?.options)).filter(
+    ([name, text]) => text !== usual[name],
+  );
+  const values = {
+    ...visit.query,
+    ...Object.fromEntries(previewed.map(([name, text]) => [OPTION_PREFIX + name, text])),
+  };
+  const { shown = [], more = [] } = Object.groupBy(fields, ({ name, required }, i) =>
+    i < OPTIONS_SHOWN || required || name in values ? 'shown' : 'more',
+  );
   const controls = html`<div class="form">
     ${fields.length === 0 && html`<p class="quiet">This job has no options.</p>`}
     ${shown.map((field) => formField(field, { values, faults: {} }))}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary><div class="form">${more.map((field) => formField(field))}</div></details>`}
     ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A dry run: nothing is changed.</small>`)}
   </div>`;
-  const hint = fields.length > 0 && html`<small>Empty fields stay as configured. Write lists as [a, b].</small>`;
-  return card('Options', postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), controls), hint);
+  const hint =
+    fields.length > 0 && html`<small>Empty fields stay as configured. Write lists as [a, b].</small>`;
+  return card(
+    'Options',
+    postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), controls),
+    hint,
+  );
 }

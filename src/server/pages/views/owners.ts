@@ -9,27 +9,45 @@ import { listOwners } from '../../../operator-actions/owners.ts';
 import { previewNotice } from '../../../operator-actions/preview-notice.ts';
 import { listReplies, type ShownReply } from '../../../operator-actions/replies.ts';
 import { confirmButton } from '../parts/actions.ts';
-import { badge, buttons, card, empty, heading, link, linkButton, remark, table, withDetail } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  card,
+  empty,
+  heading,
+  link,
+  linkButton,
+  remark,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { withQuery } from '../parts/links.ts';
-import { filterForm, offsetOf, PAGE_SIZE, paged, pager, searchBox } from '../parts/lists.ts';
+import { filterForm, pageQuery, paged, pager, searchBox } from '../parts/lists.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { complianceTab } from './compliance.ts';
 
 export async function ownersPage(visit: Visit): Promise<ConsolePage> {
-  const { total, owners, unowned } = await listOwners({ search: visit.query.q, limit: PAGE_SIZE, offset: offsetOf(visit) }, visit);
+  const { total, owners, unowned } = await listOwners(
+    { search: visit.query.q, ...pageQuery(visit) },
+    visit,
+  );
   const rows = owners.map(({ email, projects, servers, overdue, open, firstDue, lastNotified, held }) => [
     withDetail(link(subjectPath(`owner ${email}`), email), formatList(projects, 3)),
-    badge(overdue > 0 ? { tone: 'failed', word: `${overdue} overdue` } : { tone: 'waits', word: `${open} open` }),
+    badge(
+      overdue > 0 ? { tone: 'failed', word: `${overdue} overdue` } : { tone: 'waits', word: `${open} open` },
+    ),
     servers,
     when(firstDue, visit),
     withDetail(lastNotified ? when(lastNotified, visit) : 'not yet', held),
     linkButton(withQuery('/compliance/notice', { owner: email }), 'Next notice'),
   ]);
   const content = [
-    total === 0 ? remark('No owners to list.') : table(['Owner', 'Findings', 'Servers', 'First due', 'Notified', 'Actions'], rows),
+    total === 0
+      ? remark('No owners to list.')
+      : table(['Owner', 'Findings', 'Servers', 'First due', 'Notified', 'Actions'], rows),
     pager(visit, total),
     unowned > 0 && remark(`Servers with findings but no known owner: ${unowned}.`),
   ];
@@ -45,27 +63,56 @@ export async function noticePage(visit: Visit): Promise<ConsolePage> {
   try {
     const { facts, about } = await previewNotice(visit.engine, owner, visit);
     const { subject, text } = await renderPreview('patch-notice', facts, visit.config);
-    return { title, body: [heading(title, { trail, lead: about.join(' ') }), card(subject, html`<p class="body lines">${text}</p>`)] };
+    return {
+      title,
+      body: [
+        heading(title, { trail, lead: about.join(' ') }),
+        card(subject, html`<p class="body lines">${text}</p>`),
+      ],
+    };
   } catch (error) {
     if (!(error instanceof UserError || error instanceof PermanentError)) throw error;
-    return { title, body: [heading(title, { trail }), empty('There is no notice to show.', messageOf(error))] };
+    return {
+      title,
+      body: [heading(title, { trail }), empty('There is no notice to show.', messageOf(error))],
+    };
   }
 }
 
 export async function repliesPage(visit: Visit): Promise<ConsolePage> {
   const replies = await listReplies(visit);
-  const row = ({ id, at, from, server, summary, comment, answer, needsDecision, decision }: ShownReply): HtmlContent[] => [
+  const row = ({
+    id,
+    at,
+    from,
+    server,
+    summary,
+    comment,
+    answer,
+    needsDecision,
+    decision,
+  }: ShownReply): HtmlContent[] => [
     withDetail(server.name, `${from}, ${when(at, visit)}`),
-    needsDecision ? badge({ tone: 'needs', word: 'needs a decision' }) : decision && `${decision.verdict} by ${decision.by}`,
+    needsDecision
+      ? badge({ tone: 'needs', word: 'needs a decision' })
+      : decision && `${decision.verdict} by ${decision.by}`,
     withDetail(summary, comment),
     buttons(
-      needsDecision && confirmButton(visit, { form: 'reply', label: 'Accept', subject: { id, verdict: 'accept' } }),
-      (needsDecision || (answer === 'not-mine' && !decision)) && confirmButton(visit, { form: 'reply', label: 'Decline', subject: { id } }),
+      needsDecision &&
+        confirmButton(visit, { form: 'reply', label: 'Accept', subject: { id, verdict: 'accept' } }),
+      (needsDecision || (answer === 'not-mine' && !decision)) &&
+        confirmButton(visit, { form: 'reply', label: 'Decline', subject: { id } }),
     ),
   ];
   const none = `No owner has replied.${visit.config.http.publicUrl ? '' : ' Mails have reply links once http.publicUrl is set.'}`;
-  const list = paged(visit, 'from', replies, (some) => table(['Server', 'Decision', 'Answer', 'Actions'], some.map(row)));
-  return complianceTab(visit, 'Replies', card('Replies of owners', replies.length === 0 ? remark(none) : list));
+  const list = paged(visit, 'from', replies, (some) =>
+    table(['Server', 'Decision', 'Answer', 'Actions'], some.map(row)),
+  );
+  return complianceTab(
+    visit,
+    'Replies',
+    card('Replies of owners', replies.length === 0 ? remark(none) : list),
+  );
 }
 
 export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
@@ -77,10 +124,18 @@ export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
     confirmButton(visit, { form: 'unexempt', label: 'End', subject: { key } }),
   ];
   const content = [
-    exemptions.length > 0 && paged(visit, 'from', exemptions, (some) => table(['Exempt', 'Until', 'Why', 'Actions'], some.map(row))),
-    remark([exemptions.length === 0 && 'None. ', 'Exemptions in the configuration file are not listed here.']),
+    exemptions.length > 0 &&
+      paged(visit, 'from', exemptions, (some) => table(['Exempt', 'Until', 'Why', 'Actions'], some.map(row))),
+    remark([
+      exemptions.length === 0 && 'None. ',
+      'Exemptions in the configuration file are not listed here.',
+    ]),
   ];
-  return complianceTab(visit, 'Exemptions', card('Exemptions', content, confirmButton(visit, { form: 'exempt', label: 'Add' })));
+  return complianceTab(
+    visit,
+    'Exemptions',
+    card('Exemptions', content, confirmButton(visit, { form: 'exempt', label: 'Add' })),
+  );
 }
 
 export async function addressesPage(visit: Visit): Promise<ConsolePage> {
@@ -91,6 +146,12 @@ export async function addressesPage(visit: Visit): Promise<ConsolePage> {
     why,
     confirmButton(visit, { form: 'clear-address', label: 'Resume mail', subject: { address } }),
   ];
-  const list = paged(visit, 'from', addresses, (some) => table(['Address', 'State', 'Why', 'Actions'], some.map(row)));
-  return complianceTab(visit, 'Bounces', card('Undeliverable addresses', addresses.length === 0 ? remark('None.') : list));
+  const list = paged(visit, 'from', addresses, (some) =>
+    table(['Address', 'State', 'Why', 'Actions'], some.map(row)),
+  );
+  return complianceTab(
+    visit,
+    'Bounces',
+    card('Undeliverable addresses', addresses.length === 0 ? remark('None.') : list),
+  );
 }

@@ -4,7 +4,18 @@ import { type ReleaseState, releaseKey } from '../../../features/releases/releas
 import type { ReleaseView } from '../../../features/releases/release-report.ts';
 import { listReleases } from '../../../operator-actions/releases.ts';
 import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
-import { badge, buttons, card, definitions, empty, heading, link, linkButton, table, withDetail } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  card,
+  definitions,
+  empty,
+  heading,
+  link,
+  linkButton,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import type { Tone } from '../parts/icons.ts';
 import { paged } from '../parts/lists.ts';
@@ -24,7 +35,9 @@ const TONES: Readonly<Record<ReleaseState, Tone>> = {
 
 export async function releasesPage(visit: Visit): Promise<ConsolePage> {
   const releases = await listReleases(visit.control);
-  const pending = releases.filter(({ acted, supersededBy, state }) => !acted && !supersededBy && state !== 'withdrawn');
+  const pending = releases.filter(
+    ({ acted, supersededBy, state }) => !acted && !supersededBy && state !== 'withdrawn',
+  );
   const newest = [...Map.groupBy(pending, ({ product }) => product).values()].map(([first]) => first!);
   const row = (release: ReleaseView): HtmlContent[] => [
     withDetail(link(pathOf(release), releaseKey(release)), kindOf(release)),
@@ -35,9 +48,20 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
   ];
   const list =
     releases.length === 0
-      ? empty('No release is known.', 'The job watch-announcements reads announcements and verifies their bundles.')
-      : card('All releases', paged(visit, 'from', releases, (some) => table(['Release', 'State', 'Announced', 'To do', 'Actions'], some.map(row))));
-  return { title: 'Releases', body: [heading('Releases'), newest.map((release) => releaseCard(visit, release)), list] };
+      ? empty(
+          'No release is known.',
+          'The job watch-announcements reads announcements and verifies their bundles.',
+        )
+      : card(
+          'All releases',
+          paged(visit, 'from', releases, (some) =>
+            table(['Release', 'State', 'Announced', 'To do', 'Actions'], some.map(row)),
+          ),
+        );
+  return {
+    title: 'Releases',
+    body: [heading('Releases'), newest.map((release) => releaseCard(visit, release)), list],
+  };
 }
 
 function releaseCard(visit: Visit, release: ReleaseView): Html {
@@ -50,17 +74,29 @@ function releaseCard(visit: Visit, release: ReleaseView): Html {
     'To do': toDo,
   });
   const actions = buttons(
-    plan?.verdict === 'update' && jobButton(visit, 'update-ai-factory', 'Preview the update', { release: version }),
+    plan?.verdict === 'update' &&
+      jobButton(visit, 'update-ai-factory', 'Preview the update', { release: version }),
     checksumButton(visit, release),
     linkButton(pathOf(release), 'Evidence and plan'),
     whoMay(visit),
   );
-  return card(releaseKey(release), html`${facts}<div class="body">${actions}</div>`, html`<small>${kindOf(release)}</small>`);
+  return card(
+    releaseKey(release),
+    html`${facts}<div class="body">${actions}</div>`,
+    html`<small>${kindOf(release)}</small>`,
+  );
 }
 
 function checksumButton(visit: Visit, release: ReleaseView): HtmlContent {
   const isOpen = release.state !== 'verified' && release.state !== 'withdrawn' && !release.acted;
-  return isOpen && confirmButton(visit, { form: 'confirm-release', label: 'Confirm checksum', subject: { version: releaseKey(release) } });
+  return (
+    isOpen &&
+    confirmButton(visit, {
+      form: 'confirm-release',
+      label: 'Confirm checksum',
+      subject: { version: releaseKey(release) },
+    })
+  );
 }
 
 function stateOf({ state }: ReleaseView): Html {

@@ -16,7 +16,11 @@ const CHUNK_BYTES = 256 * 1024;
 
 export async function logCard(visit: Visit, id: string): Promise<Html> {
   const { q: text = '', errors } = visit.query;
-  const { lines, complete } = await searchLog(visit.engine, id, { text, errors: errors !== undefined, limit: LINES });
+  const { lines, complete } = await searchLog(visit.engine, id, {
+    text,
+    errors: errors !== undefined,
+    limit: LINES,
+  });
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
     return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}${shortened(formatLogMessage(line), 400)}</span></li>`;
@@ -24,7 +28,9 @@ export async function logCard(visit: Visit, id: string): Promise<Html> {
   const path = pathTo('runs', id);
   const onlyErrors = html`<label class="tick"><input type="checkbox" name="errors"${errors && ' checked'}>Only warnings and errors</label>`;
   const content = [
-    items.length === 0 ? remark(text || errors ? 'No line matches.' : 'The log is empty.') : html`<div class="log" tabindex="0" role="group" aria-label="Log, newest last"><ol>${items}</ol></div>`,
+    items.length === 0
+      ? remark(text || errors ? 'No line matches.' : 'The log is empty.')
+      : html`<div class="log" tabindex="0" role="group" aria-label="Log, newest last"><ol>${items}</ol></div>`,
     remark([!complete && 'Earlier lines are not shown. ', link(`${path}/log`, 'Download the whole log')]),
   ];
   return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;

@@ -6,7 +6,21 @@ import { formatProgress, formatRuntime } from '../../../operator-actions/describ
 import { nonDefaultOptions } from '../../../operator-actions/job-options.ts';
 import { findRun } from '../../find-run.ts';
 import { confirmButton } from '../parts/actions.ts';
-import { type Badge, badge, buttons, card, columns, definitions, heading, itemList, link, notice, shortened, table, withDetail } from '../parts/blocks.ts';
+import {
+  type Badge,
+  badge,
+  buttons,
+  card,
+  columns,
+  definitions,
+  heading,
+  itemList,
+  link,
+  notice,
+  shortened,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { byUrgency } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
@@ -14,7 +28,16 @@ import { paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import { optionTexts } from '../parts/option-fields.ts';
 import { currentSteps, notesTable, reportDetails, urgentFirst } from '../parts/run-lists.ts';
-import { canResume, childName, isInTree, jobTitle, runBadge, runLine, runTitle, startedBy } from '../parts/run-words.ts';
+import {
+  canResume,
+  childName,
+  isInTree,
+  jobTitle,
+  runBadge,
+  runLine,
+  runTitle,
+  startedBy,
+} from '../parts/run-words.ts';
 import { clockTime, when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { logCard } from './run-log.ts';
@@ -33,24 +56,46 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const { id, report, notes, error, failedStep } = run;
   const title = `${runTitle(engine, run)}, ${when(run.createdAt, visit)}`;
   const needs = overview.needs.filter((need) => isInTree(need.run, id));
-  const trail = [link('/runs', 'Runs'), run.parent && [' / ', link(pathTo('runs', run.parent), 'Parent run')]];
+  const trail = [
+    link('/runs', 'Runs'),
+    run.parent && [' / ', link(pathTo('runs', run.parent), 'Parent run')],
+  ];
   const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>Dry run: nothing is changed.</strong> `}${error ? report?.headline : runLine(run)}`;
-  const failure = error && !needs.some(({ lines }) => lines.includes(error) && error.length < 400) &&
-    notice(runBadge(run).tone, html`${failedStep && html`<strong>The step "${failedStep}" failed:</strong> `}${shortened(error, 4000)}`);
+  const failure =
+    error &&
+    !needs.some(({ lines }) => lines.includes(error) && error.length < 400) &&
+    notice(
+      runBadge(run).tone,
+      html`${failedStep && html`<strong>The step "${failedStep}" failed:</strong> `}${shortened(error, 4000)}`,
+    );
   const main = [
     run.children.length > 0 && (await childrenCard(visit, run)),
     report && Boolean(report.sheet ?? report.lines?.length) && card('Report', reportDetails(visit, report)),
-    notes.length > 0 && folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
+    notes.length > 0 &&
+      folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
     run.steps.length > 0 && stepsCard(visit, run),
     await logCard(visit, id),
   ];
   const side = [aboutCard(visit, run), optionsCard(visit, run), await activityCard(visit, id)];
-  return { title, body: [heading(title, { trail, lead, aside: controls(visit, run) }), needsSection(visit, needs), failure, columns(main, side)] };
+  return {
+    title,
+    body: [
+      heading(title, { trail, lead, aside: controls(visit, run) }),
+      needsSection(visit, needs),
+      failure,
+      columns(main, side),
+    ],
+  };
 }
 
 function controls(visit: Visit, run: RunRecord): Html {
-  const button = (form: string, label: string): HtmlContent => confirmButton(visit, { form, label, subject: { run: run.id } });
-  return buttons(isOver(run.state) ? canResume(run) && button('resume', 'Resume') : [button('stop', 'Stop'), button('kill', 'Kill')]);
+  const button = (form: string, label: string): HtmlContent =>
+    confirmButton(visit, { form, label, subject: { run: run.id } });
+  return buttons(
+    isOver(run.state)
+      ? canResume(run) && button('resume', 'Resume')
+      : [button('stop', 'Stop'), button('kill', 'Kill')],
+  );
 }
 
 /** Closed, unless the visitor is paging through it. */
@@ -62,7 +107,9 @@ async function childrenCard(visit: Visit, { children }: RunRecord): Promise<Html
   const { open } = visit.overview;
   const ended = await visit.engine.runs.briefs(children.map(({ id }) => id).filter((id) => !open.has(id)));
   const all = urgentFirst([...children.flatMap(({ id }) => open.get(id) ?? []), ...ended]);
-  const { done = [], others = [] } = Object.groupBy(all, ({ state }) => (state === 'succeeded' ? 'done' : 'others'));
+  const { done = [], others = [] } = Object.groupBy(all, ({ state }) =>
+    state === 'succeeded' ? 'done' : 'others',
+  );
   const steps = await currentSteps(visit, others);
   const row = (child: RunBrief): HtmlContent[] => [
     link(pathTo('runs', child.id), childName(child)),
@@ -73,7 +120,13 @@ async function childrenCard(visit: Visit, { children }: RunRecord): Promise<Html
   const list = (some: readonly RunBrief[]): Html => table(['Run', 'State', 'Result', 'Took'], some.map(row));
   return card(html`Child runs <small>${all.length}</small>`, [
     others.length > 0 && paged(visit, 'children', others, list),
-    done.length > 0 && folded(visit, 'done', badge({ tone: 'done', word: `${done.length} done` }), paged(visit, 'done', done, list)),
+    done.length > 0 &&
+      folded(
+        visit,
+        'done',
+        badge({ tone: 'done', word: `${done.length} done` }),
+        paged(visit, 'done', done, list),
+      ),
   ]);
 }
 
@@ -88,7 +141,12 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunRecord): Html {
   const { key, state } = sorted[0]!;
   const first = STEP_BADGES[state];
   const summary = html`Steps <small>${steps.length}${first.tone !== 'done' && ` · ${first.word}: ${key}`}</small>`;
-  return folded(visit, 'steps', summary, paged(visit, 'steps', sorted, (some) => table(['Step', 'State', 'Began', 'Took'], some.map(row))));
+  return folded(
+    visit,
+    'steps',
+    summary,
+    paged(visit, 'steps', sorted, (some) => table(['Step', 'State', 'Began', 'Took'], some.map(row))),
+  );
 }
 
 function aboutCard(visit: Visit, run: RunRecord): Html {
@@ -111,12 +169,24 @@ function aboutCard(visit: Visit, run: RunRecord): Html {
 
 function optionsCard({ engine }: Visit, { job, options }: RunRecord): HtmlContent {
   const texts = Object.entries(optionTexts(nonDefaultOptions(options, engine.jobs.get(job)?.job.options)));
-  const values = Object.fromEntries(texts.map(([name, text]) => [name, html`<code>${shortened(text, 400)}</code>`]));
-  return texts.length > 0 && card('Options', definitions('pairs', values), html`<small>other than defaults</small>`);
+  const values = Object.fromEntries(
+    texts.map(([name, text]) => [name, html`<code>${shortened(text, 400)}</code>`]),
+  );
+  return (
+    texts.length > 0 &&
+    card('Options', definitions('pairs', values), html`<small>other than defaults</small>`)
+  );
 }
 
 async function activityCard(visit: Visit, run: string): Promise<HtmlContent> {
   const { entries, next } = await LIST_ACTIVITY.run({ run, all: false, limit: 10 }, visit);
-  const items = entries.map(({ by, what, at, why }) => ({ name: `${by} ${what}`, aside: when(at, visit), detail: shortened(why) }));
-  return items.length > 0 && card('What people did', itemList(items), next && link(withQuery('/activity', { run }), 'Show all'));
+  const items = entries.map(({ by, what, at, why }) => ({
+    name: `${by} ${what}`,
+    aside: when(at, visit),
+    detail: shortened(why),
+  }));
+  return (
+    items.length > 0 &&
+    card('What people did', itemList(items), next && link(withQuery('/activity', { run }), 'Show all'))
+  );
 }

@@ -5,7 +5,20 @@ import { listBreakers } from '../../../operator-actions/breakers.ts';
 import { permissionOf } from '../access/identify.ts';
 import { lastConnectionCheck } from '../forms/settings-forms.ts';
 import { confirmButton, instantButton, postForm, whoMay } from '../parts/actions.ts';
-import { badge, buttons, capitalised, card, columns, definitions, heading, itemList, notice, remark, table, withDetail } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  capitalised,
+  card,
+  columns,
+  definitions,
+  heading,
+  itemList,
+  notice,
+  remark,
+  table,
+  withDetail,
+} from '../parts/blocks.ts';
 import { account, MORE_SECTIONS } from '../parts/frame.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
@@ -20,21 +33,31 @@ export async function settingsPage(visit: Visit): Promise<ConsolePage> {
   const lead = html`To change settings, edit the configuration file and run <code>nightshift reload</code>.`;
   const main = [connectionsCard(visit), await breakersCard(visit), await sessionsCard(visit)];
   const side = [await installationCard(visit), browserCard(visit)];
-  return { title: 'Settings', body: [heading('Settings', { lead }), await problems(visit), columns(main, side)] };
+  return {
+    title: 'Settings',
+    body: [heading('Settings', { lead }), await problems(visit), columns(main, side)],
+  };
 }
 
 /** What has no tab on a phone. */
 export async function morePage(visit: Visit): Promise<ConsolePage> {
   const pages = itemList(MORE_SECTIONS.map(([href, title, shape]) => ({ href, name: [icon(shape), title] })));
   const search = filterForm('/search', searchBox(visit, 'Hypervisor, job, run, server or owner'), 'Search');
-  return { title: 'More', body: [heading('More'), search, html`<div class="card menu">${pages}</div>`, account(visit)] };
+  return {
+    title: 'More',
+    body: [heading('More'), search, html`<div class="card menu">${pages}</div>`, account(visit)],
+  };
 }
 
 async function problems({ engine, stateDir, config }: Visit): Promise<HtmlContent> {
   const texts = [
     await engine.redisProblem(),
-    ...(await engine.heldSchedules()).map(({ daemon, why }) => `The daemon ${daemon} has paused its schedules: ${why}`),
-    ...localDaemons(stateDir).map(({ reload }) => reload?.error && `The last reload was refused:\n${reload.error}`),
+    ...(await engine.heldSchedules()).map(
+      ({ daemon, why }) => `The daemon ${daemon} has paused its schedules: ${why}`,
+    ),
+    ...localDaemons(stateDir).map(
+      ({ reload }) => reload?.error && `The last reload was refused:\n${reload.error}`,
+    ),
     ...(await outdatedDaemons(stateDir)).map(formatOutdated),
     ...(config.notes ?? []),
   ];
@@ -48,13 +71,19 @@ function connectionsCard(visit: Visit): Html {
     badge({ tone: RESULT_TONES[result], word: result === 'ok' ? 'OK' : result }),
     withDetail(detail, fix),
   ]);
-  const pending = check ? 'The check is running; it can take a few minutes.' : 'Not checked yet. The check only reads: Redis, each cloud, SSH, mail, feeds and monitoring.';
+  const pending = check
+    ? 'The check is running; it can take a few minutes.'
+    : 'Not checked yet. The check only reads: Redis, each cloud, SSH, mail, feeds and monitoring.';
   const actions = buttons(
     instantButton(visit, { form: 'check-connections', label: 'Check connections' }),
-    visit.config.operators.mail.length > 0 && confirmButton(visit, { form: 'test-mail', label: 'Send a test mail' }),
+    visit.config.operators.mail.length > 0 &&
+      confirmButton(visit, { form: 'test-mail', label: 'Send a test mail' }),
     whoMay(visit),
   );
-  const content = [rows ? table(['Connection', 'State', 'Details'], rows) : remark(pending), html`<div class="body">${actions}</div>`];
+  const content = [
+    rows ? table(['Connection', 'State', 'Details'], rows) : remark(pending),
+    html`<div class="body">${actions}</div>`,
+  ];
   return card('Connections', content, check && html`<small>as of ${when(check.at, visit)}</small>`);
 }
 
@@ -65,23 +94,43 @@ async function breakersCard(visit: Visit): Promise<Html> {
     withDetail(why, `${when(since, visit)}${by ? `, reset by ${by}` : ''}`),
     state === 'open' && confirmButton(visit, { form: 'reset-breaker', label: 'Reset', subject: { name } }),
   ]);
-  return card('Breakers', rows.length === 0 ? remark('No breaker has ever opened.') : table(['Breaker', 'State', 'Why', 'Actions'], rows));
+  return card(
+    'Breakers',
+    rows.length === 0
+      ? remark('No breaker has ever opened.')
+      : table(['Breaker', 'State', 'Why', 'Actions'], rows),
+  );
 }
 
 async function sessionsCard(visit: Visit): Promise<Html> {
-  const sessions = (await visit.engine.sessions.list(visit.now)).filter((session) => permissionOf(session, visit.config));
-  const row = ({ id, name, credential, address, createdAt, usedAt }: (typeof sessions)[number]): HtmlContent[] => [
+  const sessions = (await visit.engine.sessions.list(visit.now)).filter((session) =>
+    permissionOf(session, visit.config),
+  );
+  const row = ({
+    id,
+    name,
+    credential,
+    address,
+    createdAt,
+    usedAt,
+  }: (typeof sessions)[number]): HtmlContent[] => [
     withDetail(name, `${'issuer' in credential ? 'OIDC' : 'token'}, from ${address}`),
     when(usedAt, visit),
     when(createdAt, visit),
-    id === visit.visitor.session?.id ? html`<small>this browser</small>` : instantButton(visit, { form: 'end-session', label: 'End session', subject: { id } }),
+    id === visit.visitor.session?.id
+      ? html`<small>this browser</small>`
+      : instantButton(visit, { form: 'end-session', label: 'End session', subject: { id } }),
   ];
-  const list = paged(visit, 'from', sessions, (some) => table(['Who', 'Last used', 'Signed in', 'Actions'], some.map(row)));
+  const list = paged(visit, 'from', sessions, (some) =>
+    table(['Who', 'Last used', 'Signed in', 'Actions'], some.map(row)),
+  );
   return card('Sessions', sessions.length === 0 ? remark('Nobody is signed in.') : list);
 }
 
 async function installationCard({ engine, config, zone }: Visit): Promise<Html> {
-  const daemons = (await engine.daemons()).map((node) => html`<p><code>${node}</code>${node === engine.node && ' (this one)'}</p>`);
+  const daemons = (await engine.daemons()).map(
+    (node) => html`<p><code>${node}</code>${node === engine.node && ' (this one)'}</p>`,
+  );
   const facts = definitions('pairs', {
     Version: version(),
     Daemons: daemons.length === 0 ? 'none is executing runs' : daemons,
@@ -94,7 +143,9 @@ async function installationCard({ engine, config, zone }: Visit): Promise<Html> 
 }
 
 function browserCard(visit: Visit): Html {
-  const themes = buttons(THEMES.map((theme) => html`<button name="theme" value="${theme}">${capitalised(theme)}</button>`));
+  const themes = buttons(
+    THEMES.map((theme) => html`<button name="theme" value="${theme}">${capitalised(theme)}</button>`),
+  );
   const facts = definitions('pairs', {
     Theme: visit.visitor.session && postForm(visit, '/theme', themes),
     Search: html`<kbd>/</kbd>`,

@@ -1,11 +1,24 @@
 /** The start page: what needs a person, what is running, how the night has gone, and what comes next. */
 import { formatCount } from '../../../common/format.ts';
 import { MINUTE_MS } from '../../../common/local-time.ts';
-import { windowAt, type WindowState } from '../../../common/window.ts';
+import { type WindowState, windowAt } from '../../../common/window.ts';
 import { isOver, type RunBrief } from '../../../engine/runs.ts';
+import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { pausedSchedules } from '../../../operator-actions/schedules.ts';
 import { confirmButton } from '../parts/actions.ts';
-import { badge, card, columns, countBadges, definitions, empty, heading, itemList, link, remark, shareBar } from '../parts/blocks.ts';
+import {
+  badge,
+  card,
+  columns,
+  countBadges,
+  definitions,
+  empty,
+  heading,
+  itemList,
+  link,
+  remark,
+  shareBar,
+} from '../parts/blocks.ts';
 import { fleetTiles, MAX_LARGE_TILES, tileGrid } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
@@ -21,7 +34,6 @@ import type { ConsolePage, Visit } from '../visit.ts';
 const SHOWN = 6;
 const RUNS_PER_JOB = 8;
 const TIMELINE_MS = 12 * 60 * MINUTE_MS;
-const CAMPAIGN = 'reboot-hypervisors';
 
 export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const { open, needs } = visit.overview;
@@ -29,8 +41,14 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
   const recent = await recentRuns(visit);
   const window = maintenanceWindow(visit);
-  const needed = needs.length === 0 ? 'Nothing needs you.' : `${formatCount(needs.length, 'thing needs', 'things need')} you.`;
-  const busy = running.length === 0 ? 'Nothing is running' : `${formatCount(running.length, 'run is', 'runs are')} in progress`;
+  const needed =
+    needs.length === 0
+      ? 'Nothing needs you.'
+      : `${formatCount(needs.length, 'thing needs', 'things need')} you.`;
+  const busy =
+    running.length === 0
+      ? 'Nothing is running'
+      : `${formatCount(running.length, 'run is', 'runs are')} in progress`;
   const lead = html`<strong>${needed}</strong> ${busy}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const main = [
     await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
@@ -40,12 +58,21 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   ];
   const side = [
     fleetSection(visit),
-    waits.length > 0 && card('Waiting, nothing to do', runList(visit, waits.slice(0, SHOWN)), waits.length > SHOWN && link('/runs?state=waiting', 'Show all')),
+    waits.length > 0 &&
+      card(
+        'Waiting, nothing to do',
+        runList(visit, waits.slice(0, SHOWN)),
+        waits.length > SHOWN && link('/runs?state=waiting', 'Show all'),
+      ),
     await nextCard(visit),
   ];
   return {
     title: 'Tonight',
-    body: [heading('Tonight', { lead, aside: window && windowFacts(visit, window) }), needsSection(visit, needs), columns(main, side)],
+    body: [
+      heading('Tonight', { lead, aside: window && windowFacts(visit, window) }),
+      needsSection(visit, needs),
+      columns(main, side),
+    ],
   };
 }
 
@@ -55,38 +82,50 @@ export async function needsPage(visit: Visit): Promise<ConsolePage> {
   const list = html`<section class="section"><h2>The most urgent first</h2>${cards}</section>`;
   return {
     title: 'Needs you',
-    body: [heading('Needs you', { trail: link('/', 'Tonight') }), needs.length === 0 ? empty('Nothing needs you.') : list],
+    body: [
+      heading('Needs you', { trail: link('/', 'Tonight') }),
+      needs.length === 0 ? empty('Nothing needs you.') : list,
+    ],
   };
 }
 
 /** Newest first. Read by job, so that a job that runs every few minutes does not hide the others. */
 async function recentRuns({ engine: { jobs, runs } }: Visit): Promise<RunBrief[]> {
   const latest = await Promise.all([...jobs.keys()].map((job) => runs.latest(job, RUNS_PER_JOB)));
-  return latest.flat().filter(({ parent }) => parent === undefined).toSorted((a, b) => b.createdAt.localeCompare(a.createdAt));
+  return latest
+    .flat()
+    .filter(({ parent }) => parent === undefined)
+    .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt));
 }
 
 function maintenanceWindow({ config: { windows, jobs }, engine, zone }: Visit): WindowState | undefined {
-  const window = windows[jobs[CAMPAIGN]?.window ?? ''] ?? Object.values(windows)[0];
+  const window = windows[jobs[CAMPAIGN_JOB]?.window ?? ''] ?? Object.values(windows)[0];
   return window && windowAt(window, zone, engine.clock.now());
 }
 
 function windowFacts({ engine, zone }: Visit, { current, next }: WindowState): Html {
   const here = { now: engine.clock.now(), zone };
   return definitions('facts', {
-    'Maintenance window': current ? `${hourAndMinute(current.opensAt, zone)}–${hourAndMinute(current.backBy, zone)}` : 'closed',
+    'Maintenance window': current
+      ? `${hourAndMinute(current.opensAt, zone)}–${hourAndMinute(current.backBy, zone)}`
+      : 'closed',
     'Last start': current && whenWithDistance(current.startBy, here),
     Opens: !current && next && whenWithDistance(next.opensAt, here),
   });
 }
 
 async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
-  const children = urgentFirst([...visit.overview.open.values()].filter(({ parent }) => parent === run.id)).slice(0, SHOWN);
+  const children = urgentFirst(
+    [...visit.overview.open.values()].filter(({ parent }) => parent === run.id),
+  ).slice(0, SHOWN);
   const steps = await currentSteps(visit, [run, ...children]);
   const { progress } = run;
-  const bar = progress && shareBar([
-    { tone: 'running', word: `of ${progress.total} ${progress.unit} finished`, count: progress.done },
-    { tone: 'next', word: 'to go', count: progress.total - progress.done },
-  ]);
+  const bar =
+    progress &&
+    shareBar([
+      { tone: 'running', word: `of ${progress.total} ${progress.unit} finished`, count: progress.done },
+      { tone: 'next', word: 'to go', count: progress.total - progress.done },
+    ]);
   const items = children.map((child) => ({
     name: childName(child),
     href: pathTo('runs', child.id),
@@ -103,30 +142,47 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
 }
 
 function firstDay({ engine }: Visit): Html {
-  const href = engine.jobs.has(CAMPAIGN) ? pathTo('jobs', CAMPAIGN) : '/jobs';
+  const href = engine.jobs.has(CAMPAIGN_JOB) ? pathTo('jobs', CAMPAIGN_JOB) : '/jobs';
   const button = html`<a class="button first" href="${href}">See what a night would do</a>`;
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);
 }
 
-function timelineCard(visit: Visit, recent: readonly RunBrief[], window: WindowState | undefined): HtmlContent {
+function timelineCard(
+  visit: Visit,
+  recent: readonly RunBrief[],
+  window: WindowState | undefined,
+): HtmlContent {
   const now = visit.now.getTime();
   // Runs have real times, so the window of a simulated clock does not fit them.
   const opening = visit.engine.clock.isReal && window?.current;
   const earliest = opening ? opening.opensAt.getTime() : now - TIMELINE_MS;
-  const runs = recent.filter(({ acting, trigger, endedAt }) => (acting || trigger.kind === 'cron') && (!endedAt || Date.parse(endedAt) > earliest));
+  const runs = recent.filter(
+    ({ acting, trigger, endedAt }) =>
+      (acting || trigger.kind === 'cron') && (!endedAt || Date.parse(endedAt) > earliest),
+  );
   if (runs.length === 0) return undefined;
   const from = Math.max(earliest, Date.parse(runs.at(-1)!.createdAt));
   const axis: TimeAxis = opening
     ? { from: opening.opensAt, to: opening.backBy, startBy: opening.startBy }
     : { from: new Date(from), to: new Date(from + Math.max(4 * MINUTE_MS, 1.1 * (now - from))) };
-  return card('Timeline', timeline(visit, runs, axis), opening && html`<small>Grey: nothing new starts</small>`);
+  return card(
+    'Timeline',
+    timeline(visit, runs, axis),
+    opening && html`<small>Grey: nothing new starts</small>`,
+  );
 }
 
 /** The latest finished run of each job, preferring one that made changes. */
 function resultsCard(visit: Visit, recent: readonly RunBrief[]): HtmlContent {
-  const byJob = Map.groupBy(recent.filter(({ state }) => isOver(state)), ({ job }) => job);
+  const byJob = Map.groupBy(
+    recent.filter(({ state }) => isOver(state)),
+    ({ job }) => job,
+  );
   const latest = urgentFirst(byJob.values().map((runs) => runs.find(({ acting }) => acting) ?? runs[0]!));
-  return latest.length > 0 && card('Latest results', runList(visit, latest.slice(0, 2 * SHOWN)), link('/runs', 'All runs'));
+  return (
+    latest.length > 0 &&
+    card('Latest results', runList(visit, latest.slice(0, 2 * SHOWN)), link('/runs', 'All runs'))
+  );
 }
 
 function fleetSection({ overview }: Visit): HtmlContent {
@@ -141,9 +197,20 @@ function fleetSection({ overview }: Visit): HtmlContent {
 async function nextCard({ engine, control, zone }: Visit): Promise<Html> {
   const now = engine.clock.now();
   const paused = await pausedSchedules(control, now);
-  const items = engine.cron.forecast(now, 1).slice(0, SHOWN).map(({ job, at }) => {
-    const pause = paused.find((one) => one.job === job && (one.until === undefined || at < one.until));
-    return { name: jobTitle(engine, job), href: pathTo('jobs', job), aside: pause ? `paused by ${pause.by}` : when(at, { now, zone }) };
-  });
-  return card('Next', items.length === 0 ? remark('No job has a schedule.') : itemList(items), link('/jobs', 'All jobs'));
+  const items = engine.cron
+    .forecast(now, 1)
+    .slice(0, SHOWN)
+    .map(({ job, at }) => {
+      const pause = paused.find((one) => one.job === job && (one.until === undefined || at < one.until));
+      return {
+        name: jobTitle(engine, job),
+        href: pathTo('jobs', job),
+        aside: pause ? `paused by ${pause.by}` : when(at, { now, zone }),
+      };
+    });
+  return card(
+    'Next',
+    items.length === 0 ? remark('No job has a schedule.') : itemList(items),
+    link('/jobs', 'All jobs'),
+  );
 }

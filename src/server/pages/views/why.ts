@@ -6,7 +6,17 @@ import { explainSubject } from '../../../operator-actions/explain.ts';
 import { jobOfRun } from '../../permissions.ts';
 import { Problem } from '../../problem.ts';
 import { confirmButton } from '../parts/actions.ts';
-import { badge, buttons, capitalised, card, heading, link, linkButton, remark, shortened } from '../parts/blocks.ts';
+import {
+  badge,
+  buttons,
+  capitalised,
+  card,
+  heading,
+  link,
+  linkButton,
+  remark,
+  shortened,
+} from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { reportDetails, verdictBadge } from '../parts/run-lists.ts';
@@ -17,15 +27,25 @@ export const whyPage: PageHandler = async (visit) => {
   const { engine, overview } = visit;
   const { subject = '' } = visit.query;
   const [, noun, name = ''] = /^(\S+) (.+)$/.exec(subject) ?? [];
-  if (noun === 'hypervisor' && overview.hypervisors.some((one) => one.name === name)) return { redirect: pathTo('hypervisors', name) };
+  if (noun === 'hypervisor' && overview.hypervisors.some((one) => one.name === name))
+    return { redirect: pathTo('hypervisors', name) };
   const known = (await explainSubject(engine, subject, visit)) ?? (await engine.runs.why(subject));
   if (known === undefined) throw new Problem('not-found', `No run has recorded anything about "${subject}"`);
   const title = capitalised(known.note.subject);
-  const aside = noun === 'owner' && buttons(
-    linkButton(withQuery('/compliance/notice', { owner: name }), 'Read the next notice'),
-    confirmButton(visit, { form: 'erase', label: 'Erase', subject: { address: name } }),
-  );
-  return { title, body: [heading(title, { aside }), noteCard(visit, known), noun === 'server' && !name.includes(' ') && ownerCard(name)] };
+  const aside =
+    noun === 'owner' &&
+    buttons(
+      linkButton(withQuery('/compliance/notice', { owner: name }), 'Read the next notice'),
+      confirmButton(visit, { form: 'erase', label: 'Erase', subject: { address: name } }),
+    );
+  return {
+    title,
+    body: [
+      heading(title, { aside }),
+      noteCard(visit, known),
+      noun === 'server' && !name.includes(' ') && ownerCard(name),
+    ],
+  };
 };
 
 export function noteCard(visit: Visit, { note, run, at }: SubjectNote): Html {
@@ -40,5 +60,10 @@ export function noteCard(visit: Visit, { note, run, at }: SubjectNote): Html {
 
 function ownerCard(server: string): Html {
   const command = asTyped(['openstack', 'server', 'set', '--property', `${OWNER_KEY}=ADDRESS`, server]);
-  return card('Set the owner', remark(html`The cloud is the record of who owns a server. To change it: <code class="copy">${command}</code>`));
+  return card(
+    'Set the owner',
+    remark(
+      html`The cloud is the record of who owns a server. To change it: <code class="copy">${command}</code>`,
+    ),
+  );
 }

@@ -1,21 +1,12 @@
-/** Parses job options from the command line: `--option limit=2 --option hosts=[hv01,hv02]`. */
+/** Job options as people type them, on the command line or in a form, converted to the types that the job expects. */
 import { isDeepStrictEqual } from 'node:util';
-import { InvalidArgumentError } from 'commander';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import type { Json } from '../engine/job.ts';
-import { parseValue } from '../operator-actions/parse-value.ts';
+import { parseValue } from './parse-value.ts';
 
 /** The raw values of each option, in the order given. */
 export type RawOptions = Readonly<Record<string, readonly string[]>>;
-
-/** Adds one `name=value` to the options before it. */
-export function parseOptions(typed: string, before: RawOptions = {}): RawOptions {
-  const at = typed.indexOf('=');
-  if (at < 1) throw new InvalidArgumentError('Expected name=value.');
-  const name = typed.slice(0, at);
-  return { ...before, [name]: [...(before[name] ?? []), typed.slice(at + 1)] };
-}
 
 /** Values with the types that the job expects. A string option keeps its raw text; repeated options become a list. */
 export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, Json> {

@@ -1,0 +1,20 @@
+/** The browser scenarios on a phone. test/platforms/console.platform.ts runs them in all variants. */
+import { existsSync } from 'node:fs';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe } from 'vitest';
+import { CHROMIUM_PATH, launchChromium } from './support/browser.ts';
+import { defineScenarios } from './support/scenarios.ts';
+import { type ConsoleSite, openConsoleSite } from './support/site.ts';
+
+describe.skipIf(!existsSync(CHROMIUM_PATH))('the console in Chromium', () => {
+  let site: ConsoleSite;
+  let browser: Browser;
+
+  beforeAll(async () => {
+    site = await openConsoleSite({ hypervisors: 5, servers: 0 });
+    browser = await launchChromium();
+  });
+  afterAll(() => Promise.all([browser?.close(), site?.close()]));
+
+  defineScenarios({ device: 'phone', scheme: 'dark', script: true }, () => ({ site, browser }));
+});

@@ -1,0 +1,68 @@
+/** A client that uses the console like a browser without JavaScript: it keeps cookies, follows redirects and fills in forms. */
+import { DomUtils, parseDocument } from 'htmlparser2';
+
+type Fields = Readonly<Record<string, string>>;
+
+export interface FetchedPage {
+  readonly status: number;
+  readonly path: string;
+  readonly headers: Headers;
+  readonly html: string;
+  readonly text: string;
+  /** Follows the first link with this text. */
+  follow(label: string): Promise<FetchedPage>;
+  /** Submits the form that has this button. */
+  press(label: string, fields?: Fields, headers?: Fields): Promise<FetchedPage>;
+}
+
+export class ConsoleClient {
+  readonly cookies = new Map<string, string>();
+  readonly #url: string;
+
+  constructor(url: string) {
+    this.#url = url;
+  }
+
+  static async signedIn(url: string, token: string): Promise<ConsoleClient> {
+    const client = new ConsoleClient(url);
+    await client.open('/sign-in', { token });
+    return client;
+  }
+
+  get cookie(): string {
+    return [...this.cookies].map((pair) => pair.join('=')).join('; ');
+  }
+
+  /** With `form`, a POST. */
+  async open(path: string, form?: Fields, extra: Fields = {}): Promise<FetchedPage> {
+    const response = await fetch(this.#url + path, {
+      redirect: 'manual',
+      headers: { accept: 'text/html', origin: this.#url, cookie: this.cookie, ...extra },
+      ...(form && { method: 'POST', body: new URLSearchParams(form) }),
+    });
+    const { status, headers } = response;
+    for (const [name = '', value = ''] of headers.getSetCookie().map((line) => line.split(/[=;]/))) this.cookies.set(name, value);
+    const html = await response.text();
+    if (status === 303) return this.open(headers.get('location')!);
+
+    const document = parseDocument(html);
+    const text = DomUtils.textContent(document).replaceAll(/\s+/g, ' ');
+    const all = (tag: string, within: Parameters<typeof DomUtils.getElementsByTagName>[1] = document) => DomUtils.getElementsByTagName(tag, within);
+    const missing = (label: string): never => {
+      throw new Error(`${path} has no "${label}": ${text}`);
+    };
+    return {
+      status,
+      path,
+      headers,
+      html,
+      text,
+      follow: (label) => this.open((all('a').find((one) => DomUtils.textContent(one) === label) ?? missing(label)).attribs.href!),
+      press: (label, fields, sent) => {
+        const found = all('form').find((one) => all('button', one).some((button) => DomUtils.textContent(button) === label)) ?? missing(label);
+        const inputs = all('input', found).map(({ attribs }) => attribs).filter((input) => input.type !== 'radio' || 'checked' in input);
+        return this.open(found.attribs.action!, { ...Object.fromEntries(inputs.map(({ name = '', value = '' }) => [name, value])), ...fields }, sent);
+      },
+    };
+  }
+}

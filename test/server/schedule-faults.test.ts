@@ -48,5 +48,5 @@ it('an invalid schedule delays no other job, and is reported everywhere', async 
   const authorization = `Basic ${Buffer.from(`kim:${READ}`).toString('base64')}`;
   const page = await testServer.ask('/', { token: null, headers: { authorization } });
   expect(page.status).toBe(200);
-  expect(page.text).toContain('broken is not started by its schedule');
+  expect(page.text).toContain('Broken is not started by its schedule');
 });

@@ -14,6 +14,7 @@ import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
+import { siteIdentityOf } from '../config/site.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
@@ -26,10 +27,12 @@ import { JobSecrets } from './job-secrets.ts';
 import { machinesFor } from './machines.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
+import { bmcsOf } from './open-bmc.ts';
 import { openFeed, signInOf } from './open-feed.ts';
 import { openVulnerabilities } from './open-vulnerabilities.ts';
 import { ownServer } from './own-server.ts';
 import { textRedactor } from './redact.ts';
+import { scheduledStarts } from './scheduled-starts.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
 import { withCurrentSecrets } from './with-current-secrets.ts';
 
@@ -68,7 +71,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   });
   const mailTemplates = once(async () => {
     const { openTemplates, readTemplates } = await import('../emails/mail-templates.ts');
-    return openTemplates(await readTemplates(config.mailTemplates), config.timezone);
+    return openTemplates(await readTemplates(config.mailTemplates), config.timezone, siteIdentityOf(config));
   });
   const apis = apisOf(config);
   const feeds = feedsOf(config, now);
@@ -94,6 +97,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       ...machinesFor(config, job),
       secret: (name) => jobSecrets.reveal(job, name),
       redact,
+      ...bmcsOf(config, secrets, acting),
       ...apis,
       vulnerabilities,
       feed: (name) => feedNamed(name, feeds),
@@ -104,10 +108,15 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       }),
       http: async (call, options) => (await import('../clients/http-call.ts')).callHttp(call, options),
       operators: operatorsOf(config),
-      letter: async (name, facts) => (await mailTemplates()).write(name, facts),
+      letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
+      scheduleOf: (name) => ({
+        armed: config.jobs[name]?.armed ?? false,
+        ...windowOf(config, name),
+        ...scheduledStarts(name, config.jobs[name]?.schedule, config.timezone),
+      }),
       optionsOf: (name) => config.jobs[name]?.options ?? {},
       ...(own === undefined ? {} : { ownServer: own }),
       handback,
@@ -218,9 +227,9 @@ function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<str
   return new Map(
     Object.entries(feeds).map(([name, feed]) => {
       const secrets = secretsIn(feed);
-      const poll: PatchFeed['poll'] = async (signal) => {
+      const poll: PatchFeed['poll'] = async (signal, request) => {
         await Promise.all(secrets.map((secret) => secret.refresh()));
-        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal);
+        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal, request);
       };
       return [name, { name, poll }];
     }),

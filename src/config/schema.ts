@@ -9,6 +9,7 @@ import { WEEKDAYS, windowFault } from '../common/window.ts';
 import type { Json } from '../engine/job.ts';
 import { oidcSchema, permissionSchema } from './access.ts';
 import { announcementsSchema } from './announcements.ts';
+import { bmcSchema } from './bmc.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
 import { jobAccessKeys } from './job-access.ts';
@@ -27,6 +28,7 @@ import {
   webUrl,
 } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
+import { SiteSchema } from './site.ts';
 import { vulnerabilitiesSchema } from './vulnerabilities.ts';
 
 /**
@@ -56,11 +58,13 @@ export function configSchema(site: SchemaContext) {
     redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
     jobsDir: path(site).optional(),
+    site: SiteSchema.prefault({}),
     mailTemplates: path(site).optional(),
     http: httpSchema(site).prefault({}),
     clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
     ...jobAccessKeys(site),
+    bmc: bmcSchema(site).optional(),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
     prometheus: monitoringSchema(site).optional(),

@@ -24,6 +24,7 @@ import { LIST_OWNERS } from '../operator-actions/owners.ts';
 import { PATCH_REPORT_JSON } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
@@ -42,6 +43,7 @@ import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
 import { basePathOf, withoutBasePath } from './pages/parts/links.ts';
 import { addConsole, answerUnknownPages } from './pages/routes.ts';
+import { addOwnerPages } from './owner-pages/routes.ts';
 import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
@@ -83,6 +85,7 @@ const ACTIONS = [
   EXEMPTION_ACTIONS,
   [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
   SESSION_ACTIONS,
+  REPLY_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -179,6 +182,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
   await addConsole(app, context, ACTIONS.flat());
+  await addOwnerPages(app, context);
   addOpenApiRoute(app);
   refuseOtherMethods();
   return app;

@@ -3,6 +3,7 @@
 import { formatCount, formatDay, formatInstant, formatList } from '../../common/format.ts';
 import { plainName, serverName } from '../../common/names.ts';
 import { OWNER_KEY } from '../fleet/owners.ts';
+import { clearCommand } from './address-report.ts';
 import type { ExemptionEnd } from './exemptions.ts';
 import type { AmbiguousHost, Counts } from './finding-history.ts';
 import { NOTICE_KINDS } from './notice-log.ts';
@@ -70,6 +71,7 @@ const STATE_LABELS: readonly (readonly [ComplianceState, string])[] = [
 const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   grace: 'told already',
   exempt: 'exempt',
+  answered: 'replied by link',
   'not shown': 'not shown by the latest report',
   pilot: 'outside the pilot',
   sent: 'had a notice today',
@@ -165,15 +167,14 @@ function needsOf({ notices, doubted, ambiguous, unowned, bounced, ending, zone }
         candidates.map((id) => plainName(id)),
         3,
       );
-      return `host ${plainName(host)} may be ${servers} (${plainName(why, MAX_REASON_LENGTH)}): nobody is told of it`;
+      return `host ${plainName(host)} may be ${servers} (${plainName(why, MAX_REASON_LENGTH)}): no owner is notified until policy.hosts maps it to a server id, or to none`;
     }),
     ...listed(unowned, ({ id, name, why }) => {
       const server = serverName({ id: plainName(id), name: plainName(name) });
       return `nobody is told of server ${server}: ${plainName(why, MAX_REASON_LENGTH)} (its property ${OWNER_KEY} can name an address)`;
     }),
     ...listed(bounced, ({ address, why }) => {
-      // No ready-made command with the address in it: its owner chose it, and people paste commands.
-      const good = 'when it does again: nightshift address clear';
+      const good = `when it does again: ${clearCommand(address)}`;
       return `mail to ${plainName(address)} does not arrive: ${plainName(why, MAX_REASON_LENGTH)} (${good})`;
     }),
     ...listed(ending, ({ exemption, endsAt }) => {
@@ -193,13 +194,16 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
   );
   const due = first === undefined ? '' : `, due ${formatInstant(new Date(first.finding.due), zone)}`;
   const ideas = propose.map((one) => PROPOSAL_LABELS[one]);
-  const could = ideas.length === 0 ? '' : `; could be done: ${ideas.join(', ')}`;
+  const could =
+    ideas.length === 0
+      ? '; contact the owner, or grant time with nightshift exempt'
+      : `; could be done: ${ideas.join(', ')}`;
   const name = serverName({ id: server.id, name: plainName(server.name) });
   return `server ${name} of ${plainName(owner.email)}: ${names}${due}${could}`;
 }
 
 function formatChange(
-  { opened, resolved, states, overdue }: Counts,
+  { opened, resolved, withdrawn, states, overdue }: Counts,
   before: ComplianceTrend | undefined,
 ): string {
   const findingChanges =
@@ -213,6 +217,9 @@ function formatChange(
         ].filter(([change]) => change !== 0);
   const parts = [
     ...findingChanges,
+    ...(withdrawn === undefined
+      ? []
+      : [`${formatCount(withdrawn, 'finding')} withdrawn without a known fix`]),
     ...changes.map(([change, words]) => `${change > 0 ? '+' : ''}${change} ${words}`),
   ];
   return parts.length === 0 ? 'nothing changed' : parts.join(', ');

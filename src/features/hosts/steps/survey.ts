@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../context.ts';
 import type { RebootNeed } from '../reboot-need.ts';
 import { formatNoneChecked, noneChecked, notesOnUnchecked } from '../unchecked.ts';
-import { askNeed } from './ask-host.ts';
+import { findNeed } from './find-need.ts';
 import type { NeedSettings } from './need-options.ts';
 import { recordSurvey } from './record-seen.ts';
 
@@ -19,8 +19,11 @@ const AT_ONCE = 8;
  * The needs by hypervisor name. Permanent error when a named hypervisor does not exist, and when none could be reached:
  * resuming the run then asks all of them again.
  */
-export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Record<string, RebootNeed>>> {
-  return ctx.step('needs', { effect: 'read', timeoutMs: 30 * 60_000 }, async (scope) => {
+export async function survey(
+  ctx: Context<SurveySettings>,
+  key = 'needs',
+): Promise<Readonly<Record<string, RebootNeed>>> {
+  return ctx.step(key, { effect: 'read', timeoutMs: 30 * 60_000 }, async (scope) => {
     const at = scope.now().toISOString();
     const fleet = await ctx.cloud.fleet();
     const all = fleet.hypervisors.map(({ name }) => name);
@@ -28,7 +31,7 @@ export async function survey(ctx: Context<SurveySettings>): Promise<Readonly<Rec
     const needs: Record<string, RebootNeed> = {};
     const askNext = async (): Promise<void> => {
       for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-        needs[name] = await askNeed(ctx, name, scope.signal);
+        needs[name] = await findNeed(ctx, name, scope);
       }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, askNext));

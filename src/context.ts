@@ -7,8 +7,10 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
+import type { Cloud, Host, HostAccess } from './features/fleet/cloud.ts';
+import type { InventoryHost } from './features/hosts/host-inventory.ts';
+import type { LocalMachine } from './features/hosts/local-machine.ts';
 import type { EngineContext, Job, StepScope } from './engine/job.ts';
-import type { Cloud, Host } from './features/fleet/cloud.ts';
 import type { Bmc } from './features/hosts/bmc.ts';
 import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
@@ -25,7 +27,18 @@ export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
 /** Clients for outside systems, and settings of the site. */
 export interface Clients {
   readonly cloud: Cloud;
-  host(hypervisor: string): Host;
+  /** A hypervisor, or any other host; an inventory host is `host(name, access)`. */
+  host(name: string, access?: HostAccess): Host;
+  /** The hosts of all inventories. Absent if none is configured. */
+  readonly inventory?: () => Promise<readonly InventoryHost[]>;
+  /** The daemon's machine. Absent unless the job is in `localCommands.jobs`. */
+  readonly local?: LocalMachine;
+  /**
+   * The current value of a secret. Throws a PermanentError unless it is granted to the job. It is masked in logs and
+   * errors; pass text that might contain it through `redact` before a step returns, reports or mails it.
+   */
+  readonly secret?: (name: string) => Promise<string>;
+  readonly redact?: (text: string) => string;
   /** The BMC of a hypervisor, if it has one. Absent if `bmc` is not configured. */
   readonly bmc?: (hypervisor: string) => Bmc | undefined;
   readonly http: CallHttp;

@@ -1,5 +1,4 @@
 /** One table of the patch report as a CSV download. */
-import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { REPORT_TABLES, type ReportTable, reportCsv } from '../operator-actions/format-patch-report.ts';
 import {
@@ -9,7 +8,7 @@ import {
 } from '../operator-actions/read-patch-report.ts';
 import { type App, ERROR_RESPONSES, type ServerContext } from './context.ts';
 
-export const CsvQuery = PatchReportQuery.extend({ table: z.enum(REPORT_TABLES).default('projects') });
+const CsvQuery = PatchReportQuery.extend({ table: z.enum(REPORT_TABLES).default('projects') });
 
 /** Without it, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\uFEFF';
@@ -28,13 +27,15 @@ export function addPatchReportCsvRoute(app: App, { engine, config, ask }: Server
     const report = await ask(() =>
       readPatchReport(query, { control: engine.control, config, now: new Date() }),
     );
-    return sendReportCsv(reply, report, query.table);
+    const { fileName, type, content } = reportDownload(report, query.table);
+    return reply.type(type).header('content-disposition', `attachment; filename="${fileName}"`).send(content);
   });
 }
 
-export function sendReportCsv(reply: FastifyReply, report: PatchReport, table: ReportTable): FastifyReply {
-  return reply
-    .type('text/csv; charset=utf-8')
-    .header('content-disposition', `attachment; filename="patch-report-${table}.csv"`)
-    .send(BYTE_ORDER_MARK + reportCsv(report, table));
+export function reportDownload(
+  report: PatchReport,
+  table: ReportTable,
+): { fileName: string; type: string; content: string } {
+  const content = BYTE_ORDER_MARK + reportCsv(report, table);
+  return { fileName: `patch-report-${table}.csv`, type: 'text/csv; charset=utf-8', content };
 }

@@ -11,6 +11,21 @@ beforeAll(async () => {
 });
 afterAll(() => testServer.close());
 
+it('serves lists and reports to read-only tokens', async () => {
+  const get = (path: string) => testServer.ask(`/api/v1/${path}`, { token: READ });
+  const csv = await get('patch-report.csv?table=overdue');
+
+  expect((await get('findings?limit=1')).json).toMatchObject({ total: 2, findings: [{ id: 'CVE-2026-2' }] });
+  expect((await get('owners')).json).toMatchObject({ total: 1, unowned: 1 });
+  expect((await get('patch-report')).json).toMatchObject({ recordedSince: null });
+  expect((await get('patch-report?period=soon')).json).toMatchObject({
+    status: 422,
+    faults: [{ path: 'period' }],
+  });
+  expect(csv.headers.get('content-type')).toBe('text/csv; charset=utf-8');
+  expect(csv.text).toMatch(/^server,server id,project,/);
+});
+
 it('explains the state of an owner and a server to read-only tokens', async () => {
   const owner = await testServer.ask('/api/v1/why/owner/alice@alpha.example', { token: READ });
   const server = await testServer.ask('/api/v1/why/server/id-of-web', { token: READ });

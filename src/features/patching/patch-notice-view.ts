@@ -9,9 +9,10 @@ import { noticeClock } from './notice-clock.ts';
 import { replyTo } from './notice-replies.ts';
 import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
 import type { PatchNoticeData } from './patch-notice-data.ts';
-import { type EscalationStep, type FindingKind, SEVERITIES, type Severity } from './policy.ts';
+import type { EscalationStep, FindingKind } from './policy.ts';
 import { severityOf } from './policy-rules.ts';
 import { remediesFor } from './remedy.ts';
+import { SEVERITIES, type Severity } from './rule-schema.ts';
 
 /** Servers listed in full, and findings of each. Owners of more treat them all alike. */
 const MAX_FULL_SERVERS = 20;

@@ -9,8 +9,6 @@ import { ExposureSchema } from './exposure.ts';
 import { DEFAULT_RULES, PRESET_NAMES, PRESETS } from './policy-presets.ts';
 import { addFault, ClockStart, form, RuleSchema, Span } from './rule-schema.ts';
 
-export { SEVERITIES, type Severity } from './rule-schema.ts';
-
 /** States of a server; the first that applies counts. `unknown`: no feed reports on it. */
 export const STATES = [
   'not-reporting',

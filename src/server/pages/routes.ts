@@ -1,4 +1,5 @@
 /** Routes of the web console. GET never changes anything; every POST must come from a page of this console. */
+
 import formBody from '@fastify/formbody';
 import type { OperatorAction } from '../../operator-actions/action.ts';
 import type { App, ServerContext } from '../context.ts';
@@ -27,6 +28,7 @@ import { hypervisorPage } from './views/hypervisor.ts';
 import { hypervisorsPage } from './views/hypervisors.ts';
 import { jobPage, jobsPage } from './views/jobs.ts';
 import { addressesPage, exemptionsPage, noticePage, ownersPage, repliesPage } from './views/owners.ts';
+import { patchReportCsv, patchReportPage } from './views/patch-report.ts';
 import { releasesPage } from './views/releases.ts';
 import { runPage } from './views/run.ts';
 import { logDownload } from './views/run-log.ts';
@@ -54,6 +56,8 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
   '/compliance/replies': repliesPage,
   '/compliance/exemptions': exemptionsPage,
   '/compliance/addresses': addressesPage,
+  '/compliance/report': patchReportPage,
+  '/compliance/report.csv': patchReportCsv,
   '/releases': releasesPage,
   '/activity': activityPage,
   '/activity.csv': activityCsv,

@@ -64,14 +64,15 @@ export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 
   return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
 }
 
-function sheetTable(visit: Visit, { columns, rows }: Sheet): Html {
+/** `parameter`: the name of its offset in the query string. */
+export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
     typeof value === 'object' && value !== null
       ? when(value.at, visit)
       : shortened(String(value ?? '–'), 400);
   return paged(
     visit,
-    'rows',
+    parameter,
     rows,
     (some) =>
       html`<div class="sheet" tabindex="0">${table(

@@ -29,6 +29,7 @@ const TABS = {
   '/compliance/replies': 'Replies',
   '/compliance/exemptions': 'Exemptions',
   '/compliance/addresses': 'Bounces',
+  '/compliance/report': 'Report',
 };
 
 const FINDING_TONES: Readonly<Record<FindingState, Tone>> = {
@@ -40,7 +41,7 @@ const SERVER_TONES: Readonly<Partial<Record<ComplianceState, Tone>>> = {
   compliant: 'done',
   vulnerable: 'failed',
   outdated: 'needs',
-'reboot-pending': 'waits',
+  'reboot-pending': 'waits',
 };
 
 /** The summary and the tabs that all compliance pages share. */

@@ -109,10 +109,10 @@ export async function openInstallation({
     redis,
     stateDir,
     jobs,
-    clientsFor: async (run) => ({
-      ...clients.forRun(run),
-      ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }),
-    }),
+    clientsFor: async (run) => {
+      await clients.jobSecrets.preload(run.job);
+      return { ...clients.forRun(run), ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }) };
+    },
     deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),
     refusals: REFUSALS,

@@ -1,5 +1,6 @@
 /** HTTP, monitoring, Kubernetes, feeds and mailboxes of a job test. They answer from the test and open no connection. */
-import { reportReader } from '../clients/file-feed/host-schema.ts';
+import { Readable } from 'node:stream';
+import { readNdjson } from '../clients/file-feed/ndjson.ts';
 import { PermanentError } from '../common/errors.ts';
 import type { CallHttp } from '../common/http-call.ts';
 import type { Kubernetes } from '../common/kubernetes.ts';
@@ -82,13 +83,15 @@ function kubernetesOf(stubs: NonNullable<JobTest['kubernetes']>, recorder: Recor
 function feedOf(name: string, { feeds, at }: JobTest): PatchFeed {
   const reports = feeds[name];
   if (reports === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
-  const hosts = reports.map(reportReader({ zone: 'UTC', order: [] })).map((read, i) => {
-    if ('host' in read) return read.host;
-    throw new PermanentError(`feeds.${name}[${i}] of the test: ${read.faults.join('; ')}`);
-  });
   return {
     name,
-    poll: async () => ({ feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts }),
+    async poll() {
+      const lines = Readable.from(reports.map((report) => Buffer.from(`${JSON.stringify(report)}\n`)));
+      const { hosts, faults, notes } = await readNdjson(lines, { zone: 'UTC', order: [] });
+      if (faults.length + notes.length > 0)
+        throw new PermanentError(`feeds.${name} of the test: ${[...faults, ...notes].join('; ')}`);
+      return { feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts };
+    },
   };
 }
 

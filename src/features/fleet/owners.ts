@@ -28,21 +28,28 @@ export interface KnownProject {
 
 /** The address in the server's metadata. It takes precedence over the user. */
 export function ownerByMetadata({ metadata }: OwnershipKeys): Owner | undefined {
-  const named = metadata[OWNER_KEY]?.trim();
-  return isAddress(named) ? { email: named, by: 'metadata' } : undefined;
+  const email = firstAddressIn(metadata[OWNER_KEY]);
+  return email === undefined ? undefined : { email, by: 'metadata' };
 }
 
 export function ownerByUser({ name, email, enabled = true }: KnownUser): Owner | undefined {
-  return enabled && isAddress(email) ? { email, name, by: 'user' } : undefined;
+  const found = enabled ? firstAddressIn(email) : undefined;
+  return found === undefined ? undefined : { email: found, name, by: 'user' };
 }
 
 /** The first address in the project's fields. */
 export function ownerByProject(project: KnownProject): Owner | undefined {
   const { name, email, description, enabled = true } = project;
   if (!enabled) return undefined;
-  const candidates = [typeof email === 'string' ? email : '', ...(description ?? '').split(/[\s,;<>()"]+/)];
-  const found = candidates
-    .map((candidate) => candidate.replace(/^mailto:/i, '').replace(/[.:]+$/, ''))
-    .find(isAddress);
+  const found = firstAddressIn(email) ?? firstAddressIn(description);
   return found === undefined ? undefined : { email: found, name, by: 'project' };
+}
+
+/** These fields are free text: `Ann <ann@example.org>`, `mailto:ann@example.org`, or several addresses. */
+function firstAddressIn(field: unknown): string | undefined {
+  if (typeof field !== 'string') return undefined;
+  return field
+    .split(/[\s\p{Cf},;<>()[\]"]+/u)
+    .map((word) => word.replace(/^'?(?:(?:mailto|smtp):)?/i, '').replace(/['.:]+$/, ''))
+    .find(isAddress);
 }

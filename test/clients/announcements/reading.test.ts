@@ -434,6 +434,11 @@ describe('text that Outlook quotes without marking the lines', () => {
 describe('what is not trusted', () => {
   it.each([
     [
+      'a mail from a Pipermail archive',
+      { fields: { From: 'release at ai-factory.example (Release Bot)' } },
+      'the archive hides its sender’s address, as Mailman 2 does: use the list’s raw mbox, or subscribe a mailbox',
+    ],
+    [
       'a subscriber who announces',
       { fields: { From: 'op@site.example' } },
       'its sender is not on the allow list',

@@ -13,10 +13,18 @@ it.each([
   'alice@alpha.example\nBcc: all@alpha.example',
   'Alice <alice@alpha.example>',
   'alice@alpha.example;bob',
-  'alice',
-  '',
-  `alice@${'x'.repeat(200)}.example`,
-])('takes %j for no address', (text) => {
+  ' alice@alpha.example ',
+  'SMTP:alice@alpha.example',
+  "['alice@alpha.example']",
+])('takes only the first address from %j', (text) => {
+  const metadata = { 'nightshift:owner': text };
+
+  expect(isAddress(text)).toBe(false);
+  expect(ownerByMetadata(server('a', 'hv1', { metadata }))?.email).toBe('alice@alpha.example');
+  expect(ownerByUser({ name: 'alice', email: text })?.email).toBe('alice@alpha.example');
+});
+
+it.each(['alice', '', `alice@${'x'.repeat(200)}.example`])('takes %j for no address', (text) => {
   expect(isAddress(text)).toBe(false);
   expect(ownerByMetadata(server('a', 'hv1', { metadata: { 'nightshift:owner': text } }))).toBeUndefined();
 });

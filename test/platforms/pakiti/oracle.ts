@@ -96,7 +96,7 @@ const RULES: readonly Rule[] = [
     },
   ],
   [
-    /^(\S+) \(([\d.]+)\)$/,
+    /^Server (\S+) \(([\d.]+)\)$/,
     (reading, name, address) => {
       reading.machine = reading.machines.find((one) => one.name === name);
       noteDeadline(reading, reading.deadline ?? reading.now);
@@ -171,7 +171,7 @@ export function checkMail(
   truth: MonthTruth,
   now: Date,
 ): { sentence: string; isTrue: boolean }[] {
-  const asked = truth.machines.filter(({ name }) => text.includes(`\n${name} (`));
+  const asked = truth.machines.filter(({ name }) => text.includes(`\nServer ${name} (`));
   const mentioned = truth.machines.filter((one) => asked.includes(one) || text.includes(`\n- ${one.name}, `));
   const reading: Reading = { ...truth, now: now.getTime(), to, text, asked, mentioned };
   return [subject, ...text.split(/\n|(?<=\.) (?=[A-Z\d])/)]

@@ -1,5 +1,8 @@
 /** Benchmark of one night of a campaign: time that the cloud needs, and overhead of the tool. */
 import type { LoggedEvent } from '../../src/simulator/log.ts';
+import type { AuditedLimits } from '../support/campaigns/audit.ts';
+import { optionsFor } from '../support/campaigns/limits.ts';
+import { prepareSite, startAudit } from '../support/campaigns/simulated-site.ts';
 import { whatWentWrong } from '../support/night-check.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
 import { openRehearsal } from '../support/rehearsal.ts';
@@ -13,23 +16,34 @@ export interface NightSize {
 }
 
 /** Machines that take five minutes to reboot, and APIs as fast as those of a small site. */
-const PACE = { apiMs: 50, stopMs: 5000, awayMs: 285_000, agentMs: 10_000 };
+const PACE = { apiMs: 50, stopMs: 5000, awayMs: 285_000, agentMs: 10_000, concurrentMigrations: 2 };
 const MOST_OVERHEAD_S = 60;
+const MOST_TIMES_BOUND = 1.3;
+const RACK_SIZE = 20;
 
-/** `how`: description of the options that differ from the defaults. */
-export async function measureCampaign(how: string, size: NightSize, options: object): Promise<Figure[]> {
+/** `how`: description of the limits. */
+export async function measureCampaign(
+  how: string,
+  size: NightSize,
+  limits: AuditedLimits,
+): Promise<Figure[]> {
   const rehearsal = await openRehearsal(REBOOT_JOBS, { ...size, seed: 7, pace: PACE });
   try {
     const { world } = rehearsal.simulator;
-    for (const hypervisor of Object.values(world.state.hypervisors))
-      hypervisor.kernels = [hypervisor.boot.kernel, '6.1.0-28-amd64'];
+    prepareSite(world, RACK_SIZE);
+    // Every hypervisor can be drained: none is under repair, and no server needs a GPU.
+    for (const one of Object.values(world.state.hypervisors))
+      Object.assign(one, { disabled: false, disabledReason: null });
+    for (const one of Object.values(world.state.servers))
+      if (one.flavor === 'g1.gpu') Object.assign(one, { flavor: 'm1.large' });
+    const finishAudit = startAudit(world, limits);
     const before = structuredClone(world.state);
     const began = performance.now();
     const given = {
       limit: size.hypervisors,
       maxGivenBack: size.hypervisors,
       outsideWindow: true,
-      ...options,
+      ...optionsFor(limits),
     };
     const run = await rehearsal.play('reboot-hypervisors', given);
     const realS = (performance.now() - began) / 1000;
@@ -42,12 +56,16 @@ export async function measureCampaign(how: string, size: NightSize, options: obj
       notes: run.notes,
       report: run.report,
       handback: [...rehearsal.handback.keys()],
-      outAtOnce: 'parallelEmpty' in options ? 20 : 1,
-    });
+      outAtOnce: limits.hypervisors,
+    }).concat([...finishAudit().violations].map((one) => one.join(': ')));
     const overheads = visits.map(overheadS);
-    const makespanS = (visits.at(-1)!.back - visits[0]!.out) / 1000;
+    const makespanS = (visits.at(-1)!.back - before.at) / 1000;
     const naiveS = visits.reduce((sum, { work }) => sum + sumOf(union(work)), 0) / 1000;
-    const boundS = fleetBound(before, visits);
+    const boundS = fleetBound(
+      before,
+      visits.map(({ hypervisor }) => hypervisor),
+      limits,
+    );
     const realEachS = realS / visits.length;
     const toolS = median(overheads) + realEachS;
     const name = `${size.hypervisors} hypervisors, ${how}`;
@@ -62,8 +80,19 @@ export async function measureCampaign(how: string, size: NightSize, options: obj
       {
         what: `${name}: makespan`,
         figure: hours(makespanS),
-        how: `${(naiveS / makespanS).toFixed(2)} × as fast as drain and boot of one after the other (${hours(naiveS)}); ${(makespanS / boundS.seconds).toFixed(1)} × the lower bound (${hours(boundS.seconds)}, ${boundS.by})`,
+        bar: `≤ ${MOST_TIMES_BOUND} × bound`,
+        met: visits.length === size.hypervisors && makespanS <= MOST_TIMES_BOUND * boundS.seconds,
+        how: `${(makespanS / boundS.seconds).toFixed(2)} × the lower bound (${hours(boundS.seconds)}, ${boundS.by}); ${world.state.migrations.length} migrations`,
       },
+      ...(limits.hypervisors > 1
+        ? []
+        : [
+            {
+              what: `${size.hypervisors} hypervisors, by hand: makespan`,
+              figure: hours(naiveS),
+              how: 'computed: the same migrations and boots one after the other, without any check or break',
+            },
+          ]),
       {
         what: `${name}: rules broken`,
         figure: String(wrong.length),
@@ -83,14 +112,12 @@ export async function measureCampaign(how: string, size: NightSize, options: obj
 }
 
 /** A rebooted hypervisor, from cordon to uncordon. */
-export interface Visit {
+interface Visit {
   readonly hypervisor: string;
   readonly out: number;
   readonly back: number;
   /** Migrations off it, and its boot, in ms since the epoch. */
   readonly work: readonly Span[];
-  readonly migrations: readonly { readonly server: string; readonly ms: number }[];
-  readonly bootMs: number;
 }
 
 function visitsIn(log: readonly LoggedEvent[]): Visit[] {
@@ -117,8 +144,6 @@ function visitOf(hypervisor: string, log: readonly LoggedEvent[]): Visit | undef
     out,
     back,
     work: [...migrations.map(({ from, to }): Span => [from, to]), [asked, up]],
-    migrations: migrations.map(({ server, from, to }) => ({ server, ms: to - from })),
-    bootMs: up - asked,
   };
 }
 
@@ -133,5 +158,5 @@ function spreadOf(numbers: readonly number[]): string {
 }
 
 function hours(seconds: number): string {
-  return `${(seconds / 3600).toFixed(1)} h`;
+  return `${(seconds / 3600).toFixed(2)} h`;
 }

@@ -2,7 +2,7 @@
  * Benchmark of a campaign's overhead on top of the time that the cloud needs, with 200 simulated hypervisors in virtual
  * time, and of the start time of a large simulated cloud.
  *
- *   node test/bench/campaign.ts [--json] [--only simulator | line | waves] [--hypervisors 200] [--servers 2000] [--large]
+ *   node test/bench/campaign.ts [--json] [--only simulator | sequential | parallel] [--hypervisors 200] [--servers 2000] [--large]
  *
  * `--large` adds a cloud of 10,000 hypervisors. Exit codes: 0 all targets are met, 1 one is missed.
  */
@@ -24,11 +24,18 @@ const size = { hypervisors: Number(values.hypervisors), servers: Number(values.s
 
 const parts: Readonly<Record<string, () => Promise<Figure[]>>> = {
   simulator: () => measureSimulator(values),
-  line: () => measureCampaign('one at a time', size, {}),
-  waves: () => {
-    const parallelEmpty = { atOnce: 20, perZone: 20, perRack: 20 };
-    return measureCampaign('20 empty ones at once', size, { parallelEmpty });
-  },
+  sequential: () =>
+    measureCampaign('one at a time', size, { hypervisors: 1, perZone: 1, perRack: 1, servers: 1 }),
+  parallel: () =>
+    measureCampaign('ten at once', size, {
+      hypervisors: 10,
+      perZone: 5,
+      perRack: 2,
+      servers: 2,
+      migrations: 12,
+      perUplink: 4,
+      perTarget: 4,
+    }),
 };
 
 const figures: Figure[] = [];

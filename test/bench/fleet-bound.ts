@@ -1,9 +1,7 @@
-/** Lower bounds on the time that any tool needs to reboot the given hypervisors; the largest applies. */
+/** A lower bound on the time that any tool needs to reboot the given hypervisors within a site's limits. */
 import type { SimulatorState } from '../../src/simulator/state.ts';
-import type { Visit } from './campaign-night.ts';
-
-/** Number of concurrent live migrations that the network can carry. */
-const PARALLEL = 50;
+import type { AuditedLimits } from '../support/campaigns/audit.ts';
+import { hostsOf } from '../support/campaigns/simulated-site.ts';
 
 export interface Bound {
   readonly seconds: number;
@@ -12,49 +10,35 @@ export interface Bound {
 }
 
 /**
- * Slack: rebooting hypervisors and migrating guests, which are allocated on both hosts, must fit into the free capacity.
- * Network: the number of concurrent migrations is limited. Machine: the guests of one hypervisor leave one after the
- * other, then it reboots.
+ * Uses only the cloud before the campaign, and nothing that was measured. Each running server is copied once at full
+ * speed, each hypervisor boots once, and the work divides evenly. Calls to APIs and checks take no time.
  */
-export function fleetBound(before: SimulatorState, visits: readonly Visit[]): Bound {
-  const bounds: Bound[] = [
-    ...(['vcpus', 'ramMb', 'diskGb'] as const).map((what) => ({ seconds: slack(what), by: `room: ${what}` })),
-    { seconds: sum(visits.flatMap(msOfMoves)) / PARALLEL / 1000, by: 'network' },
+export function fleetBound(before: SimulatorState, names: readonly string[], limits: AuditedLimits): Bound {
+  const { mbPerSecond, stopMs, awayMs, agentMs } = before.pace;
+  const running = Object.values(before.servers).filter(({ vmState }) => vmState === 'active');
+  const hosts = hostsOf(before)
+    .filter(({ name }) => names.includes(name))
+    .map((host) => {
+      const copies = running
+        .filter((server) => server.host === host.name)
+        .map(({ flavor }) => before.flavors.find(({ name }) => name === flavor)!.ramMb / mbPerSecond);
+      const drain = Math.max(sum(copies) / limits.servers, ...copies);
+      return { ...host, copying: sum(copies), out: drain + (stopMs + awayMs + agentMs) / 1000 };
+    });
+  const shared = (members: typeof hosts, atOnce: number, by: string): Bound => ({
+    seconds: sum(members.map(({ out }) => out)) / atOnce,
+    by: `${atOnce} at once in ${by}`,
+  });
+  const bounds = [
+    shared(hosts, limits.hypervisors, 'the cloud'),
+    ...[...Map.groupBy(hosts, ({ zone }) => zone)].map(([zone, all]) => shared(all, limits.perZone, zone)),
+    ...[...Map.groupBy(hosts, ({ rack }) => rack)].map(([rack, all]) => shared(all, limits.perRack, rack)),
     {
-      seconds: Math.max(...visits.map((visit) => sum(msOfMoves(visit)) + visit.bootMs)) / 1000,
-      by: 'the longest drain and boot',
+      seconds: sum(hosts.map(({ copying }) => copying)) / (limits.migrations ?? Infinity),
+      by: 'the network',
     },
   ];
-  return bounds.toSorted((a, b) => b.seconds - a.seconds)[0] as Bound;
-
-  function slack(what: 'vcpus' | 'ramMb' | 'diskGb'): number {
-    const enabled = Object.values(before.hypervisors).filter(({ disabled }) => !disabled);
-    const capacityOf = ({ stock }: (typeof enabled)[number]) =>
-      ({
-        vcpus: stock.vcpus * stock.cpuRatio,
-        ramMb: stock.ramMb - stock.reservedRamMb,
-        diskGb: stock.diskGb,
-      })[what];
-    const hosts = new Set(enabled.map(({ host }) => host));
-    const booked = Object.values(before.allocations).filter(({ host }) => hosts.has(host));
-    const free = sum(enabled.map(capacityOf)) - sum(booked.map((allocation) => allocation[what]));
-    const byName = new Map(enabled.map((each) => [each.name, each]));
-    const tiedMs = visits.map(({ hypervisor, bootMs, migrations }) => {
-      const host = byName.get(hypervisor);
-      const moved = migrations.map(({ server, ms }) => ms * sizeOf(server, what));
-      return (host === undefined ? 0 : bootMs * capacityOf(host)) + sum(moved);
-    });
-    return free <= 0 ? Number.POSITIVE_INFINITY : sum(tiedMs) / free / 1000;
-  }
-
-  function sizeOf(server: string, what: 'vcpus' | 'ramMb' | 'diskGb'): number {
-    const flavor = before.flavors.find(({ name }) => name === before.servers[server]?.flavor);
-    return flavor?.[what] ?? 0;
-  }
-}
-
-function msOfMoves({ migrations }: Visit): number[] {
-  return migrations.map(({ ms }) => ms);
+  return bounds.reduce((a, b) => (b.seconds > a.seconds ? b : a));
 }
 
 function sum(numbers: readonly number[]): number {

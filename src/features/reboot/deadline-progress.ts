@@ -24,7 +24,8 @@ export function progressAfter(
   for (const [name, need] of Object.entries(needs)) {
     const [since, record] = [before.due[name], records[name]];
     if (since === undefined) {
-      if (need.need !== 'no' && !done.has(name)) due[name] = now.getTime();
+      const isDue = need.need === 'unclear' ? need.unfit : need.need === 'yes';
+      if (isDue && !done.has(name)) due[name] = now.getTime();
       continue;
     }
     const evidence = [

@@ -1,4 +1,5 @@
 /** The type of `ctx` in jobs, and `defineJob`. Importing it in a job has no side effects. */
+
 import type { z } from 'zod';
 import type { Armed } from './common/dry-run.ts';
 import type { CallHttp } from './common/http-call.ts';
@@ -9,9 +10,11 @@ import type { SiteWindow } from './common/window.ts';
 import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host } from './features/fleet/cloud.ts';
 import type { Bmc } from './features/hosts/bmc.ts';
+import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
+import type { VulnerabilitySources } from './features/patching/vulnerabilities.ts';
 import type { Announcements } from './features/releases/announcement-source.ts';
 import type { Bundles } from './features/releases/bundle.ts';
 import type { ReleaseSite } from './features/releases/release-site.ts';
@@ -36,6 +39,8 @@ export interface Clients {
   readonly osism?: OsismSite;
   /** The patch feed with this name. Throws a PermanentError if it is not configured. Sends no request before it is polled. */
   feed(name: string): PatchFeed;
+  /** The list of exploited vulnerabilities, and assessments of CVEs. */
+  readonly vulnerabilities?: VulnerabilitySources;
   /** The mailbox with this name. Throws a PermanentError if it is not configured. Opens no connection before it is read. */
   mailbox(name: string): Mailbox;
   /** Sources of release announcements. Absent if announcements are not configured. */
@@ -50,6 +55,8 @@ export interface Clients {
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;
+  /** Signs the links in mails to owners. Absent without `http.publicUrl`. */
+  readonly issueLinks?: IssueLinks;
   readonly armed: Armed;
   /** The site's time zone. Default: UTC. */
   readonly zone?: string;

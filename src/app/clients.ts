@@ -2,6 +2,7 @@
  * Creates all clients from the configuration, each on first use: an idle daemon stays small, and a job that needs no
  * cloud runs without one.
  */
+
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
+import { siteIdentityOf } from '../config/site.ts';
 import type { Clients } from '../context.ts';
 import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
@@ -25,6 +27,7 @@ import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { bmcsOf } from './open-bmc.ts';
 import { openFeed, signInOf } from './open-feed.ts';
+import { openVulnerabilities } from './open-vulnerabilities.ts';
 import { ownServer } from './own-server.ts';
 import { scheduledStarts } from './scheduled-starts.ts';
 import { sshSettingsOf } from './ssh-settings.ts';
@@ -64,10 +67,11 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
   });
   const mailTemplates = once(async () => {
     const { openTemplates, readTemplates } = await import('../emails/mail-templates.ts');
-    return openTemplates(await readTemplates(config.mailTemplates), config.timezone);
+    return openTemplates(await readTemplates(config.mailTemplates), config.timezone, siteIdentityOf(config));
   });
   const apis = apisOf(config);
   const feeds = feedsOf(config, now);
+  const vulnerabilities = openVulnerabilities(config.vulnerabilities);
   const mailboxes = mailboxesOf(config);
   const releases = openAnnouncements({
     config,
@@ -85,6 +89,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       }),
       ...bmcsOf(config, secrets, acting),
       ...apis,
+      vulnerabilities,
       feed: (name) => feedNamed(name, feeds),
       mailbox: (name) => mailboxNamed(name, mailboxes),
       ...releases,
@@ -93,7 +98,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       }),
       http: async (call, options) => (await import('../clients/http-call.ts')).callHttp(call, options),
       operators: operatorsOf(config),
-      letter: async (name, facts) => (await mailTemplates()).write(name, facts),
+      letter: async (name, facts, links) => (await mailTemplates()).write(name, facts, links),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
       ...windowOf(config, job),
@@ -212,9 +217,9 @@ function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<str
   return new Map(
     Object.entries(feeds).map(([name, feed]) => {
       const secrets = secretsIn(feed);
-      const poll: PatchFeed['poll'] = async (signal) => {
+      const poll: PatchFeed['poll'] = async (signal, request) => {
         await Promise.all(secrets.map((secret) => secret.refresh()));
-        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal);
+        return (await openFeed(name, feed, { zone: timezone, now })).poll(signal, request);
       };
       return [name, { name, poll }];
     }),
@@ -316,6 +321,7 @@ function onDemand(open: () => Promise<Cloud>): Cloud {
   return {
     fleet: async () => (await open()).fleet(),
     service: async (...args) => (await open()).service(...args),
+    network: async () => (await open()).network(),
     agents: async (...args) => (await open()).agents(...args),
     cordon: async (...args) => (await open()).cordon(...args),
     uncordon: async (...args) => (await open()).uncordon(...args),

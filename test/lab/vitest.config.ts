@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { COMPILE_CACHE } from '../support/compile-cache.ts';
 
 if (process.env.LAB_DIR === undefined)
   throw new Error(
@@ -33,5 +34,8 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 180_000,
     pool: 'forks',
+    isolate: false,
+    env: COMPILE_CACHE,
+    experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 });

@@ -2,7 +2,7 @@
  * Process that runs commands one after another, each as `src/cli/main.ts` does: it spares tests the start of a process
  * for each command. The folder and the environment of a command come with it; what it writes is sent back.
  */
-import { flushCompileCache } from 'node:module';
+import './flush-compile-cache.ts';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 
 export interface Command {
@@ -16,9 +16,6 @@ export interface Ended {
   readonly out: string;
   readonly err: string;
 }
-
-// It may be killed, and Node writes the cache only at an orderly exit.
-flushCompileCache();
 
 const written = { out: '', err: '' };
 capture(process.stdout, 'out');

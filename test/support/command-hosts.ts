@@ -1,4 +1,4 @@
-/** Runs commands of `nightshift` in processes that are kept for the next one; they end with the test file. */
+/** Runs commands of `nightshift` in processes that are kept for the next one; they end with the test process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { Command, Ended } from './command-host.ts';

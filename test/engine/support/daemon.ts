@@ -2,6 +2,7 @@
  * A daemon that tests start, suspend and kill. Its jobs append their effects to a file. It prints `ready`,
  * and on SIGTERM hands over its runs and exits.
  */
+import '../../support/flush-compile-cache.ts';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

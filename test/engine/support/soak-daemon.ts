@@ -1,4 +1,5 @@
 /** The daemon of the soak test: executes the job `soak`, writes mails to a file, and prints `ready`. */
+import '../../support/flush-compile-cache.ts';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Engine } from '../../../src/engine/engine.ts';

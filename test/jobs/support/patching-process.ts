@@ -5,6 +5,7 @@
  *
  * If it survives, it prints the number of boundaries.
  */
+import '../../support/flush-compile-cache.ts';
 import { smtpTransport } from '../../../src/clients/mail.ts';
 import { openTestBed } from '../../support/engine.ts';
 import { look } from '../../support/patching.ts';

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RunRecord, RunState } from '../../../src/engine/runs.ts';
+import { runCommand } from '../../support/command-hosts.ts';
 import { ADDRESSES, labDir, openrc, until } from './lab.ts';
 
 const launcher = new URL('../../../src/nightshift.js', import.meta.url).pathname;
@@ -72,7 +73,7 @@ export class Site {
 
   /** Runs the command line interface. */
   async nightshift(...args: string[]): Promise<Said> {
-    return await this.#finish(this.#start(args));
+    return await runCommand({ args: ['-c', this.#config, ...args], cwd: process.cwd(), env: this.#env });
   }
 
   /** Runs a command that must succeed, and parses its JSON output. */
@@ -88,7 +89,7 @@ export class Site {
   }
 
   /**
-   * Waits until a run is in this state and returns it. Each `show` costs a second of CPU, so it is repeated only when
+   * Waits until a run is in this state and returns it. To leave the CPU to the cloud, `show` is repeated only when
    * the run logs something outside a step, or after a while.
    */
   async reached(run: string, state: RunState): Promise<RunRecord> {

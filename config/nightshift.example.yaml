@@ -185,7 +185,7 @@ windows:
 #        apt: ["*-security*"]
 #        yum: ["*"]                          # yum's origins do not tell security updates from others
 #  scans:
-#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-compliance.md, "Feeds"
+#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-feeds.md
 #      file: /var/lib/scans/findings.csv
 #      #url: https://scans.example.org/findings.ndjson      # instead of file; use env: or file: if it contains a token
 #      #token: env:SCANS_TOKEN               # this and the next three go with url

@@ -85,7 +85,7 @@ const OUTAGES: readonly Outage[] = [
   { days: [4, 5], says: 'the list is cut off', begin: async (pakiti) => pakiti.fault('drop-last-row') },
   {
     days: [10, 11],
-    says: 'those at the end are missing',
+    says: 'the list is cut off',
     // PHP ends with a fatal error when it reaches this host.
     begin: bySql(
       `create table Saved select id, lastReportId from Host; update Host set lastReportId = null where hostname like 'zone-1%'`,

@@ -1,7 +1,7 @@
 /** The paths on which packets from the Internet arrive at Neutron's ports, before security groups filter them. */
 import type { NetworkPort, NetworkTopology, PortForwarding } from '../fleet/network.ts';
 import type { ExposureSettings } from './exposure.ts';
-import { ipRangeOf, overlapsAny, PUBLIC_ADDRESSES, subtractRanges } from './ip-ranges.ts';
+import { ipRangeOf, ipVersionOf, overlapsAny, PUBLIC_ADDRESSES, subtractRanges } from './ip-ranges.ts';
 
 export interface InboundPath {
   readonly port: NetworkPort;
@@ -69,25 +69,39 @@ function routingOf({ ports, routers }: NetworkTopology) {
     withRouter.add(networkId);
     // Neutron never translates IPv6.
     for (const { subnetId, address } of fixedIps)
-      if (router.gateway && (!router.gateway.snat || address.includes(':'))) routedSubnets.add(subnetId);
+      if (router.gateway && (!router.gateway.snat || ipVersionOf(address) === 6)) routedSubnets.add(subnetId);
   }
   return { routedSubnets, withRouter };
 }
 
 /** To the ports that may take over the address of another, as with keepalived. */
 function virtualIpPaths({ ports }: NetworkTopology, paths: readonly InboundPath[]): InboundPath[] {
-  const byNetwork = Map.groupBy(paths, ({ port }) => port.networkId);
-  const reserved = Map.groupBy(
-    paths.filter(({ port }) => port.deviceId === ''),
-    ({ port }) => port.networkId,
+  const byNetwork = Map.groupBy(
+    paths.map((path) => ({ path, range: ipRangeOf(path.address) })),
+    ({ path }) => path.port.networkId,
   );
-  const ranges = new Map(paths.map((path) => [path, ipRangeOf(path.address)]));
-  return ports.flatMap((port) => {
-    const allowed = port.allowedAddresses.map(ipRangeOf);
-    const neighbours = allowed.length === 0 ? [] : (byNetwork.get(port.networkId) ?? []);
-    return [
-      ...neighbours.filter((path) => overlapsAny(ranges.get(path)!, allowed)),
-      ...(port.filtered ? [] : (reserved.get(port.networkId) ?? [])),
-    ].map((path) => ({ ...path, port, doubt: `it may hold the virtual IP ${path.address}` }));
+  const candidates = ports.filter(
+    ({ filtered, allowedAddresses }) => !filtered || allowedAddresses.length > 0,
+  );
+  const alike = Map.groupBy(candidates, (port) =>
+    [port.networkId, port.filtered, ...port.allowedAddresses].join(),
+  );
+  return [...alike.values()].flatMap((holders) => {
+    const { networkId, filtered, allowedAddresses } = holders[0]!;
+    const allowed = allowedAddresses.map(ipRangeOf);
+    const shared = (byNetwork.get(networkId) ?? []).filter(
+      ({ path, range }) => overlapsAny(range, allowed) || (!filtered && path.port.deviceId === ''),
+    );
+    // Security groups treat paths of one kind the same, and a large network has thousands.
+    const kinds = new Map(
+      shared.map(({ path }) => [JSON.stringify([ipVersionOf(path.address), path.forwarding]), path]),
+    );
+    return holders.flatMap((port) =>
+      [...kinds.values()].map((path) => ({
+        ...path,
+        port,
+        doubt: `it may hold the virtual IP ${path.address}`,
+      })),
+    );
   });
 }

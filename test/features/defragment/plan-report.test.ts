@@ -99,6 +99,6 @@ describe('the report of a plan', () => {
     [{ moves: 1, emptyBefore: 0, bound: 2 }, 1, '1 move to empty 1 hypervisor (at most 2 are possible).'],
     [{ moves: 0, emptyBefore: 0, bound: 3 }, 0, 'No hypervisor can be emptied (at most 3 could be).'],
   ])('has a headline for %j', (given, emptied, headline) => {
-    expect(headlineOf(given, emptied)).toBe(headline);
+    expect(headlineOf({ ...given, emptyAfter: given.emptyBefore + emptied }, emptied)).toBe(headline);
   });
 });

@@ -56,7 +56,7 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     rows.reduce((total, { count }) => total + count, 0);
   const overdue = sum(counts?.findings.filter(({ state }) => state === 'overdue') ?? []);
   const lead = counts
-    ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue.`
+    ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue, according to the latest check.`
     : 'No totals are on record yet. The job patch-compliance collects them.';
   const tabs = Object.entries(TABS).map(
     ([path, name]) => html`<a href="${path}"${path === visit.path && html` aria-current="page"`}>${name}</a>`,

@@ -19,6 +19,7 @@ import { defineAction } from './action.ts';
 import {
   compareTexts,
   Filter,
+  flatMapInBatches,
   formatPage,
   Named,
   PAGE_FIELDS,
@@ -114,21 +115,22 @@ export async function listFindings(
   const { control, now } = context;
   const { servers, policy } = await readOpenFindings(context);
   const matches = searchFor(search);
-  const all = inProject(servers, project)
-    .filter((server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)))
-    .flatMap((server) => {
-      const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
-      return server.findings
-        .filter((finding) => isMatch || matches(finding.id))
-        .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
-        .map((finding) => ({ server, finding }));
-    })
-    .toSorted(
-      (a, b) =>
-        compareTexts(a.finding.due, b.finding.due) ||
-        compareTexts(a.server.name, b.server.name) ||
-        compareTexts(a.server.id, b.server.id),
-    );
+  const selected = inProject(servers, project).filter(
+    (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
+  );
+  const all = await flatMapInBatches(selected, (server) => {
+    const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
+    return server.findings
+      .filter((finding) => isMatch || matches(finding.id))
+      .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
+      .map((finding) => ({ server, finding }));
+  });
+  all.sort(
+    (a, b) =>
+      compareTexts(a.finding.due, b.finding.due) ||
+      compareTexts(a.server.name, b.server.name) ||
+      compareTexts(a.server.id, b.server.id),
+  );
   const notices = await control.rows<NoticeRow>(PATCH_NOTICES);
   const isExploited = exploitedIn((await control.rows<KevList>(PATCH_KEV)).get(KEV_ROW), policy.kev);
   const findings = pageOf(all, paging).map(({ server, finding }) => ({

@@ -1,9 +1,11 @@
 /** Searching, sorting and paging for actions that list many rows. */
+import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { formatCount } from '../common/format.ts';
 import { integerUpTo } from './action.ts';
 
 const DEFAULT_LIMIT = 100;
+const BATCH_SIZE = 500;
 export const Filter = z.string().trim().min(1).max(300).optional();
 export const Named = z.object({ id: z.string(), name: z.string() });
 export const PAGE_FIELDS = { limit: integerUpTo(10_000, DEFAULT_LIMIT), page: integerUpTo(1_000_000, 1) };
@@ -30,4 +32,17 @@ export function formatPage(noun: string, total: number, { limit = DEFAULT_LIMIT,
 /** By code unit, which is many times faster than by locale. */
 export function compareTexts(a: string, b: string): number {
   return Number(a > b) - Number(a < b);
+}
+
+/** A large cloud takes seconds, and the daemon has to renew the leases of its runs meanwhile. */
+export async function flatMapInBatches<T, U>(
+  items: readonly T[],
+  map: (item: T) => readonly U[],
+): Promise<U[]> {
+  const batches: U[][] = [];
+  for (let start = 0; start < items.length; start += BATCH_SIZE) {
+    batches.push(items.slice(start, start + BATCH_SIZE).flatMap(map));
+    await setImmediate();
+  }
+  return batches.flat();
 }

@@ -1,4 +1,5 @@
 /** Open findings as the latest poll stored them, with today's exemptions. Asks neither the feed nor the cloud. */
+
 import { didYouMean } from '../common/did-you-mean.ts';
 import type { ExemptionRow } from '../features/patching/exempting.ts';
 import type { EvaluatedFinding, ServerHistory } from '../features/patching/finding-history.ts';
@@ -8,6 +9,7 @@ import { type Policy, PolicySchema } from '../features/patching/policy.ts';
 import { rowEvaluator } from '../features/patching/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_OWNERS, PATCH_SERVERS } from '../features/patching/tables.ts';
 import { type ActionContext, InvalidField } from './action.ts';
+import { flatMapInBatches } from './listing.ts';
 import type { PolicySettings } from './owner-records.ts';
 
 export type FindingsContext = Pick<ActionContext, 'control' | 'now'> & { readonly config: PolicySettings };
@@ -48,7 +50,7 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
       .values()
       .flatMap((owner) => owner.servers.map((server) => [server.id, { server, owner }] as const)),
   );
-  const servers = [...cases].flatMap(([id, row]): AffectedServer[] => {
+  const servers = await flatMapInBatches([...cases], ([id, row]): AffectedServer[] => {
     // Release 15c17ac stored servers only with their owners.
     const server = { name: id, projectId: 'unknown', ...(recorded.get(id) ?? owned.get(id)?.server), id };
     const findings = evaluate(row, server).filter(({ standing }) => standing !== 'resolved');

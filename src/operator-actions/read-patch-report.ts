@@ -15,7 +15,7 @@ import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../features/patc
 import { closedTable, PATCH_ARCHIVES } from '../features/patching/tables.ts';
 import { InvalidField } from './action.ts';
 import { readFindingCounts } from './findings.ts';
-import { compareTexts, Filter, Named } from './listing.ts';
+import { compareTexts, Filter, flatMapInBatches, Named } from './listing.ts';
 import { type FindingsContext, inProject, projectOf, readOpenFindings } from './open-findings.ts';
 
 export const DEFAULT_PERIOD = '30d';
@@ -72,7 +72,9 @@ export async function readPatchReport(
   const period = parsePeriod(query.period, { now, zone: config.timezone });
   if ('fault' in period) throw new InvalidField('period', period.fault);
   const { servers: affected, policy, granted } = await readOpenFindings(context);
-  const open = affected.map((server) => ({ ...server, findings: server.findings.map(spanOf) }));
+  const open = await flatMapInBatches(affected, (server) => [
+    { ...server, findings: server.findings.map(spanOf) },
+  ]);
   const servers = inProject([...(await readClosedSince(period.from, context)), ...open], query.project);
   const isMadeBy = ({ at }: ExemptionRow) => new Date(at) <= period.to;
   const exemptions = [...policy.exemptions, ...granted.filter(isMadeBy).map(({ exemption }) => exemption)];
@@ -85,8 +87,8 @@ export async function readPatchReport(
       servers.flatMap(({ findings }) => findings),
       period,
     ),
-    projects: byProject(servers, period),
-    overdue: overdueAt(servers, period.to),
+    projects: await byProject(servers, period),
+    overdue: await overdueAt(servers, period.to),
     exemptions: endingsOf(exemptions, policy.timezone ?? config.timezone)
       .filter(({ endsAt }) => endsAt >= period.from)
       .filter(
@@ -112,35 +114,40 @@ async function readClosedSince(from: Date, { control }: FindingsContext): Promis
   return tables.flatMap((rows) => [...rows.values()]);
 }
 
-function byProject(servers: readonly ServerSpans[], period: ReportPeriod): PatchReport['projects'] {
-  return [...Map.groupBy(servers, ({ projectId }) => projectId).values()]
-    .map((own) => ({
+async function byProject(
+  servers: readonly ServerSpans[],
+  period: ReportPeriod,
+): Promise<PatchReport['projects']> {
+  const projects = [...Map.groupBy(servers, ({ projectId }) => projectId).values()];
+  const rows = await flatMapInBatches(projects, (own) => [
+    {
       ...projectOf(own.at(-1)!),
       ...patchStatistics(
         own.flatMap(({ findings }) => findings),
         period,
       ),
-    }))
+    },
+  ]);
+  return rows
     .filter(({ openAtStart, found }) => openAtStart + found > 0)
     .toSorted((a, b) => b.overdue - a.overdue || byName(a.name, b.name));
 }
 
-function overdueAt(servers: readonly ServerSpans[], end: Date): PatchReport['overdue'] {
-  return servers
-    .flatMap((server) =>
-      server.findings
-        .filter((span) => isOverdueAt(span, end))
-        .map(({ id, since, due, closedAt }) => ({
-          id,
-          server: { id: server.id, name: server.name },
-          project: projectOf(server),
-          since,
-          due,
-          daysOverdue: inDays(end.getTime() - Date.parse(due)),
-          ...(closedAt !== undefined && { closedAt }),
-        })),
-    )
-    .toSorted((a, b) => compareTexts(a.due, b.due) || compareTexts(a.server.name, b.server.name));
+async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<PatchReport['overdue']> {
+  const rows = await flatMapInBatches(servers, (server) =>
+    server.findings
+      .filter((span) => isOverdueAt(span, end))
+      .map(({ id, since, due, closedAt }) => ({
+        id,
+        server: { id: server.id, name: server.name },
+        project: projectOf(server),
+        since,
+        due,
+        daysOverdue: inDays(end.getTime() - Date.parse(due)),
+        ...(closedAt !== undefined && { closedAt }),
+      })),
+  );
+  return rows.toSorted((a, b) => compareTexts(a.due, b.due) || compareTexts(a.server.name, b.server.name));
 }
 
 function isCloudWide({ server, project }: Exemption): boolean {

@@ -342,7 +342,7 @@ describe('planDefragmentation', () => {
       { isOver: () => false },
     );
 
-    expect(plan.emptyAfter).toBeGreaterThanOrEqual(plan.bound - 1);
+    expect(plan.emptyAfter).toBe(plan.bound);
   });
 
   it('ends immediately when time is up, with a legal plan', () => {

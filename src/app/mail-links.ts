@@ -16,9 +16,11 @@ export function linkPath(purpose: LinkPurpose, token: string): string {
   return `/mail/${purpose}/${token}`;
 }
 
+/** For one run; it reads the key once. */
 export function linkIssuer(control: RunControl, publicUrl: string): IssueLinks {
+  let known: string | undefined;
   return async (expires) => {
-    const key = await signingKey(control);
+    const key = (known ??= await signingKey(control));
     const payload = randomBytes(PAYLOAD_BYTES);
     payload.writeUInt32BE(Math.floor(expires.getTime() / 1000), ID_BYTES);
     const url = (purpose: LinkPurpose) => publicUrl + linkPath(purpose, sign(payload, purpose, key));

@@ -55,6 +55,9 @@ type LoopVariables = readonly string[];
 /** The template or its data is outside the subset. */
 class Unsupported extends Error {}
 
+/** The name that liquidjs gives to the filter of `outputEscape: 'escape'`. */
+const AUTO_ESCAPE = '[object Function]';
+
 /** For all loops together; liquidjs enforces the actual limits. */
 const MAX_ITERATIONS = 100_000;
 
@@ -153,11 +156,15 @@ function compileValue({ initial, filters }: Value, loopVariables: LoopVariables)
   const evaluate = compileExpression(initial.postfix, loopVariables);
   if (filters.length === 0) return evaluate;
   if (filters.some(({ args }) => args.some((arg) => !('content' in arg)))) throw new Unsupported();
-  return (state) =>
-    filters.reduce<unknown>(
-      (value, filter) => toValueSync(filter.render(value, state.context)),
-      evaluate(state),
-    );
+  return (state) => {
+    let value = evaluate(state);
+    for (const filter of filters) {
+      // Every value in HTML is escaped, but few need it, and a call of a filter is slow.
+      if (filter.name === AUTO_ESCAPE && typeof value === 'string' && !/[&<>"']/.test(value)) continue;
+      value = toValueSync(filter.render(value, state.context));
+    }
+    return value;
+  };
 }
 
 const OPERATORS: Readonly<Record<string, (l: unknown, r: unknown) => boolean>> = {
@@ -193,9 +200,8 @@ function compileToken(token: Token, loopVariables: LoopVariables): Evaluate {
   if (TypeGuards.isPropertyAccessToken(token) && token.variable === undefined) {
     const [first, ...path] = token.props.map((prop) => propertyName(prop));
     const at = loopVariables.lastIndexOf(first!) + 1;
-    return at > 0
-      ? (state) => read(state.values[at], path)
-      : (state) => read(state.values[0], [first!, ...path]);
+    const keys = at > 0 ? path : [first!, ...path];
+    return (state) => read(state.values[at], keys);
   }
   if (!('content' in token) || typeof token.content === 'object') throw new Unsupported();
   const { content } = token;

@@ -209,7 +209,9 @@ function plain<T>(value: T): T {
   if (typeof value === 'string') return value.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim() as T;
   if (Array.isArray(value)) return value.map(plain) as T;
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, plain(each)])) as T;
+  const copy = { ...value };
+  for (const key of Object.keys(copy) as (keyof typeof copy)[]) copy[key] = plain(copy[key]);
+  return copy;
 }
 
 function faultOf(file: string, error: unknown): TemplateFault {

@@ -70,12 +70,13 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
       cloud,
       host: (name) => cloud.host(name),
       feed: () => feed,
-      issueLinks: (expires) => linkIssuer(living.engine.control, 'https://nightshift.site.example')(expires),
+      issueLinks: (expires) => issueLinks(expires),
     });
     const living: TestEngine<Clients> = await testBed.engine<Clients>(
       { 'patch-compliance': patchCompliance },
       { clients, timings: {} },
     );
+    const issueLinks = linkIssuer(living.engine.control, 'https://nightshift.site.example');
     const first = await lookOnce(living);
     const before = await digests(testBed);
     const mails = await mailsIn(testBed);

@@ -150,8 +150,7 @@ it('is asked once for all hypervisors that wait for their servers, and reminded 
       expect.stringMatching(/^May we restart 2 of your servers/),
       expect.stringMatching(/^Reminder: May we restart 2 of your servers/),
     ]);
-    for (const { text } of days)
-      for (const name of [HV, OTHER, SERVER, 'gpu-38']) expect(text).toContain(name);
+    for (const { text } of days) for (const name of [SERVER, 'gpu-38']) expect(text).toContain(name);
     expect(world.log.filter(({ what }) => what === 'booted')).toEqual([]);
   } finally {
     await rehearsal.close();

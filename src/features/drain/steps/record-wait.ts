@@ -4,6 +4,7 @@ import { messageOf } from '../../../common/errors.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import type { Server } from '../../fleet/cloud.ts';
 import { type Life, lifetimesOf } from '../../fleet/server-lifetimes.ts';
+import { readReplies, responsibleOwners } from '../../owners/steps/read-replies.ts';
 import type { MaintenanceNotice } from '../owner-notices.ts';
 import { describeWait } from '../wait-report.ts';
 import { LIVES } from './record-lifetimes.ts';
@@ -33,7 +34,7 @@ export async function recordWait(
   const { disabled } = await ctx.cloud.service(name);
   const projects = await ctx.cloud.projectNames(servers.map(({ server }) => server.projectId));
   const untold = servers.filter(({ notice }) => notice === undefined).map(({ server }) => server);
-  const owners = untold.length === 0 ? {} : await ctx.cloud.owners(untold);
+  const owners = untold.length === 0 ? {} : await responsibleOwners(ctx, untold, await readReplies(scope));
   const rows = servers.map(({ server, why, notice, asked, isOpen = false }) => ({
     server,
     why,

@@ -10,6 +10,9 @@ const LINK_DAYS = 30;
 /** Longer than links and the dates in replies last: a link must stay used. */
 const REPLY_DAYS = 180;
 
+/** Steps that have looked for expired rows; saves a query for each further mail. */
+const pruned = new WeakSet<StepScope>();
+
 interface LinkRequest {
   readonly to: string;
   readonly commands?: readonly string[];
@@ -29,7 +32,8 @@ export async function withLinks<Mail extends PlainMail>(
   const expires = new Date(now.getTime() + LINK_DAYS * DAY_MS);
   const { id, verify, reply } = await issueLinks(expires);
   const mail = await render({ verify, reply: question === undefined ? '' : reply });
-  await pruneExpired(scope);
+  if (!pruned.has(scope)) await pruneExpired(scope);
+  pruned.add(scope);
   scope.table(LINK_EXPIRIES).set(id, expires.getTime());
   scope.table(LINKED_MAILS).set(id, {
     to,

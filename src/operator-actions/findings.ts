@@ -17,7 +17,6 @@ import { KEV_ROW, PATCH_KEV, PATCH_NOTICES, PATCH_TOTALS, TOTALS_ROW } from '../
 import { exploitedIn, type KevList } from '../features/patching/vulnerabilities.ts';
 import { defineAction } from './action.ts';
 import {
-  compareTexts,
   Filter,
   flatMapInBatches,
   formatPage,
@@ -26,6 +25,8 @@ import {
   PAGE_OPTIONS,
   pageOf,
   searchFor,
+  sortedByKey,
+  sortedByName,
 } from './listing.ts';
 import {
   type AffectedServer,
@@ -118,19 +119,14 @@ export async function listFindings(
   const selected = inProject(servers, project).filter(
     (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
   );
-  const all = await flatMapInBatches(selected, (server) => {
+  const matching = await flatMapInBatches(sortedByName(selected), (server) => {
     const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
     return server.findings
       .filter((finding) => isMatch || matches(finding.id))
       .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
       .map((finding) => ({ server, finding }));
   });
-  all.sort(
-    (a, b) =>
-      compareTexts(a.finding.due, b.finding.due) ||
-      compareTexts(a.server.name, b.server.name) ||
-      compareTexts(a.server.id, b.server.id),
-  );
+  const all = sortedByKey(matching, ({ finding }) => finding.due);
   const notices = await control.rows<NoticeRow>(PATCH_NOTICES);
   const isExploited = exploitedIn((await control.rows<KevList>(PATCH_KEV)).get(KEV_ROW), policy.kev);
   const findings = pageOf(all, paging).map(({ server, finding }) => ({

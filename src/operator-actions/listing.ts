@@ -46,3 +46,15 @@ export async function flatMapInBatches<T, U>(
   }
   return batches.flat();
 }
+
+/** A stable sort that is fast if many items share a key, as due dates do. */
+export function sortedByKey<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+  const groups = Map.groupBy(items, keyOf);
+  return [...groups.keys()].toSorted().flatMap((key) => groups.get(key)!);
+}
+
+export function sortedByName<T extends { readonly id: string; readonly name: string }>(
+  items: readonly T[],
+): T[] {
+  return items.toSorted((a, b) => compareTexts(a.name, b.name) || compareTexts(a.id, b.id));
+}

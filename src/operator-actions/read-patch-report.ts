@@ -15,7 +15,7 @@ import { PERIOD_FORMATS, parsePeriod, type ReportPeriod } from '../features/patc
 import { closedTable, PATCH_ARCHIVES } from '../features/patching/tables.ts';
 import { InvalidField } from './action.ts';
 import { readFindingCounts } from './findings.ts';
-import { compareTexts, Filter, flatMapInBatches, Named } from './listing.ts';
+import { compareTexts, Filter, flatMapInBatches, Named, sortedByKey, sortedByName } from './listing.ts';
 import { type FindingsContext, inProject, projectOf, readOpenFindings } from './open-findings.ts';
 
 export const DEFAULT_PERIOD = '30d';
@@ -134,7 +134,7 @@ async function byProject(
 }
 
 async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<PatchReport['overdue']> {
-  const rows = await flatMapInBatches(servers, (server) =>
+  const rows = await flatMapInBatches(sortedByName(servers), (server) =>
     server.findings
       .filter((span) => isOverdueAt(span, end))
       .map(({ id, since, due, closedAt }) => ({
@@ -147,7 +147,7 @@ async function overdueAt(servers: readonly ServerSpans[], end: Date): Promise<Pa
         ...(closedAt !== undefined && { closedAt }),
       })),
   );
-  return rows.toSorted((a, b) => compareTexts(a.due, b.due) || compareTexts(a.server.name, b.server.name));
+  return sortedByKey(rows, ({ due }) => due);
 }
 
 function isCloudWide({ server, project }: Exemption): boolean {

@@ -16,8 +16,10 @@ import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
+import { MAINTENANCE_ACTIONS } from '../operator-actions/maintenance.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { REBOOT_REQUEST_ACTIONS } from '../operator-actions/reboot-requests.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
@@ -29,6 +31,7 @@ import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.
 import { registerCompletionCommands } from './completion-commands.ts';
 import { registerDaemonCommands } from './daemon-commands.ts';
 import { registerDemoCommand } from './demo-command.ts';
+import { registerDrainCommand } from './drain-command.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
@@ -66,6 +69,8 @@ export function commandLine(): Command {
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
     ['Reboot campaigns:', actionCommands(CAMPAIGN_ACTIONS)],
+    ['Maintenance:', registerDrainCommand],
+    ['Maintenance:', actionCommands([...MAINTENANCE_ACTIONS, ...REBOOT_REQUEST_ACTIONS])],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],

@@ -9,6 +9,13 @@ import { followRun, isSettled, showLog, showStatus } from './follow.ts';
 import { renderRun } from './render-run.ts';
 import { renderReport } from './render-runs.ts';
 
+interface Following {
+  readonly follow: boolean;
+  readonly from?: number;
+  /** Whether a run that waits has done what the command was for. It then counts as a success. */
+  readonly hasReachedGoal?: () => Promise<boolean>;
+}
+
 const POLL_MS = 250;
 
 /**
@@ -18,7 +25,7 @@ const POLL_MS = 250;
 export async function runInForeground(
   context: Omit<CommandContext, 'installation'>,
   id: string,
-  { follow, from = 0 }: { follow: boolean; from?: number },
+  { follow, from = 0, hasReachedGoal }: Following,
 ): Promise<number> {
   const { engine, terminal, view } = context;
   const leaving = new AbortController();
@@ -39,9 +46,10 @@ export async function runInForeground(
   ]).finally(() => outputClosed.removeEventListener('abort', onOutputClosed));
   terminal.json(run);
   if (isSettled(run)) {
-    terminal.print(...formatOutcome(run, context));
+    const state = run.state === 'waiting' && (await hasReachedGoal?.()) ? 'succeeded' : run.state;
+    terminal.print(...formatOutcome({ ...run, state }, context));
     if (!(await engine.daemonLives())) terminal.print(...formatUnattended(run));
-    return codeOfState(run.state);
+    return codeOfState(state);
   }
   terminal.print(...(await formatInterrupted(run, context)));
   return EXIT.tryAgain;

@@ -4,9 +4,11 @@ import { type RecordOf, Timestamp } from '../common/record-type.ts';
 import type { AuditEntry } from '../engine/audit-trail.ts';
 import { PAUSED_SCHEDULES } from '../engine/cron.ts';
 import type { Answered } from '../engine/records.ts';
+import { REBOOT_REQUESTS } from '../features/hosts/reboot-requests.ts';
 import { EXEMPTIONS } from '../features/patching/tables.ts';
 import { BREAKERS } from '../features/reboot/breakers.ts';
 import { CLAIMS } from '../features/reboot/claims.ts';
+import { MAINTENANCE_CHANGES } from '../features/reboot/maintenance.ts';
 import { defineRedisAction, integerUpTo, NO_REASON, QueryFlag } from './action.ts';
 
 const ActivitySchema = z
@@ -96,6 +98,9 @@ const PHRASES = Object.entries({
   'leave out': 'left out a scheduled run',
   [`set ${CLAIMS}`]: 'claimed',
   [`delete ${CLAIMS}`]: 'ended the claim on',
+  [`set ${MAINTENANCE_CHANGES}`]: 'set the end of the maintenance of',
+  [`set ${REBOOT_REQUESTS}`]: 'requested a reboot of',
+  [`delete ${REBOOT_REQUESTS}`]: 'withdrew the request to reboot',
   [`set ${BREAKERS}`]: 'reset the breaker',
   [`set ${EXEMPTIONS}`]: 'changed the exemption for',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',

@@ -14,6 +14,7 @@ import {
 import { REBOOTS, type RebootRecord } from '../features/reboot/reboot-record.ts';
 import { defineRedisAction } from './action.ts';
 import { listClaims } from './claims.ts';
+import { listMaintenances } from './maintenance.ts';
 
 export const LIST_HYPERVISORS = defineRedisAction({
   id: 'hypervisors',
@@ -73,6 +74,7 @@ export async function listHypervisors(
   const claims = Object.fromEntries(
     (await listClaims(control, now)).map((claim) => [claim.hypervisor, claim]),
   );
+  const maintenances = await listMaintenances({ control, runs });
   const holders = await runs.holders(rows.map(([name]) => `hypervisor ${name}`));
   const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
   return rows
@@ -81,6 +83,7 @@ export async function listHypervisors(
         seen,
         reboot: reboots.get(name),
         claim: claimOn(claims, name),
+        maintenance: maintenances.find(({ hypervisor }) => hypervisor === name),
         holder: holders[i],
       }),
     )

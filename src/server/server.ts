@@ -16,8 +16,10 @@ import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
+import { DRAIN_HYPERVISOR, MAINTENANCE_ACTIONS } from '../operator-actions/maintenance.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { REBOOT_REQUEST_ACTIONS } from '../operator-actions/reboot-requests.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
@@ -67,6 +69,9 @@ const ACTIONS = [
   [LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE],
   [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
+  [DRAIN_HYPERVISOR],
+  MAINTENANCE_ACTIONS,
+  REBOOT_REQUEST_ACTIONS,
   BREAKER_ACTIONS,
   CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,

@@ -1,6 +1,7 @@
 /** Registry of all step types. To add one, write its file and add it here. */
 
 import { approval } from './step-approval.ts';
+import { drain } from './step-drain.ts';
 import { http } from './step-http.ts';
 import { job } from './step-job.ts';
 import { mail } from './step-mail.ts';
@@ -17,4 +18,5 @@ export const STEP_TYPES: Readonly<Record<string, StepType>> = {
   mail,
   job,
   reboot,
+  drain,
 };

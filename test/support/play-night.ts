@@ -20,6 +20,8 @@ export interface Wish {
   readonly options?: object | ((world: World) => object);
   /** Those that await a kernel; `hv01` if left out. */
   readonly needs?: readonly string[];
+  /** In addition to those of a campaign. */
+  readonly jobs?: Parameters<typeof openRehearsal>[0];
   readonly hypervisors?: number;
   readonly servers?: number;
   /** Whatever else the night finds. */
@@ -46,7 +48,11 @@ export interface Night {
 export async function openNight(wish: Wish): Promise<Rehearsal> {
   const { rules = [], needs = ['hv01'], hypervisors = 3, servers = 8, prepare, site } = wish;
   const more = site?.((name) => rehearsal.simulator.inProcess.host(name));
-  const rehearsal: Rehearsal = await openRehearsal(REBOOT_JOBS, { hypervisors, servers }, more);
+  const rehearsal: Rehearsal = await openRehearsal(
+    { ...REBOOT_JOBS, ...wish.jobs },
+    { hypervisors, servers },
+    more,
+  );
   const { world } = rehearsal.simulator;
   for (const hypervisor of Object.values(world.state.hypervisors)) {
     Object.assign(hypervisor, { disabled: false, disabledReason: null });

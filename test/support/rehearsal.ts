@@ -20,6 +20,7 @@ import { SHIPPED_TEMPLATES } from './owner-mails.ts';
 
 export interface Rehearsal {
   readonly simulator: InProcessSimulator;
+  readonly engine: Environment['engine'];
   /** For what people ask meanwhile: to cancel, to freeze, to decide. */
   readonly control: Environment['engine']['control'];
   /** The way back, as it lies on disk. */
@@ -73,6 +74,7 @@ export async function openRehearsal(
 
   return {
     simulator,
+    engine,
     control: engine.control,
     handback: stage.handback,
     async play(job, options) {

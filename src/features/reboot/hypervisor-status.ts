@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../common/record-type.ts';
 import { describeCordon, runOf } from '../hosts/disable-reason.ts';
 import type { SeenHypervisor } from '../hosts/last-seen.ts';
+import type { Maintenance } from './maintenance.ts';
 import type { RebootRecord } from './reboot-record.ts';
 
 /** The most urgent first. */
@@ -37,6 +38,7 @@ interface StoredFacts {
   readonly seen: SeenHypervisor;
   readonly reboot?: RebootRecord | undefined;
   readonly claim?: { readonly by: string; readonly reason: string } | undefined;
+  readonly maintenance?: Maintenance | undefined;
   /** The run that holds its lease. */
   readonly holder?: string | undefined;
 }
@@ -48,7 +50,7 @@ export function hypervisorStatus(name: string, facts: StoredFacts): HypervisorSt
     ...stateOf(facts),
     ...(seen.zone !== undefined && { zone: seen.zone }),
     aggregates: seen.aggregates,
-    ...((reboot === undefined || reboot.at < seen.at) && { servers: seen.servers }),
+    ...(!facts.maintenance && (reboot === undefined || reboot.at < seen.at) && { servers: seen.servers }),
     ...bootOf(facts),
     seenAt: seen.at,
   };
@@ -62,6 +64,7 @@ function stateOf(facts: StoredFacts): Pick<HypervisorStatus, 'state' | 'why' | '
     holder,
   } = facts;
   if (holder !== undefined) return { state: 'in-progress', why: 'a run is working on it', run: holder };
+  if (facts.maintenance !== undefined) return stateIn(facts.maintenance);
   const later = laterReboot(facts);
   if (reboot?.verdict === 'failed' && (later !== undefined || runOf(disabled ?? '') === reboot.run))
     return { state: 'failed', why: reboot.why, run: reboot.run };
@@ -73,6 +76,13 @@ function stateOf(facts: StoredFacts): Pick<HypervisorStatus, 'state' | 'why' | '
   if (answer === undefined) return { state: 'unknown', why: 'no job has asked it yet' };
   if (answer.need === 'unclear') return { state: answer.unfit ? 'needs-reboot' : 'unknown', why: answer.why };
   return { state: answer.need === 'yes' ? 'needs-reboot' : 'up-to-date', why: answer.why };
+}
+
+function stateIn({ by, reason, problem, run }: Maintenance): Pick<HypervisorStatus, 'state' | 'why' | 'run'> {
+  const why = `in maintenance (${by}: ${reason})`;
+  return problem === null
+    ? { state: 'disabled', why, run }
+    : { state: 'failed', why: `${why}: ${problem}`, run };
 }
 
 function bootOf(facts: StoredFacts): Pick<HypervisorStatus, 'kernel' | 'bootedAt'> {

@@ -75,6 +75,8 @@ export function describeMaintenance(
 ): { headline: string; lines: string[] } {
   const origin = `Drained by ${by}: ${reason}`;
   const undrain = `nightshift undrain ${hypervisor}`;
+  if (state === 'running commands')
+    return { headline: `${hypervisor} is drained, and its commands are running.`, lines: [origin] };
   if (state === 'checking')
     return { headline: `${hypervisor} is being checked before it is enabled.`, lines: [origin] };
   if (state === 'needs you')

@@ -14,7 +14,7 @@ export const MaintenanceSchema = z.object({
   run: z.string(),
   by: z.string(),
   reason: z.string(),
-  state: z.enum(['draining', 'empty', 'checking', 'needs you']),
+  state: z.enum(['draining', 'running commands', 'empty', 'checking', 'needs you']),
   until: Timestamp.nullable().describe('When it ends; null if it ends with its commands, or needs a person'),
   problem: z.string().nullable().describe('Why it needs a person'),
 });

@@ -15,13 +15,20 @@ import { whyCannotBeEmptied } from '../is-empty.ts';
 import { migrateCold } from './cold-migrate.ts';
 import { coldPlacesOf } from './cold-places.ts';
 import type { Guest } from './guest.ts';
-import { BANDWIDTH, liveMigrate, type MigrateSettings } from './live-migrate.ts';
+import { BANDWIDTH, type MigrateSettings } from './live-migrate.ts';
 import { type AssignedSettings, whyUnassigned, withTargets } from './migration-target.ts';
+import { migrateMonitored } from './monitored-migration.ts';
 import { moveGuests } from './move-guests.ts';
 import { stopGuest } from './stop-guest.ts';
 
 type DrainStepSettings = MigrateSettings & AssignedSettings & { readonly listDomains: string };
 type GuestsFound = { readonly running: readonly Guest[]; readonly stuck: string | null };
+
+interface DrainHooks {
+  readonly touched: Map<string, Moved>;
+  readonly whyLate: () => string | undefined;
+  readonly onProgress?: (moved: number, total: number) => void;
+}
 
 /** More than two, because owners may start stopped guests, and servers already on their way still arrive. */
 const MOST_LOOKS = 10;
@@ -35,13 +42,16 @@ const SLOW_ANSWERS_MS = 5 * 60_000;
 export async function drain(
   ctx: Context<DrainStepSettings>,
   name: string,
-  { touched, whyLate }: { touched: Map<string, Moved>; whyLate: () => string | undefined },
+  { touched, whyLate, onProgress }: DrainHooks,
 ): Promise<string | undefined> {
   let quiet = 0;
+  let moved = 0;
   for (let look = 1; look <= MOST_LOOKS; look += 1) {
     const aboard = await tryStep(() => findGuests(ctx, name, look));
     if (!aboard.ok) return `its guests cannot be listed: ${aboard.error.message}`;
     if (aboard.value.stuck !== null) return aboard.value.stuck;
+    const total = moved + aboard.value.running.length;
+    if (total > moved) onProgress?.(moved, total);
     const keyOf = ({ by, id }: Guest): string =>
       `${KEYS[by]} ${id} off ${name}${look === 1 ? '' : `, look ${look}`}`;
     const stayed = await moveGuests(ctx, aboard.value.running, {
@@ -50,7 +60,14 @@ export async function drain(
       async move(guest) {
         touched.set(guest.id, asMoved(guest));
         const migrated = await tryStep(() => WAYS[guest.by](ctx, { guest, from: name, key: keyOf(guest) }));
-        return migrated.ok ? undefined : migrated.error.message;
+        if (!migrated.ok) return migrated.error.message;
+        if (migrated.value?.how === 'lost') {
+          touched.set(guest.id, { ...asMoved(guest), lost: migrated.value.why });
+          return migrated.value.why;
+        }
+        moved += 1;
+        onProgress?.(moved, total);
+        return undefined;
       },
     });
     if (stayed !== undefined) return stayed;
@@ -60,7 +77,7 @@ export async function drain(
   return `new guests kept appearing in ${MOST_LOOKS} checks`;
 }
 
-const WAYS = { live: liveMigrate, cold: migrateCold, stop: stopGuest } as const;
+const WAYS = { live: migrateMonitored, cold: migrateCold, stop: stopGuest } as const;
 const KEYS = { live: 'migrate', cold: 'migrate cold', stop: 'stop' } as const;
 
 function asMoved({ id, name, by, action }: Guest): Moved {

@@ -44,7 +44,9 @@ export async function migrateMonitored(
     liveMigrate(ctx, { ...move, ...(probe && { whyAbort: silenceTimer(ctx, probe) }) }),
   );
   if (migrated.ok) {
-    const lost = probe || 'inError' in migrated.value ? await whyLost(ctx, move, probe) : null;
+    // A step that a person has decided has no value.
+    const isInError = migrated.value?.how === 'moved' && migrated.value.inError;
+    const lost = probe || isInError ? await whyLost(ctx, move, probe) : null;
     return lost === null
       ? migrated.value
       : { how: 'lost', why: `${serverName(move.guest)} ${lost} after its migration` };

@@ -9,7 +9,7 @@ import { formatStopRequest, STOP_REQUESTS, type StopRequest } from '../stop-requ
 import { type Campaign, ruleOf } from './campaign-options.ts';
 import { updateBreakers } from './update-breakers.ts';
 
-export type CampaignStop = Pick<CampaignResult, 'stopped' | 'broken' | 'red' | 'cancelled'>;
+export type CampaignStop = Partial<Pick<CampaignResult, 'stopped' | 'broken' | 'red' | 'cancelled' | 'plan'>>;
 
 export interface CampaignNight {
   readonly plan: RebootPlan;

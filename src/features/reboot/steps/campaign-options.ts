@@ -7,6 +7,7 @@ import { longestBootTimeout } from '../boot-timeout.ts';
 import type { BreakerRule } from '../breakers.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel-state.ts';
 import { admissionSettings } from './admission-options.ts';
+import { approvalSettings } from './approval-options.ts';
 import { rebootSettings } from './reboot-options.ts';
 
 const Names = z.union([
@@ -37,6 +38,7 @@ export const campaignSettings = {
       'Maximum number of hypervisors disabled at once while waiting for servers that cannot be moved',
     ),
   ...admissionSettings,
+  ...approvalSettings,
   breaker: z
     .strictObject({
       failures: z.int().positive().default(3).describe('Number of hypervisors left disabled'),

@@ -5,20 +5,18 @@
 import { PermanentError } from '../../../common/errors.ts';
 import { asTyped } from '../../../common/shell-quote.ts';
 import { whyTooLate } from '../../../common/steps/maintenance-window.ts';
-import { runRemotely } from '../../../common/steps/remote-command.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
-import type { StepScope } from '../../../context.ts';
 import { noteState } from '../../drain/steps/ask-state.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import { formatStopped } from '../../drain/steps/stop-guest.ts';
 import { cordon, type Moved } from '../../hosts/steps/cordon.ts';
-import { fillFor } from '../hold-off.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { describePreview, sheetOfEffects } from '../maintenance-report.ts';
 import { assertConfigured } from './assert-configured.ts';
 import { holdMaintenance } from './hold-maintenance.ts';
 import { type HeldOff, holdOff, letGo } from './hold-off.ts';
+import { commandsFor, runCommands } from './maintenance-commands.ts';
 import type { MaintenanceContext as Ctx } from './maintenance-options.ts';
 import { publish, unpublish } from './maintenance-status.ts';
 import { notifyOfCampaign } from './notify-of-campaign.ts';
@@ -88,8 +86,8 @@ function unlessCancelled(error: unknown): void {
 /** Returns the outcome if it was not disabled. */
 async function disable(ctx: Ctx, maintenance: Maintenance): Promise<HypervisorResult | undefined> {
   const { hypervisor: name } = maintenance;
-  // Replays during the maintenance must not queue behind other drains.
-  const red = ctx.HAS(CHECK_EMPTY) ? null : await takeTurn(ctx, name);
+  // A turn is not journalled, and replays after the drain must not queue behind other drains.
+  const red = ctx.predates('turn', CHECK_EMPTY) ? null : await takeTurn(ctx, name);
   if (red !== null) return { name, verdict: 'held', why: red };
   const cordoned = await tryStep(() =>
     cordon(ctx, name, async (scope) => {
@@ -123,7 +121,7 @@ async function drainAndHold(
   }
   // From here on its reason in Nova keeps other runs away. They would wait for the lease instead of skipping it.
   await ctx.release(`hypervisor ${name}`);
-  const failure = await runCommands(ctx, name);
+  const failure = await runCommands(ctx, maintenance);
   const end = await holdMaintenance(ctx, maintenance, { expected, held, problem: failure?.message ?? null });
 
   const moved = [...touched.values()];
@@ -162,34 +160,4 @@ async function empty(
     return (await whyNotEmpty(ctx, name, scope)) ?? { serviceId, agents };
   });
   return typeof services === 'string' ? services : { ...state, ...services };
-}
-
-/** Stops at the first command that fails or is cancelled, and returns its error. */
-async function runCommands(ctx: Ctx, name: string): Promise<Error | undefined> {
-  const whyNot = (scope: StepScope) => whyNotEmpty(ctx, name, scope);
-  try {
-    for (const [i, command] of commandsFor(ctx, name).entries()) {
-      const ran = await tryStep(() =>
-        runRemotely(ctx, `command ${i + 1}`, {
-          ...command,
-          whyNot,
-          pollMs: ctx.options.pollMs,
-          orPlainly: true,
-        }),
-      );
-      if (!ran.ok) return ran.error;
-    }
-    return undefined;
-  } catch (error) {
-    if (isCancelled(error)) return error;
-    throw error;
-  }
-}
-
-function commandsFor({ options }: Ctx, name: string) {
-  return options.commands.map(({ run, on, withinMinutes }) => ({
-    host: fillFor(on, name),
-    argv: run.map((word) => fillFor(word, name)),
-    withinMinutes,
-  }));
 }

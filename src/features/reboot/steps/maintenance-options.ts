@@ -2,11 +2,14 @@
 import { z } from 'zod';
 import { DEADLINE_FORMATS } from '../../../common/parse-deadline.ts';
 import type { Context } from '../../../context.ts';
-import { Argv, Template } from './option-schemas.ts';
+import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
 
 const Command = z.strictObject({
-  run: Argv,
+  run: z
+    .array(z.string())
+    .min(1)
+    .describe('Command as a list of words; {{ hypervisor }} and {{ shortname }} are replaced'),
   on: Template.default('{{ hypervisor }}').describe('The host on which it runs'),
   withinMinutes: z.number().positive().default(60),
 });

@@ -7,6 +7,7 @@ import { whyNoMoreDrains } from '../failed-drains.ts';
 import { type Baseline, NOTHING_WRONG } from '../health-gate.ts';
 import { batchesOf } from '../parallel-batches.ts';
 import { type CampaignResult, describeNight, nightMail, type RebootOutcome } from '../reboot-report.ts';
+import { type ApprovalRefusal, askBefore } from './ask-before.ts';
 import { takeBaseline, whyUnhealthy } from './await-health.ts';
 import {
   addOutcome,
@@ -71,19 +72,34 @@ async function runBatches(
     if (isParallel) stop ??= await new ParallelCampaign(ctx, night, baseline.value).run(together.flat());
     if (stop !== undefined) return stop;
     // Last, because each wait takes capacity away from the others.
-    for (const { name } of plan.waits.filter(({ run }) => run === undefined)) {
-      const stopped = await whyStopped(ctx, name);
-      if (stopped !== null) return { stopped };
-      await ctx.start(...childFor(ctx, name, { wait: true }));
-    }
-    return {};
+    return await startWaits(ctx, plan);
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, cancelled: true, error };
     throw error;
   }
 }
 
-/** Runs a batch if the window and the gate allow it. Returns what stops the campaign, if anything. */
+/** Starts the planned waits. Returns the plan for the report, in which those that did not start are held. */
+async function startWaits(ctx: Campaign, plan: CampaignPlan): Promise<CampaignStop> {
+  const held: { name: string; why: string }[] = [];
+  let stopped: string | null = null;
+  for (const { name, why } of plan.waits.filter(({ run }) => run === undefined)) {
+    stopped ??= await whyStopped(ctx, name);
+    const refusal: ApprovalRefusal | undefined =
+      stopped === null ? await askBefore(ctx, { name, why }) : { stopped };
+    if (refusal === undefined) await ctx.start(...childFor(ctx, name, { wait: true }));
+    else if ('held' in refusal) held.push({ name, why: refusal.held });
+    else {
+      ({ stopped } = refusal);
+      held.push({ name, why: stopped });
+    }
+  }
+  for (const { name, why } of held) ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
+  const waits = plan.waits.filter(({ name }) => held.every((one) => one.name !== name));
+  return { plan: { ...plan, waits, held: [...plan.held, ...held] }, ...(stopped !== null && { stopped }) };
+}
+
+/** Runs a batch if operators, the window and the gate allow it. Returns what stops the campaign, if anything. */
 async function admitAndRun(
   ctx: Campaign,
   night: CampaignNight,
@@ -97,11 +113,18 @@ async function admitAndRun(
   const stopped =
     whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack) ?? (await whyNot(''));
   if (stopped !== null) return { stopped };
-  const { red, waited } = await checkGates(ctx, batch, baseline);
+  const approved: CampaignPlan['order'][number][] = [];
+  for (const one of batch) {
+    const refusal = await askBefore(ctx, one);
+    if (refusal === undefined) approved.push(one);
+    else if ('stopped' in refusal) return refusal;
+    else await addOutcome(ctx, night, { name: one.name, verdict: 'held', why: refusal.held, run: ctx.runId });
+  }
+  const { red, waited } = await checkGates(ctx, approved, baseline);
   if (red !== null) return { stopped: red, red: true };
-  const late = waited ? await whyNot(', after its gate') : null;
+  const late = waited || ctx.options.approveEach ? await whyNot(', after its gate') : null;
   if (late !== null) return { stopped: late };
-  const broken = await runBatch(ctx, night, batch);
+  const broken = await runBatch(ctx, night, approved);
   return broken === null
     ? undefined
     : { stopped: `nothing was rebooted after ${outcomes.at(-1)?.name}`, broken };

@@ -9,6 +9,7 @@ import { whyNoMoreDrains } from '../failed-drains.ts';
 import type { Baseline } from '../health-gate.ts';
 import type { NextDrain } from '../parallel-scheduler.ts';
 import type { PlannedReboot } from '../reboot-plan.ts';
+import { askBefore } from './ask-before.ts';
 import { whyUnhealthy } from './await-health.ts';
 import {
   addOutcome,
@@ -46,6 +47,7 @@ export class ParallelCampaign {
   #running: readonly (RunningHypervisor & ForkedRun)[] = [];
   #stop: CampaignStop | undefined;
   #round = 0;
+  readonly #approved = new Set<string>();
 
   constructor(ctx: Campaign, night: CampaignNight, baseline: Baseline) {
     this.#ctx = ctx;
@@ -117,6 +119,7 @@ export class ParallelCampaign {
 
   async #start(chosen: Start): Promise<void> {
     const [ctx, { name }] = [this.#ctx, chosen];
+    if (!(await this.#isApproved(name))) return;
     const { red } = await whyUnhealthy(
       ctx,
       name,
@@ -133,6 +136,16 @@ export class ParallelCampaign {
     const drain = move.is === 'parallel' ? move.drain : undefined;
     const run = await ctx.fork(...childFor(ctx, name, { soon: this.#queue.map((one) => one.name), drain }));
     this.#running = [...this.#running, { ...run, name, drain }];
+  }
+
+  /** Asks once per hypervisor, although it can be chosen in several rounds. */
+  async #isApproved(name: string): Promise<boolean> {
+    if (this.#approved.has(name)) return true;
+    const refusal = await askBefore(this.#ctx, this.#queue.find((one) => one.name === name)!);
+    if (refusal === undefined) this.#approved.add(name);
+    else if ('stopped' in refusal) this.#stop = refusal;
+    else await this.#hold(name, refusal.held);
+    return refusal === undefined;
   }
 
   /** The step is disruptive so that a freeze holds the campaign before this last check, and not after it. */

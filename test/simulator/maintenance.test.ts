@@ -103,6 +103,7 @@ describe('a drain on demand', () => {
     const flag = (verb: string) => ['flag', verb, 'noout'];
     const holdOff = [{ name: 'noout', on: 'ceph', before: flag('set'), after: flag('unset') }];
     const { drain, undrain, wait, play, hv01 } = await open({
+      hypervisors: 5,
       needs: ['hv01', 'hv02'],
       rules: { holdOff, silences: [{ matchers: { host: '{{ hypervisor }}' } }] },
       site: (host) => ({ alertmanager, host: (name) => (name === 'ceph' ? ceph : host(name)) }),
@@ -171,10 +172,15 @@ describe('a drain on demand', () => {
     expect(hv01.disabled).toBe(true);
   });
 
-  it('is undone by undrain while a server is still moving', async () => {
-    const { drain, undrain, hv01, show, world } = await open({ rules: { migrateAtLeastSeconds: 7200 } });
-    world.state.faults.migrations[guestsOn(world, 'hv01')[0].id] = 3600;
+  it('is undone by undrain before all servers have moved', async () => {
+    const { drain, undrain, hv01, show, world, control, wait } = await open({
+      servers: 8,
+      rules: { migrateAtLeastSeconds: 7200 },
+    });
+    for (const { id } of guestsOn(world, 'hv01')) world.state.faults.migrations[id] = 1900;
     const run = await drain();
+    await control.setMode('freeze', LEE);
+    await wait(5);
 
     await expect(undrain({ at: '3d' })).rejects.toThrow('busy (draining)');
     await undrain();

@@ -225,6 +225,18 @@ export class FakeHost implements Host {
     throw sshError('connection closed', true);
   }
 
+  /** As its BMC does it. */
+  reset(): void {
+    this.#awayUntil = this.#cloud.now + 2;
+    this.#cloud.changed(`reset ${this.name}`);
+  }
+
+  /** Goes down and stays down, for so long that Nova has noticed. */
+  hang(): void {
+    this.#awayUntil = Infinity;
+    this.#heardAt = -UP_SECONDS;
+  }
+
   #comeBack(): void {
     this.#awayUntil = undefined;
     this.#boot += 1;

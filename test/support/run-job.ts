@@ -18,6 +18,7 @@ export interface World {
   /** Hosts that are no hypervisors. */
   readonly site?: ReadonlyMap<string, Host>;
   readonly monitoring?: Pick<Clients, 'prometheus' | 'alertmanager'>;
+  readonly clients?: Partial<Clients>;
 }
 
 export interface Worked {
@@ -41,6 +42,7 @@ export async function openProcess(
     cloud,
     host: (name) => world.site?.get(name) ?? cloud.host(name),
     ...world.monitoring,
+    ...world.clients,
     armed,
     handback: {
       write: async (subject, lines) => void handback.set(subject, lines),

@@ -18,15 +18,16 @@ export interface Bmc {
 export const UUID_PROBE =
   'cat /sys/class/dmi/id/product_uuid 2>/dev/null || sudo -n cat /sys/class/dmi/id/product_uuid';
 
-/** Ignores the order of bytes, on which SMBIOS, IPMI and vendors disagree. Undefined if either UUID is unknown. */
-export function isSameMachine(a: string | undefined, b: string | undefined): boolean | undefined {
-  const [first, second] = [a, b].map(sortedBytes);
-  return first === undefined || second === undefined ? undefined : first === second;
+/** Accepts the byte orders of RFC 4122, SMBIOS and IPMI, because BMCs use all three. Undefined if either is unknown. */
+export function isSameMachine(ofHost: string | undefined, ofBmc: string | undefined): boolean | undefined {
+  const [bytes, other] = [ofHost, ofBmc].map(bytesOf);
+  if (bytes === undefined || other === undefined) return undefined;
+  const smbios = [...[3, 2, 1, 0, 5, 4, 7, 6].map((i) => bytes[i]), ...bytes.slice(8)];
+  return [bytes, smbios, bytes.toReversed()].some((order) => order.join('') === other.join(''));
 }
 
-function sortedBytes(uuid = ''): string | undefined {
+function bytesOf(uuid = ''): readonly string[] | undefined {
   const hex = uuid.toLowerCase().replaceAll(/[\s-]/g, '');
   // In SMBIOS, all zeros and all ones mean that there is none.
-  if (!/^[\da-f]{32}$/.test(hex) || /^(0+|f+)$/.test(hex)) return undefined;
-  return hex.match(/../g)?.toSorted().join('');
+  return /^[\da-f]{32}$/.test(hex) && !/^(0+|f+)$/.test(hex) ? hex.match(/../g)! : undefined;
 }

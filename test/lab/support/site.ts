@@ -37,6 +37,8 @@ export interface SiteOptions {
   /** Job options in addition to the defaults for the lab. */
   readonly options?: Readonly<Record<string, string | number | object>>;
   readonly knownHosts?: string;
+  /** The section `bmc` of the configuration. */
+  readonly bmc?: readonly object[];
 }
 
 /** Short timeouts, because the lab's hypervisors are fast. */
@@ -53,7 +55,7 @@ export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'nightshift-site-'));
   readonly #daemons = new Set<ChildProcess>();
 
-  constructor({ options = {}, knownHosts = join(labDir, 'ssh/known_hosts') }: SiteOptions = {}) {
+  constructor({ options = {}, bmc, knownHosts = join(labDir, 'ssh/known_hosts') }: SiteOptions = {}) {
     const config = {
       dryRun: false,
       operators: { mail: ['ops@example.org'] },
@@ -61,7 +63,9 @@ export class Site {
       http: { listen: '127.0.0.1:0' },
       ssh: { user: 'root', key: `file:${join(labDir, 'ssh/id_ed25519')}`, knownHosts, addresses: ADDRESSES },
       mail: { folder: join(this.dir, 'mail') },
+      bmc,
       jobs: {
+        'drain-hypervisor': { armed: true },
         'reboot-hypervisors': { armed: true, options: { ...OPTIONS, ...options } },
         'defragment-hypervisors': { armed: true, options: OPTIONS },
       },

@@ -5,9 +5,8 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
-
+import { checkAnswer } from './answers.ts';
 import type { FrontEnd } from './audit-trail.ts';
-
 import { redisNow } from './clock.ts';
 import { RefusedError, type StepConflict } from './errors.ts';
 import type { Answered, Json } from './job.ts';

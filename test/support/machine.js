@@ -11,6 +11,7 @@ export const TEST_RUN = { name: 'The test run', run };
 export const TEST_PROGRAMS = [
   REDIS,
   { any: ['sshd'], debian: 'openssh-server' },
+  { any: ['ansible-playbook'], debian: 'ansible-core' },
   { any: ['ssh-keygen'], debian: 'openssh-client' },
   { any: ['openssl'], debian: 'openssl' },
   { any: ['python3'], debian: 'python3' },

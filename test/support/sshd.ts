@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline';
 
 export interface Sshd {
   readonly port: number;
+  readonly pid: number;
   /** Whom it lets in, with `userKey`. */
   readonly user: string;
   /** A private key in OpenSSH's format. */
@@ -29,7 +30,10 @@ export interface Sshd {
   stop(): void;
 }
 
-export async function startSshd(options: { hostKeyTypes?: string[]; config?: string[] } = {}): Promise<Sshd> {
+/** `wrapper`: a command that prepares the server's surroundings and then executes its arguments. */
+export async function startSshd(
+  options: { wrapper?: string[]; hostKeyTypes?: string[]; config?: string[] } = {},
+): Promise<Sshd> {
   const dir = mkdtempSync(join(tmpdir(), 'nightshift-sshd-'));
   const port = await freePort();
   const types = options.hostKeyTypes ?? ['ed25519'];
@@ -53,7 +57,8 @@ export async function startSshd(options: { hostKeyTypes?: string[]; config?: str
     ].join('\n'),
   );
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true });
-  const child = spawn('/usr/sbin/sshd', ['-D', '-e', '-f', join(dir, 'sshd_config')], {
+  const [program = '', ...args] = [...(options.wrapper ?? []), '/usr/sbin/sshd'];
+  const child = spawn(program, [...args, '-D', '-e', '-f', join(dir, 'sshd_config')], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   await listening(child.stderr);
@@ -68,6 +73,7 @@ export async function startSshd(options: { hostKeyTypes?: string[]; config?: str
   };
   return {
     port,
+    pid,
     user: userInfo().username,
     userKey: readFileSync(userKeyFile, 'utf8'),
     userKeyFile,

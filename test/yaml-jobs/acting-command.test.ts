@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { localHost } from '../../src/clients/local-host.ts';
 import type { Clients } from '../../src/context.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { type DeathPoint, eventually, type TestEngine } from '../support/engine.ts';
@@ -26,11 +27,15 @@ function jobOf(script: string, place: string, more = ''): string {
 async function takenOver(
   place: string,
   text: string,
-  { deathAt, clients }: { deathAt?: (point: DeathPoint) => boolean; clients?: Partial<Clients> } = {},
+  {
+    deathAt,
+    clients,
+    later,
+  }: { later?: Partial<Clients>; deathAt?: (point: DeathPoint) => boolean; clients?: Partial<Clients> } = {},
 ): Promise<{ engine: TestEngine<Clients>['engine']; id: string; ended: Promise<RunRecord> }> {
   const home = { place, takeoverMs: 1500, ...(clients && { clients }) };
   const first = await world.process({ job: text }, { ...home, ...(deathAt && { deathAt }) });
-  const second = await world.process({ job: text }, home);
+  const second = await world.process({ job: text }, { ...home, clients: { ...clients, ...later } });
   const id = await first.engine.create({ job: 'job', options: {}, trigger: { kind: 'cli' }, acting: true });
   void first.engine.work(id);
   if (deathAt === undefined) {
@@ -61,6 +66,67 @@ describe('a command that outlives its daemon', () => {
     expect(world.lines(`${effect}.done`)).toEqual(['x']);
     const log = run.engine.logs.read(run.id, 0, 100_000).text.toString('utf8');
     for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
+  });
+
+  it('is followed if it only reads', async () => {
+    const { engine, id, ended } = await takenOver('read', jobOf(SLOW, 'read', '    effect: read\n'));
+    await eventually('the second owner to follow it', async () =>
+      engine.logs
+        .read(id, 0, 100_000)
+        .text.toString('utf8')
+        .split('\n')
+        .some((line) => line.includes('"message":"out"') && /"(try|attempt)":2/.test(line)),
+    );
+    writeFileSync(file('read.go'), '');
+
+    expect(await ended).toMatchObject({ state: 'succeeded' });
+    expect(world.lines('read.begun')).toEqual(['x']);
+  });
+
+  const onMachine = (machine: string, secret: string): Partial<Clients> => ({
+    local: {
+      machine,
+      host: localHost({ cwd: world.dir, env: { PATH: process.env.PATH, HOME: file(machine) } }),
+    },
+    secret: async () => secret,
+  });
+  const scriptJob = (place: string, local: boolean): string => `
+summary: Try
+steps:
+  - name: act
+    script: { text: '${SLOW}; echo "$TOKEN"', local: ${local} }
+    args: [${file(place)}]
+    env: { TOKEN: "{{ secrets.token }}" }
+    effect: idempotent
+    ${local ? '' : 'on: hv1'}
+  - { local: [tee, ${place}.output], stdin: "{{ steps.act.stdout }}" }`;
+
+  it.each([false, true])(
+    'passes on its output without a secret that has changed since; local: %s',
+    async (local) => {
+      const place = `script-${local}`;
+      const { ended } = await takenOver(place, scriptJob(place, local), {
+        clients: onMachine('a', 'old-token'),
+        later: onMachine('a', 'new-token'),
+      });
+      writeFileSync(file(`${place}.go`), '');
+
+      expect(await ended).toMatchObject({ state: 'succeeded' });
+      expect(world.lines(`${place}.begun`)).toEqual(['x']);
+      expect(world.lines(`${place}.output`)).toEqual(['out', 'done', '[secret]']);
+    },
+  );
+
+  it('is left to a daemon on the machine where it began, if it is local', async () => {
+    const [text, clients] = [scriptJob('moved', true), onMachine('a', 'token')];
+    const { id, ended } = await takenOver('moved', text, { clients, later: onMachine('b', 'token') });
+    expect((await ended).waiting?.for).toContain('it began on a and may still be running');
+
+    writeFileSync(file('moved.go'), '');
+    const { engine } = await world.process({ job: text }, { place: 'moved', clients });
+    await engine.control.resume(id, KIM);
+    expect(await workToEnd(engine, id)).toMatchObject({ state: 'succeeded' });
+    expect(world.lines('moved.begun')).toEqual(['x']);
   });
 
   it.each(['once', 'idempotent'])('is started if it had not been: %s', async (effect) => {

@@ -56,7 +56,8 @@ export function mergeHosts(hosts: readonly InventoryHost[]): InventoryHost[] {
 function merge(a: InventoryHost, b: InventoryHost): InventoryHost {
   const agreed = <Key extends keyof HostAccess>(key: Key): HostAccess[Key] => {
     const [first, second] = [a.access[key], b.access[key]];
-    if (first === undefined || second === undefined || first === second) return first ?? second;
+    if (first === undefined) return second;
+    if (second === undefined || first === second) return first;
     throw new PermanentError(
       `${a.name} has the ${key} ${first} in the inventory ${a.inventories.join(', ')}, but ${second} in ${b.inventories.join(', ')}; correct or rename one of them`,
     );

@@ -85,6 +85,21 @@ windows:
 #  addresses:                                # for hypervisors that SSH cannot reach by their name
 #    hv01.example.org: 192.0.2.11
 
+# Hosts for your own jobs, besides the hypervisors: see jobs/targets.md. Default: none.
+#inventories:
+#  site: { file: /etc/nightshift/hosts.yaml }
+#  #lab: { ansible: /etc/ansible/hosts }     # anything that `ansible -i` reads
+
+# Secrets for your own jobs, which use them as {{ secrets.caToken }}. Default: none.
+#secrets:
+#  caToken:
+#    from: file:/run/secrets/ca-token
+#    jobs: []                                # the jobs that may use it
+
+# Jobs that may run commands, scripts and playbooks on this machine, with all rights of the daemon. Default: none.
+#localCommands:
+#  jobs: []
+
 # Outgoing mail. Default: kept in stateDir/mail, not sent.
 #mail:
 #  smtp: smtps://relay.example.org

@@ -1,4 +1,5 @@
 /** Schema of the configuration file: all settings, their valid values and their defaults. */
+
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
@@ -10,6 +11,7 @@ import { announcementsSchema } from './announcements.ts';
 import { bmcSchema } from './bmc.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
+import { jobAccessKeys } from './job-access.ts';
 import { mailboxesSchema, mailSchema } from './mail.ts';
 import { optionFaults } from './options.ts';
 import {
@@ -58,6 +60,7 @@ export function configSchema(site: SchemaContext) {
     clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
     bmc: bmcSchema(site).optional(),
+    ...jobAccessKeys(site),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
     prometheus: monitoringSchema(site).optional(),

@@ -143,6 +143,17 @@ windows:
 #  #token: env:ALERTMANAGER_TOKEN            # instead of user and password
 #  #ca: /etc/nightshift/ca.pem
 
+# Management controllers, to reset hypervisors that hang in a reboot (jobs/reset-hypervisor.md). Default: none.
+#bmc:
+#  - hypervisors: "*"                        # the first entry that matches counts
+#    redfish: "https://{{ shortname }}-bmc.example.org"
+#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish; also takes cipherSuite: 17
+#    #ironic: { cloud: undercloud, node: "{{ shortname }}" }   # or { url, node }
+#    user: nightshift
+#    password: file:/run/secrets/bmc
+#    #ca: /etc/nightshift/ca.pem
+#    checkUuid: true                         # refuse if the BMC reports another machine
+
 # The cluster that runs the control plane, for update-edpm. Default: none.
 #kubernetes:
 #  url: https://api.cluster.example.org:6443
@@ -247,6 +258,11 @@ jobs:
     schedule: "0 22 * * mon-thu"
     window: nightly
     options: { maxMoves: 200 }              # wanted: campaign (as many as the campaign takes) | a number | max
+#  drain-hypervisor:                         # `nightshift drain`; follows the options of reboot-hypervisors
+#    armed: false
+#    options: { remindMinutes: 60 }
+#  reset-hypervisor:                         # by hand; campaigns have the option resetIfHung
+#    armed: false
 #  update-edpm:                              # minor update of a cloud run by openstack-k8s-operators
 #    armed: false
 #    window: nightly

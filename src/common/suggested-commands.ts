@@ -7,7 +7,7 @@
 export const SUGGESTED_COMMANDS =
   `accept-redis address addresses approve audit breaker cancel check-config claim claims
   daemon decide exempt freeze halt init jobs kill log release releases reload reset-breaker resume run runs schedule
-  show thaw token unclaim unexempt why`.split(/\s+/);
+  show thaw token unclaim undrain unexempt why`.split(/\s+/);
 
 const PROGRAM = new RegExp(
   `(?<![\\w/.-]|-u |npx )nightshift(?= (?:${SUGGESTED_COMMANDS.join('|')})(?![\\w~-]))`,

@@ -8,7 +8,7 @@ import { isBroken, namesIn } from './template.ts';
 
 /** Places in a step, as dotted paths, whose values may contain templates. */
 const TEMPLATE_PLACES =
-  /^(local|args|env|stdin|when|approval\.about|ansible\.(limit|tags|skipTags|vars))\b|\b(ssh|on|stdout|stderr|contains|question|subject|text|options|url|headers|body|aggregate|zone)\b/;
+  /^(local|args|env|stdin|when|drain\.(reason|until)|approval\.about|ansible\.(limit|tags|skipTags|vars))\b|\b(ssh|on|stdout|stderr|contains|question|subject|text|options|url|headers|body|aggregate|zone)\b/;
 const SECRET_PLACES = /^(env|stdin|ansible\.vars|http\.(url|headers|body))\b/;
 const FILTER_PLACES = /^(where|except)\./;
 

@@ -11,7 +11,7 @@ import { fastClock, openTestSimulator, type TestSimulator } from '../support/sim
 
 const DRAIN = ['drain', 'hv01', '--until', '2099-01-01 12:00', '--reason', 'disk swap'];
 const JOB = `summary: Run a command on an empty hypervisor
-targets: { from: [hv02.site.example] }
+targets: { from: hypervisors, where: { name: 'hv02*' } }
 steps:
   - drain: { reason: "test of {{ target.name }}", whileEmpty: [{ ssh: [systemctl, restart, nova-compute] }] }
 `;

@@ -40,9 +40,9 @@ it.each([
 
 it.each([
   {
-    text: 'friday',
+    text: 'someday',
     fault:
-      '"friday" is not a valid time; write 2026-11-27 (that day included), 2026-11-27T17:00, or a duration from now: 8h, 3d, 2w',
+      '"someday" is not a valid time; write 2026-11-27 (that day included), 2026-11-27T17:00, "Thu 12:00", or a duration from now: 8h, 3d, 2w',
   },
   { text: '2026-11-24T22:41', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },
   { text: '0h', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },

@@ -99,3 +99,40 @@ it.each([
   expect(different).toEqual([]);
   expect(whole.points).toBeGreaterThanOrEqual(6);
 });
+
+it.each([
+  ['its owner', {}, 'waiting'],
+  ['Nova, because it crashed', { byNova: true }, 'failed'],
+] as const)(
+  'tells a lost server from a stopped one after a takeover: stopped by %s',
+  async (place, by, state) => {
+    const world = openWorld();
+    const a = Object.assign(world.cloud.servers.get('a')!, { addresses: ['192.0.2.1'] });
+    const net = { run: async () => ({ exit: Number(a.status === 'SHUTOFF'), stdout: '', stderr: '' }) };
+    const rules = { pollMs: 1, monitor: { on: 'net', lostAfterSeconds: 0.01 } };
+    const site = { ...world, site: new Map([['net', net]]), clients: { optionsOf: () => rules } };
+    const home = { place, takeoverMs: 300 };
+    const first = await openProcess(testBed, JOBS, site, {
+      ...home,
+      deathAt: ({ key }) => key?.startsWith('check after') === true,
+    });
+    const second = await openProcess(testBed, JOBS, site, home);
+    const job = 'drain-hypervisor';
+    const id = await first.engine.create({
+      job,
+      options: OPTIONS[job],
+      trigger: { kind: 'cli' },
+      acting: true,
+    });
+    await Promise.race([first.died, work(first, id)]);
+
+    a.status = 'SHUTOFF';
+    world.cloud.asked.get('a')!.push({ id: 'req-stop', action: 'stop', ours: false, ...by });
+
+    const { run } = await eventually('the takeover', async () => {
+      const worked = await work(second, id);
+      return ['waiting', 'failed'].includes(worked.run.state) && worked;
+    });
+    expect(run.state).toBe(state);
+  },
+);

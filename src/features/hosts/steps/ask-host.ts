@@ -47,7 +47,11 @@ export async function askNeed(
 }
 
 /** The exit code of the site's firmware probe; 0 without one. */
-async function askFirmware(ctx: Context<NeedSettings>, name: string, signal: AbortSignal): Promise<number> {
+export async function askFirmware(
+  ctx: Context<NeedSettings>,
+  name: string,
+  signal: AbortSignal,
+): Promise<number> {
   const { firmwareProbe } = ctx.options;
   if (firmwareProbe === undefined) return 0;
   const options = { timeoutMs: UPDATE_PROBE_MS, signal };

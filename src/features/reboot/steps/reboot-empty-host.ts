@@ -54,7 +54,9 @@ export async function rebootEmptyHost(
   if (!rebooted.value.asked) return { end: 'back', why: `not rebooted: ${rebooted.value.why}` };
 
   const askedAt = ctx.now();
-  const recovered = await tryStep(() => recoverIfHung(known, name, before, keepHeldOff));
+  const recovered = await tryStep(() =>
+    recoverIfHung(known, name, { ...before, ...updated.value }, keepHeldOff),
+  );
   if (!recovered.ok) return { end: 'failed', error: recovered.error };
   const wasReset = recovered.value;
 

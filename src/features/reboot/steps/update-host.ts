@@ -4,7 +4,7 @@ import { PermanentError } from '../../../common/errors.ts';
 import { remoteStep, timeFor } from '../../../common/steps/remote-command.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { needProbe, parseNeed, whyUnfit } from '../../hosts/reboot-need.ts';
-import { kernelRules } from '../../hosts/steps/ask-host.ts';
+import { askFirmware, kernelRules } from '../../hosts/steps/ask-host.ts';
 import type { NeedSettings } from '../../hosts/steps/need-options.ts';
 
 export interface HostUpdateSettings extends NeedSettings {
@@ -13,8 +13,8 @@ export interface HostUpdateSettings extends NeedSettings {
 }
 
 export type Updated =
-  /** The kernel that boots next. */
-  | { readonly next: string }
+  /** The kernel that boots next, and whether the update may have staged firmware. */
+  | { readonly next: string; readonly firmware?: true }
   /** It was updated, but must not be rebooted, and why. */
   | { readonly unfit: string };
 
@@ -101,5 +101,7 @@ async function askNext(
   const need = parseNeed(answer);
   if (need.need === 'unclear') return { unfit: need.why };
   const unfit = whyUnfit(answer, need.next, kernelRules(ctx.options));
-  return unfit === undefined ? { next: need.next } : { unfit };
+  if (unfit !== undefined) return { unfit };
+  const firmware = (await askFirmware(ctx, name, signal)) > 0;
+  return { next: need.next, ...(firmware && { firmware }) };
 }

@@ -29,11 +29,11 @@ it('claim reserves a hypervisor, claims lists it, and unclaim ends it', async ()
 });
 
 it('claim rejects an invalid or past time, and writes nothing', async () => {
-  const none = await site.nightshift('claim', 'hv11', '--until', 'friday', '--reason', 'x');
+  const none = await site.nightshift('claim', 'hv11', '--until', 'someday', '--reason', 'x');
   const past = await site.nightshift('claim', 'hv11', '--until', '2020-01-01', '--reason', 'x');
   const unsaid = await site.nightshift('claim', 'hv11', '--until', '3d');
 
-  expect(none.err).toContain('--until: "friday" is not a valid time; write 2026-11-27');
+  expect(none.err).toContain('--until: "someday" is not a valid time; write 2026-11-27');
   expect(past.err).toContain('--until: Wed 1 Jan 2020 23:59 UTC is in the past');
   expect(unsaid.err).toContain("required option '--reason <text>'");
   expect([none.exit, past.exit, unsaid.exit]).toEqual([2, 2, 2]);

@@ -56,12 +56,12 @@ it('exempt creates an exemption, exemptions lists it, unexempt ends it', async (
 });
 
 it('exempt reports all errors together, and changes nothing', async () => {
-  const wrong = await site.nightshift('exempt', 'wep', '--until', 'friday', '--reason', 'x');
+  const wrong = await site.nightshift('exempt', 'wep', '--until', 'someday', '--reason', 'x');
   const twice = await site.nightshift('exempt', 'web', 'server:b', '--until', '2w', '--reason', 'x');
   const none = await site.nightshift('unexempt', 'server', 'id-of-web');
 
   expect(wrong.err).toContain('wep: no server with findings has this name; did you mean web?');
-  expect(wrong.err).toContain('--until: "friday" is not a valid time');
+  expect(wrong.err).toContain('--until: "someday" is not a valid time');
   expect(twice.err).toContain('server:b: id-of-web is already the server');
   expect(none.err).toContain('nothing is exempt; nothing was changed');
   expect([wrong.exit, twice.exit, none.exit]).toEqual([2, 2, 2]);

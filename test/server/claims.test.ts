@@ -39,7 +39,7 @@ it('claims hypervisors, lists them, ends a claim, and audits each change', async
 });
 
 it.each([
-  { what: 'an invalid time', body: { ...BODY, until: 'friday' }, status: 422, path: 'until' },
+  { what: 'an invalid time', body: { ...BODY, until: 'someday' }, status: 422, path: 'until' },
   { what: 'no reason', body: { until: '3d' }, status: 422, path: 'reason' },
 ])('refuses $what', async ({ body, status, path }) => {
   const answer = await testServer.ask('/api/v1/claims/hv13', { method: 'PUT', body });

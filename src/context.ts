@@ -7,14 +7,16 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
-import type { EngineContext, Job } from './engine/job.ts';
-import type { Bmc } from './features/hosts/bmc.ts';
+import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host, HostAccess } from './features/fleet/cloud.ts';
+import type { Bmc } from './features/hosts/bmc.ts';
 import type { InventoryHost } from './features/hosts/host-inventory.ts';
 import type { LocalMachine } from './features/hosts/local-machine.ts';
+import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
 import type { PatchFeed } from './features/patching/patch-feed.ts';
+import type { VulnerabilitySources } from './features/patching/vulnerabilities.ts';
 import type { Announcements } from './features/releases/announcement-source.ts';
 import type { Bundles } from './features/releases/bundle.ts';
 import type { ReleaseSite } from './features/releases/release-site.ts';
@@ -50,6 +52,8 @@ export interface Clients {
   readonly osism?: OsismSite;
   /** The patch feed with this name. Throws a PermanentError if it is not configured. Sends no request before it is polled. */
   feed(name: string): PatchFeed;
+  /** The list of exploited vulnerabilities, and assessments of CVEs. */
+  readonly vulnerabilities?: VulnerabilitySources;
   /** The mailbox with this name. Throws a PermanentError if it is not configured. Opens no connection before it is read. */
   mailbox(name: string): Mailbox;
   /** Sources of release announcements. Absent if announcements are not configured. */
@@ -64,6 +68,8 @@ export interface Clients {
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;
+  /** Signs the links in mails to owners. Absent without `http.publicUrl`. */
+  readonly issueLinks?: IssueLinks;
   readonly armed: Armed;
   /** The site's time zone. Default: UTC. */
   readonly zone?: string;
@@ -71,9 +77,16 @@ export interface Clients {
   readonly window?: SiteWindow;
   /** The options of a job in the site's configuration, not validated. Absent without a configuration. */
   readonly optionsOf?: (job: string) => Readonly<Record<string, unknown>>;
+  /** When and where a job acts, by the site's configuration. Absent without a configuration. */
+  readonly scheduleOf?: (job: string) => JobSchedule;
   /** Id of the OpenStack server on which Nightshift runs. Absent or unknown to Nova if it runs elsewhere. */
   readonly ownServer?: string;
   readonly handback: Handback;
+}
+
+export interface JobSchedule extends Pick<Clients, 'armed' | 'window'> {
+  /** Its starts from now on, in ms since 1970, except those during a pause. Absent if it has no schedule. */
+  readonly startsWithin?: (ms: number, scope: StepScope) => Promise<number[]>;
 }
 
 /**

@@ -16,12 +16,16 @@ import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
 import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MAINTENANCE_ACTIONS } from '../operator-actions/maintenance.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { REBOOT_REQUEST_ACTIONS } from '../operator-actions/reboot-requests.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { actionCommands } from './action-commands.ts';
@@ -76,6 +80,7 @@ export function commandLine(): Command {
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
+    ['Inspect:', actionCommands([LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT])],
     ['Inspect:', registerMailCommands],
     ['Inspect:', registerHostsCommand],
     ['Plan and rehearse:', registerFleetCommand],
@@ -90,6 +95,7 @@ export function commandLine(): Command {
     ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(REPLY_ACTIONS)],
     ['Installation:', registerDaemonCommands],
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],

@@ -9,6 +9,7 @@ import { EXEMPTIONS } from '../features/patching/tables.ts';
 import { BREAKERS } from '../features/reboot/breakers.ts';
 import { CLAIMS } from '../features/reboot/claims.ts';
 import { MAINTENANCE_CHANGES } from '../features/reboot/maintenance.ts';
+import { STOP_REQUESTS } from '../features/reboot/stop-request.ts';
 import { defineRedisAction, integerUpTo, NO_REASON, QueryFlag } from './action.ts';
 
 const ActivitySchema = z
@@ -102,6 +103,7 @@ const PHRASES = Object.entries({
   [`set ${REBOOT_REQUESTS}`]: 'requested a reboot of',
   [`delete ${REBOOT_REQUESTS}`]: 'withdrew the request to reboot',
   [`set ${BREAKERS}`]: 'reset the breaker',
+  [`set ${STOP_REQUESTS}`]: 'asked to stop',
   [`set ${EXEMPTIONS}`]: 'changed the exemption for',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',

@@ -13,14 +13,15 @@ const DRAIN = ['drain', 'hv01', '--until', '2099-01-01 12:00', '--reason', 'disk
 const JOB = `summary: Run a command on an empty hypervisor
 targets: { from: hypervisors, where: { name: 'hv02*' } }
 steps:
-  - drain: { reason: "test of {{ target.name }}", whileEmpty: [{ ssh: [systemctl, restart, nova-compute] }] }
+  - drain: { reason: "test of {{ target.name }}", whileEmpty: [{ ssh: [sudo, systemctl, restart, nova-compute] }] }
 `;
 
 let cloud: TestSimulator;
 let site: Site;
 beforeAll(async () => {
-  cloud = await openTestSimulator({ servers: 6, clock: fastClock(1000) });
-  const { env, ssh } = cloud.simulator;
+  cloud = await openTestSimulator({ hypervisors: 3, servers: 4, clock: fastClock(1000) });
+  const { env, ssh, world } = cloud.simulator;
+  for (const one of Object.values(world.state.hypervisors)) one.disabled = false;
   site = await openSite({ env: { ...env, KEY: ssh.key } });
   mkdirSync(join(site.dir, 'jobs'));
   site.write('jobs/restart-empty.yaml', JOB);

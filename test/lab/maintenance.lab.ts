@@ -58,7 +58,7 @@ it('resets a hypervisor that does not come back through Redfish', async () => {
   vi.stubEnv('BMC_PASSWORD', BMC_LOGIN.password);
   const site = openSite({
     // Longer than Nova takes to find the compute service down.
-    options: { hosts: HV02, resetIfHung: true, backWithinMinutes: 0.5 },
+    options: { hosts: HV02, resetIfHung: true, backWithinMinutes: 0.35 },
     bmc: [{ hypervisors: HV02, redfish: url, user: BMC_LOGIN.user, password: 'env:BMC_PASSWORD' }],
   });
 

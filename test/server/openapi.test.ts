@@ -40,6 +40,7 @@ describe('the OpenAPI document', () => {
     const ids = operations.map(({ operationId = '' }) => operationId);
 
     expect(ids.toSorted((a, b) => (a < b ? -1 : 1))).toEqual([
+      'acceptReply',
       'addresses',
       'approveRun',
       'breakers',
@@ -49,6 +50,7 @@ describe('the OpenAPI document', () => {
       'clearAddress',
       'confirmRelease',
       'decideRun',
+      'declineReply',
       'describe',
       'drainHypervisor',
       'drains',
@@ -70,6 +72,7 @@ describe('the OpenAPI document', () => {
       'readiness',
       'rebootRequests',
       'releases',
+      'replies',
       'requestReboot',
       'resetBreaker',
       'resumeRun',

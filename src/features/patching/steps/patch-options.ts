@@ -46,14 +46,23 @@ export const PatchOptions = z.strictObject({
     ),
   doubtAt: z
     .strictObject({
-      servers: z.int().min(1).default(10).describe('Lists of fewer servers are never suspicious'),
-      vanishedPercent: Percent.default(50),
+      servers: z
+        .int()
+        .min(1)
+        .default(10)
+        .describe('The percentage applies to lists of at least this many servers'),
+      vanishedPercent: Percent.default(50).describe('100 trusts every list, even an empty one'),
     })
     .prefault({})
     .describe(
       'The feed is suspicious if this share of the servers that it listed before is missing or silent at once: nothing counts as resolved, and nobody is asked about servers that do not report, until a person confirms the list',
     ),
-  keepDays: z.int().min(30).max(4000).default(400).describe('How long trends and ended exemptions are kept'),
+  keepDays: z
+    .int()
+    .min(30)
+    .max(4000)
+    .default(400)
+    .describe('How long trends, closed findings and ended exemptions are kept'),
   policy: PolicySchema.prefault({}).describe('The patch policy'),
 });
 

@@ -8,6 +8,7 @@ import type { BreakerRule } from '../breakers.ts';
 import type { AssignedDrain, ParallelRules } from '../parallel-state.ts';
 import { admissionSettings } from './admission-options.ts';
 import { approvalSettings } from './approval-options.ts';
+import { DeadlineOption } from './read-deadline.ts';
 import { rebootSettings } from './reboot-options.ts';
 
 const Names = z.union([
@@ -18,6 +19,7 @@ const Names = z.union([
 export const campaignSettings = {
   limit: z.int().positive().default(5).describe('Maximum number of hypervisors to reboot in one run'),
   hosts: Names.default([]).describe('Only these hypervisors, by hypervisor hostname; empty: all'),
+  by: DeadlineOption.optional(),
   maxFailed: z
     .int()
     .nonnegative()
@@ -45,9 +47,7 @@ export const campaignSettings = {
       days: z.number().positive().default(7).describe('within this many days'),
     })
     .prefault({})
-    .describe(
-      'Stop all campaigns until somebody runs nightshift reset-breaker; exceeding maxFailed does the same',
-    ),
+    .describe('Stop all campaigns until somebody resets the breaker; exceeding maxFailed does the same'),
   ...rebootSettings,
 };
 

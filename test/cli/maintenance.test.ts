@@ -54,7 +54,6 @@ it('previews a drain, returns when the hypervisor is empty, and enables it on re
   expect(guestsOn(world, 'hv01')).toEqual([]);
   expect((await site.nightshift('drains')).out).toMatch(/hv01.* empty +kim .* disk swap/);
 
-  console.log(preview.out, drained.out); //TMP
   const { run } = await site.json<{ run: string }>('undrain', 'hv01');
   expect((await site.nightshift('resume', run)).out).toContain('ended by kim');
   expect(world.hypervisor('hv01').disabled).toBe(false);

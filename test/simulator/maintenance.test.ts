@@ -14,7 +14,7 @@ const QUICK = { pollMs: 20_000, waitPollSeconds: 3600, backWithinMinutes: 5 };
 const LEE = { by: 'lee', why: 'as agreed' };
 
 /** `rules`: the configured options of campaigns. */
-async function open({ rules = {}, ...wish }: Wish & { rules?: object } = {}) {
+async function open({ rules = {}, ...wish }: Omit<Wish, 'rules'> & { rules?: object } = {}) {
   const scene = await openScene({
     ...wish,
     site: (host) => ({ optionsOf: () => ({ ...QUICK, limit: 2, ...rules }), ...wish.site?.(host) }),

@@ -35,7 +35,7 @@ export interface Daemon {
 
 export interface SiteOptions {
   /** Job options in addition to the defaults for the lab. */
-  readonly options?: Readonly<Record<string, string | number | object>>;
+  readonly options?: Readonly<Record<string, string | number | boolean | object>>;
   readonly knownHosts?: string;
   /** The section `bmc` of the configuration. */
   readonly bmc?: readonly object[];

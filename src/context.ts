@@ -7,11 +7,11 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
-import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host, HostAccess } from './features/fleet/cloud.ts';
-import type { Bmc } from './features/hosts/bmc.ts';
 import type { InventoryHost } from './features/hosts/host-inventory.ts';
 import type { LocalMachine } from './features/hosts/local-machine.ts';
+import type { EngineContext, Job, StepScope } from './engine/job.ts';
+import type { Bmc } from './features/hosts/bmc.ts';
 import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
@@ -27,8 +27,6 @@ export type { ChildEnd, ForkedRun, StepScope, Verdict } from './engine/job.ts';
 /** Clients for outside systems, and settings of the site. */
 export interface Clients {
   readonly cloud: Cloud;
-  /** The BMC of a hypervisor, if it has one. Absent if `bmc` is not configured. */
-  readonly bmc?: (hypervisor: string) => Bmc | undefined;
   /** A hypervisor, or any other host; an inventory host is `host(name, access)`. */
   host(name: string, access?: HostAccess): Host;
   /** The hosts of all inventories. Absent if none is configured. */
@@ -41,6 +39,8 @@ export interface Clients {
    */
   readonly secret?: (name: string) => Promise<string>;
   readonly redact?: (text: string) => string;
+  /** The BMC of a hypervisor, if it has one. Absent if `bmc` is not configured. */
+  readonly bmc?: (hypervisor: string) => Bmc | undefined;
   readonly http: CallHttp;
   /** Absent if it is not configured. */
   readonly prometheus?: Prometheus;

@@ -94,10 +94,10 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       host: (name, access): Host => ({
         run: async (argv, options) => (await hosts()).host(name, access).run(argv, options),
       }),
-      ...bmcsOf(config, secrets, acting),
       ...machinesFor(config, job),
       secret: (name) => jobSecrets.reveal(job, name),
       redact,
+      ...bmcsOf(config, secrets, acting),
       ...apis,
       vulnerabilities,
       feed: (name) => feedNamed(name, feeds),

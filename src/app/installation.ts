@@ -111,10 +111,7 @@ export async function openInstallation({
     jobs,
     clientsFor: async (run) => {
       await clients.jobSecrets.preload(run.job);
-      return {
-        ...clients.forRun(run),
-        ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }),
-      };
+      return { ...clients.forRun(run), ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }) };
     },
     deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),

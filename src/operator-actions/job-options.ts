@@ -1,0 +1,80 @@
+/** Job options as people type them, on the command line or in a form, converted to the types that the job expects. */
+import { isDeepStrictEqual } from 'node:util';
+import { parse } from 'yaml';
+import { z } from 'zod';
+import type { Json } from '../engine/job.ts';
+import { parseValue } from './parse-value.ts';
+
+/** The raw values of each option, in the order given. */
+export type RawOptions = Readonly<Record<string, readonly string[]>>;
+
+/** Values with the types that the job expects. A string option keeps its raw text; repeated options become a list. */
+export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, Json> {
+  const { properties = {} } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  const entries = Object.entries(typed).map(([name, texts]): [string, Json] => {
+    const schemas = schemasOf(properties[name]);
+    if (texts.length === 1) return [name, valueOf(texts[0]!, schemas)];
+    const items = schemas.flatMap(({ items }) => schemasOf(items));
+    return [name, texts.map((text) => valueOf(text, items.length === 0 ? schemas : items))];
+  });
+  return Object.fromEntries(entries);
+}
+
+type OptionSchema = Exclude<z.core.JSONSchema._JSONSchema, boolean>;
+
+/** The schemas that an option may match; empty for an unknown option. */
+function schemasOf(property: unknown): readonly OptionSchema[] {
+  if (typeof property !== 'object' || property === null || Array.isArray(property)) return [];
+  const schema = property as OptionSchema;
+  return schema.anyOf === undefined ? [schema] : schema.anyOf.flatMap(schemasOf);
+}
+
+/** The parsed value, or the raw text where the option allows a string and the parsed value does not match. */
+function valueOf(typed: string, schemas: readonly OptionSchema[]): Json {
+  const strings = schemas.filter(({ type }) => type === 'string');
+  const others = schemas.filter(({ type }) => type !== 'string' && type !== 'null');
+  const isFreeText = strings.some((schema) => schema.enum === undefined && schema.const === undefined);
+  if (isFreeText && others.length === 0) return typed;
+  const value = (schemas.some(isListOfStrings) ? parseStrings(typed) : undefined) ?? parseValue(typed);
+  const matches =
+    typeof value === 'string' || strings.length === 0 || others.some((schema) => fits(value, schema));
+  return matches ? value : typed;
+}
+
+function fits(value: Json, { type }: OptionSchema): boolean {
+  if (type === undefined) return true;
+  if (Array.isArray(value)) return type === 'array';
+  return type === typeof value || (type === 'integer' && typeof value === 'number');
+}
+
+function isListOfStrings({ type, items }: OptionSchema): boolean {
+  const schemas = schemasOf(items);
+  return type === 'array' && schemas.length > 0 && schemas.every((schema) => schema.type === 'string');
+}
+
+/** `[9.10, yes]` as strings; undefined if it is not a list of them. */
+function parseStrings(typed: string): string[] | undefined {
+  try {
+    const value: unknown = parse(typed, { schema: 'failsafe', logLevel: 'error' });
+    return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The options that differ from the job's defaults. */
+export function nonDefaultOptions(options: Json, schema: z.ZodType | undefined): Json {
+  const whole = schema?.safeParse(options);
+  if (schema === undefined || !isRecord(options) || !isRecord(whole?.data)) return options;
+  const effective = whole.data;
+  const names = Object.keys(options).filter((name) => {
+    const { [name]: _, ...others } = options;
+    const without = schema.safeParse(others).data;
+    return !isRecord(without) || !isDeepStrictEqual(without[name], effective[name]);
+  });
+  return Object.fromEntries(names.map((name) => [name, options[name]]));
+}
+
+function isRecord(value: unknown): value is Record<string, Json> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

@@ -6,6 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { openStackCloud } from '../../src/clients/openstack/cloud.ts';
+import { openImageProperties } from '../../src/clients/openstack/image-properties.ts';
+import { readServerRow } from '../../src/clients/openstack/servers.ts';
 import type { ServiceCall } from '../../src/clients/openstack/session.ts';
 import { sql } from './support/cell.ts';
 import { cloud, createServers, session, settings } from './support/cloud.ts';
@@ -77,6 +79,13 @@ it('finds a vTPM that only the image requests', async () => {
 
   expect(await cloud.server(windows)).toMatchObject({ pinned: 'vTPM' });
   await expect(cloud.liveMigrate(windows)).rejects.toThrow('vTPM');
+  // The older microversion shows no properties, so Glance is asked in every release.
+  const row = (await readServerRow(session, windows))!;
+  const images = await openImageProperties(session)([
+    { ...row, id: 'orphan', image: { id: randomUUID() } },
+    row,
+  ]);
+  expect(Object.fromEntries(images)).toEqual({ orphan: {}, [windows]: { hw_tpm_version: '2.0' } });
 });
 
 it('counts dedicated CPUs that only the image requests', async () => {

@@ -217,7 +217,7 @@ export type OwnershipKeys = Pick<Server, 'id' | 'projectId' | 'userId' | 'metada
 export interface Cloud {
   /**
    * The whole fleet. The number of calls does not grow with the number of servers, except for paging and for servers
-   * that may have Manila shares. While a cell does not respond,
+   * that may have Manila shares or hidden image properties. While a cell does not respond,
    * the error has `silentHosts`: the hosts that Nova cannot see.
    */
   fleet(): Promise<Fleet>;

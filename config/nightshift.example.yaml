@@ -85,6 +85,21 @@ windows:
 #  addresses:                                # for hypervisors that SSH cannot reach by their name
 #    hv01.example.org: 192.0.2.11
 
+# Hosts for your own jobs, besides the hypervisors: see jobs/targets.md. Default: none.
+#inventories:
+#  site: { file: /etc/nightshift/hosts.yaml }
+#  #lab: { ansible: /etc/ansible/hosts }     # anything that `ansible -i` reads
+
+# Secrets for your own jobs, which use them as {{ secrets.caToken }}. Default: none.
+#secrets:
+#  caToken:
+#    from: file:/run/secrets/ca-token
+#    jobs: []                                # the jobs that may use it
+
+# Jobs that may run commands, scripts and playbooks on this machine, with all rights of the daemon. Default: none.
+#localCommands:
+#  jobs: []
+
 # Outgoing mail. Default: kept in stateDir/mail, not sent.
 #mail:
 #  smtp: smtps://relay.example.org
@@ -133,6 +148,17 @@ windows:
 #  password: file:/run/secrets/alertmanager
 #  #token: env:ALERTMANAGER_TOKEN            # instead of user and password
 #  #ca: /etc/nightshift/ca.pem
+
+# Management controllers, to reset hypervisors that hang in a reboot (jobs/reset-hypervisor.md). Default: none.
+#bmc:
+#  - hypervisors: "*"                        # the first entry that matches counts
+#    redfish: "https://{{ shortname }}-bmc.example.org"
+#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish; also takes cipherSuite: 17
+#    #ironic: { cloud: undercloud, node: "{{ shortname }}" }   # or { url, node }
+#    user: nightshift
+#    password: file:/run/secrets/bmc
+#    #ca: /etc/nightshift/ca.pem
+#    checkUuid: true                         # refuse if the BMC reports another machine
 
 # The cluster that runs the control plane, for update-edpm. Default: none.
 #kubernetes:
@@ -245,6 +271,11 @@ jobs:
     schedule: "0 22 * * mon-thu"
     window: nightly
     options: { maxMoves: 200 }              # wanted: campaign (as many as the campaign takes) | a number | max
+#  drain-hypervisor:                         # `nightshift drain`; follows the options of reboot-hypervisors
+#    armed: false
+#    options: { remindMinutes: 60 }
+#  reset-hypervisor:                         # by hand; campaigns have the option resetIfHung
+#    armed: false
 #  update-edpm:                              # minor update of a cloud run by openstack-k8s-operators
 #    armed: false
 #    window: nightly

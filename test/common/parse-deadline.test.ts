@@ -10,6 +10,10 @@ it.each([
   { text: '2026-07-27T17:00', means: '2026-07-27T15:00:00.000Z' },
   { text: '2026-11-27T17:00Z', means: '2026-11-27T17:00:00.000Z' },
   { text: '2026-11-27T17:00:00Z', means: '2026-11-27T17:00:00.000Z' },
+  { text: 'Thu 12:00', means: '2026-11-26T11:00:00.000Z' },
+  { text: 'monday', means: '2026-11-30T22:59:00.000Z' },
+  { text: 'Tue 23:42', means: '2026-11-24T22:42:00.000Z' },
+  { text: 'Tue 23:41', means: '2026-12-01T22:41:00.000Z' },
   { text: '8h', means: '2026-11-25T06:41:00.000Z' },
   { text: '3d', means: '2026-11-27T22:41:00.000Z' },
   { text: '2w', means: '2026-12-08T22:41:00.000Z' },
@@ -20,6 +24,8 @@ it.each([
 it.each([
   '',
   'soon',
+  'month',
+  'Thu 25:00',
   '25:00',
   '2026-11-31',
   '2026-13-01',
@@ -34,9 +40,9 @@ it.each([
 
 it.each([
   {
-    text: 'friday',
+    text: 'someday',
     fault:
-      '"friday" is not a valid time; write 2026-11-27 (that day included), 2026-11-27T17:00, or a duration from now: 8h, 3d, 2w',
+      '"someday" is not a valid time; write 2026-11-27 (that day included), 2026-11-27T17:00, "Thu 12:00", or a duration from now: 8h, 3d, 2w',
   },
   { text: '2026-11-24T22:41', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },
   { text: '0h', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },

@@ -14,13 +14,14 @@ const FLEETS = Number(process.env.FLEETS ?? 50);
 const FIRST_SEED = Number(process.env.FIRST_SEED ?? 1);
 const HOUR_MS = 3_600_000;
 
-async function openSite(seed: number) {
+async function openSite(seed: number, { withForecast = false } = {}) {
   const random = randomFrom(seed);
-  const hypervisors = between(random, 14, 28);
+  const hypervisors = between(random, 12, 22);
   const lastHour = between(random, 0, 2);
   const settings: NightlySettings = {
     options: {
       pollMs: 60_000,
+      mbPerSecond: 40,
       maxWaiting: 0,
       limit: random() < 0.3 ? between(random, 3, 8) : 100,
       ...(random() < 0.25 && { parallel: { hypervisors: 2, servers: 2 } }),
@@ -37,7 +38,7 @@ async function openSite(seed: number) {
   };
   const pace = {
     awayMs: between(random, 6, 18) * 60_000,
-    mbPerSecond: between(random, 70, 250),
+    mbPerSecond: between(random, 30, 90),
     concurrentMigrations: 2,
   };
   const site = await openNightlySite(
@@ -49,8 +50,10 @@ async function openSite(seed: number) {
     { what: 'fail', when: { probability: 0.005 } },
   );
   if (random() < 0.85) site.shutDown(({ flavor }) => flavor === 'g1.gpu');
-  const deadline = Date.UTC(2026, 10, 25) + between(random, 30, 120) * HOUR_MS;
-  await site.day({ by: new Date(deadline).toISOString().slice(0, 16) });
+  const deadline = Date.UTC(2026, 10, 25) + between(random, 30, 96) * HOUR_MS;
+  await site.day(withForecast ? { by: new Date(deadline).toISOString().slice(0, 16) } : {});
+  for (const { id, state } of await site.runs())
+    if (state === 'waiting') await site.control.kill(id, { by: 'the test', why: 'one forecast is enough' });
   return { ...site, settings, deadline };
 }
 
@@ -84,14 +87,16 @@ it('is right about nine deadlines in ten, and about the changes that would meet 
     suggestion: [] as boolean[],
   };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + FLEETS; seed += 1) {
-    const site = await openSite(seed);
+    const site = await openSite(seed, { withForecast: true });
     const { onTime, finishAt, blocked, headline, lines } = await site.forecast();
     const judge = (kind: keyof typeof results, isRight: boolean, said: string, end: number): void => {
       results[kind].push(isRight);
       if (!isRight)
-        console.info(`seed ${seed}, wrong ${kind}: ${said}; in fact ${new Date(end).toUTCString()}`);
+        console.info(
+          `seed ${seed}, wrong ${kind}: ${said}; in fact ${end === Infinity ? 'later' : new Date(end).toUTCString()}`,
+        );
     };
-    const finish = await playUntil(site, site.deadline + (blocked === 0 ? 30 * DAY_MS : 0));
+    const finish = await playUntil(site, Math.max(site.deadline, blocked === 0 ? Date.parse(finishAt!) : 0));
     results.met.push(finish <= site.deadline);
     judge('verdict', onTime === finish <= site.deadline, headline, finish);
     if (blocked === 0)

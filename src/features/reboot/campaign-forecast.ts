@@ -12,12 +12,15 @@ import {
 } from './campaign-backlog.ts';
 import { type Course, type Projection, projectCampaign, type Scenario } from './campaign-projection.ts';
 import { type Speedup, speedupsFor } from './campaign-speedups.ts';
+import { kindOf } from './parallel-assignment.ts';
 import { nextDrain } from './parallel-scheduler.ts';
 import type { AssignedDrain, ParallelRules } from './parallel-state.ts';
 import { type AveragePace, averagePace } from './prediction.ts';
 
 /** Times are in ms since 1970. */
-export interface ForecastInput extends Pick<Course, 'question' | 'otherSeconds'> {
+export interface ForecastInput
+  extends Pick<Course, 'question' | 'otherSeconds'>,
+    Pick<AveragePace, 'settleSeconds'> {
   readonly scenario: Scenario;
   readonly rules: Omit<ParallelRules, 'clusterOf'>;
   readonly deadline: number | undefined;
@@ -37,32 +40,39 @@ export interface CampaignForecast extends Projection {
   readonly suggestions: readonly Suggestion[];
 }
 
+/** Changes are chosen to be enough even if drains and reboots take this much longer than so far. */
+const MARGIN = 1.2;
+
 export function forecastCampaign(input: ForecastInput): CampaignForecast {
   const { scenario, deadline, otherSeconds } = input;
   const question = { ...input.question, fleet: settledFleet(input.question) };
   const now = question.holds.now.getTime();
   const nextRun = scenario.starts[0] ?? now;
   const backlog = backlogOf(question, nextRun);
-  const pace = averagePace(question.holds.records);
+  const pace = averagePace(question.holds.records, input.settleSeconds);
+  const slow = { ...pace, drainFactor: MARGIN * pace.drainFactor, bootSeconds: MARGIN * pace.bootSeconds };
+  const kinds = new Map(question.fleet.hypervisors.map((host) => [host.name, kindOf(host, input.rules)]));
   const known = new Map<ParallelLimits, Course['possible']>();
-  const project = (work: Backlog, speedups: readonly Speedup[]): Projection => {
+  const project = (work: Backlog, speedups: readonly Speedup[], at = pace): Projection => {
     const changed = speedups.reduce((one, { apply }) => apply(one), scenario);
     const limits = changed.parallel;
     const possible = known.get(limits) ?? possibleDrains(question, backlog, { ...input.rules, limits });
     known.set(limits, possible);
-    return projectCampaign(work, { ...changed, question, pace, otherSeconds, possible });
+    return projectCampaign(work, { ...changed, question, kinds, pace: at, otherSeconds, possible });
   };
   const forecast = { ...project(backlog, []), pace, suggestions: [] };
   if (deadline === undefined) return forecast;
 
   const { backlog: helped, servers } = withOwnersHelp(question, { backlog, nextRun });
-  const finishWith = (speedups: readonly Speedup[]): number => {
-    const { ends } = project(helped, speedups);
+  const finishWith = (speedups: readonly Speedup[], at = pace): number => {
+    const { ends } = project(helped, speedups, at);
     return ends.length < helped.queue.length ? Number.POSITIVE_INFINITY : (ends.at(-1) ?? now);
   };
   const finish = finishWith([]);
   const choices =
-    finish > deadline ? smallestChanges(speedupsFor(scenario, helped, now), finishWith, deadline) : [];
+    finish > deadline
+      ? smallestChanges(speedupsFor(scenario, helped, now), (trial) => finishWith(trial, slow), deadline)
+      : [];
   return {
     ...forecast,
     ...(servers.length > 0 && { owners: { servers, finish } }),

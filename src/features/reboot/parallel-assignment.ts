@@ -148,7 +148,10 @@ function chooseTargets(
 }
 
 /** Its aggregates and custom traits, except those that only say where it stands. */
-function kindOf({ aggregates, traits }: Hypervisor, { rackPrefixes, limits }: ParallelRules): string {
+export function kindOf(
+  { aggregates, traits }: Hypervisor,
+  { rackPrefixes, limits }: Pick<ParallelRules, 'rackPrefixes' | 'limits'>,
+): string {
   const places = [...rackPrefixes, ...limits.links.map(({ prefix }) => prefix)];
   return [...aggregates, ...traits.filter((trait) => trait.startsWith('CUSTOM_'))]
     .filter((label) => !places.some((prefix) => label.startsWith(prefix)))

@@ -42,21 +42,25 @@ export function predictorFor(records: RebootRecords): (estimate: SizeEstimate) =
 export interface AveragePace {
   /** Number of reboots that it is based on. */
   readonly reboots: number;
-  /** Duration of a drain relative to its estimate by size. */
+  /** The part of a drain that does not depend on its size. */
+  readonly settleSeconds: number;
+  /** Duration of the rest, relative to its estimate by size. */
   readonly drainFactor: number;
   readonly bootSeconds: number;
 }
 
 /** The mean of the most recent reboots, so that it follows changes of the settings. */
-export function averagePace(records: RebootRecords): AveragePace {
+export function averagePace(records: RebootRecords, settleSeconds: number): AveragePace {
   const recent = Object.values(records)
     .toSorted((a, b) => b.at.localeCompare(a.at))
     .flatMap(({ took }) => took.slice(-1))
     .slice(0, RECENT);
   const sum = (field: keyof Took): number => recent.reduce((total, one) => total + one[field], 0);
+  const copying = recent.reduce((total, one) => total + Math.max(0, one.drainSeconds - settleSeconds), 0);
   return {
+    settleSeconds,
     reboots: recent.length,
-    drainFactor: sum('plannedSeconds') > 0 ? sum('drainSeconds') / sum('plannedSeconds') : 1,
+    drainFactor: sum('plannedSeconds') > 0 ? copying / sum('plannedSeconds') : 1,
     bootSeconds: recent.length > 0 ? sum('bootSeconds') / recent.length : ASSUMED_BOOT_SECONDS,
   };
 }

@@ -144,16 +144,26 @@ function ownHypervisor({ fleet, self }: RebootQuestion): string | undefined {
   return self === undefined ? undefined : fleet.servers.find(({ id }) => id === self)?.hypervisor;
 }
 
+/** Size and duration of moving `guests` off a hypervisor, one after the other. */
+export function estimateDrain(
+  { mbPerSecond, measured = {} }: Pick<RebootQuestion, 'mbPerSecond' | 'measured'>,
+  name: string,
+  guests: readonly Server[],
+): Pick<PlannedReboot, 'ramMb' | 'diskGb' | 'drainSeconds'> {
+  const ramMb = guests.reduce((sum, { size }) => sum + size.ramMb, 0);
+  const diskGb = guests.reduce((sum, { size }) => sum + size.diskGb, 0);
+  const speed = usualSpeed(measured[name] ?? [], mbPerSecond);
+  const drainSeconds = Math.ceil(guests.length * SECONDS_EACH + (ramMb + diskGb * 1024) / speed);
+  return { ramMb, diskGb, drainSeconds };
+}
+
 function planned(
   { needs, mbPerSecond, measured = {}, policy, holds = NO_HOLDS, admission = ADMIT_ALL }: RebootQuestion,
   { hypervisor, why, servers }: { hypervisor: Hypervisor; why: string; servers: readonly Server[] },
 ): PlannedReboot {
   const { name } = hypervisor;
   const guests = movers(servers, policy);
-  const ramMb = guests.reduce((sum, { size }) => sum + size.ramMb, 0);
-  const diskGb = guests.reduce((sum, { size }) => sum + size.diskGb, 0);
-  const speed = usualSpeed(measured[name] ?? [], mbPerSecond);
-  const drainSeconds = Math.ceil(guests.length * SECONDS_EACH + (ramMb + diskGb * 1024) / speed);
+  const { ramMb, diskGb, drainSeconds } = estimateDrain({ mbPerSecond, measured }, name, guests);
   const needSeconds = predictSeconds(holds.records, {
     name,
     drainSeconds,

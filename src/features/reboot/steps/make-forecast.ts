@@ -44,6 +44,8 @@ export async function makeForecast(
     rules,
     deadline,
     scenario: { starts, window, limit, budgets, ringDays, parallel, parallelEmpty },
+    // A drain ends with two checks that find no guest.
+    settleSeconds: (2 * ctx.options.pollMs) / 1000,
     otherSeconds: OVERHEAD_SECONDS + soakMinutes * 60,
   });
   const owners = forecast.owners === undefined ? {} : await ctx.cloud.owners(forecast.owners.servers);

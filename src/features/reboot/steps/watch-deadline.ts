@@ -23,7 +23,7 @@ type Watch = Context<{ readonly by: string; readonly hosts: string[] }>;
 
 /** In the site's time zone. */
 const REPORT_AT = '08:00';
-const LOOK_EVERY_MS = 15 * 60_000;
+const HOUR_MS = 3_600_000;
 /** How long reports continue after a missed deadline. */
 const OVERDUE_MS = 14 * DAY_MS;
 
@@ -138,10 +138,12 @@ async function publish(
 async function awaitMorning(ctx: Watch, day: number): Promise<void> {
   const { zone = 'UTC' } = ctx;
   const at = parseDeadline(REPORT_AT, zone, ctx.now())!;
+  const ms = at.getTime() - ctx.now().getTime();
   const wait = {
     why: `the next report, ${formatInstant(at, zone)}`,
     withinMs: Number.POSITIVE_INFINITY,
-    everyMs: LOOK_EVERY_MS,
+    // The engine checks at least hourly. Equal intervals make the last check fall on the time.
+    everyMs: Math.ceil(ms / Math.ceil(ms / HOUR_MS)),
   };
   await ctx.waitUntil(`time for report ${day}`, wait, async ({ now }) => now() >= at || undefined);
 }

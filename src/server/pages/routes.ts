@@ -1,46 +1,139 @@
-/** Routes of the web pages. They are read-only: changes are made with the command line or the API. */
-import type { FastifyReply, FastifyRequest } from 'fastify';
-import { withProgram } from '../../common/suggested-commands.ts';
+/** Routes of the web console. GET never changes anything; every POST must come from a page of this console. */
+
+import formBody from '@fastify/formbody';
+import type { OperatorAction } from '../../operator-actions/action.ts';
 import type { App, ServerContext } from '../context.ts';
-import { applyProblem } from '../error-handler.ts';
-import { findRun } from '../find-run.ts';
-import { dashboard } from './dashboard.ts';
-import { runPage } from './run-page.ts';
+import { writeCookie } from './access/cookies.ts';
+import { assertCsrfToken, assertSameOrigin } from './access/identify.ts';
+import { addOidcRoutes } from './access/oidc-sign-in.ts';
+import { addSignInRoutes } from './access/sign-in.ts';
+import { addAssetRoutes } from './assets.ts';
+import { isFromBrowser, sendErrorPage, sendUnknownPage } from './error-pages.ts';
+import { ANSWER_FORMS } from './forms/answer-forms.ts';
+import { COMPLIANCE_FORMS } from './forms/compliance-forms.ts';
+import { addFormRoutes } from './forms/form-routes.ts';
+import { HYPERVISOR_FORMS } from './forms/hypervisor-forms.ts';
+import { INSTALLATION_FORMS } from './forms/installation-forms.ts';
+import { JOB_FORMS } from './forms/job-forms.ts';
+import { RELEASE_FORMS } from './forms/release-forms.ts';
+import { RUN_FORMS } from './forms/run-forms.ts';
+import { SETTINGS_FORMS } from './forms/settings-forms.ts';
+import { addEventRoute } from './live.ts';
+import { overviewReader } from './overview.ts';
+import { formValuesOf } from './parts/fields.ts';
+import { PAGE, redirect, sendPage } from './respond.ts';
+import { activityCsv, activityPage } from './views/activity.ts';
+import { findingsPage } from './views/compliance.ts';
+import { hypervisorPage } from './views/hypervisor.ts';
+import { hypervisorsPage } from './views/hypervisors.ts';
+import { jobPage, jobsPage } from './views/jobs.ts';
+import { addressesPage, exemptionsPage, noticePage, ownersPage, repliesPage } from './views/owners.ts';
+import { patchReportCsv, patchReportPage } from './views/patch-report.ts';
+import { releasesPage } from './views/releases.ts';
+import { runPage } from './views/run.ts';
+import { logDownload } from './views/run-log.ts';
+import { runsCsv, runsPage } from './views/runs.ts';
+import { searchPage } from './views/search.ts';
+import { morePage, settingsPage, THEMES } from './views/settings.ts';
+import { needsPage, tonightPage } from './views/tonight.ts';
+import { whyPage } from './views/why.ts';
+import { type ConsoleContext, type PageHandler, visitOf } from './visit.ts';
 
-/** Refresh interval in seconds, with and without active runs. */
-const ACTIVE_REFRESH = 15;
-const IDLE_REFRESH = 60;
+export const PAGES: Readonly<Record<string, PageHandler>> = {
+  '/': tonightPage,
+  '/needs': needsPage,
+  '/runs': runsPage,
+  '/runs.csv': runsCsv,
+  '/runs/:id': runPage,
+  '/runs/:id/log': logDownload,
+  '/jobs': jobsPage,
+  '/jobs/:name': jobPage,
+  '/hypervisors': hypervisorsPage,
+  '/hypervisors/:name': hypervisorPage,
+  '/compliance': findingsPage,
+  '/compliance/owners': ownersPage,
+  '/compliance/notice': noticePage,
+  '/compliance/replies': repliesPage,
+  '/compliance/exemptions': exemptionsPage,
+  '/compliance/addresses': addressesPage,
+  '/compliance/report': patchReportPage,
+  '/compliance/report.csv': patchReportCsv,
+  '/releases': releasesPage,
+  '/activity': activityPage,
+  '/activity.csv': activityCsv,
+  '/settings': settingsPage,
+  '/search': searchPage,
+  '/why': whyPage,
+  '/more': morePage,
+};
 
-export function addPages(app: App, context: ServerContext): void {
-  const { timezone: zone } = context.config;
-  const program = context.config.program?.replaceAll(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+export const FORMS = {
+  ...ANSWER_FORMS,
+  ...RUN_FORMS,
+  ...JOB_FORMS,
+  ...HYPERVISOR_FORMS,
+  ...COMPLIANCE_FORMS,
+  ...RELEASE_FORMS,
+  ...INSTALLATION_FORMS,
+  ...SETTINGS_FORMS,
+};
 
-  async function send(reply: FastifyReply, page: string, data: { isActive: boolean }): Promise<FastifyReply> {
-    // Loaded on the first request, so that a daemon whose pages nobody opens saves the memory.
-    const { renderPage: fill, headers } = await import('./template.ts');
-    const refresh = data.isActive ? ACTIVE_REFRESH : IDLE_REFRESH;
-    const html = await fill(page, { now: new Date(), zone, refresh, ...data });
-    return reply.headers(headers).send(withProgram(html, program));
-  }
+export async function addConsole(
+  server: App,
+  serverContext: ServerContext,
+  actions: readonly OperatorAction[],
+): Promise<void> {
+  const { engine, config } = serverContext;
+  const context = { ...serverContext, actions, readOverview: overviewReader(engine) };
+  // In a plugin, so that the API keeps its own body parser and error handler.
+  await server.register(async (app: App) => {
+    app.removeAllContentTypeParsers();
+    await app.register(formBody);
+    app.setErrorHandler((error, _, reply) => sendErrorPage(error, reply, context));
+    app.addHook('preHandler', async (request) => {
+      if (request.method !== 'POST') return;
+      assertSameOrigin(request, config);
+      if (request.routeOptions.config.console !== 'public') assertCsrfToken(request);
+    });
 
-  const page = {
-    method: 'GET',
-    config: { page: true },
-    schema: { hide: true },
-    errorHandler: async (error: unknown, request: FastifyRequest, reply: FastifyReply) => {
-      const problem = applyProblem(error, { request, reply, context });
-      return send(reply, 'problem', { isActive: problem.status === 503, ...problem });
-    },
-  } as const;
-  app.route({
-    ...page,
-    url: '/',
-    handler: async (_, reply) => send(reply, 'dashboard', await dashboard(context, new Date())),
+    addAssetRoutes(app);
+    addSignInRoutes(app, context);
+    if (config.http.oidc) addOidcRoutes(app, context, config.http.oidc);
+    addEventRoute(app, context);
+    addPageRoutes(app, context);
+    addFormRoutes(app, context, FORMS);
+    app.post('/theme', PAGE, ({ body }, reply) => {
+      writeCookie(
+        reply,
+        config,
+        'theme',
+        THEMES.find((theme) => theme === formValuesOf(body).theme),
+      );
+      return redirect(reply, config, '/settings');
+    });
   });
-  app.route<{ Params: { id: string } }>({
-    ...page,
-    url: '/runs/:id',
-    handler: async ({ params }, reply) =>
-      send(reply, 'run', await runPage(await findRun(context, params.id), context, new Date())),
+}
+
+/** Must be added before authentication, which would ask a browser for a bearer token. */
+export function answerUnknownPages(server: App, { config }: ServerContext): void {
+  const known = Object.keys(PAGES).filter((path) => !/[:.]/.test(path));
+  server.addHook('onRequest', async (request, reply) => {
+    if (request.is404 && isFromBrowser(request) && !request.url.startsWith('/api/'))
+      return sendUnknownPage(reply, config, known);
   });
+}
+
+function addPageRoutes(app: App, context: ConsoleContext): void {
+  for (const [path, handler] of Object.entries(PAGES))
+    app.get(path, PAGE, async (request, reply) => {
+      const visit = await visitOf(request, context);
+      const result = await context.ask(() => handler(visit));
+      if ('body' in result) return sendPage(reply, visit, result);
+      if ('redirect' in result) return redirect(reply, context.config, result.redirect);
+      reply.headers({
+        'content-disposition': `attachment; filename="${result.fileName}"`,
+        'cache-control': 'no-store',
+      });
+      return reply.type(result.type).send(result.content);
+    });
 }

@@ -56,15 +56,26 @@ windows:
 # are checked with the configuration. Default: the built-in templates.
 #mailTemplates: /etc/nightshift/mail
 
-# The HTTP API and the web pages.
+# The HTTP API and the web console.
 #http:
 #  listen: 127.0.0.1:7460                    # any address other than loopback needs one of the next two
 #  #tls: { cert: /etc/nightshift/tls.pem, key: file:/etc/nightshift/tls-key.pem }
 #  #insecure: true                           # instead of tls, behind a proxy that encrypts
 #  #publicUrl: https://nightshift.example.org   # where browsers reach the daemon; default: mails contain no links to it
 #  # Default: no access. `nightshift token kim --may operate` creates a token and prints its entry, which contains only
-#  # its hash. `may` is read or operate.
+#  # its hash. `may` is read, operate, or { operate: [JOB, …] } for some jobs only.
 #  #tokens: [{ name: kim, may: operate, sha256: "64 digits that it prints" }]
+#  #oidc:                                    # sign-in to the console by OpenID Connect; needs publicUrl
+#  #  issuer: https://login.example.org/realms/ops
+#  #  clientId: nightshift
+#  #  clientSecret: env:OIDC_SECRET          # sent by HTTP Basic; default: a public client
+#  #  ca: /etc/nightshift/ca.pem             # default: the system's CAs
+#  #  groups: { cloud-ops: operate, helpdesk: read }   # values as for `may`
+#  #  label: single sign-on                  # completes "Sign in with"
+#  #  scopes: [profile, email]               # some providers also need `groups`
+#  #  nameClaim: preferred_username
+#  #  groupsClaim: groups                    # or a path, such as realm_access.roles
+#  #  sessionHours: 12
 
 # Entries of clouds.yaml, under names of your choice. If there are several, Nightshift manages the one named `main`.
 # Default: the OS_* variables, or the only entry of clouds.yaml.

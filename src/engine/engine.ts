@@ -337,11 +337,6 @@ export class Engine<Clients extends object = object> {
     return heldSchedules(this.#redis, this.#prefix);
   }
 
-  /** The clock that runs and schedules see. */
-  get clock(): Clock {
-    return this.#clock;
-  }
-
   /** A value that changes with every write to runs, tables and the mode. */
   async revision(): Promise<string> {
     return (await this.#redis.hmget(`${this.#prefix}:meta`, 'epoch', 'seq')).join(' ');

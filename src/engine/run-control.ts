@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 
+import { checkAnswer } from './answers.ts';
 import type { FrontEnd } from './audit-trail.ts';
 
 import { redisNow } from './clock.ts';

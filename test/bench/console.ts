@@ -29,10 +29,18 @@ const builtIn = Object.fromEntries([...(await ownJobs())].map(([name, { job }]) 
 const campaign: Job = {
   ...builtIn['reboot-hypervisors']!,
   async run(ctx) {
-    if (ctx.acting) for (const hypervisor of NAMES) await ctx.start(hypervisor, 'reboot-hypervisor', { hypervisor });
+    if (ctx.acting)
+      for (const hypervisor of NAMES) await ctx.start(hypervisor, 'reboot-hypervisor', { hypervisor });
     for (const name of NAMES) ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', why: WHY });
-    const sheet = { columns: ['#', 'hypervisor', 'guests', 'why'], rows: NAMES.map((name, i) => [i, name, 20, WHY]) };
-    ctx.report({ headline: '1000 hypervisors need a reboot.', sheet, lines: NAMES.map((name) => `waits  ${name}  ${WHY}`) });
+    const sheet = {
+      columns: ['#', 'hypervisor', 'guests', 'why'],
+      rows: NAMES.map((name, i) => [i, name, 20, WHY]),
+    };
+    ctx.report({
+      headline: '1000 hypervisors need a reboot.',
+      sheet,
+      lines: NAMES.map((name) => `waits  ${name}  ${WHY}`),
+    });
   },
 };
 
@@ -42,22 +50,46 @@ const child: Job = {
     const { hypervisor } = z.object({ hypervisor: z.string() }).parse(ctx.options);
     await ctx.lease(`hypervisor ${hypervisor}`, 'reboots it');
     if (NAMES.indexOf(hypervisor) % 2 === 0) await ctx.sleep('servers', DAY_MS);
-    await ctx.approval('reboot', { question: `Reboot ${hypervisor}?`, about: [WHY, '20 servers are migrated'], withinMs: DAY_MS, otherwise: 'no' });
+    await ctx.approval('reboot', {
+      question: `Reboot ${hypervisor}?`,
+      about: [WHY, '20 servers are migrated'],
+      withinMs: DAY_MS,
+      otherwise: 'no',
+    });
   },
 };
 
-const server = await openTestServer({ jobs: { ...builtIn, 'reboot-hypervisors': campaign, 'reboot-hypervisor': child }, engine: { timings: {} } });
+const server = await openTestServer({
+  jobs: { ...builtIn, 'reboot-hypervisors': campaign, 'reboot-hypervisor': child },
+  engine: { timings: {} },
+});
 const { engine } = server;
 const redis = server.testBed.redis.connect();
-const put = (table: string, key: string, value: Json): Promise<void> => engine.control.setRow({ table, key, value }, KIM);
+const put = (table: string, key: string, value: Json): Promise<void> =>
+  engine.control.setRow({ table, key, value }, KIM);
 
 /** Returns the paths to measure, by label. */
 async function fill(): Promise<Record<string, string>> {
   const at = new Date().toISOString();
   for (const [i, name] of NAMES.entries()) {
     const answer = { need: 'yes', why: WHY, running: '6.1.0-18-amd64', at };
-    await put(LAST_SEEN, name, { at, up: true, zone: i < 400 ? 'a' : 'b', aggregates: ['general', `rack-${Math.floor(i / 20)}`], servers: 20, answer });
-    await put(REBOOTS, name, { at: '2020-01-01T00:00:00.000Z', verdict: 'done', why: 'rebooted in 2 min', kernel: answer.running, run: 'old~1', errors: 0, took: [] });
+    await put(LAST_SEEN, name, {
+      at,
+      up: true,
+      zone: i < 400 ? 'a' : 'b',
+      aggregates: ['general', `rack-${Math.floor(i / 20)}`],
+      servers: 20,
+      answer,
+    });
+    await put(REBOOTS, name, {
+      at: '2020-01-01T00:00:00.000Z',
+      verdict: 'done',
+      why: 'rebooted in 2 min',
+      kernel: answer.running,
+      run: 'old~1',
+      errors: 0,
+      took: [],
+    });
   }
   for (const [table, rows] of Object.entries({ ...ALICES_ROWS, ...(await releaseRows()) }))
     for (const [key, row] of Object.entries(rows)) await put(table, key, row as Json);
@@ -67,7 +99,11 @@ async function fill(): Promise<Record<string, string>> {
   const waiting = await engine.runs.list({ state: 'waiting', limit: NAMES.length });
   if (waiting.length < NAMES.length) throw new Error(`only ${waiting.length} runs are waiting`);
   return {
-    ...Object.fromEntries(Object.keys(PAGES).filter((path) => !/[:.]/.test(path)).map((path) => [path, path])),
+    ...Object.fromEntries(
+      Object.keys(PAGES)
+        .filter((path) => !/[:.]/.test(path))
+        .map((path) => [path, path]),
+    ),
     '/search': '/search?q=hv0',
     '/why': '/why?subject=owner+alice@alpha.example',
     '/compliance/notice': '/compliance/notice?owner=alice@alpha.example',

@@ -18,7 +18,10 @@ const SCREENSHOTS = join(import.meta.dirname, '../../var/test/console');
 
 const VARIANTS = (['desktop', 'phone'] as const).flatMap((device) =>
   (['light', 'dark'] as const).flatMap((scheme) =>
-    [true, false].map((script): [string, BrowserVariant] => [`${device}-${scheme}-${script ? 'script' : 'plain'}`, { device, scheme, script }]),
+    [true, false].map((script): [string, BrowserVariant] => [
+      `${device}-${scheme}-${script ? 'script' : 'plain'}`,
+      { device, scheme, script },
+    ]),
   ),
 );
 const DESKTOP = VARIANTS[0]![1];
@@ -82,7 +85,12 @@ describe('every page', () => {
     const kim = await openUser(browser, variant, site.url);
     const inspect = async (name: string, path: string): Promise<void> => {
       expect.soft((await kim.page.goto(path))?.status(), path).toBe(name === 'not-found' ? 404 : 200);
-      if (variant.script) await kim.page.screenshot({ path: join(SCREENSHOTS, variantName, `${name}.png`), fullPage: true, caret: 'initial' });
+      if (variant.script)
+        await kim.page.screenshot({
+          path: join(SCREENSHOTS, variantName, `${name}.png`),
+          fullPage: true,
+          caret: 'initial',
+        });
       await kim.page.evaluate(`document.querySelectorAll('details').forEach((one) => { one.open = true; })`);
       await kim.audit();
     };
@@ -97,13 +105,23 @@ describe('every page', () => {
 /** A campaign with a failed hypervisor, another in progress, a question, findings and releases. Returns paths by name. */
 async function stageNight(site: ConsoleSite): Promise<Record<string, string>> {
   const { hypervisors, faults } = site.simulator.world.state;
-  for (const [i, one] of Object.values(hypervisors).entries()) one.kernels = i < 12 ? [one.boot.kernel, '6.1.0-40-amd64'] : [one.boot.kernel];
+  for (const [i, one] of Object.values(hypervisors).entries())
+    one.kernels = i < 12 ? [one.boot.kernel, '6.1.0-40-amd64'] : [one.boot.kernel];
   faults.rules.push({ what: 'old kernel', when: { nth: 3 } });
-  const tables = { ...(await releaseRows()), [OWNER_REPLIES]: { 1: ownerReply('1') }, [ADDRESSES]: { 'gone@alpha.example': BOUNCE } };
+  const tables = {
+    ...(await releaseRows()),
+    [OWNER_REPLIES]: { 1: ownerReply('1') },
+    [ADDRESSES]: { 'gone@alpha.example': BOUNCE },
+  };
   for (const [table, rows] of Object.entries(tables))
-    for (const [key, row] of Object.entries(rows)) await site.redis.hset(`{nightshift}:table:${table}`, key, JSON.stringify(row));
+    for (const [key, row] of Object.entries(rows))
+      await site.redis.hset(`{nightshift}:table:${table}`, key, JSON.stringify(row));
   await site.api('PUT', '/claims/hv06', { until: '2d', reason: 'disk swap' });
-  await site.api('POST', '/exemptions', { cve: 'CVE-2026-22871', until: '2w', reason: 'the module is not loaded here' });
+  await site.api('POST', '/exemptions', {
+    cve: 'CVE-2026-22871',
+    until: '2w',
+    reason: 'the module is not loaded here',
+  });
   await site.run('patch-compliance', 'succeeded');
   const failed = await site.run('reboot-hypervisors', 'failed', { limit: 4, maxFailed: 1 });
   const { id: preview } = await site.api<{ id: string }>('POST', '/jobs/reboot-hypervisors/runs');

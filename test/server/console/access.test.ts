@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { DAY_MS } from '../../../src/common/local-time.ts';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '../../../src/common/local-time.ts';
 import { type Config, readConfig } from '../../../src/config/read-config.ts';
 import { FORMS, PAGES } from '../../../src/server/pages/routes.ts';
 import { openServer } from '../../../src/server/server.ts';
@@ -14,7 +14,8 @@ const LIMITED = 'a-token-for-one-job';
 const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');
 const basic = (token: string) => ({ authorization: `Basic ${btoa(`whoever:${token}`)}` });
 const jobs = { mine: jobOf(async () => {}), other: jobOf(async () => {}) };
-const limitedTo = (job: string): string => TOKENS.replace('[', `[{ name: pat, may: { operate: [${job}] }, sha256: "${sha256(LIMITED)}" }, `);
+const limitedTo = (job: string): string =>
+  TOKENS.replace('[', `[{ name: pat, may: { operate: [${job}] }, sha256: "${sha256(LIMITED)}" }, `);
 
 let server: TestServer;
 beforeAll(async () => {
@@ -28,7 +29,11 @@ const mode = async () => (await server.engine.control.mode()).mode;
 /** A second server on the same Redis, as after a reload. */
 async function withSettings(http: Partial<Config['http']>, more: Partial<Config> = {}): Promise<string> {
   const config = { ...server.config, ...more, http: { ...server.config.http, ...http } };
-  const second = await openServer({ engine: server.engine, config, log: { info() {}, warn() {}, error() {} } });
+  const second = await openServer({
+    engine: server.engine,
+    config,
+    log: { info() {}, warn() {}, error() {} },
+  });
   onTestFinished(() => second.close());
   return second.url;
 }
@@ -40,16 +45,28 @@ describe('signing in', () => {
   });
 
   it('refuses an unknown token without repeating it, and then leads to the page that was asked for', async () => {
-    const refused = await (await new ConsoleClient(server.url).open('/runs?job=mine')).press('Sign in', { token: 'mistyped' });
+    const refused = await (await new ConsoleClient(server.url).open('/runs?job=mine')).press('Sign in', {
+      token: 'mistyped',
+    });
     expect(refused.status).toBe(403);
     expect(refused.html + server.testBed.logged.join()).not.toContain('mistyped');
     expect((await refused.press('Sign in', { token: READ })).path).toBe('/runs?job=mine');
   });
 
   it('works behind a proxy with TLS and a base path', async () => {
-    const url = await withSettings({ publicUrl: 'https://ops.example/night' }, { program: "nightshift -c '/srv/a&b.yaml'" });
-    const request = { method: 'POST', redirect: 'manual', headers: { origin: 'https://ops.example' } } as const;
-    const { headers } = await fetch(`${url}/sign-in`, { ...request, body: new URLSearchParams({ token: READ }) });
+    const url = await withSettings(
+      { publicUrl: 'https://ops.example/night' },
+      { program: "nightshift -c '/srv/a&b.yaml'" },
+    );
+    const request = {
+      method: 'POST',
+      redirect: 'manual',
+      headers: { origin: 'https://ops.example' },
+    } as const;
+    const { headers } = await fetch(`${url}/sign-in`, {
+      ...request,
+      body: new URLSearchParams({ token: READ }),
+    });
     expect(headers.get('set-cookie')).toMatch(/^__Host-.*; Path=\/; HttpOnly; Secure; SameSite=Lax$/);
     expect(headers.get('location')).toBe('/night/');
 
@@ -61,7 +78,10 @@ describe('signing in', () => {
   it.each([
     [limitedTo('mien'), /may\.operate.*mine/],
     ['oidc: { issuer: "https://id.example", clientId: a, groups: { ops: read } }', /requires publicUrl/],
-    ['publicUrl: "https://a.example", oidc: { issuer: "http://id.example", clientId: a, groups: {} }', /not encrypted.*nobody could/s],
+    [
+      'publicUrl: "https://a.example", oidc: { issuer: "http://id.example", clientId: a, groups: {} }',
+      /not encrypted.*nobody could/s,
+    ],
   ])('is checked with the configuration (%#)', async (http, fault) => {
     const path = join(server.testBed.stateDir, 'faulty.yaml');
     writeFileSync(path, `http: { ${http} }`);
@@ -71,13 +91,20 @@ describe('signing in', () => {
 
 describe('a session', () => {
   const isSignedIn = async (cookie: string, url = server.url) =>
-    (await fetch(`${url}/more`, { headers: { cookie: cookie.replaceAll(`-${new URL(server.url).port}-`, `-${new URL(url).port}-`) } })).ok;
+    (
+      await fetch(`${url}/more`, {
+        headers: { cookie: cookie.replaceAll(`-${new URL(server.url).port}-`, `-${new URL(url).port}-`) },
+      })
+    ).ok;
 
   it.each<[string, (client: ConsoleClient) => Promise<unknown>]>([
     ['signing out', async (client) => (await client.open('/')).press('Sign out')],
     ['signing in again', (client) => client.open('/sign-in', { token: READ })],
     ['the API', () => server.ask('/api/v1/sessions/lee', { method: 'DELETE' })],
-    ['an operator in the console', async () => (await (await signedIn(OPERATE)).open('/settings')).press('End session')],
+    [
+      'an operator in the console',
+      async () => (await (await signedIn(OPERATE)).open('/settings')).press('End session'),
+    ],
   ])('is ended by %s', async (_, end) => {
     const client = await signedIn(READ);
     const { cookie } = client;
@@ -88,7 +115,11 @@ describe('a session', () => {
 
   it('holds on every daemon until its token is replaced', async () => {
     const [kim, lee] = [await signedIn(OPERATE), await signedIn(READ)];
-    const url = await withSettings({ tokens: server.config.http.tokens.map((one) => (one.name === 'lee' ? { ...one, sha256: sha256('new') } : one)) });
+    const url = await withSettings({
+      tokens: server.config.http.tokens.map((one) =>
+        one.name === 'lee' ? { ...one, sha256: sha256('new') } : one,
+      ),
+    });
     expect([await isSignedIn(kim.cookie, url), await isSignedIn(lee.cookie, url)]).toEqual([true, false]);
   });
 
@@ -99,14 +130,23 @@ describe('a session', () => {
   ])('that is used after %j days is valid: %s', async (days, isValid) => {
     const [secret = ''] = (await signedIn(READ)).cookies.values();
     let session;
-    for (const day of days) session = await server.engine.sessions.use(secret, new Date(Date.now() + day * DAY_MS));
+    for (const day of days)
+      session = await server.engine.sessions.use(secret, new Date(Date.now() + day * DAY_MS));
     expect(session !== undefined).toBe(isValid);
   });
 
   it('must be recent for what cannot be undone', async () => {
     const client = await signedIn(OPERATE);
-    const fields = { name: 'kim', credential: { tokenSha256: sha256(OPERATE) }, address: '', expiresAt: '2999-01-01' };
-    client.cookies.set([...client.cookies.keys()][0]!, await server.engine.sessions.create(fields, new Date(Date.now() - DAY_MS)));
+    const fields = {
+      name: 'kim',
+      credential: { tokenSha256: sha256(OPERATE) },
+      address: '',
+      expiresAt: '2999-01-01',
+    };
+    client.cookies.set(
+      [...client.cookies.keys()][0]!,
+      await server.engine.sessions.create(fields, new Date(Date.now() - DAY_MS)),
+    );
     const page = await client.open(`/do/kill?run=${await server.engine.create({ ...CLI, job: 'mine' })}`);
     expect(page.text).toContain('please sign in again');
     expect((await page.press('Sign in', { token: OPERATE })).text).toContain('Type mine to confirm');
@@ -139,7 +179,8 @@ describe('a change', () => {
     const page = await client.open('/', undefined, basic(OPERATE));
     expect(page.text).toContain('Tonight');
     expect(page.html).not.toContain('/do/');
-    for (const name of Object.keys(FORMS)) expect((await client.open(`/do/${name}`, {}, basic(OPERATE))).status).toBe(403);
+    for (const name of Object.keys(FORMS))
+      expect((await client.open(`/do/${name}`, {}, basic(OPERATE))).status).toBe(403);
     expect((await server.post('/api/v1/freeze', {}, basic(OPERATE))).status).toBe(401);
   });
 
@@ -148,7 +189,10 @@ describe('a change', () => {
     const [, csrf = ''] = /name="csrf" value="(.*?)"/.exec((await client.open('/')).html) ?? [];
     for (const [name, { scope }] of Object.entries(FORMS)) {
       const query = `job=${scope === 'job' ? 'other' : 'mine'}&run=${scope === 'run' ? 'other' : 'mine'}~1`;
-      expect(await client.open(`/do/${name}?${query}`, { csrf }), name).toMatchObject({ status: 403, text: expect.stringContaining('so nothing was changed') });
+      expect(await client.open(`/do/${name}?${query}`, { csrf }), name).toMatchObject({
+        status: 403,
+        text: expect.stringContaining('so nothing was changed'),
+      });
     }
   });
 
@@ -157,8 +201,13 @@ describe('a change', () => {
     const { paths } = (await server.ask('/api/openapi.json')).json as { paths: Record<string, object> };
     for (const [path, methods] of Object.entries(paths))
       for (const method of Object.keys(methods).filter((one) => one !== 'get')) {
-        const filled = path.replace('{job}', 'other').replace('runs/{id}', 'runs/other~1').replace(/{\w+}/, 'mine~1');
-        expect((await ask(filled, method.toUpperCase())).json.detail, path).toContain('pat may only operate mine');
+        const filled = path
+          .replace('{job}', 'other')
+          .replace('runs/{id}', 'runs/other~1')
+          .replace(/{\w+}/, 'mine~1');
+        expect((await ask(filled, method.toUpperCase())).json.detail, path).toContain(
+          'pat may only operate mine',
+        );
       }
     const { json } = await ask('/api/v1/jobs/mine/runs');
     expect((await ask(`/api/v1/runs/${String(json.id)}/cancel`)).status).toBe(200);

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { openServer } from '../../../src/server/server.ts';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';
 import type { Job, Json } from '../../../src/engine/job.ts';
@@ -10,7 +9,9 @@ import { ADDRESSES } from '../../../src/features/patching/undeliverable-addresse
 import { BREAKERS } from '../../../src/features/reboot/breakers.ts';
 import { STOP_REQUESTS } from '../../../src/features/reboot/stop-request.ts';
 import { FORMS, PAGES } from '../../../src/server/pages/routes.ts';
+import { openServer } from '../../../src/server/server.ts';
 import { CLI, jobOf, KIM } from '../../engine/support/jobs.ts';
+import { eventually } from '../../support/engine.ts';
 import { ALICES_ROWS } from '../../support/patch-rows.ts';
 import { releaseRows } from '../../support/release-rows.ts';
 import { OPERATE, openTestServer, READ, type TestServer } from '../support/server.ts';
@@ -27,7 +28,11 @@ let planning = Promise.resolve();
 const jobs: Record<string, Job> = {
   campaign: jobOf(async (ctx) => {
     await ctx.step(`look at ${HOSTILE}`, { effect: 'read' }, async ({ log }) => log.warn(`saw ${HOSTILE}`));
-    ctx.report({ headline: `=3 needed it ${HOSTILE}`, sheet: { columns: ['name', 'since'], rows: [[HOSTILE, { at: AT }]] }, lines: [HOSTILE] });
+    ctx.report({
+      headline: `=3 needed it ${HOSTILE}`,
+      sheet: { columns: ['name', 'since'], rows: [[HOSTILE, { at: AT }]] },
+      lines: [HOSTILE],
+    });
     ctx.note({ subject: `hypervisor ${HOSTILE}`, verdict: HOSTILE, why: HOSTILE });
     await ctx.start('hv07', 'reboot-hypervisors', {});
     await ctx.start('hv08', 'fails', {});
@@ -36,9 +41,19 @@ const jobs: Record<string, Job> = {
     await ctx.lease('hypervisor hv07', 'reboots it');
     await ctx.approval('stop db-1', { ...ASK, about: [HOSTILE] });
   }),
-  asks: jobOf((ctx) => ctx.approval('count', { ...ASK, value: { type: 'integer', max: 5 }, secondPerson: true })),
-  fails: jobOf((ctx) => ctx.step('ask Nova', { effect: 'read' }, async ({ resumed }) => resumed || Promise.reject(new PermanentError('Nova is down')))),
-  unsure: jobOf((ctx) => ctx.step('ring', { effect: 'once', timeoutMs: 1 }, () => new Promise<number>(() => {}))),
+  asks: jobOf((ctx) =>
+    ctx.approval('count', { ...ASK, value: { type: 'integer', max: 5 }, secondPerson: true }),
+  ),
+  fails: jobOf((ctx) =>
+    ctx.step(
+      'ask Nova',
+      { effect: 'read' },
+      async ({ resumed }) => resumed || Promise.reject(new PermanentError('Nova is down')),
+    ),
+  ),
+  unsure: jobOf((ctx) =>
+    ctx.step('ring', { effect: 'once', timeoutMs: 1 }, () => new Promise<number>(() => {})),
+  ),
   plans: {
     title: 'Plan the night',
     summary: 'Plans',
@@ -51,13 +66,18 @@ let server: TestServer;
 let kim: ConsoleClient;
 let campaign: string;
 
-const put = (table: string, key: string, value: Json) => server.engine.control.setRow({ table, key, value }, KIM);
-const stateOf = (id: string) => expect.poll(() => server.engine.runs.state(id));
-const confirm = async (path: string, link: string, button: string, fields = {}) => (await (await kim.open(path)).follow(link)).press(button, fields);
+const put = (table: string, key: string, value: Json) =>
+  server.engine.control.setRow({ table, key, value }, KIM);
+const reaches = (id: string, ...states: string[]) =>
+  eventually(`${id} to be ${states.join(' or ')}`, async () =>
+    states.includes((await server.engine.runs.state(id)) ?? ''),
+  );
+const confirm = async (path: string, link: string, button: string, fields = {}) =>
+  (await (await kim.open(path)).follow(link)).press(button, fields);
 
 async function run(job: string, state: string, by = 'lee'): Promise<string> {
   const id = await server.engine.create({ ...CLI, job, trigger: { kind: 'cli', by } });
-  await stateOf(id).toBe(state);
+  await reaches(id, state);
   return id;
 }
 
@@ -66,15 +86,20 @@ beforeAll(async () => {
   server = await openTestServer({
     jobs,
     settings: `dryRun: false\ntimezone: Europe/Berlin\noperators: { mail: [ops@example.org] }\njobs: { plans: { armed: true, schedule: "${cron}" } }`,
-    engine: { schedules: [{ job: 'plans', cron, zone: 'UTC', overlap: 'skip', catchUp: 'none', options: {}, acting: false }] },
+    engine: {
+      schedules: [
+        { job: 'plans', cron, zone: 'UTC', overlap: 'skip', catchUp: 'none', options: {}, acting: false },
+      ],
+    },
     limits: { pollMs: 10 },
   });
   await server.engine.start();
   for (const [table, rows] of Object.entries({ ...ALICES_ROWS, ...(await releaseRows()) }))
     for (const [key, value] of Object.entries(rows)) await put(table, key, value as Json);
-  for (const name of ['hv07', HOSTILE]) await put(LAST_SEEN, name, { at: AT, up: true, aggregates: [], servers: 3 });
+  for (const name of ['hv07', HOSTILE])
+    await put(LAST_SEEN, name, { at: AT, up: true, aggregates: [], servers: 3 });
   campaign = await run('campaign', 'succeeded');
-  await Promise.all([stateOf(`${campaign}~hv07`).toBe('waiting'), stateOf(`${campaign}~hv08`).toBe('failed')]);
+  await Promise.all([reaches(`${campaign}~hv07`, 'waiting'), reaches(`${campaign}~hv08`, 'failed')]);
   kim = await ConsoleClient.signedIn(server.url, OPERATE);
 });
 afterAll(() => server.close());
@@ -87,15 +112,27 @@ describe('the pages', () => {
       expect(status, path).toBe(200);
       if (headers.has('content-disposition')) continue;
       expect(html, path).not.toMatch(/<img src="x|\u202e|undefined|NaN|\[object/);
-      expect(headers.get('content-security-policy')).toMatch(/^default-src 'none'; script-src 'self'; style-src 'self';/);
-      for (const [, href = ''] of html.matchAll(/<a [^>]*href="(\/[^"]*)"/g)) paths.add(href.replaceAll('&#38;', '&').replaceAll('&#39;', "'").replace(/.back=.*|#.*/, ''));
+      expect(headers.get('content-security-policy')).toMatch(
+        /^default-src 'none'; script-src 'self'; style-src 'self';/,
+      );
+      for (const [, href = ''] of html.matchAll(/<a [^>]*href="(\/[^"]*)"/g))
+        paths.add(
+          href
+            .replaceAll('&#38;', '&')
+            .replaceAll('&#39;', "'")
+            .replace(/.back=.*|#.*/, ''),
+        );
     }
     expect(paths.size).toBeGreaterThan(50);
   });
 
   it.each(['', '-1', 'constructor'])('cope with "%s" in every parameter', async (value) => {
-    const names = 'from cursor state job period sort q subject owner preview run key id name address version hypervisor server';
-    const query = names.split(' ').map((name) => `${name}=${value}`).join('&');
+    const names =
+      'from cursor state job period sort q subject owner preview run key id name address version hypervisor server';
+    const query = names
+      .split(' ')
+      .map((name) => `${name}=${value}`)
+      .join('&');
     for (const path of [...Object.keys(PAGES), ...Object.keys(FORMS).map((name) => `/do/${name}`)])
       expect([200, 404, 422], path).toContain((await kim.open(`${path}?${query}`)).status);
   });
@@ -111,12 +148,16 @@ describe('the pages', () => {
 
   it('show a reader what needs a person, and who may act instead of buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
-    expect(text).toMatch(/2 things need you.*May db-1 stop\?.*If nobody acts by .*: the answer is no.*Only kim may act.*Nova is down/);
+    expect(text).toMatch(
+      /2 things need you.*May db-1 stop\?.*If nobody acts by .*: the answer is no.*Only kim may act.*Nova is down/,
+    );
     expect(html).not.toContain('/do/');
   });
 
   it('fold child runs under their parent, failures first, and filter runs', async () => {
-    expect((await kim.open('/runs')).text).toMatch(/2 child runs, 1 failed hv08 Failed.*hv07 Needs an answer/);
+    expect((await kim.open('/runs')).text).toMatch(
+      /2 child runs, 1 failed hv08 Failed.*hv07 Needs an answer/,
+    );
     expect((await kim.open('/runs?state=failed&period=day')).text).toContain('Fails: hv08');
     expect((await kim.open('/runs?mode=dry')).text).toContain('No matching runs');
     expect((await kim.open('/runs.csv')).html).toContain(`"'=3 needed it`);
@@ -135,12 +176,15 @@ describe('starting a job', () => {
   const previewOf = ({ path }: FetchedPage): string => new URL(path, server.url).searchParams.get('preview')!;
   async function preview(fields = {}, job = 'plans'): Promise<FetchedPage> {
     const page = await (await kim.open(`/jobs/${job}`)).press('Preview', fields);
-    await stateOf(previewOf(page)).toMatch(/succeeded|failed/);
+    await reaches(previewOf(page), 'succeeded', 'failed');
     return kim.open(page.path);
   }
 
   it('shows a wrong option at its field, and keeps what was typed', async () => {
-    const { status, html } = await (await kim.open('/jobs/plans')).press('Preview', { 'options.limit': 'many', 'options.hosts': '[a]' });
+    const { status, html } = await (await kim.open('/jobs/plans')).press('Preview', {
+      'options.limit': 'many',
+      'options.hosts': '[a]',
+    });
     expect(status).toBe(422);
     expect(html).toMatch(/aria-invalid="true" type="text" value="many".*value="\[a\]"/s);
   });
@@ -149,14 +193,19 @@ describe('starting a job', () => {
     const before = await realRuns();
     const page = await preview({ 'options.hosts': '[9.10, b]' });
     const forms = [await page.follow('Start…'), await page.follow('Start…')];
-    const results = await Promise.all([...forms, ...forms].map((form) => form.press('Plan the night', { why: 'ticket 7' })));
+    const results = await Promise.all(
+      [...forms, ...forms].map((form) => form.press('Plan the night', { why: 'ticket 7' })),
+    );
     expect(new Set(results.map(({ path }) => path)).size).toBe(1);
     expect(results[0]?.text).toMatch(/\["9.10","b"\].*kim started a run.*ticket 7/);
     expect(await realRuns()).toBe(before + 1);
   });
 
   it('above the configured limit needs the name typed', async () => {
-    const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press('Plan the night', { typed: 'yes' });
+    const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
+      'Plan the night',
+      { typed: 'yes' },
+    );
     expect(refused.text).toMatch(/limit of 6 is above the configured 5.*This is not plans/);
     expect((await refused.press('Plan the night', { typed: 'plans' })).text).toContain('The run has started');
   });
@@ -164,23 +213,32 @@ describe('starting a job', () => {
   it('is refused after 15 minutes, and for a job that is not armed', async () => {
     const form = await (await preview()).follow('Start…');
     const redis = server.testBed.redis.connect();
-    await redis.hincrby(`{nightshift}:run:${previewOf(form)}`, 'endedAt', -16 * 60_000).finally(() => redis.disconnect());
-    expect((await form.press('Plan the night')).text).toContain('more than 15 minutes old; preview the job again. Nothing was changed');
+    await redis
+      .hincrby(`{nightshift}:run:${previewOf(form)}`, 'endedAt', -16 * 60_000)
+      .finally(() => redis.disconnect());
+    expect((await form.press('Plan the night')).text).toContain(
+      'more than 15 minutes old; preview the job again. Nothing was changed',
+    );
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 
   it('takes a second press if the repeated dry run outlasts the request', async () => {
-    const impatient = await openServer({ ...server, log: { info() {}, warn() {}, error() {} }, limits: { recheckMs: 0 } });
+    const impatient = await openServer({
+      ...server,
+      log: { info() {}, warn() {}, error() {} },
+      limits: { recheckMs: 0 },
+    });
     onTestFinished(() => impatient.close());
     const client = await ConsoleClient.signedIn(impatient.url, OPERATE);
-    const start = async ({ path }: FetchedPage) => (await (await client.open(path)).follow('Start…')).press('Plan the night');
+    const start = async ({ path }: FetchedPage) =>
+      (await (await client.open(path)).follow('Start…')).press('Plan the night');
     const [page, slow] = [await preview(), Promise.withResolvers<void>()];
     planning = slow.promise;
 
     const waiting = await start(page).finally(slow.resolve);
 
     expect(waiting.text).toContain('Nothing has started yet');
-    await stateOf(previewOf(waiting)).toBe('succeeded');
+    await reaches(previewOf(waiting), 'succeeded');
     expect((await start(waiting)).text).toContain('The run has started');
   });
 });
@@ -201,7 +259,9 @@ describe('the forms', () => {
   });
 
   it('ask for the value of a question, and not the person who started the run', async () => {
-    expect((await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text).toContain('somebody else has to answer');
+    expect(
+      (await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text,
+    ).toContain('somebody else has to answer');
     const id = await run('asks', 'waiting');
     const refused = await confirm(`/runs/${id}`, 'Yes…', 'Answer yes', { value: '6' });
     expect(refused.status).toBe(409);
@@ -211,14 +271,21 @@ describe('the forms', () => {
 
   it.each([
     ['fails', 'failed', 'Resume…', 'Resume this run', {}, 'succeeded'],
-    ['unsure', 'needs-decision', 'Decide…', 'Record the decision', { happened: 'yes', value: '3' }, 'succeeded'],
+    [
+      'unsure',
+      'needs-decision',
+      'Decide…',
+      'Record the decision',
+      { happened: 'yes', value: '3' },
+      'succeeded',
+    ],
     ['asks', 'waiting', 'Stop…', 'Stop this run', {}, 'cancelled'],
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
     ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
   ])('act on a run of %s that is %s with %s', async (job, before, link, button, fields, after) => {
     const id = await run(job, before);
     await confirm(`/runs/${id}`, link, button, fields);
-    await stateOf(id).toBe(after);
+    await reaches(id, after);
   });
 
   it("stop a campaign after the current hypervisor, and record an owner's answer", async () => {
@@ -226,7 +293,9 @@ describe('the forms', () => {
     await confirm(`/runs/${id}`, 'Stop…', 'Stop this run');
     expect(await server.engine.control.row(STOP_REQUESTS, id)).toMatchObject({ by: 'kim' });
     await put(OWNER_QUESTIONS, 'gpu', { run: id, hypervisor: 'hv07', why: 'it has a GPU', deadline: AT });
-    expect((await confirm('/hypervisors/hv07', 'Record an answer…', 'Record the answer', { answer: 'no' })).text).toContain('kim recorded no');
+    expect(
+      (await confirm('/hypervisors/hv07', 'Record an answer…', 'Record the answer', { answer: 'no' })).text,
+    ).toContain('kim recorded no');
   });
 
   it.each([
@@ -251,10 +320,19 @@ describe('the forms', () => {
       ['/compliance/replies', 'Decline…', 'Decline the reply'],
       ['/compliance/addresses', 'Resume mail…', 'Resume mail'],
       ['/releases', 'Confirm checksum…', 'Confirm the checksum', { sha256: 'A'.repeat(64) }],
-      ['/why?subject=owner+alice@alpha.example', 'Erase…', 'Erase this person', { typed: 'alice@alpha.example' }],
+      [
+        '/why?subject=owner+alice@alpha.example',
+        'Erase…',
+        'Erase this person',
+        { typed: 'alice@alpha.example' },
+      ],
     ] as const) {
-      expect((await confirm(path, link, button, { why: link, reason: link, ...fields })).status, link).toBe(200);
-      expect((await kim.open('/activity.csv')).html.split('\n')[1]).toMatch(new RegExp(`,kim,console,.*${link}`));
+      expect((await confirm(path, link, button, { why: link, reason: link, ...fields })).status, link).toBe(
+        200,
+      );
+      expect((await kim.open('/activity.csv')).html.split('\n')[1]).toMatch(
+        new RegExp(`,kim,console,.*${link}`),
+      );
     }
   });
 

@@ -11,8 +11,13 @@ import { jobOfRoute, permissionOfGroups } from '../../../src/server/permissions.
 it('shows any text as text, in elements and in attributes', () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
-      const elements = DomUtils.findAll(() => true, parseDocument(html`<p title="${text}">${[text, false]}</p>`.markup).children);
-      expect(elements.map((one) => [one.attribs, DomUtils.textContent(one)])).toEqual([[{ title: text }, text]]);
+      const elements = DomUtils.findAll(
+        () => true,
+        parseDocument(html`<p title="${text}">${[text, false]}</p>`.markup).children,
+      );
+      expect(elements.map((one) => [one.attribs, DomUtils.textContent(one)])).toEqual([
+        [{ title: text }, text],
+      ]);
     }),
   );
 });
@@ -21,7 +26,8 @@ it('never leads back to another site', () => {
   const unit = fc.constantFrom('/', '\\', '\t', '\n', '.', '@', 'https:', 'other.example');
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 5 }), (rest) => {
-      for (const given of [rest, `/${rest}`]) expect(new URL(localPath(given), 'https://console.example').host).toBe('console.example');
+      for (const given of [rest, `/${rest}`])
+        expect(new URL(localPath(given), 'https://console.example').host).toBe('console.example');
     }),
   );
 });
@@ -47,7 +53,12 @@ it.each([
 });
 
 describe('permissions', () => {
-  const groups = { ops: 'operate', audit: 'read', a: { operate: ['x'] }, b: { operate: ['x', 'y'] } } as const;
+  const groups = {
+    ops: 'operate',
+    audit: 'read',
+    a: { operate: ['x'] },
+    b: { operate: ['x', 'y'] },
+  } as const;
 
   it.each([
     [['staff', 'constructor'], undefined],
@@ -68,8 +79,14 @@ describe('permissions', () => {
   });
 
   it.each([
-    [{ user: 'kim', realm: { roles: ['staff', 'ops'] } }, { name: 'kim', groups: ['ops'] }],
-    [{ user: 'kim', 'realm.roles': 'audit' }, { name: 'kim', groups: ['audit'] }],
+    [
+      { user: 'kim', realm: { roles: ['staff', 'ops'] } },
+      { name: 'kim', groups: ['ops'] },
+    ],
+    [
+      { user: 'kim', 'realm.roles': 'audit' },
+      { name: 'kim', groups: ['audit'] },
+    ],
     [{ user: 'kim', 'realm.roles': 'devops' }, { refused: expect.stringContaining('none of the groups') }],
     [{ user: 'kim', realm: null }, { refused: expect.stringContaining('http.oidc.groupsClaim') }],
     [{ 'realm.roles': ['ops'] }, { refused: expect.stringContaining('http.oidc.nameClaim') }],
@@ -79,7 +96,13 @@ describe('permissions', () => {
 });
 
 describe('two previews', () => {
-  const plan = (id: string, ...lines: string[]) => ({ id, definition: '1', options: {}, notes: [], report: { headline: '', lines } });
+  const plan = (id: string, ...lines: string[]) => ({
+    id,
+    definition: '1',
+    options: {},
+    notes: [],
+    report: { headline: '', lines },
+  });
 
   it.each([
     ['planned in 412 ms at 22:01 UTC', 'planned in 1.2 s at 22:02 UTC'],
@@ -95,7 +118,10 @@ describe('two previews', () => {
     ['to fd00::10:11', 'to fd00::10:12'],
     ['to 10.0.0.11:22', 'to 10.0.0.12:22'],
   ])('differ on "%s" and "%s"', (before, after) => {
-    expect(changesBetween(plan('job~1', before), plan('job~2', after))).toEqual({ added: [after], removed: [before] });
+    expect(changesBetween(plan('job~1', before), plan('job~2', after))).toEqual({
+      added: [after],
+      removed: [before],
+    });
   });
 
   it('differ if a line occurs once more, or the job has changed', () => {

@@ -40,7 +40,7 @@ const SERVER_TONES: Readonly<Partial<Record<ComplianceState, Tone>>> = {
   compliant: 'done',
   vulnerable: 'failed',
   outdated: 'needs',
-'reboot-pending': 'waits',
+  'reboot-pending': 'waits',
 };
 
 /** The summary and the tabs that all compliance pages share. */

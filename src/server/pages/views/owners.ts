@@ -23,17 +23,14 @@ import {
 } from '../parts/blocks.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { withQuery } from '../parts/links.ts';
-import { filterForm, pageQuery, paged, pager, searchBox } from '../parts/lists.ts';
+import { filterForm, paged, pageQuery, pager, searchBox } from '../parts/lists.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { complianceTab } from './compliance.ts';
 
 export async function ownersPage(visit: Visit): Promise<ConsolePage> {
-  const { total, owners, unowned } = await listOwners(
-    { search: visit.query.q, ...pageQuery(visit) },
-    visit,
-  );
+  const { total, owners, unowned } = await listOwners({ search: visit.query.q, ...pageQuery(visit) }, visit);
   const rows = owners.map(({ email, projects, servers, overdue, open, firstDue, lastNotified, held }) => [
     withDetail(link(subjectPath(`owner ${email}`), email), formatList(projects, 3)),
     badge(

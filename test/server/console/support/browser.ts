@@ -32,13 +32,20 @@ export function launchChromium(): Promise<Browser> {
 }
 
 /** At the end of the test, fails if any page violated the security policy or threw an error. */
-export async function openUser(browser: Browser, { device, scheme, script }: BrowserVariant, url: string): Promise<BrowserUser> {
+export async function openUser(
+  browser: Browser,
+  { device, scheme, script }: BrowserVariant,
+  url: string,
+): Promise<BrowserUser> {
   const options = { baseURL: url, viewport: VIEWPORTS[device], colorScheme: scheme };
   const page = await browser.newPage({ ...options, javaScriptEnabled: script });
   page.setDefaultTimeout(90_000);
   const errors: string[] = [];
   page.on('pageerror', ({ message }) => errors.push(message));
-  page.on('console', (message) => /Content.Security.Policy/i.test(message.text()) && errors.push(message.text()));
+  page.on(
+    'console',
+    (message) => /Content.Security.Policy/i.test(message.text()) && errors.push(message.text()),
+  );
   let copy: Page | undefined;
   onTestFinished(async () => {
     await Promise.all([page.close(), copy?.close()]);
@@ -50,7 +57,11 @@ export async function openUser(browser: Browser, { device, scheme, script }: Bro
     taps: 0,
     async tap(name) {
       user.taps += 1;
-      await page.getByRole('button', { name, exact: true }).or(page.getByRole('link', { name, exact: true })).first().click();
+      await page
+        .getByRole('button', { name, exact: true })
+        .or(page.getByRole('link', { name, exact: true }))
+        .first()
+        .click();
     },
     sees: (text) => page.getByText(text).filter({ visible: true }).first().waitFor(),
     async signIn(name) {
@@ -65,7 +76,9 @@ export async function openUser(browser: Browser, { device, scheme, script }: Bro
       const audited = copy ?? page;
       await audited.evaluate(`if (!window.axe) { ${AXE} }`);
       const violations = await audited.evaluate<AxeResults['violations']>(RUN_AXE);
-      const findings = violations.map(({ id, nodes: [node] }) => `${id}: ${node?.html} ${node?.failureSummary}`);
+      const findings = violations.map(
+        ({ id, nodes: [node] }) => `${id}: ${node?.html} ${node?.failureSummary}`,
+      );
       expect.soft(findings, `axe on ${page.url()}`).toEqual([]);
     },
   };
@@ -83,7 +96,10 @@ const RUN_AXE = `axe.run({ resultTypes: ['violations'], rules: { 'target-size': 
 async function mirrorOf(page: Page, browser: Browser, options: BrowserContextOptions): Promise<Page> {
   const copy = await browser.newPage(options);
   await copy.route('/copy', async (route) =>
-    route.fulfill({ contentType: 'text/html', body: (await page.content()).replace(/<script.*?<\/script>/, '') }),
+    route.fulfill({
+      contentType: 'text/html',
+      body: (await page.content()).replace(/<script.*?<\/script>/, ''),
+    }),
   );
   return copy;
 }

@@ -41,13 +41,15 @@ export class ConsoleClient {
       ...(form && { method: 'POST', body: new URLSearchParams(form) }),
     });
     const { status, headers } = response;
-    for (const [name = '', value = ''] of headers.getSetCookie().map((line) => line.split(/[=;]/))) this.cookies.set(name, value);
+    for (const [name = '', value = ''] of headers.getSetCookie().map((line) => line.split(/[=;]/)))
+      this.cookies.set(name, value);
     const html = await response.text();
     if (status === 303) return this.open(headers.get('location')!);
 
     const document = parseDocument(html);
     const text = DomUtils.textContent(document).replaceAll(/\s+/g, ' ');
-    const all = (tag: string, within: Parameters<typeof DomUtils.getElementsByTagName>[1] = document) => DomUtils.getElementsByTagName(tag, within);
+    const all = (tag: string, within: Parameters<typeof DomUtils.getElementsByTagName>[1] = document) =>
+      DomUtils.getElementsByTagName(tag, within);
     const missing = (label: string): never => {
       throw new Error(`${path} has no "${label}": ${text}`);
     };
@@ -57,11 +59,23 @@ export class ConsoleClient {
       headers,
       html,
       text,
-      follow: (label) => this.open((all('a').find((one) => DomUtils.textContent(one) === label) ?? missing(label)).attribs.href!),
+      follow: (label) =>
+        this.open(
+          (all('a').find((one) => DomUtils.textContent(one) === label) ?? missing(label)).attribs.href!,
+        ),
       press: (label, fields, sent) => {
-        const found = all('form').find((one) => all('button', one).some((button) => DomUtils.textContent(button) === label)) ?? missing(label);
-        const inputs = all('input', found).map(({ attribs }) => attribs).filter((input) => input.type !== 'radio' || 'checked' in input);
-        return this.open(found.attribs.action!, { ...Object.fromEntries(inputs.map(({ name = '', value = '' }) => [name, value])), ...fields }, sent);
+        const found =
+          all('form').find((one) =>
+            all('button', one).some((button) => DomUtils.textContent(button) === label),
+          ) ?? missing(label);
+        const inputs = all('input', found)
+          .map(({ attribs }) => attribs)
+          .filter((input) => input.type !== 'radio' || 'checked' in input);
+        return this.open(
+          found.attribs.action!,
+          { ...Object.fromEntries(inputs.map(({ name = '', value = '' }) => [name, value])), ...fields },
+          sent,
+        );
       },
     };
   }

@@ -4,7 +4,12 @@ import type { OwnerReply } from '../../../../src/features/owners/replies.ts';
 
 const inDays = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
 
-export const BOUNCE = { state: 'bounced', since: inDays(-2), why: '550 5.1.1 user unknown', source: 'bounce' };
+export const BOUNCE = {
+  state: 'bounced',
+  since: inDays(-2),
+  why: '550 5.1.1 user unknown',
+  source: 'bounce',
+};
 
 export function ownerReply(id: string): OwnerReply {
   return {

@@ -7,7 +7,10 @@ import type { ConsoleSite } from './site.ts';
 
 const QUESTION = 'Restart storage switch stor-sw2 now?';
 
-export function defineScenarios(variant: BrowserVariant, setting: () => { site: ConsoleSite; browser: Browser }): void {
+export function defineScenarios(
+  variant: BrowserVariant,
+  setting: () => { site: ConsoleSite; browser: Browser },
+): void {
   async function signedInAt(address: string, name = 'kim'): Promise<BrowserUser> {
     const user = await openUser(setting().browser, variant, setting().site.url);
     await user.page.goto(address);
@@ -53,7 +56,8 @@ export function defineScenarios(variant: BrowserVariant, setting: () => { site: 
   it('starts nothing if the cloud changed after the preview, and starts the job from the new preview', async () => {
     const { site } = setting();
     const [first, second] = Object.values(site.simulator.world.state.hypervisors);
-    const realRuns = async () => (await site.api<RunPage>('GET', '/runs?job=reboot-hypervisors')).runs.filter(({ acting }) => acting);
+    const realRuns = async () =>
+      (await site.api<RunPage>('GET', '/runs?job=reboot-hypervisors')).runs.filter(({ acting }) => acting);
     const before = { runs: (await realRuns()).length, boots: [first!.boots, second!.boots] };
     for (const one of [first!, second!]) one.kernels = [one.boot.kernel, `6.1.0-${40 + before.runs}-amd64`];
     const kim = await signedInAt('/jobs/reboot-hypervisors');
@@ -78,7 +82,9 @@ export function defineScenarios(variant: BrowserVariant, setting: () => { site: 
 
     await start();
     await kim.sees('The run has started.');
-    expect(await site.reaches((await realRuns())[0]!.id, 'succeeded')).toMatchObject({ trigger: { by: 'kim' } });
+    expect(await site.reaches((await realRuns())[0]!.id, 'succeeded')).toMatchObject({
+      trigger: { by: 'kim' },
+    });
     expect([first!.boots - 1, second!.boots]).toEqual(before.boots);
   });
 
@@ -91,8 +97,13 @@ export function defineScenarios(variant: BrowserVariant, setting: () => { site: 
 
     await Promise.all([kim.tap('Answer yes'), lee.tap('Answer no')]);
 
-    const [toKim, toLee] = await Promise.all([kim, lee].map(({ page }) => page.locator('#outcome').innerText()));
-    const { entries } = await site.api<{ entries: { by: string }[] }>('GET', `/activity?run=${id}&search=answered`);
+    const [toKim, toLee] = await Promise.all(
+      [kim, lee].map(({ page }) => page.locator('#outcome').innerText()),
+    );
+    const { entries } = await site.api<{ entries: { by: string }[] }>(
+      'GET',
+      `/activity?run=${id}&search=answered`,
+    );
     expect(entries).toHaveLength(1);
     expect([toKim, toLee]).toEqual(
       entries[0]!.by === 'kim'

@@ -42,8 +42,15 @@ export async function openConsoleSite(size: { hypervisors: number; servers: numb
     simulator,
     redis: site.redis,
     async api<T>(method: string, path: string, body?: object) {
-      const headers = { authorization: `Bearer ${tokenOf('deploy')}`, ...(body && { 'content-type': 'application/json' }) };
-      const response = await fetch(`${url}/api/v1${path}`, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+      const headers = {
+        authorization: `Bearer ${tokenOf('deploy')}`,
+        ...(body && { 'content-type': 'application/json' }),
+      };
+      const response = await fetch(`${url}/api/v1${path}`, {
+        method,
+        headers,
+        ...(body && { body: JSON.stringify(body) }),
+      });
       if (!response.ok) throw new Error(`${method} ${path}: ${await response.text()}`);
       return (await response.json()) as T;
     },
@@ -52,12 +59,18 @@ export async function openConsoleSite(size: { hypervisors: number; servers: numb
       return (await self.reaches(id, state)).id;
     },
     async reaches(id, state) {
-      await eventually(`${id} to be ${state}`, async () => (await site.redis.hget(`{nightshift}:run:${id}`, 'state')) === state, 200_000);
+      await eventually(
+        `${id} to be ${state}`,
+        async () => (await site.redis.hget(`{nightshift}:run:${id}`, 'state')) === state,
+        200_000,
+      );
       return self.api('GET', `/runs/${id}`);
     },
     async linkInMail(id) {
       const mail = await eventually(`a mail about ${id}`, async () =>
-        globSync(join(site.dir, 'mail/*.eml')).map((file) => readFileSync(file, 'utf8')).find((text) => text.includes(id)),
+        globSync(join(site.dir, 'mail/*.eml'))
+          .map((file) => readFileSync(file, 'utf8'))
+          .find((text) => text.includes(id)),
       );
       const { text = '' } = await simpleParser(mail);
       return /http:\S+/.exec(text)?.[0] ?? Promise.reject(new Error(`no link in:\n${text}`));
@@ -84,11 +97,16 @@ export async function openConsoleSite(size: { hypervisors: number; servers: numb
 }
 
 /** The files of the demo, with several users, and with schedules that are not due during a test. */
-function writeSettings(site: Site, simulator: Simulator, { url, issuer }: { url: string; issuer: string }): void {
+function writeSettings(
+  site: Site,
+  simulator: Simulator,
+  { url, issuer }: { url: string; issuer: string },
+): void {
   const folder = { name: site.dir, number: 1, at: (file: string) => join(site.dir, file) };
   const siteJobs = { folder: join(import.meta.dirname, 'jobs'), names: [] };
   const files = siteFiles(folder, { simulator, siteJobs, apiPort: 0, pace: 300 });
-  const hour = (ahead: number): string => new Date(Date.now() + ahead * 3_600_000).toISOString().slice(11, 13);
+  const hour = (ahead: number): string =>
+    new Date(Date.now() + ahead * 3_600_000).toISOString().slice(11, 13);
   const settings = {
     ...(parse(files['nightshift.yaml']!) as object),
     engine: { reconcileMs: 300 },
@@ -96,7 +114,11 @@ function writeSettings(site: Site, simulator: Simulator, { url, issuer }: { url:
     http: {
       listen: new URL(url).host,
       publicUrl: url,
-      tokens: ['kim', 'lee', 'deploy'].map((name) => ({ name, may: 'operate', sha256: createHash('sha256').update(tokenOf(name)).digest('hex') })),
+      tokens: ['kim', 'lee', 'deploy'].map((name) => ({
+        name,
+        may: 'operate',
+        sha256: createHash('sha256').update(tokenOf(name)).digest('hex'),
+      })),
       oidc: {
         issuer,
         clientId: 'nightshift',
@@ -108,11 +130,19 @@ function writeSettings(site: Site, simulator: Simulator, { url, issuer }: { url:
       'restart-switch': { armed: true },
       'defragment-hypervisors': { armed: true, options: { pollMs: 50 } },
       'patch-compliance': { armed: true, schedule: `0 ${hour(9)} * * *`, options: { feed: 'list' } },
-      'reboot-hypervisors': { armed: true, schedule: `30 ${hour(20)} * * *`, window: 'nightly', options: { pollMs: 50 } },
+      'reboot-hypervisors': {
+        armed: true,
+        schedule: `30 ${hour(20)} * * *`,
+        window: 'nightly',
+        options: { pollMs: 50 },
+      },
     },
   };
   for (const [name, text] of Object.entries(files)) site.write(name, text);
-  site.write(PATCHES_FILE, files[PATCHES_FILE]!.replaceAll(PATCHES_AT.toISOString(), new Date().toISOString()));
+  site.write(
+    PATCHES_FILE,
+    files[PATCHES_FILE]!.replaceAll(PATCHES_AT.toISOString(), new Date().toISOString()),
+  );
   site.write('nightshift.yaml', stringify(settings));
 }
 

@@ -22,7 +22,7 @@ export async function sendTestMail(config: Config, by: string): Promise<Connecti
       subject: '[nightshift] Test mail',
       text: `${by} sent this mail from the web console to test delivery. There is nothing to do.\n`,
       messageId: `<test.${randomUUID()}@${mailHostOf(config)}>`,
-      headers: { Date: new Date().toUTCString(), 'Auto-Submitted': 'auto-generated' },
+      headers: { Date: new Date().toUTCString() },
     };
     await transport.send(mail, []).finally(() => transport.close());
     return config.mail !== undefined && 'smtp' in config.mail

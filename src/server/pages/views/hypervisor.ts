@@ -78,7 +78,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
         runList(visit, [run]),
         confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
       ),
-    note && noteCard(visit, note),
+    note && (await noteCard(visit, note)),
     run && (await consentCard(visit, run.id)),
     await historyCard(visit, name),
   ];

@@ -3,7 +3,6 @@ import { asTyped } from '../../../common/shell-quote.ts';
 import type { SubjectNote } from '../../../engine/runs.ts';
 import { OWNER_KEY } from '../../../features/fleet/owners.ts';
 import { explainSubject } from '../../../operator-actions/explain.ts';
-import { jobOfRun } from '../../permissions.ts';
 import { Problem } from '../../problem.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
@@ -42,20 +41,25 @@ export const whyPage: PageHandler = async (visit) => {
     title,
     body: [
       heading(title, { aside }),
-      noteCard(visit, known),
+      await noteCard(visit, known),
       noun === 'server' && !name.includes(' ') && ownerCard(name),
     ],
   };
 };
 
-export function noteCard(visit: Visit, { note, run, at }: SubjectNote): Html {
+export async function noteCard(visit: Visit, { note, run, at }: SubjectNote): Promise<Html> {
   const { verdict, why, until, evidence } = note;
   const content = [
     html`<p class="body">${badge(verdictBadge(verdict))} ${why}${until && `; until ${when(until, visit)}`}</p>`,
     reportDetails(visit, note),
     evidence && html`<p class="body lines">${shortened(evidence, 8000)}</p>`,
   ];
-  return card('Latest note', content, jobOfRun(run) && link(pathTo('runs', run), when(at, visit)));
+  const isKept = (await visit.engine.runs.state(run)) !== undefined;
+  return card(
+    'Latest note',
+    content,
+    isKept ? link(pathTo('runs', run), when(at, visit)) : html`<small>${when(at, visit)}</small>`,
+  );
 }
 
 function ownerCard(server: string): Html {

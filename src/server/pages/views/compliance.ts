@@ -29,6 +29,7 @@ const TABS = {
   '/compliance/replies': 'Replies',
   '/compliance/exemptions': 'Exemptions',
   '/compliance/addresses': 'Bounces',
+  '/compliance/report': 'Report',
 };
 
 const FINDING_TONES: Readonly<Record<FindingState, Tone>> = {

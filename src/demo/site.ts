@@ -97,7 +97,11 @@ export function siteFiles(
     mail: { folder: folder.at('mail'), from: 'Nightshift <nightshift@demo.example>' },
     feeds: { list: { drop: { file: folder.at(PATCHES_FILE), listsClean: true } } },
     jobsDir: siteJobs.folder,
-    jobs: { ...jobsAt(pollMs), ...Object.fromEntries(siteJobs.names.map((name) => [name, { armed: true }])) },
+    jobs: {
+      ...jobsAt(pollMs),
+      'drain-hypervisor': { armed: true },
+      ...Object.fromEntries(siteJobs.names.map((name) => [name, { armed: true }])),
+    },
     // Short leases, so that a killed demo can be continued soon.
     engine: { leaseMs: 3000, renewMs: 750, reconcileMs: 500 },
   };

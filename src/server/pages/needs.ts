@@ -2,8 +2,11 @@
 import { formatCount } from '../../common/format.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { RunBrief } from '../../engine/runs.ts';
+import { needsDecision, type OwnerReply } from '../../features/owners/replies.ts';
+import { OWNER_REPLIES } from '../../features/owners/tables.ts';
 import type { HypervisorStatus } from '../../features/reboot/hypervisor-status.ts';
 import { listBreakers } from '../../operator-actions/breakers.ts';
+import { listMaintenances } from '../../operator-actions/maintenance.ts';
 import type { FormLink } from './parts/actions.ts';
 import { pathTo } from './parts/links.ts';
 import { canResume, isInTree, jobTitle, openQuestions, runTitle } from './parts/run-words.ts';
@@ -37,9 +40,11 @@ export async function readNeeds(
     ...redisNeeds(engine),
     ...open.flatMap((run) => runNeeds(engine, run)).toSorted((a, b) => expiry(a) - expiry(b)),
     ...(await hypervisorNeeds(engine, failed)),
+    ...(await maintenanceNeeds(engine)),
     ...(await breakerNeeds(engine)),
     ...(await jobNeeds(engine, failed)),
     ...scheduleNeeds(engine),
+    ...(await replyNeeds(engine)),
   ];
 }
 
@@ -118,6 +123,38 @@ async function hypervisorNeeds(
       { form: 'claim', label: 'Claim', subject: { hypervisor: name } },
     ],
   }));
+}
+
+async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
+  const stuck = (await listMaintenances(engine)).filter(({ state }) => state === 'needs you');
+  return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
+    tone: 'needs',
+    headline: `The maintenance of ${hypervisor} cannot end by itself`,
+    lines: [problem ?? '', `Drained by ${by}: ${reason}`],
+    otherwise: `${hypervisor} stays disabled and takes no new servers.`,
+    run,
+    source: [hypervisor, pathTo('hypervisors', hypervisor)],
+    forms: [{ form: 'undrain', label: 'End the maintenance', subject: { hypervisor } }],
+  }));
+}
+
+async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
+  const now = new Date();
+  const open = [...(await control.rows<OwnerReply>(OWNER_REPLIES)).values()].filter((reply) =>
+    needsDecision(reply, now),
+  );
+  if (open.length === 0) return [];
+  const headline = `${formatCount(open.length, 'reply of an owner needs', 'replies of owners need')} a decision`;
+  return [
+    {
+      tone: 'needs',
+      headline,
+      lines: [],
+      otherwise: 'no extra time is granted, and no server is stopped.',
+      source: ['the replies', '/compliance/replies'],
+      forms: [],
+    },
+  ];
 }
 
 async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {

@@ -7,6 +7,7 @@ import { LAST_SEEN } from '../../../src/features/hosts/last-seen.ts';
 import { OWNER_REPLIES } from '../../../src/features/owners/tables.ts';
 import { ADDRESSES } from '../../../src/features/patching/undeliverable-addresses.ts';
 import { BREAKERS } from '../../../src/features/reboot/breakers.ts';
+import { MAINTENANCES } from '../../../src/features/reboot/maintenance.ts';
 import { STOP_REQUESTS } from '../../../src/features/reboot/stop-request.ts';
 import { FORMS, PAGES } from '../../../src/server/pages/routes.ts';
 import { openServer } from '../../../src/server/server.ts';
@@ -290,7 +291,9 @@ describe('the forms', () => {
 
   it("stop a campaign after the current hypervisor, and record an owner's answer", async () => {
     const id = `${campaign}~hv07`;
-    await confirm(`/runs/${id}`, 'Stop…', 'Stop this run');
+    expect((await confirm(`/runs/${id}`, 'Stop…', 'Stop this run')).text).toContain(
+      'Stopping after the current',
+    );
     expect(await server.engine.control.row(STOP_REQUESTS, id)).toMatchObject({ by: 'kim' });
     await put(OWNER_QUESTIONS, 'gpu', { run: id, hypervisor: 'hv07', why: 'it has a GPU', deadline: AT });
     expect(
@@ -309,10 +312,20 @@ describe('the forms', () => {
 
   it('manage breakers, exemptions, replies, addresses, releases and personal data, all in the audit trail', async () => {
     await put(BREAKERS, 'reboots', { state: 'open', since: AT, why: 'two failed' });
+    await put(MAINTENANCES, 'hv07', {
+      hypervisor: 'hv07',
+      run: `${campaign}~hv07`,
+      by: 'lee',
+      reason: 'disk swap',
+      state: 'needs you',
+      until: null,
+      problem: 'a unit failed',
+    });
     await put(ADDRESSES, 'gone@alpha.example', BOUNCE);
     for (const id of ['a', 'b']) await put(OWNER_REPLIES, id, ownerReply(id));
     for (const [path, link, button, fields] of [
       ['/settings', 'Reset…', 'Reset the breaker'],
+      ['/needs', 'End the maintenance…', 'End the maintenance'],
       ['/compliance', 'Exempt…', 'Add the exemption'],
       ['/compliance/exemptions', 'End…', 'End the exemption'],
       ['/compliance/exemptions', 'Add…', 'Add the exemption', { project: 'alpha' }],

@@ -1,6 +1,7 @@
-/** Forms that claim a hypervisor and end a claim. */
+/** Forms that claim a hypervisor, end a claim, and end a maintenance. */
 import { NO_REASON } from '../../../operator-actions/action.ts';
 import { listClaims } from '../../../operator-actions/claims.ts';
+import { listMaintenances } from '../../../operator-actions/maintenance.ts';
 import { untilField, WHY_FIELD } from '../parts/fields.ts';
 import { when } from '../parts/times.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
@@ -28,6 +29,43 @@ export const HYPERVISOR_FORMS: ConsoleForms = {
           });
           const text = `You have claimed ${hypervisor} until ${when(claim.until, visit)}.`;
           return old ? { text } : { text, undo: { form: 'unclaim', subject: { hypervisor } } };
+        },
+      };
+    },
+  },
+  undrain: {
+    async open(visit) {
+      const hypervisor = subjectOf(visit, 'hypervisor');
+      const found = (await listMaintenances(visit.engine)).find((one) => one.hypervisor === hypervisor);
+      if (found === undefined) return nothingChanged(`${hypervisor} is not in maintenance.`);
+      return {
+        title: `End the maintenance of ${hypervisor}?`,
+        facts: [
+          `Drained by ${found.by}: ${found.reason}`,
+          ...(found.problem === null ? [] : [found.problem]),
+          found.state === 'draining'
+            ? 'Servers are still being moved; ending it now cancels that.'
+            : 'It is enabled if it passes its checks.',
+        ],
+        fields: [
+          { ...untilField(), name: 'at', label: 'When', placeholder: 'now' },
+          {
+            name: 'changes',
+            label: 'Devices, units and clock',
+            select: [
+              ['', 'must be as before'],
+              ['accept', 'may have changed'],
+            ],
+          },
+          WHY_FIELD,
+        ],
+        button: 'End the maintenance',
+        async submit({ at, changes, why }) {
+          const body = { at, why, acceptChanges: changes === 'accept' };
+          await perform(visit, 'undrainHypervisor', { params: { hypervisor }, body });
+          return {
+            text: `The maintenance of ${hypervisor} ${at === undefined ? 'is ending' : 'has a new end'}.`,
+          };
         },
       };
     },

@@ -1,8 +1,9 @@
 /** The form that starts a job for real. It needs a recent preview, repeats it, and starts nothing if the result differs. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatArmed, mayAct } from '../../../common/dry-run.ts';
+import { formatList } from '../../../common/format.ts';
 import type { IdempotentRequest } from '../../../engine/idempotency-key.ts';
-import type { Json } from '../../../engine/job.ts';
+import type { Json, Sheet } from '../../../engine/job.ts';
 import { isOver, type RunRecord } from '../../../engine/runs.ts';
 import { startRun } from '../../../operator-actions/start-run.ts';
 import { findRun } from '../../find-run.ts';
@@ -36,6 +37,7 @@ export const START_FORM: ConsoleForm = {
       title: `Start "${jobTitle(visit.engine, job)}"?`,
       facts: [
         `Preview: ${preview.report?.headline ?? 'the dry run reported nothing.'}`,
+        ...namesIn(preview.report?.sheet),
         `It may make changes ${typeof armed === 'object' ? `in ${formatArmed(armed)}` : 'everywhere'}.`,
         ...overrides,
         ...(visit.overview.mode.mode === ''
@@ -142,6 +144,15 @@ async function isFreshRecheck(visit: Visit, preview: RunRecord): Promise<boolean
   )
     return false;
   return changesBetween(await findPreview(visit, preview.job, before), preview) === undefined;
+}
+
+/** The hypervisors, servers or targets that a plan lists. */
+function namesIn(sheet: Sheet | undefined): string[] {
+  return ['hypervisor', 'server', 'target'].flatMap((noun) => {
+    const cells = sheet?.rows.map((row) => row[sheet.columns.indexOf(noun)]) ?? [];
+    const names = [...new Set(cells.filter((cell) => typeof cell === 'string'))];
+    return names.length === 0 ? [] : [`It lists these ${noun}s: ${formatList(names, 12)}.`];
+  });
 }
 
 function startRequest(preview: string): IdempotentRequest {

@@ -2,6 +2,9 @@
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon, type Tone } from './icons.ts';
 
+/** Table cells up to this length, such as times and versions, stay on one line. */
+const UNBROKEN_LENGTH = 16;
+
 /** A state is shown three ways: by its word, its shape and its colour. */
 export interface Badge {
   readonly tone: Tone;
@@ -16,8 +19,13 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** Cuts before a suggested command rather than within it, where it would become another command. */
 export function shortened(text: string, most = 240): string {
-  return text.length > most ? `${text.slice(0, most).toWellFormed()}…` : text;
+  if (text.length <= most) return text;
+  return `${text
+    .slice(0, most)
+    .replace(/(?<=: +)(?:nightshift|openstack) .*$/, '')
+    .toWellFormed()}…`;
 }
 
 export function link(href: string, label: HtmlContent): Html {
@@ -53,7 +61,7 @@ export function buttons(...all: readonly HtmlContent[]): Html {
 
 export function notice(tone: Tone, text: HtmlContent, action?: HtmlContent): Html {
   const isUrgent = tone === 'needs' || tone === 'failed';
-  return html`<div class="notice${isUrgent && ' strong'}">${icon(tone)}<span>${text}</span>${action}</div>`;
+  return html`<div class="notice${isUrgent && ' strong'}${tone === 'failed' && ' bad'}">${icon(tone)}<span>${text}</span>${action}</div>`;
 }
 
 export function empty(title: string, text?: HtmlContent, action?: HtmlContent): Html {
@@ -79,9 +87,10 @@ export function definitions(style: 'pairs' | 'facts', values: Readonly<Record<st
 export function table(titles: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html {
   const cell = (content: HtmlContent, i: number): Html => {
     if (i === 0) return html`<th scope="row">${content}</th>`;
+    const isShort = typeof content === 'string' && content.length <= UNBROKEN_LENGTH;
     return titles[i] === 'Actions'
       ? html`<td class="act">${content}</td>`
-      : html`<td data-is="${titles[i]}">${content}</td>`;
+      : html`<td data-is="${titles[i]}"${isShort && html` class="short"`}>${content}</td>`;
   };
   const head = titles.map((title) =>
     title === 'Actions' || title === '' ? html`<span class="unseen">${title || 'Details'}</span>` : title,

@@ -2,7 +2,7 @@
 import type { OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
-import { buttons, link, shortened } from './blocks.ts';
+import { buttons, capitalised, link, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon } from './icons.ts';
 import { whenWithDistance } from './times.ts';
@@ -30,9 +30,9 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
     .slice(0, MAX_NAMES)
     .map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
   return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
-    ${since && html`<span class="since">since ${whenWithDistance(since, visit)}</span>`}
+    ${since && html`<span class="since">${until && source && `${source[0]}, `}since ${whenWithDistance(since, visit)}</span>`}
     <h3>${shortened(headline)}</h3>
-    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${shortened(line, 400)}</p>`)}
+    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${shortened(line, 400).replace(/^(?:its?|the) /, capitalised)}</p>`)}
     ${lines.length > MAX_LINES && html`<p>and ${lines.length - MAX_LINES} more</p>`}
     <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>
     ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}
@@ -40,7 +40,7 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
       forms.map((form) => confirmButton(visit, form)),
       source &&
         source[1] !== visit.path &&
-        html`<a class="button wide" href="${source[1]}">Open ${source[0]}</a>`,
+        html`<a class="button wide" href="${source[1]}">${source[1].startsWith('/runs/') ? 'Open the run' : `Open ${source[0]}`}</a>`,
       forms[0] && whoMay(visit, forms[0].subject),
     )}
   </div></article>`;

@@ -1,8 +1,9 @@
 /** Lists of runs, reports and notes, as several pages show them. All are bounded, however large the run. */
 import type { Note, Report, Sheet } from '../../../engine/job.ts';
 import type { RunBrief } from '../../../engine/runs.ts';
+import { STOP_REQUESTS, type StopRequest } from '../../../features/reboot/stop-request.ts';
 import type { Visit } from '../visit.ts';
-import { type Badge, badge, itemList, link, shortened, table } from './blocks.ts';
+import { type Badge, badge, capitalised, itemList, link, notice, shortened, table } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { byUrgency, type Tone } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
@@ -20,6 +21,7 @@ const VERDICT_TONES = new Map<string, Tone>([
   ['claimed', 'held'],
   ['given back', 'held'],
   ['done', 'done'],
+  ['verified', 'done'],
 ]);
 
 export function verdictBadge(verdict: string): Badge {
@@ -57,15 +59,34 @@ export async function currentSteps(
   return new Map(await Promise.all(steps));
 }
 
+/** Says who has asked an open run to stop, if anybody. */
+export async function stopNotice(
+  { control }: Visit,
+  { id, cancel, endedAt }: RunBrief,
+): Promise<HtmlContent> {
+  if (endedAt !== undefined) return undefined;
+  if (cancel !== undefined) return notice('held', `Stopping after its cleanup (${cancel}).`);
+  const request = await control.row<StopRequest>(STOP_REQUESTS, id);
+  return request && notice('held', `Stopping after the current hypervisor (${request.by}: ${request.why}).`);
+}
+
 /** The table and the lines of a report or a note. */
 export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 'headline'>): HtmlContent {
-  const text = (some: readonly string[]): Html =>
-    html`<p class="body lines">${some.map((line) => shortened(line, 1000)).join('\n')}</p>`;
+  const text = (some: readonly string[]): Html => html`<ul class="body report">${some.map(reportLine)}</ul>`;
   return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
 }
 
 /** `parameter`: the name of its offset in the query string. */
-export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
+export /** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
+function reportLine(line: string): Html {
+  const [, indent = '', label, text = ''] =
+    /^( *)(?:(\S.{0,24}?) {2,})?(.*)$/s.exec(shortened(line, 1000)) ?? [];
+  const start = text.search(/(?<=^|: )(?:nightshift|openstack) /);
+  const content = start < 0 ? text : html`${text.slice(0, start)}<code>${text.slice(start)}</code>`;
+  return html`<li class="indent-${Math.min(2, Math.ceil(indent.length / 2))}">${label && html`<b>${label}</b> `}${content}</li>`;
+}
+
+function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
     typeof value === 'object' && value !== null
       ? when(value.at, visit)
@@ -76,7 +97,7 @@ export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = '
     rows,
     (some) =>
       html`<div class="sheet" tabindex="0">${table(
-        columns,
+        columns.map(capitalised),
         some.map((row) => row.map(cell)),
       )}</div>`,
   );

@@ -19,6 +19,7 @@ import {
 import { type HtmlContent, html } from '../parts/html.ts';
 import type { Tone } from '../parts/icons.ts';
 import { filterForm, filterSelect, pageQuery, pager, searchBox } from '../parts/lists.ts';
+import { needsSection } from '../parts/need-cards.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -63,6 +64,12 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
   );
   const body = [
     heading('Compliance', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
+    needsSection(
+      visit,
+      visit.overview.needs.filter(
+        ({ source }) => source?.[1].startsWith('/compliance') && source[1] !== visit.path,
+      ),
+    ),
     counts && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
     html`<nav class="sub" aria-label="Compliance">${tabs}</nav>`,
     content,

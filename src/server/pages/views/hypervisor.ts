@@ -2,6 +2,8 @@
 import { didYouMean } from '../../../common/did-you-mean.ts';
 import { type ConsentRequest, OWNER_QUESTIONS } from '../../../features/drain/consent.ts';
 import { claimOn } from '../../../features/reboot/claims.ts';
+import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
+import { DRAIN_JOB } from '../../../features/reboot/maintenance.ts';
 import { REBOOTS, type RebootRecord } from '../../../features/reboot/reboot-record.ts';
 import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
 import { listClaims } from '../../../operator-actions/claims.ts';
@@ -10,7 +12,6 @@ import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
 import {
   badge,
   buttons,
-  capitalised,
   card,
   columns,
   definitions,
@@ -56,9 +57,12 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
           subject: { hypervisor: claim.hypervisor },
         })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
+    run?.job === DRAIN_JOB &&
+      confirmButton(visit, { form: 'undrain', label: 'End the maintenance', subject: { hypervisor: name } }),
     !run && [
-      jobButton(visit, 'drain-hypervisor', 'Drain', { hypervisor: name }),
-      jobButton(visit, 'reboot-hypervisor', 'Reboot', { hypervisor: name }),
+      jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
+      // Through the campaign, whose configuration has the site's window, checks and gates.
+      jobButton(visit, CAMPAIGN_JOB, 'Reboot', { hosts: name }),
     ],
     whoMay(visit),
   );
@@ -135,7 +139,7 @@ async function historyCard(visit: Visit, name: string): Promise<Html> {
     name: `Last reboot: ${verdict}`,
     tone: verdictBadge(verdict).tone,
     href: pathTo('runs', run),
-    detail: capitalised(why),
+    detail: why,
   }));
   const events = [...byPeople, ...byRuns].toSorted((a, b) => b.at.localeCompare(a.at));
   const items = events.map((event) => ({ ...event, aside: when(event.at, visit) }));

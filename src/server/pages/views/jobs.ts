@@ -59,7 +59,7 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
     body: [
       heading('Jobs', { lead }),
       await list('Armed or scheduled', used),
-      await list('Dry runs only', others),
+      await list('Other jobs', others),
     ],
   };
 }
@@ -124,7 +124,7 @@ async function readSchedules(
 
 function scopeOf({ config }: Visit, job: string): string {
   const armed = config.jobs[job]?.armed ?? false;
-  if (armed === false) return 'nothing: not armed';
+  if (armed === false) return 'nothing by itself: not armed';
   if (config.dryRun) return 'nothing: dryRun is true';
   return armed === true ? 'everything' : formatArmed(armed);
 }

@@ -44,7 +44,7 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
     stateOf(release),
     when(release.announcedAt, visit),
     release.toDo,
-    checksumButton(visit, release),
+    buttons(pending.includes(release) && updateButton(visit, release), checksumButton(visit, release)),
   ];
   const list =
     releases.length === 0
@@ -65,7 +65,7 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
 }
 
 function releaseCard(visit: Visit, release: ReleaseView): Html {
-  const { why, plan, cves, toDo, version } = release;
+  const { why, plan, cves, toDo } = release;
   const facts = definitions('pairs', {
     Bundle: html`${stateOf(release)} ${why}`,
     Downtime: plan?.said ?? 'not known yet',
@@ -74,8 +74,7 @@ function releaseCard(visit: Visit, release: ReleaseView): Html {
     'To do': toDo,
   });
   const actions = buttons(
-    plan?.verdict === 'update' &&
-      jobButton(visit, 'update-ai-factory', 'Preview the update', { release: version }),
+    updateButton(visit, release),
     checksumButton(visit, release),
     linkButton(pathOf(release), 'Evidence and plan'),
     whoMay(visit),
@@ -84,6 +83,13 @@ function releaseCard(visit: Visit, release: ReleaseView): Html {
     releaseKey(release),
     html`${facts}<div class="body">${actions}</div>`,
     html`<small>${kindOf(release)}</small>`,
+  );
+}
+
+function updateButton(visit: Visit, { plan, version }: ReleaseView): HtmlContent {
+  return (
+    plan?.verdict === 'update' &&
+    jobButton(visit, 'update-ai-factory', 'Preview the update', { release: version })
   );
 }
 

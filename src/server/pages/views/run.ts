@@ -27,7 +27,7 @@ import { pathTo, withQuery } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import { optionTexts } from '../parts/option-fields.ts';
-import { currentSteps, notesTable, reportDetails, urgentFirst } from '../parts/run-lists.ts';
+import { currentSteps, notesTable, reportDetails, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import {
   canResume,
   childName,
@@ -83,6 +83,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       heading(title, { trail, lead, aside: controls(visit, run) }),
       needsSection(visit, needs),
       failure,
+      await stopNotice(visit, run),
       columns(main, side),
     ],
   };

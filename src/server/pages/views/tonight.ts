@@ -24,7 +24,7 @@ import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needCard, needsSection } from '../parts/need-cards.ts';
-import { currentSteps, runList, urgentFirst } from '../parts/run-lists.ts';
+import { currentSteps, runList, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import { childName, jobTitle, runBadge, runLine, runTitle } from '../parts/run-words.ts';
 import { type TimeAxis, timeline } from '../parts/timeline.ts';
 import { hourAndMinute, when, whenWithDistance } from '../parts/times.ts';
@@ -109,7 +109,7 @@ function windowFacts({ engine, zone }: Visit, { current, next }: WindowState): H
     'Maintenance window': current
       ? `${hourAndMinute(current.opensAt, zone)}–${hourAndMinute(current.backBy, zone)}`
       : 'closed',
-    'Last start': current && whenWithDistance(current.startBy, here),
+    'Work may start until': current && whenWithDistance(current.startBy, here),
     Opens: !current && next && whenWithDistance(next.opensAt, here),
   });
 }
@@ -123,7 +123,7 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
   const bar =
     progress &&
     shareBar([
-      { tone: 'running', word: `of ${progress.total} ${progress.unit} finished`, count: progress.done },
+      { tone: 'running', word: `of ${progress.total} ${progress.unit}`, count: progress.done },
       { tone: 'next', word: 'to go', count: progress.total - progress.done },
     ]);
   const items = children.map((child) => ({
@@ -135,7 +135,7 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
   }));
   return card(
     html`${badge(runBadge(run))} <a class="plain" href="${pathTo('runs', run.id)}">${runTitle(visit.engine, run)}${!run.acting && ' (dry run)'}</a>`,
-    html`<div class="body section">${bar}<p class="quiet">Started ${whenWithDistance(run.createdAt, visit)}${steps.get(run.id) && ` · ${steps.get(run.id)}`}</p></div>
+    html`<div class="body section">${bar ?? (run.headline && html`<p>${run.headline}</p>`)}${await stopNotice(visit, run)}<p class="quiet">Started ${whenWithDistance(run.createdAt, visit)}${steps.get(run.id) && ` · ${steps.get(run.id)}`}</p></div>
       ${items.length > 0 && itemList(items)}`,
     confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
   );

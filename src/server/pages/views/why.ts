@@ -34,7 +34,7 @@ export const whyPage: PageHandler = async (visit) => {
   const aside =
     noun === 'owner' &&
     buttons(
-      linkButton(withQuery('/compliance/notice', { owner: name }), 'Read the next notice'),
+      linkButton(withQuery('/compliance/notice', { owner: name }), 'Next notice'),
       confirmButton(visit, { form: 'erase', label: 'Erase', subject: { address: name } }),
     );
   return {

@@ -128,7 +128,6 @@ function writeSettings(
     },
     jobs: {
       'restart-switch': { armed: true },
-      'defragment-hypervisors': { armed: true, options: { pollMs: 50 } },
       'patch-compliance': { armed: true, schedule: `0 ${hour(9)} * * *`, options: { feed: 'list' } },
       'reboot-hypervisors': {
         armed: true,

@@ -61,11 +61,12 @@ export const SEARCH_LOG = defineRedisAction({
   },
 });
 
-/** `id` must be that of an existing run. */
+/** `id` must be that of an existing run. `children` limits the search to some of its child runs. */
 export async function searchLog(
   { runs, logs }: RedisActionContext['engine'],
   id: string,
   filter: LogFilter,
+  children?: readonly string[],
 ): Promise<{ lines: LogLine[]; complete: boolean }> {
   const isTail = filter.text === '' && !filter.errors;
   const pending = [id];
@@ -80,7 +81,7 @@ export async function searchLog(
     const found = [...lines, ...matching(tail.text, filter)];
     complete &&= tail.whole && found.length <= filter.limit;
     lines = found.toSorted((a, b) => (a.time < b.time ? -1 : Number(a.time > b.time))).slice(-filter.limit);
-    pending.push(...(await runs.childIds(run)));
+    pending.push(...(run === id && children ? children : await runs.childIds(run)));
     budget -= tail.bytes;
     visited += 1;
     if (budget <= 0 || (isTail && visited >= TAIL.runs && lines.length === filter.limit)) break;

@@ -55,6 +55,13 @@ describe('while Redis does not respond', () => {
     expect(json.detail).toMatch(/^Redis does not respond, so (nothing|there is no data)/);
   });
 
+  it('shows a page that says what this means, and that reloads when Redis is back', async () => {
+    const { status, text } = await testServer.ask('/');
+
+    expect(status).toBe(503);
+    expect(text).toMatch(/data-events=.*Redis does not respond.*Servers keep running/s);
+  });
+
   it('answers many concurrent requests', async () => {
     const all = await Promise.all(Array.from({ length: 100 }, () => testServer.ask('/api/v1/runs')));
 

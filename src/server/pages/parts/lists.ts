@@ -14,7 +14,7 @@ export function hereWith({ path, query }: Location, changes: LinkQuery): string 
 }
 
 /** The number of items that the parameter `name` skips. */
-function offsetOf({ query }: Location, name = 'from'): number {
+export function offsetOf({ query }: Location, name = 'from'): number {
   return /^\d{1,9}$/.test(query[name] ?? '') ? Number(query[name]) : 0;
 }
 

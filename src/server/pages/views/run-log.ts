@@ -7,20 +7,24 @@ import { findRun } from '../../find-run.ts';
 import { card, link, remark, shortened } from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
-import { filterForm, searchBox } from '../parts/lists.ts';
+import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
 
 const LINES = 100;
+/** Each log costs several reads, so those of a larger campaign are searched in portions. */
+const CHILD_RUNS = 25;
 const CHUNK_BYTES = 256 * 1024;
 
 export async function logCard(visit: Visit, id: string): Promise<Html> {
   const { q: text = '', errors } = visit.query;
-  const { lines, complete } = await searchLog(visit.engine, id, {
-    text,
-    errors: errors !== undefined,
-    limit: LINES,
-  });
+  const children = (await visit.engine.runs.childIds(id)).toReversed();
+  const from = offsetOf(visit, 'logs');
+  const some = children.slice(from, from + CHILD_RUNS).toReversed();
+  const filter = { text, errors: errors !== undefined, limit: LINES };
+  const { lines, complete } = await searchLog(visit.engine, id, filter, some);
+  const scope = html`This covers child runs ${from + 1}–${from + some.length} of ${children.length}, counted from the latest.
+    ${from + some.length < children.length && html`${link(`${hereWith(visit, { logs: from + CHILD_RUNS })}#log`, 'Continue with earlier ones')}.`}`;
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
     return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}${shortened(formatLogMessage(line), 400)}</span></li>`;
@@ -31,6 +35,7 @@ export async function logCard(visit: Visit, id: string): Promise<Html> {
     items.length === 0
       ? remark(text || errors ? 'No line matches.' : 'The log is empty.')
       : html`<div class="log" tabindex="0" role="group" aria-label="Log, newest last"><ol>${items}</ol></div>`,
+    some.length < children.length && remark(scope),
     remark([!complete && 'Earlier lines are not shown. ', link(`${path}/log`, 'Download the whole log')]),
   ];
   return html`<div id="log">${card('Log', content, filterForm(`${path}#log`, [onlyErrors, searchBox(visit, 'Search this log')], 'Search'))}</div>`;

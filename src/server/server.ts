@@ -19,10 +19,12 @@ import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
+import { DRAIN_HYPERVISOR, MAINTENANCE_ACTIONS } from '../operator-actions/maintenance.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { LIST_OWNERS } from '../operator-actions/owners.ts';
 import { PATCH_REPORT_JSON } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { REBOOT_REQUEST_ACTIONS } from '../operator-actions/reboot-requests.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
@@ -79,6 +81,9 @@ const ACTIONS = [
   [LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE],
   [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
+  [DRAIN_HYPERVISOR],
+  MAINTENANCE_ACTIONS,
+  REBOOT_REQUEST_ACTIONS,
   BREAKER_ACTIONS,
   CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,

@@ -57,7 +57,7 @@ export interface Clients {
   readonly releaseSite?: ReleaseSite;
   /** Mailbox for bounces of our mails. Absent if it is not configured. */
   readonly bounces?: BounceMailbox;
-  /** Recipients for mails to operators: addresses, and `webhook:operators` if a webhook is configured. */
+  /** Recipients for mails to operators: addresses, and the channels that take this job's reports. */
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;

@@ -14,7 +14,9 @@ tests:
       - list: openstackdataplanedeployments
         after: "kubernetes: create *"
         items:
-          - metadata: { name: nightshift-update-system-test-a1 }
+          - metadata:
+              name: nightshift-update-system-test-a1
+              labels: { nightshift/version: test, nightshift/phase: update-system }
             spec: { nodeSets: [compute], servicesOverride: [update-system] }
             status:
               conditions: [{ type: DeploymentReady, status: "True" }]

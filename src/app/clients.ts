@@ -7,7 +7,6 @@ import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { MailTransport } from '../clients/mail.ts';
-import type { Webhook, WebhookMessage } from '../clients/webhook.ts';
 import { PermanentError } from '../common/errors.ts';
 import type { Mailbox } from '../common/mailbox.ts';
 import { UserError } from '../common/user-error.ts';
@@ -15,7 +14,7 @@ import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';
 import type { Clients } from '../context.ts';
-import type { Deliver, MailRate, OutgoingMail } from '../engine/outbox.ts';
+import type { Deliver, MailRate } from '../engine/outbox.ts';
 import type { Cloud, Host } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import type { PatchFeed } from '../features/patching/patch-feed.ts';
@@ -24,6 +23,8 @@ import { cloudChoiceOf } from './cloud-choice.ts';
 import { handbackIn } from './handback.ts';
 import { JobSecrets } from './job-secrets.ts';
 import { machinesFor } from './machines.ts';
+import { deliveryOf } from './notification-delivery.ts';
+import { recipientsOf } from './notification-routing.ts';
 import { once } from './once.ts';
 import { openAnnouncements } from './open-announcements.ts';
 import { openFeed, signInOf } from './open-feed.ts';
@@ -60,11 +61,8 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
     closing.push(() => opened.close());
     return opened;
   });
-  const hook = withCurrentSecrets(config.operators, async () => {
-    const opened = await openWebhook(config);
-    closing.push(() => opened.close());
-    return opened;
-  });
+  const sending = new AbortController();
+  closing.push(() => sending.abort());
   const mailTemplates = once(async () => {
     const { openTemplates, readTemplates } = await import('../emails/mail-templates.ts');
     return openTemplates(await readTemplates(config.mailTemplates), config.timezone);
@@ -100,7 +98,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
         bounces: { address: config.mail.bounces.address, host: mailHostOf(config) },
       }),
       http: async (call, options) => (await import('../clients/http-call.ts')).callHttp(call, options),
-      operators: operatorsOf(config),
+      operators: recipientsOf(config, { event: 'report', job }),
       letter: async (name, facts) => (await mailTemplates()).write(name, facts),
       armed: config.jobs[job]?.armed ?? false,
       zone: config.timezone,
@@ -110,10 +108,7 @@ export function openClients(config: Config, secrets: Secret[], now?: () => Date)
       handback,
     }),
     announcementSources: releases.announcements?.sources ?? [],
-    deliver: async (mail, done) => {
-      if (mail.to.includes(OPERATORS_WEBHOOK)) return (await hook()).send(postOf(mail));
-      return (await sink()).send(mail, done);
-    },
+    deliver: deliveryOf(config, async (mail, done) => (await sink()).send(mail, done), sending.signal),
     close: () => {
       for (const close of closing) close();
     },
@@ -284,34 +279,6 @@ function mailboxNamed(name: string, mailboxes: ReadonlyMap<string, Mailbox>): Ma
   throw new PermanentError(
     `\`mailboxes\` has no ${name}: ${didYouMeanMessage('mailbox', name, [...mailboxes.keys()])}`,
   );
-}
-
-/** Represents the webhook in the recipients of a mail. */
-const OPERATORS_WEBHOOK = 'webhook:operators';
-
-/** All configured recipients for operators; may be empty. */
-export function operatorsOf({ operators: { mail, webhook } }: Config): readonly string[] {
-  return webhook === undefined ? mail : [...mail, OPERATORS_WEBHOOK];
-}
-
-async function openWebhook({
-  operators: { webhook: url, webhookSecret, webhookCa },
-}: Config): Promise<Webhook> {
-  const { webhook } = await import('../clients/webhook.ts');
-  if (url === undefined) throw new PermanentError('`operators.webhook` is not configured any more');
-  const secret = webhookSecret === undefined ? {} : { secret: webhookSecret.reveal() };
-  return webhook({ url: url.reveal(), ...secret, ca: webhookCa && (await readFile(webhookCa, 'utf8')) });
-}
-
-function postOf({ messageId, subject, text, headers }: OutgoingMail): WebhookMessage {
-  const run = headers['X-Nightshift-Run'];
-  return {
-    id: messageId.replaceAll(/[<>]/g, ''),
-    subject,
-    text,
-    ...(run === undefined ? {} : { run }),
-    at: new Date(headers.Date ?? 0).toISOString(),
-  };
 }
 
 /** A cloud client that is opened by the first call. */

@@ -6,9 +6,6 @@ import { withProgram } from '../common/suggested-commands.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';
 import { linkState, writeConnection } from '../config/state.ts';
 import type { Clients } from '../context.ts';
-import { alertMail } from '../emails/alert-mail.ts';
-import { decisionMail, questionMail } from '../emails/decision-mail.ts';
-import type { Alert } from '../engine/alerts.ts';
 import type { Clock } from '../engine/clock.ts';
 import type { CronJob } from '../engine/cron.ts';
 import { Engine } from '../engine/engine.ts';
@@ -24,10 +21,11 @@ import { startRun } from '../operator-actions/start-run.ts';
 import { restoreYamlJob } from '../yaml-jobs/yaml-job.ts';
 import { startOnNewMail } from './announcement-trigger.ts';
 import { checkConfig } from './check-config.ts';
-import { mailHostOf, mailPaceOf, openClients, operatorsOf } from './clients.ts';
+import { mailHostOf, mailPaceOf, openClients } from './clients.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
+import { engineMessages } from './notification-routing.ts';
 import { redactor } from './redact.ts';
 import { connectionErrorLogger, redisAuthorities, redisCheckTask } from './redis-connection.ts';
 import { prepareStateDirectory } from './state-directory.ts';
@@ -87,10 +85,7 @@ export async function openInstallation({
   const { stateDir } = config;
   const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
-  const operators = operatorsOf(config);
   const redact = redactor(secrets);
-  // Errors of runs may contain secrets, and alerts are sent by mail.
-  const redacted = (alert: Alert) => JSON.parse(redact(JSON.stringify(alert))) as Alert;
   const daemon = { unhealthyReason: () => engine.unhealthyReason, node: () => engine.node };
   const announcementTrigger = startOnNewMail({
     sources: watchedSources(config, clients.announcementSources),
@@ -117,9 +112,7 @@ export async function openInstallation({
     revive: restoreYamlJob,
     log,
     mailHost: mailHostOf(config),
-    askOperators: (run, step, evidence) => decisionMail({ operators, run, step, evidence }),
-    askApproval: (run, key, question) => questionMail({ operators, run, key, ...question }),
-    alertMail: (alert) => alertMail(redacted(alert), { operators, zone: config.timezone }),
+    ...engineMessages(config, redact),
     // Waits are measured in real time, not on a test clock.
     ...(clock === undefined ? { longWaitMs: longWaitsOf(config) } : {}),
     schedules: schedulesOf(config),

@@ -43,6 +43,7 @@ import { registerRehearseCommand } from './rehearse-command.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
+import { registerTestNotificationCommand } from './test-notification-command.ts';
 import { registerTokenCommand } from './token-command.ts';
 
 export function commandLine(): Command {
@@ -87,6 +88,7 @@ export function commandLine(): Command {
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
+    ['Installation:', registerTestNotificationCommand],
     ['Installation:', registerHealthCommand],
     ['Installation:', actionCommands(PERSON_ACTIONS)],
   ] as const) {

@@ -29,7 +29,7 @@ export function registerJobTestCommands(program: Command): void {
         'hosts are simulated. Exits with 1 if it finds a fault.',
     )
     .option('-o, --option <name=value>', 'option of a job without tests; repeatable', parseOptions)
-    .option('--strict', 'also fail if a step cannot be verified')
+    .option('--strict', 'also fail if a step cannot be verified, or the job returns a different result')
     .option('--thorough', 'kill each run only once; slower')
     .option('--verbose', 'list calls without a stub');
 }

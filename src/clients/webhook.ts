@@ -1,20 +1,29 @@
-/** Client for the webhook that notifies operators, and for heartbeat URLs of a monitoring service. */
+/** Client for the webhooks that notify operators, and for heartbeat URLs of a monitoring service. */
 import { createHmac } from 'node:crypto';
 import { unguarded } from '../common/step-guard.ts';
 import { type HttpRequest, openHttpClient } from './http/client.ts';
 import { noResponse, statusError } from './http/error.ts';
 import type { TlsSettings } from './tls.ts';
 
-export interface WebhookSettings extends TlsSettings {
+export interface WebhookRequest extends TlsSettings {
   /** `https://…`, or `http://…` on this machine. Never in errors or logs, because it may hold a token. */
   readonly url: string;
-  /** Signs each body: `X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>`. */
-  readonly secret?: string;
+  readonly method?: 'PUT';
+  /** Sent as `Idempotency-Key`. */
+  readonly id: string;
+  /** A string is sent unchanged, anything else as JSON. */
+  readonly body: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The setting for the server's CA, for errors. */
+  readonly caKey?: string;
+  readonly signal?: AbortSignal;
+  /** Signs the body: `X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>`. */
+  readonly secret?: string | undefined;
   /** Timeout for the whole call. Default 20 s. */
   readonly timeoutMs?: number;
 }
 
-/** A notification. Its JSON is the body of the request. */
+/** A notification. Its JSON is the default body of a request. */
 export interface WebhookMessage {
   /** The same for every try. Also sent in the header `Idempotency-Key`. */
   readonly id: string;
@@ -22,44 +31,32 @@ export interface WebhookMessage {
   readonly text: string;
   /** The run that it is about. */
   readonly run?: string;
+  /** The page of that run. */
+  readonly url?: string;
   /** When it was written, ISO 8601. */
   readonly at: string;
-}
-
-export interface Webhook {
-  /** Resolves once the server has returned 2xx. A retry sends exactly the same bytes. */
-  send(post: WebhookMessage): Promise<void>;
-  /** Aborts running calls. */
-  close(): void;
 }
 
 const TIMEOUT_MS = 20_000;
 /** Short, because a late heartbeat is useless, and the shutdown of a daemon waits for it. */
 const PING_TIMEOUT_MS = 5000;
 
-/** `send` throws `HttpError`, which is permanent only for responses that a retry does not change. */
-export function webhook({ url, secret, ca, timeoutMs = TIMEOUT_MS }: WebhookSettings): Webhook {
-  const closing = new AbortController();
-  return {
-    async send(post) {
-      const body = JSON.stringify(post);
-      const signature =
-        secret === undefined
-          ? {}
-          : { 'x-nightshift-signature': `sha256=${createHmac('sha256', secret).update(body).digest('hex')}` };
-      await call(
-        { url, ca, caKey: 'operators.webhookCa' },
-        {
-          method: 'POST',
-          body,
-          headers: { 'content-type': 'application/json', 'idempotency-key': post.id, ...signature },
-          answerMs: timeoutMs,
-          signal: closing.signal,
-        },
-      );
-    },
-    close: () => closing.abort(),
+/** Resolves after a 2xx. Throws `HttpError`, which is permanent only for responses that a retry does not change. */
+export async function callWebhook(request: WebhookRequest): Promise<void> {
+  const { id, secret, signal, method = 'POST', timeoutMs = TIMEOUT_MS } = request;
+  const [body, type] =
+    typeof request.body === 'string'
+      ? [request.body, 'text/plain; charset=utf-8']
+      : [JSON.stringify(request.body), 'application/json'];
+  const headers = {
+    'content-type': type,
+    'idempotency-key': id,
+    ...(secret && {
+      'x-nightshift-signature': `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`,
+    }),
+    ...request.headers,
   };
+  await call(request, { method, body, headers, answerMs: timeoutMs, ...(signal && { signal }) });
 }
 
 /** Sends a heartbeat. @throws HttpError */
@@ -68,7 +65,7 @@ export async function ping(url: string, ca?: string): Promise<void> {
 }
 
 async function call(
-  { url: target, ca, caKey }: WebhookSettings & { readonly caKey: string },
+  { url: target, ca, caKey = 'ca' }: Pick<WebhookRequest, 'url' | 'ca' | 'caKey'>,
   request: Omit<HttpRequest, 'url'>,
 ): Promise<void> {
   const url = new URL(target);

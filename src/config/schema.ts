@@ -12,6 +12,7 @@ import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
 import { jobAccessKeys } from './job-access.ts';
 import { mailboxesSchema, mailSchema } from './mail.ts';
+import { notificationsSchema } from './notifications.ts';
 import { optionFaults } from './options.ts';
 import {
   apiFaults,
@@ -50,6 +51,7 @@ export function configSchema(site: SchemaContext) {
     timezone: text(form.zoneFault).default('UTC'),
     windows: z.record(z.string(), WindowSchema).default({}),
     operators: operatorsSchema(site).prefault({}),
+    notifications: notificationsSchema(site, Object.keys(site.jobs)).default({}),
     heartbeat: heartbeatSchema(site).optional(),
     redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),

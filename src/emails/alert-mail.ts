@@ -5,6 +5,7 @@ import type {
   FailureAlert,
   Missed,
   Recovered,
+  Succeeded,
   Undecided,
   Unscheduled,
   WaitingAlert,
@@ -38,6 +39,8 @@ function contentOf(alert: Alert, at: FormatTime): MailContent {
       return formatFailing(alert, at);
     case 'recovered':
       return formatRecovered(alert, at);
+    case 'succeeded':
+      return formatSucceeded(alert, at);
     case 'missed':
       return formatMissed(alert, at);
     case 'unscheduled':
@@ -90,6 +93,18 @@ function formatRecovered({ job, run, at: ended, since, failures }: Recovered, at
       `${job} had failed since ${at(since)}, for ${lasted}: ${formatCount(failures, 'run')} failed.`,
       '',
       `All runs: nightshift runs --job ${job}`,
+    ],
+  };
+}
+
+function formatSucceeded({ job, run, at: ended, headline }: Succeeded, at: FormatTime): MailContent {
+  return {
+    subject: `${job} succeeded`,
+    lines: [
+      `${run} succeeded on ${at(ended)}.`,
+      ...(headline ? [headline] : []),
+      '',
+      `Details: nightshift show ${run}`,
     ],
   };
 }

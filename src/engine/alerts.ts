@@ -8,7 +8,7 @@ import { messageIdOf, threadOf, toOutboxItems } from './outbox.ts';
 import type { CallScript } from './scripts.ts';
 
 /** An alert for operators. Times are ms since the epoch. */
-export type Alert = FailureAlert | Recovered | Missed | Unscheduled | WaitingAlert | Undecided;
+export type Alert = FailureAlert | Recovered | Succeeded | Missed | Unscheduled | WaitingAlert | Undecided;
 
 interface Raised {
   readonly job: string;
@@ -35,6 +35,13 @@ export interface Recovered extends Raised {
   readonly run: string;
   readonly since: number;
   readonly failures: number;
+}
+
+/** Raised only for the jobs of `EngineOptions.alertsOnSuccess`. */
+export interface Succeeded extends Raised {
+  readonly kind: 'succeeded';
+  readonly run: string;
+  readonly headline?: string;
 }
 
 /** Scheduled runs were missed because no daemon was running; one alert per outage. */

@@ -90,6 +90,8 @@ export interface EngineOptions<Clients extends object> {
   readonly askApproval?: (run: string, key: string, question: Question) => Mail | undefined;
   /** Creates the mail for an alert about a job. Default: no alerts. */
   readonly alertMail?: FormatAlert;
+  /** Whether each success of this job raises an alert. Dry runs and child runs never do. */
+  readonly alertsOnSuccess?: (job: string) => boolean;
   /**
    * By job: how long a run may wait before operators are alerted. Jobs that are not listed may wait
    * indefinitely.
@@ -178,6 +180,7 @@ export class Engine<Clients extends object = object> {
       askOperators: options.askOperators ?? (() => undefined),
       askApproval: options.askApproval ?? (() => undefined),
       clock: this.#clock,
+      alertsOnSuccess: options.alertsOnSuccess ?? (() => false),
       mostLosses: options.mostLosses ?? 3,
       makeChild: (child) => this.#runFactory.child(child),
       endOf: (run) => this.#endOf(run),

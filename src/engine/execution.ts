@@ -35,6 +35,7 @@ export type ExecutionDependencies = Omit<
   'runId' | 'resumes' | 'acting' | 'journal' | 'changedTo'
 > &
   Pick<WaitDependencies, 'answerTo' | 'askApproval'> & {
+    readonly alertOnSuccess: boolean;
     /** Leaves the run to other daemons; false if all of them have tried it. */
     readonly decline: (why: string) => Promise<boolean>;
     /** Creates a child run, or finds the existing one. */
@@ -340,7 +341,11 @@ export class Execution<Clients extends object> {
       return this.#park({ state: 'needs-decision', why, endQuestioned: definition });
     }
     if (error === undefined) {
-      await this.#call('end-run', { state: 'succeeded', ...(result === undefined ? {} : { result }) });
+      await this.#call('end-run', {
+        state: 'succeeded',
+        alertOnSuccess: this.#deps.alertOnSuccess,
+        ...(result === undefined ? {} : { result }),
+      });
       return 'succeeded';
     }
     const why = this.#deps.sayable(messageOf(error));

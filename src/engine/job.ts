@@ -101,6 +101,13 @@ export interface Mail {
   readonly id?: string;
   /** Ids of the earlier mails in the same thread, oldest first. */
   readonly thread?: readonly string[];
+  /** For templates of notifications. Default: a report of the run's job. */
+  readonly cause?: MailCause;
+}
+
+export interface MailCause {
+  readonly event: string;
+  readonly job: string;
 }
 
 export interface Log {

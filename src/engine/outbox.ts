@@ -133,7 +133,7 @@ export interface MailOrigin {
  */
 export function toOutboxItems({ id, thread, ...mail }: Mail, by: MailOrigin): OutboxItem[] {
   const messageId = id === undefined ? by.messageId : messageIdFor(id, by.host);
-  const headers = {
+  const headers: Record<string, string> = {
     ...(by.run !== undefined && { 'X-Nightshift-Run': by.run }),
     ...threadOf((thread ?? []).map((one) => messageIdFor(one, by.host))),
     ...by.headers,
@@ -141,17 +141,26 @@ export function toOutboxItems({ id, thread, ...mail }: Mail, by: MailOrigin): Ou
   };
   const addresses = mail.to.filter((to) => !CHANNEL.test(to));
   const channels = mail.to.filter((to) => CHANNEL.test(to));
-  const item = (id: string, to: readonly string[]): OutboxItem => {
+  const item = (to: readonly string[], suffix = ''): OutboxItem => {
+    const own = (shared: string): string => shared.replace('@', `${suffix}@`);
+    const ownThread = threadOf(headers.References?.split(' ').map(own) ?? []);
     // The subject may contain text from outside, and a header must be a single line.
     const subject = mail.subject.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
-    const outgoing: OutgoingMail = { ...mail, subject, to, messageId: id, headers };
-    return { id, body: JSON.stringify(outgoing) };
+    const outgoing: OutgoingMail = {
+      ...mail,
+      subject,
+      to,
+      messageId: own(messageId),
+      headers: { ...headers, ...ownThread },
+    };
+    return { id: outgoing.messageId, body: JSON.stringify(outgoing) };
   };
   return [
-    ...(addresses.length > 0 || channels.length === 0 ? [item(messageId, addresses)] : []),
+    ...(addresses.length > 0 || channels.length === 0 ? [item(addresses)] : []),
     ...channels.map((to): OutboxItem => {
-      const channelItem = item(messageId.replace('@', `.${to.replace(':', '-')}@`), [to]);
-      return { ...channelItem, way: CHANNELS };
+      const channelItem = item([to], `.${to.replace(':', '-')}`);
+      // `mail:NAME` stands for addresses, so it shares the pace and the outages of the mail server.
+      return to.startsWith('mail:') ? channelItem : { ...channelItem, way: CHANNELS };
     }),
   ];
 }

@@ -109,9 +109,10 @@ export async function openVirtualEngine<Clients extends object>(
   }
 
   /** Resolves when every active run waits for time or for the simulated world. */
-  async function settle(): Promise<void> {
+  async function settle(signal: AbortSignal | undefined): Promise<void> {
     for (let idle = 0; idle < IDLE_TURNS; ) {
       await turn();
+      signal?.throwIfAborted();
       const isBusy = clock.busy > 0 || active.size > clock.pausing + beside.waiting;
       idle = isBusy ? 0 : idle + 1;
       // Without this, the loop would keep a core busy while Redis or a worker thread needs it.
@@ -168,8 +169,7 @@ export async function openVirtualEngine<Clients extends object>(
     clock,
     async play({ upTo = Number.POSITIVE_INFINITY, run, when, signal }) {
       for (;;) {
-        await settle();
-        signal?.throwIfAborted();
+        await settle(signal);
         if (failure !== undefined) throw failure.error;
         if (await startDue()) continue;
         if (run !== undefined && ended.has(run) && !active.has(run)) return;

@@ -30,6 +30,7 @@ export interface WorkerOptions<Clients extends object> {
   readonly mailHost: string;
   readonly askOperators: (run: string, step: string, evidence: string) => Mail | undefined;
   readonly askApproval: (run: string, key: string, question: Question) => Mail | undefined;
+  readonly alertsOnSuccess: (job: string) => boolean;
   readonly clock: Clock;
   /** Number of owners that may be lost in a row, with no step completed, before a run is quarantined. */
   readonly mostLosses: number;
@@ -184,6 +185,7 @@ export class Worker<Clients extends object> {
     const lease = this.#leaseOf(run, acquiredAt, () => execution);
     const execution: Execution<Clients> = new Execution(run, continuation, {
       decline: (why) => this.#decline(run, { why, patient: false }),
+      alertOnSuccess: this.#options.alertsOnSuccess(run.job),
       lease,
       call: async (name, args, blob) => {
         // Whoever sees the new state, on any machine, also sees the lines that led to it.

@@ -4,15 +4,19 @@ import { formatRunEnd } from './expectations.ts';
 import type { RecordedEffect } from './recorder.ts';
 import type { SimulatedRun } from './sandbox.ts';
 
+export const SEVERITY = {
+  'ran twice': 'fault',
+  lost: 'fault',
+  unexpected: 'fault',
+  'different end': 'fault',
+  'cannot be verified': 'warning',
+  // It may contain durations.
+  'different result': 'warning',
+  'repeated, but idempotent': 'note',
+} as const;
+
 export interface RunDifference {
-  /** `repeated safely` does no harm, and `cannot be verified` stops the run for a person. The others are faults. */
-  readonly kind:
-    | 'ran twice'
-    | 'lost'
-    | 'unexpected'
-    | 'different end'
-    | 'cannot be verified'
-    | 'repeated safely';
+  readonly kind: keyof typeof SEVERITY;
   readonly run: string;
   readonly step: string | undefined;
   readonly what: string;
@@ -66,15 +70,20 @@ function compareEffects(
     if (inStep < 0 && inAll < 0) return [{ kind: 'lost', run, step, what }];
     if (inStep <= 0 || inAll <= 0) return [];
     if (count(expected, what) === 0) return [{ kind: 'unexpected', run, step, what }];
-    return [{ kind: repeatable ? 'repeated safely' : 'ran twice', run, step, what }];
+    return [{ kind: repeatable ? 'repeated, but idempotent' : 'ran twice', run, step, what }];
   });
 }
 
 function compareEnds(usual: SimulatedRun['run'], seen: SimulatedRun['run']): RunDifference[] {
-  const different = (what: string): RunDifference[] => [
-    { kind: 'different end', run: seen.id, step: seen.failedStep, what },
-  ];
-  if (seen.state !== usual.state) return different(`${formatRunEnd(seen)} instead of ${usual.state}`);
+  const place = { run: seen.id, step: seen.failedStep };
+  if (seen.state !== usual.state)
+    return [{ ...place, kind: 'different end', what: `${formatRunEnd(seen)} instead of ${usual.state}` }];
   if (isDeepStrictEqual(seen.result, usual.result)) return [];
-  return different(`returned ${JSON.stringify(seen.result)} instead of ${JSON.stringify(usual.result)}`);
+  return [
+    {
+      ...place,
+      kind: 'different result',
+      what: `${JSON.stringify(seen.result)} instead of ${JSON.stringify(usual.result)}`,
+    },
+  ];
 }

@@ -9,13 +9,15 @@ import { questionMail } from '../emails/decision-mail.ts';
 import { openTemplates, readTemplates } from '../emails/mail-templates.ts';
 import type { OutgoingMail } from '../engine/outbox.ts';
 import { openRedis, type RedisAccess } from '../engine/redis.ts';
-import type { Registry } from '../engine/registry.ts';
+import type { RegisteredJob, Registry } from '../engine/registry.ts';
 import type { RunRecord } from '../engine/runs.ts';
+import type { CallScript } from '../engine/scripts.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import { findJob } from '../operator-actions/start-run.ts';
 import { type Environment, openEnvironment } from '../rehearse/environment.ts';
 import { type Boundary, KillSwitch } from './kill-switch.ts';
 import { type RecordedEffect, Recorder, traced } from './recorder.ts';
+import { sampleHosts } from './sample-hosts.ts';
 import { recordingCloud, simulatorFor } from './simulated-cloud.ts';
 import { SimulatedHosts } from './simulated-hosts.ts';
 import { type JournalledStep, SimulatedOperator } from './simulated-operator.ts';
@@ -54,6 +56,7 @@ interface Place {
   readonly signal: AbortSignal;
 }
 
+const MAX_STEPS = 5000;
 const operators = ['operators@example.org'];
 
 /** Runs reject with the reason of `signal` when it aborts. */
@@ -61,7 +64,7 @@ export async function openSandbox(
   registry: Registry<Clients>,
   signal = new AbortController().signal,
 ): Promise<Sandbox> {
-  const jobs = new Map([...registry].map(([name, one]) => [name, { ...one, job: traced(one.job) }]));
+  const jobs = new Map([...registry].map(([name, one]) => [name, prepared(one)]));
   const templates = openTemplates(await readTemplates(undefined), 'UTC');
   const letter: Clients['letter'] = async (name, facts) => templates.write(name, facts);
   const folder = await mkdtemp(join(tmpdir(), 'nightshift-test-'));
@@ -87,6 +90,23 @@ export async function openSandbox(
   };
 }
 
+function prepared(registered: RegisteredJob<Clients>): RegisteredJob<Clients> {
+  const { job, source } = registered;
+  const run: typeof job.run = (ctx) =>
+    job.run({ inventory: async () => sampleHosts(source, ctx.options), ...ctx });
+  return { ...registered, job: traced({ ...job, run }) };
+}
+
+/** Aborts a job that loops, which a limit in simulated time would not stop. */
+function limitSteps(call: CallScript, limit: AbortController): CallScript {
+  let steps = 0;
+  return (script, args, blob) => {
+    if (script === 'finish-step' && ++steps > MAX_STEPS && 'key' in args)
+      limit.abort(new UserError(`the job was stopped after ${MAX_STEPS} steps, at "${String(args.key)}"`));
+    return call(script, args, blob);
+  };
+}
+
 async function simulate(
   { letter, signal, ...place }: Place,
   job: string,
@@ -98,6 +118,7 @@ async function simulate(
     killSwitch.reach({ run, step, moment: `after ${text}` }),
   );
   const operator = new SimulatedOperator(test.answers, recorder.effects, kills?.undisturbed.steps);
+  const limit = new AbortController();
   const simulator = simulatorFor(test);
   const hosts = new SimulatedHosts(test.commands, simulator, recorder);
   const services = await simulatedServices(test, recorder);
@@ -105,7 +126,7 @@ async function simulate(
     ...place,
     simulator,
     engine: {
-      around: (call) => killSwitch.around(operator.around(call)),
+      around: (call) => killSwitch.around(operator.around(limitSteps(call, limit))),
       askApproval: (run, key, question) => questionMail({ operators, run, key, ...question }),
       mostLosses: Number.MAX_SAFE_INTEGER,
     },
@@ -115,6 +136,7 @@ async function simulate(
       operators,
       cloud: acting ? recordingCloud(cloud, simulator.world, recorder) : readOnly(cloud),
       host: (name) => hosts.host(name),
+      local: { machine: 'test', host: hosts.host('localhost') },
     }),
   });
   const { engine } = environment;
@@ -123,7 +145,12 @@ async function simulate(
     const faults = optionFaults(findJob(place.jobs, wanted.job).job.options, wanted.options);
     if (faults.length > 0) throw new UserError(`${wanted.job} cannot be started with these options:`, faults);
     await engine.create({ id, ...wanted, acting, trigger: { kind: 'cli', by: 'starter' } });
-    const goal = { run: id, upTo: simulator.world.now + test.within, when: () => operator.isNeeded, signal };
+    const goal = {
+      run: id,
+      upTo: simulator.world.now + test.within,
+      when: () => operator.isNeeded,
+      signal: AbortSignal.any([signal, limit.signal]),
+    };
     do {
       await operator.act(engine.control);
       await environment.play(goal);

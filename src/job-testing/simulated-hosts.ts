@@ -3,6 +3,7 @@ import { DETACHED } from '../common/steps/detached-script.ts';
 import { matchesWildcard } from '../common/wildcard.ts';
 import type { CommandOptions, CommandResult, Host } from '../features/fleet/cloud.ts';
 import type { InProcessSimulator } from '../simulator/simulator.ts';
+import { withLoader } from '../yaml-jobs/command-input.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
 import { type RunningCommand, SimulatedDetached } from './simulated-detached.ts';
 import type { CommandStub } from './test-file.ts';
@@ -31,7 +32,7 @@ export class SimulatedHosts {
       run: async (argv, options) => {
         currentCaller();
         const start = (command: readonly string[], detached: boolean): Promise<RunningCommand> =>
-          this.#start(name, command, { timeoutMs: options.timeoutMs, detached });
+          this.#start(name, command, { ...options, detached });
         const { result, endsAt } = await (argv[2] === DETACHED
           ? this.#detached.call(name, argv.slice(4), (command) => start(command, true))
           : start(argv, false));
@@ -45,11 +46,12 @@ export class SimulatedHosts {
 
   async #start(
     host: string,
-    argv: readonly string[],
-    { timeoutMs, detached }: { readonly timeoutMs: number; readonly detached: boolean },
+    sent: readonly string[],
+    { timeoutMs, input, detached }: CommandOptions & { readonly detached: boolean },
   ): Promise<RunningCommand> {
     const { world, inProcess } = this.#simulator;
-    const { effect: declared = 'once' } = currentCaller();
+    const { effect: declared = 'once', step = '' } = currentCaller();
+    const argv = withoutLoader(sent, input, step);
     const command = argv.join(' ').replaceAll(/\s+/g, ' ').trim();
     const text = `${host}: ${command}`;
     const matching = this.#stubs.filter(
@@ -69,7 +71,7 @@ export class SimulatedHosts {
         change === 'reboot' ? record(`${host}: reboot`, false) : record(),
       );
       const result = await hypervisor.run(argv, { timeoutMs });
-      if (detached) record();
+      if (detached && effect !== 'read') record();
       if (result.exit === 0 || !UNSUPPORTED.test(result.stderr)) return { result, endsAt };
     }
     if (stub === undefined) this.#recorder.assumed.add(text);
@@ -95,6 +97,15 @@ export class SimulatedHosts {
       why,
     });
   }
+}
+
+/** The command as its job gives it. The script of a YAML step becomes `script STEP`. */
+function withoutLoader(argv: readonly string[], input: string | undefined, step: string): readonly string[] {
+  const loader = withLoader([]);
+  const at = argv.findIndex((_, start) => loader.every((word, i) => argv[start + i] === word));
+  if (at < 0) return argv;
+  const isScript = /NIGHTSHIFT_FILES"\/'?script\b/.test(input ?? '');
+  return argv.toSpliced(at, loader.length, ...(isScript ? ['script', ...step.split(' ', 1)] : []));
 }
 
 function linesOf(output: string): string[] {

@@ -68,7 +68,7 @@ export class SimulatedOperator {
     const [, given] = Object.entries(this.#answers).find(([pattern]) => matchesWildcard(key, pattern)) ?? [];
     if (given === undefined || this.#asked.has(`${run} ${key}`)) return;
     this.#asked.add(`${run} ${key}`);
-    const answer = typeof given === 'string' ? { answer: given } : { answer: 'yes' as const, values: given };
+    const answer = typeof given === 'string' ? { answer: given } : { answer: 'yes' as const, ...given };
     this.#tasks.push((control) => control.approve(run, { key, ...answer, ...ACTOR }));
   }
 

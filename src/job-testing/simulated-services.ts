@@ -7,6 +7,7 @@ import type { Mailbox } from '../common/mailbox.ts';
 import type { Prometheus } from '../common/monitoring.ts';
 import { matchesWildcard } from '../common/wildcard.ts';
 import type { Clients } from '../context.ts';
+import { hostsOfFile } from '../features/hosts/host-inventory.ts';
 import type { PatchFeed } from '../features/patching/patch-feed.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
 import { simulatedReleases } from './simulated-releases.ts';
@@ -22,8 +23,10 @@ const EFFECT_OF_METHOD: Readonly<Record<string, 'read' | 'idempotent'>> = {
 };
 
 export async function simulatedServices(test: JobTest, recorder: Recorder): Promise<Partial<Clients>> {
-  const { prometheus, kubernetes, osism, releases } = test;
+  const { hosts, prometheus, kubernetes, osism, releases } = test;
   return {
+    secret: async (name) => `secret-${name}`,
+    ...(hosts && { inventory: async () => hostsOfFile('site', { hosts }) }),
     http: httpOf(test.http, recorder),
     feed: (name) => feedOf(name, test),
     mailbox: (name) => mailboxOf(name, test),

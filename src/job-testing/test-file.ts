@@ -1,6 +1,7 @@
 /** Schema of `tests/JOB.yaml`: the situations in which a job is tested, and what is expected of it. */
 import { z } from 'zod';
 import { RUN_STATES } from '../engine/records.ts';
+import { HostsFileSchema } from '../features/hosts/host-inventory.ts';
 import { SiteInventorySchema } from '../features/releases/site-inventory.ts';
 import { OsismSequenceSchema } from '../features/updates/osism.ts';
 import { FAILURES } from '../simulator/failures.ts';
@@ -42,6 +43,13 @@ const Cloud = z.strictObject({
   faults: z.array(z.enum(Object.keys(FAILURES) as (keyof typeof FAILURES)[])).default([]),
 });
 
+const Answer = z.union(
+  [z.enum(['yes', 'no']), z.strictObject({ value: z.union([z.string(), z.number(), z.boolean()]) })],
+  {
+    error: 'must be yes, no or { value: … }',
+  },
+);
+
 const ExpectedMail = z.strictObject({
   to: Pattern.default('*'),
   subject: Pattern.default('*'),
@@ -66,8 +74,9 @@ export const JobTestSchema = z.strictObject({
   within: Duration.prefault('7d'),
   before: z.array(z.strictObject({ job: z.string(), options: Values.default({}) })).default([]),
   tables: z.record(z.string(), Values).default({}),
-  answers: z.record(Pattern, z.union([z.enum(['yes', 'no']), Values])).default({}),
+  answers: z.record(Pattern, Answer).default({}),
   cloud: Cloud.prefault({}),
+  hosts: HostsFileSchema.shape.hosts.optional(),
   commands: z.array(CommandStubSchema).default([]),
   http: z.array(HttpStub).default([]),
   prometheus: z.array(z.strictObject({ query: Pattern, ...conditions, value: z.number() })).optional(),

@@ -2,6 +2,7 @@
 import { XMLBuilder } from 'fast-xml-parser';
 import { formatCount } from '../common/format.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
+import { SEVERITY } from './compare-runs.ts';
 import type { DrillFinding, DrillResult } from './drill.ts';
 import { unmetExpectations } from './expectations.ts';
 import type { SimulatedRun } from './sandbox.ts';
@@ -58,7 +59,7 @@ export function verdictOfDrill(
       details: result,
     };
   const isFault = ({ kind }: DrillFinding): boolean =>
-    kind === 'cannot be verified' ? strict : kind !== 'repeated safely';
+    SEVERITY[kind] === 'fault' || (strict && SEVERITY[kind] === 'warning');
   const missed = `${formatCount(boundaries - killed, 'boundary', 'boundaries')} did not occur again: does the job use the real time or random values?`;
   return {
     summary: `${formatCounts(result)}; killed at ${killed} of ${boundaries} boundaries in ${formatCount(runs, 'run')}`,
@@ -79,9 +80,9 @@ function formatCounts({ steps, effects, mails }: Pick<DrillResult, 'steps' | 'ef
 }
 
 function formatFinding({ kind, step, what, killedAt }: DrillFinding): string {
-  const finding = `${kind}: ${step === undefined ? '' : `step "${step}": `}${kind === 'different end' ? what : shorten(what)}`;
+  const finding = `${kind}: ${step === undefined ? '' : `step "${step}": `}${kind.startsWith('different') ? what : shorten(what)}`;
   const [kill, ...others] = killedAt;
-  if (kill === undefined || kind === 'repeated safely') return finding;
+  if (kill === undefined || SEVERITY[kind] === 'note') return finding;
   if (others.length > 0) return `${finding} (after ${killedAt.length} kills; --thorough finds the one)`;
   const elsewhere = kill.step === undefined || kill.step === step ? '' : `in "${kill.step}", `;
   return `${finding} (killed ${elsewhere}${kill.moment === `after ${what}` ? 'right after it' : shorten(kill.moment)})`;

@@ -5,7 +5,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpError } from '../../src/clients/http/error.ts';
-import { ping, type WebhookMessage, webhook } from '../../src/clients/webhook.ts';
+import { callWebhook, ping, type WebhookMessage, type WebhookRequest } from '../../src/clients/webhook.ts';
 import { makeCertificate } from '../support/smtp.ts';
 
 const POST: WebhookMessage = {
@@ -46,6 +46,10 @@ async function listen(request: IncomingMessage, response: ServerResponse): Promi
   answer(response, request);
 }
 
+function post(request: Omit<WebhookRequest, 'id' | 'body'>): Promise<void> {
+  return callWebhook({ ...request, id: POST.id, body: POST });
+}
+
 function urlOf(path = '/hook/s3cret-token?key=s3cret', at = server): string {
   return `http://127.0.0.1:${(at.address() as AddressInfo).port}${path}`;
 }
@@ -60,8 +64,8 @@ async function refusal(calling: Promise<void>): Promise<HttpError> {
 
 describe('the webhook', () => {
   it('posts JSON with an idempotency key, and signs it if there is a secret', async () => {
-    await webhook({ url: urlOf(), secret: 'shared' }).send(POST);
-    await webhook({ url: urlOf() }).send(POST);
+    await post({ url: urlOf(), secret: 'shared' });
+    await post({ url: urlOf() });
 
     const [signed, plain] = seen;
     expect(signed).toMatchObject({ method: 'POST', url: '/hook/s3cret-token?key=s3cret' });
@@ -91,7 +95,7 @@ describe('the webhook', () => {
   ])('that returns %i is retried: %s', async (status, retryable) => {
     answer = (response) => response.writeHead(status, { location: urlOf('/elsewhere') }).end('no');
 
-    const error = await refusal(webhook({ url: urlOf() }).send(POST));
+    const error = await refusal(post({ url: urlOf() }));
 
     expect(error).toMatchObject({ retryable, outcome: 'not sent' });
     expect(error.message).toContain(`returned ${status}`);
@@ -101,7 +105,7 @@ describe('the webhook', () => {
   it('that closes the connection without a response has an unknown outcome', async () => {
     answer = (response) => response.destroy();
 
-    expect(await refusal(webhook({ url: urlOf() }).send(POST))).toMatchObject({
+    expect(await refusal(post({ url: urlOf() }))).toMatchObject({
       retryable: true,
       outcome: 'unknown',
     });
@@ -110,13 +114,15 @@ describe('the webhook', () => {
   it('that does not respond in time, or is closed meanwhile, has an unknown outcome', async () => {
     const asked = Promise.withResolvers<void>();
     answer = () => asked.resolve();
-    const slow = webhook({ url: urlOf(), timeoutMs: 50 });
-    const closed = webhook({ url: urlOf() });
+    const closed = new AbortController();
 
-    expect(await refusal(slow.send(POST))).toMatchObject({ retryable: true, outcome: 'unknown' });
-    const sending = closed.send(POST);
+    expect(await refusal(post({ url: urlOf(), timeoutMs: 50 }))).toMatchObject({
+      retryable: true,
+      outcome: 'unknown',
+    });
+    const sending = post({ url: urlOf(), signal: closed.signal });
     await asked.promise;
-    closed.close();
+    closed.abort();
     expect(await refusal(sending)).toMatchObject({ retryable: true, outcome: 'unknown' });
   });
 
@@ -127,7 +133,7 @@ describe('the webhook', () => {
     const url = urlOf('/hook/s3cret', gone);
     await new Promise((done) => gone.close(done));
 
-    expect(await refusal(webhook({ url }).send(POST))).toMatchObject({
+    expect(await refusal(post({ url }))).toMatchObject({
       retryable: true,
       outcome: 'not sent',
     });
@@ -139,9 +145,7 @@ describe('the webhook', () => {
     secure.listen(0, '127.0.0.1');
     await once(secure, 'listening');
 
-    const error = await refusal(
-      webhook({ url: urlOf('/s3cret', secure).replace('http:', 'https:') }).send(POST),
-    );
+    const error = await refusal(post({ url: urlOf('/s3cret', secure).replace('http:', 'https:') }));
 
     expect(error).toMatchObject({ retryable: true, outcome: 'not sent' });
     expect(seen).toEqual([]);

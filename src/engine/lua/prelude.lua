@@ -248,6 +248,11 @@ local function update_health(run, state)
     -- Runs started by the same parent run concurrently: the success of one does not mean that the failure of
     -- another is resolved.
     local sibling = is[4] and was[4] ~= run and was[4] and redis.call('HGET', run_key(was[4]), 'parent') == is[4]
+    if args.alertOnSuccess and not failing and is[2] == '1' and not is[4] then
+      -- cjson refuses half a surrogate pair, in which a shortened text may end.
+      local readable, report = pcall(cjson.decode, redis.call('HGET', hash, 'report') or '{}')
+      raise('succeeded', { job = job, run = run, headline = readable and report.headline or nil })
+    end
     if not failing or sibling then return end
     redis.call('DEL', known)
     redis.call('HSET', known, 'state', 'ok', 'since', now_ms)

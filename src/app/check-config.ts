@@ -3,6 +3,7 @@ import { JobFilesError } from '../config/job-files.ts';
 import { type Config, type ConfigOptions, readConfig } from '../config/read-config.ts';
 import type { SchemaContext } from '../config/schema.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
+import { ignoredExportsIn } from './rundeck-exports.ts';
 
 /** Reads and checks the configuration without starting anything. Throws `ConfigError` with all errors. */
 export async function checkConfig(
@@ -10,7 +11,7 @@ export async function checkConfig(
   { forDaemon = false }: Pick<ConfigOptions, 'forDaemon'> = {},
 ): Promise<Config> {
   const jobs = jobsByName(await ownJobs());
-  return readConfig({
+  const config = await readConfig({
     path,
     forDaemon,
     env: process.env,
@@ -18,6 +19,8 @@ export async function checkConfig(
     jobs,
     siteJobs: async (folder) => jobsByName(await siteJobs(folder)),
   });
+  const exports = config.jobsDir === undefined ? [] : await ignoredExportsIn(config.jobsDir);
+  return exports.length === 0 ? config : { ...config, notes: [...(config.notes ?? []), ...exports] };
 }
 
 function jobsByName(registry: Awaited<ReturnType<typeof ownJobs>>) {

@@ -13,6 +13,7 @@ import type { Clients } from '../context.ts';
 import { JobsNotLoaded, loadJobs, type RegisteredJob, type Registry } from '../engine/registry.ts';
 import { siteModuleUrl } from '../engine/site-modules.ts';
 import { readYamlJob } from '../yaml-jobs/yaml-job.ts';
+import { rundeckExportAdvice } from './rundeck-exports.ts';
 
 const OURS = fileURLToPath(new URL('../../jobs/', import.meta.url));
 
@@ -84,6 +85,8 @@ async function loadYamlJob(
 ): Promise<RegisteredJob<Clients> | { readonly name: string; readonly faults: readonly Fault[] }> {
   const name = basename(file).replace(/\.ya?ml$/, '');
   const fault = (message: string) => ({ name, faults: [{ file, path: [], message }] });
+  const advice = await rundeckExportAdvice(file);
+  if (advice !== undefined) return fault(advice);
   if (!/^[a-z][a-z0-9-]*\.yaml$/.test(basename(file)))
     return fault('the file name of a job must have only lower-case letters, digits and -, and end in .yaml');
   if (scripts.has(name))

@@ -34,6 +34,7 @@ import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
 import { registerHostsCommand } from './hosts-command.ts';
+import { registerImportCommand } from './import-command.ts';
 import { registerInitCommand } from './init-command.ts';
 import { registerJobTestCommands } from './job-test-commands.ts';
 import { registerMailCommands } from './mail-commands.ts';
@@ -76,6 +77,7 @@ export function commandLine(): Command {
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
     ['Write jobs:', registerJobTestCommands],
+    ['Write jobs:', registerImportCommand],
     ['Releases:', registerAnnouncementCommand],
     ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],

@@ -1,0 +1,120 @@
+/** Conversion of Rundeck's commands and scripts. Values are passed as arguments or variables, never pasted into code. */
+import type { Fields } from './fields.ts';
+import { type ImportNotes, NotConvertible } from './notes.ts';
+import { replaceInShell, splitArguments } from './shell-text.ts';
+import { environmentName, IN_COMMAND, IN_SCRIPT, type Variables } from './variables.ts';
+
+export interface CommandConversion {
+  readonly variables: Variables;
+  readonly notes: ImportNotes;
+  /** Whether it runs on the daemon's machine. */
+  readonly isLocal: boolean;
+  /** The step, for notes. */
+  readonly place: string;
+}
+
+const WINDOWS = /^\S*(powershell|\.exe)\b|^cmd \//i;
+const SHELL = /\b(ba|da|k|z)?sh\b/;
+/** Syntax, assignments and built-in commands. */
+const NEEDS_SHELL =
+  /[^\w @%+=:,./-]|^\w+=|^(cd|exit|export|source|\.|set|ulimit|umask|type|command|exec|eval|time)(\s|$)/;
+/** A value in the arguments of a program that may execute them, where YAML jobs allow no template. */
+const RUNS_CODE = /(\b(ssh|watch)| -[a-z]*[ce][a-z]*) .*\$\{/;
+/** Rundeck leaves code without `#!` to the login shell. */
+const LOGIN_SHELL = ['bash'];
+
+export function convertCommand(line: string, to: CommandConversion): object {
+  const { variables, isLocal } = to;
+  refuseWindows(line);
+  const [misplaced] = line.matchAll(IN_SCRIPT);
+  if (misplaced)
+    to.notes.decisions.add(
+      'commands contain @option.NAME@ or the like, which is the syntax for scripts; it is now replaced by its value',
+    );
+  const command = line.trim().replaceAll(IN_SCRIPT, (_, name: string) => `\${${name}}`);
+  const names = [...command.matchAll(IN_COMMAND)].map(([, name]) => name!);
+  const words = command.split(/ +/).map((word) => variables.fill(word));
+  const secrets = names.filter((name) => variables.isSecret(name));
+  for (const name of secrets)
+    to.notes.decisions.add(`${to.place} passes ${name} in a command line, where a process list may show it`);
+  const isPlain =
+    !NEEDS_SHELL.test(command.replaceAll(IN_COMMAND, 'x')) &&
+    secrets.length === 0 &&
+    !names.some((name) => variables.mayBeEmpty(name) || name.startsWith('unquoted')) &&
+    !RUNS_CODE.test(command);
+  if (isPlain) return { [isLocal ? 'local' : 'ssh']: words, ...environmentOf(command, variables) };
+
+  const text = replaceInShell(command, IN_COMMAND, (name, isQuoted) => {
+    const variable = environmentName(name);
+    if (isQuoted || name.startsWith('unquoted')) return `\${${variable}}`;
+    return variables.mayBeEmpty(name) ? `\${${variable}:+"$${variable}"}` : `"\${${variable}}"`;
+  });
+  return {
+    script: { text, interpreter: LOGIN_SHELL, ...(isLocal && { local: true }) },
+    ...environmentOf(text, variables),
+  };
+}
+
+/** An inline script, or a script file on Rundeck's server. */
+export function convertScript(step: Fields, to: CommandConversion): object {
+  const { variables, notes, isLocal, place } = to;
+  const [code, file] = [step.text('script')?.trimStart(), step.text('scriptfile')];
+  const given = step.text('scriptInterpreter')?.replace(/\s*\$\{scriptfile\}\s*$/, '');
+  const line = step.text('args') ?? '';
+  step.ignore('fileExtension');
+  refuseWindows(given ?? '');
+  if (step.flag('interpreterArgsQuoted') && given)
+    throw new NotConvertible(
+      `"${given}" takes the script as a quoted command; use \`sudo\` and \`interpreter\``,
+    );
+  // The uploaded file is neither executable nor readable by other users, so sudo has to be the step's own.
+  const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(given ?? '') ?? [];
+  const program = splitArguments(given?.slice(sudo.length) ?? '');
+  if (/^-|^su$/.test(program[0] ?? '') || given?.includes('$'))
+    throw new NotConvertible(`write its interpreter "${given}" with \`sudo\` and \`interpreter\``);
+  const interpreter = program.length === 0 && code?.startsWith('#!') === false ? LOGIN_SHELL : program;
+  const text = code === undefined ? undefined : withVariables(code, interpreter, variables);
+  if (file !== undefined) {
+    const tokens = step.flag('expandTokenInScriptFile')
+      ? ', and replace each @option.NAME@ in it with $RD_OPTION_NAME'
+      : '';
+    notes.missing.add(
+      `${place}: the export does not contain ${file}; copy it from Rundeck's server${tokens}`,
+    );
+  }
+  if ([...line.matchAll(IN_COMMAND)].some(([, name]) => variables.mayBeEmpty(name!)))
+    notes.decisions.add(`${place}: an option without a value is passed as an empty argument`);
+  return {
+    script: {
+      ...(text === undefined ? { file } : { text }),
+      ...(interpreter.length > 0 && { interpreter }),
+      ...(isLocal && { local: true }),
+    },
+    ...(line.trim() && { args: splitArguments(line).map((word) => variables.fill(word)) }),
+    ...(sudo && { sudo: user ?? true }),
+    ...environmentOf(text ?? '', variables),
+  };
+}
+
+function withVariables(code: string, interpreter: readonly string[], variables: Variables): string {
+  const [placeholder] = code.matchAll(IN_SCRIPT);
+  if (placeholder && !SHELL.test(interpreter.join(' ') || code.split('\n', 1)[0]!))
+    throw new NotConvertible(
+      `${placeholder[0]} is in a script that is not for a shell; read the environment variable ${environmentName(placeholder[1]!)} instead`,
+    );
+  return replaceInShell(code, IN_SCRIPT, (name) => {
+    // Refuses what has no equivalent.
+    variables.templateOf(name);
+    return `\${${environmentName(name)}}`;
+  });
+}
+
+function environmentOf(code: string, variables: Variables): object {
+  const env = variables.environmentFor(code);
+  return Object.keys(env).length === 0 ? {} : { env };
+}
+
+function refuseWindows(command: string): void {
+  if (WINDOWS.test(command))
+    throw new NotConvertible('it is for Windows, and Nightshift needs a POSIX shell');
+}

@@ -1,0 +1,107 @@
+/** Conversion of a node filter to `targets`. A filter that cannot be expressed is refused, never approximated. */
+import type { Fields } from './fields.ts';
+import { type ImportNotes, NotConvertible } from './notes.ts';
+import { splitArguments } from './shell-text.ts';
+import { IN_COMMAND, type Variables } from './variables.ts';
+
+/** An attribute, with `!` if it excludes, and its values. */
+type Term = readonly [key: string, values: string];
+
+const ANY_NUMBER = 100_000;
+
+/** A job without a filter runs on Rundeck's own server. */
+export function hasNodeFilter(job: Fields): boolean {
+  return job.child('nodefilters').keys.some((key) => key !== 'dispatch');
+}
+
+export function convertTargets(job: Fields, variables: Variables, notes: ImportNotes): object {
+  const filters = job.child('nodefilters');
+  const dispatch = filters.child('dispatch');
+  const listed = (key: string, sign: string): Term[] =>
+    filters.child(key).keys.map((name) => [sign + name, filters.child(key).texts(name).join(',')]);
+  const terms = [...termsOf(filters.text('filter')), ...listed('include', ''), ...listed('exclude', '!')];
+  const excluded = termsOf(filters.text('filterExclude'));
+  const threads = dispatch.text('threadcount') ?? '1';
+  const batch = /^[1-9]\d*$/.test(threads) ? Number(threads) : 1;
+  if (String(batch) !== threads) notes.decisions.add(`the thread count ${threads} is now 1: set \`batch\``);
+  if (dispatch.text('rankOrder') === 'descending' || dispatch.keys.includes('rankAttribute'))
+    notes.decisions.add(
+      'hosts are now processed in the order of their names: split the job if its order matters',
+    );
+  if (dispatch.flag('successOnEmptyNodeFilter')) notes.noEquivalent.add('successOnEmptyNodeFilter');
+  dispatch.ignore('rankAttribute', 'excludePrecedence');
+  const keepsGoing = dispatch.flag('keepgoing');
+
+  if (job.flag('nodesSelectedByDefault') === false)
+    notes.missing.add(
+      'node filter: a person selected the nodes for each run, and now all would match; add an option for `where.name`',
+    );
+  const exclusions = terms
+    .filter(([key]) => key.startsWith('!'))
+    .map(([key, values]): Term[] => [[key.slice(1), values]]);
+  if (
+    terms.length === 0 ||
+    excluded.some(([key]) => key.startsWith('!')) ||
+    (exclusions.length > 0 && dispatch.flag('excludePrecedence') === false)
+  )
+    throw new NotConvertible(
+      'its combination of inclusions and exclusions has no equivalent; write `where` and `except`',
+    );
+  const where = filterOf(
+    terms.filter(([key]) => !key.startsWith('!')),
+    variables,
+  );
+  const except = [...exclusions, excluded]
+    .filter((some) => some.length > 0)
+    .map((some) => filterOf(some, variables));
+  if ([...terms, ...excluded].some(([, values]) => values.includes('${')))
+    notes.decisions.add(
+      'an option in the node filter now stands for one name or tag: give it `type: list` for several',
+    );
+  notes.converted.add('node filter');
+  notes.decisions.add('exports contain no nodes: list them under `inventories`');
+  return {
+    from: 'hosts',
+    where,
+    ...(except.length > 0 && { except }),
+    ...(batch > 1 && { batch }),
+    ...(keepsGoing && { maxFailed: ANY_NUMBER }),
+  };
+}
+
+/** `web1 tags: a+b !name: web2`; words without a key are names. */
+function termsOf(filter = ''): Term[] {
+  const words = splitArguments(filter.replaceAll(/\s*,\s*/g, ','));
+  const terms: Term[] = [];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const [, key = 'name', values = word] = /^(.+):()$/.exec(word) ?? /^(!?[\w.-]+):(.+)$/.exec(word) ?? [];
+    terms.push([key.replace(/^(!?)nodename$/, '$1name'), values || (words.shift() ?? '')]);
+  }
+  return terms;
+}
+
+function filterOf(terms: readonly Term[], variables: Variables): object {
+  const filter: { name?: string[]; tag?: string[]; vars?: Record<string, string[]> } = {};
+  for (const [key, same] of Map.groupBy(terms, ([key]) => key)) {
+    const alternatives = same.flatMap(([, values]) => values.split(','));
+    const wordOf = (value: string): string => {
+      const plain = value.replaceAll('\\.', '.');
+      const rest = (key === 'name' ? plain.replaceAll('.*', '') : plain).replaceAll(IN_COMMAND, '');
+      if (/[\\^$*+?()[\]{}|]|^[!&/]/.test(rest))
+        throw new NotConvertible(`"${key}: ${value}" cannot be expressed; give these hosts a tag or a group`);
+      return variables.fill(plain.replaceAll('.*', '*'));
+    };
+    const [first = '', ...others] = alternatives;
+    if (key === 'name') filter.name = alternatives.map(wordOf);
+    else if (key === 'tags')
+      filter.tag =
+        others.length === 0 && /\w\+[\w$]/.test(first)
+          ? first.split('+').map((tag) => `&${wordOf(tag)}`)
+          : alternatives.map(wordOf);
+    else {
+      variables.attributes.add(key);
+      filter.vars = { ...filter.vars, [key]: alternatives.map(wordOf) };
+    }
+  }
+  return filter;
+}

@@ -1,0 +1,28 @@
+/** Valid and unique names for imported jobs, steps and options. */
+
+/** `Déployer WebApp` becomes `deployer-web-app`. `fallback` precedes what would not start with a letter. */
+export function kebabCase(text: string, fallback: string): string {
+  const words =
+    text
+      .normalize('NFKD')
+      .replaceAll(/\p{M}/gu, '')
+      .replaceAll(/([a-z])([A-Z][a-z])/g, '$1 $2')
+      .toLowerCase()
+      .match(/[a-z\d]+/g) ?? [];
+  return (/^[a-z]/.test(words[0] ?? '') ? words : [fallback, ...words])
+    .join('-')
+    .slice(0, 80)
+    .replace(/-$/, '');
+}
+
+export function camelCase(text: string, fallback: string): string {
+  return kebabCase(text, fallback).replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** Adds the name to `taken`, with a number if it is there already. */
+export function claimName(name: string, taken: Set<string>): string {
+  let free = name;
+  for (let n = 2; taken.has(free); n += 1) free = `${name}${n}`;
+  taken.add(free);
+  return free;
+}

@@ -1,0 +1,27 @@
+/** What an import has to say about one job. */
+
+/** A part of a job that cannot be converted. The message says what is missing and what to do. */
+export class NotConvertible extends Error {
+  override readonly name = 'NotConvertible';
+}
+
+export class ImportNotes {
+  readonly converted = new Set<string>();
+  /** The job runs, but a person should look at this. */
+  readonly decisions = new Set<string>();
+  /** The job runs without this. */
+  readonly noEquivalent = new Set<string>();
+  /** The job must not run until a person has supplied this. */
+  readonly missing = new Set<string>();
+
+  /** The result of `convert`, or a `todo` in its place, which no valid job may contain. */
+  attempt<T>(place: string, convert: () => T): T | { todo: string } {
+    try {
+      return convert();
+    } catch (error) {
+      if (!(error instanceof NotConvertible)) throw error;
+      this.missing.add(`${place}: ${error.message}`);
+      return { todo: error.message };
+    }
+  }
+}

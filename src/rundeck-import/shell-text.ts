@@ -1,0 +1,70 @@
+/**
+ * Replacement of Rundeck's placeholders in shell code by variables. Rundeck pastes values into the code; a variable keeps
+ * them out of it, but has to be written to suit the quotes around it. No shell parser accepts `${option.x}`.
+ */
+import { NotConvertible } from './notes.ts';
+
+/** `placeholder` captures the name in its first group. `expansionOf` gives `${NAME}` or the like. */
+export function replaceInShell(
+  code: string,
+  placeholder: RegExp,
+  expansionOf: (name: string, isQuoted: boolean) => string,
+): string {
+  return code.replaceAll(placeholder, (written, name: string, at: number) => {
+    const context = contextAt(code, at);
+    if (context === 'comment') return written;
+    if (context === 'literal')
+      throw new NotConvertible(
+        `${written} is in a place where the shell expands no variable; rewrite it to use ${expansionOf(name, true)}`,
+      );
+    return context === "'" ? `'"${expansionOf(name, true)}"'` : expansionOf(name, context === '"');
+  });
+}
+
+/** Pieces of code that are read whole. */
+const COMMENT = /(?<![^\s;])#.*/y;
+const SINGLE_QUOTED = /'[^']*'?/y;
+const ESCAPED = /\\./sy;
+const ANSI_QUOTED = /\$'(?:[^'\\]|\\.)*'/sy;
+const HEREDOC = /(?<!<)<<-?[ \t]*(['"\\]?)([A-Za-z_][\w-]*)['"]?/y;
+
+function contextAt(code: string, position: number): 'code' | '"' | "'" | 'comment' | 'literal' {
+  const open: string[] = [];
+  const heredocs: RegExpExecArray[] = [];
+  let at = 0;
+  const take = (pattern: RegExp): RegExpExecArray | null => {
+    pattern.lastIndex = at;
+    const match = pattern.exec(code);
+    at += match?.[0].length ?? 0;
+    return match;
+  };
+  /** Advances by one piece, and returns the context inside it. */
+  function advance(): ReturnType<typeof contextAt> {
+    const inQuotes = open.at(-1) === '"';
+    if (take(ESCAPED)) return 'literal';
+    if (!inQuotes) {
+      if (take(ANSI_QUOTED)) return 'literal';
+      if (take(SINGLE_QUOTED)) return "'";
+      if (take(COMMENT)) return 'comment';
+      const heredoc = take(HEREDOC);
+      if (heredoc) heredocs.push(heredoc);
+      const [, quote, end] = (code[at] === '\n' && heredocs.shift()) || [];
+      if (end && take(RegExp(`[^]*?\\n\\t*${end}(?=\\n|$)`, 'y'))) return quote ? 'literal' : '"';
+    }
+    const character = code[at++];
+    if (character === open.at(-1)) open.pop();
+    else if (character === '"' || character === '`') open.push(character);
+    else if (character === '(' && (!inQuotes || code[at - 2] === '$')) open.push(')');
+    return inQuotes ? '"' : 'code';
+  }
+  for (;;) {
+    const context = advance();
+    if (at > position) return context;
+  }
+}
+
+/** Splits an argument string as Rundeck does: at spaces outside quotes. */
+export function splitArguments(line: string): string[] {
+  const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+}

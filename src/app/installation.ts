@@ -25,6 +25,7 @@ import { mailHostOf, mailPaceOf, openClients } from './clients.ts';
 import { heartbeatTasks } from './heartbeat.ts';
 import { ownJobs, siteJobs } from './jobs.ts';
 import { createLog, type DaemonLog, type LogOptions } from './log.ts';
+import { linkIssuer } from './mail-links.ts';
 import { engineMessages } from './notification-routing.ts';
 import { redactor } from './redact.ts';
 import { connectionErrorLogger, redisAuthorities, redisCheckTask } from './redis-connection.ts';
@@ -85,6 +86,7 @@ export async function openInstallation({
   const { stateDir } = config;
   const redis = await reachRedis({ url: config.redis.url?.reveal(), ca: config.redis.ca, stateDir }, log);
   if (isDaemon) publishConnection(config, log);
+  const { publicUrl } = config.http;
   const redact = redactor(secrets);
   const daemon = { unhealthyReason: () => engine.unhealthyReason, node: () => engine.node };
   const announcementTrigger = startOnNewMail({
@@ -104,7 +106,10 @@ export async function openInstallation({
     jobs,
     clientsFor: async (run) => {
       await clients.jobSecrets.preload(run.job);
-      return clients.forRun(run);
+      return {
+        ...clients.forRun(run),
+        ...(publicUrl && { issueLinks: linkIssuer(engine.control, publicUrl) }),
+      };
     },
     deliver: (mail, done) => clients.deliver({ ...mail, text: withProgram(mail.text, program) }, done),
     mailPace: mailPaceOf(config),

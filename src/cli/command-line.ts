@@ -13,12 +13,17 @@ import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
 import { PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { actionCommands } from './action-commands.ts';
@@ -68,9 +73,11 @@ export function commandLine(): Command {
     ['Get started:', registerCompletionCommands],
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
+    ['Reboot campaigns:', actionCommands(CAMPAIGN_ACTIONS)],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
+    ['Inspect:', actionCommands([LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT])],
     ['Inspect:', registerMailCommands],
     ['Inspect:', registerHostsCommand],
     ['Plan and rehearse:', registerFleetCommand],
@@ -86,6 +93,7 @@ export function commandLine(): Command {
     ['Holds and exceptions:', actionCommands(BREAKER_ACTIONS)],
     ['Holds and exceptions:', actionCommands(ADDRESS_ACTIONS)],
     ['Holds and exceptions:', actionCommands(EXEMPTION_ACTIONS)],
+    ['Holds and exceptions:', actionCommands(REPLY_ACTIONS)],
     ['Installation:', registerDaemonCommands],
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],

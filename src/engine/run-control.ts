@@ -246,6 +246,17 @@ export class RunControl {
     await this.#options.call('set-row', { table, row: key, by, why, ...text });
   }
 
+  /** Writes a row unless it exists. Of several concurrent calls, exactly one returns true. */
+  async addRow({ table, key, value }: Required<TableRow>, { by, why }: Actor): Promise<boolean> {
+    const row = { table, row: key, value: JSON.stringify(value), ifAbsent: true };
+    return (await this.#options.call('set-row', { ...row, by, why })).verdict === 'OK';
+  }
+
+  async row<T extends Json>(table: string, key: string): Promise<T | undefined> {
+    const { redis, prefix } = this.#options;
+    return tableIn(redis, prefix, table, []).get<T>(key);
+  }
+
   /** The current rows of a table, by key. */
   async rows<T extends Json>(table: string): Promise<ReadonlyMap<string, T>> {
     const { redis, prefix } = this.#options;
@@ -255,6 +266,12 @@ export class RunControl {
   /** Makes a waiting run check again now; does nothing to other runs. */
   async wake(id: string): Promise<void> {
     await this.#options.call('wake-run', { run: id });
+  }
+
+  /** Tells a run that what it waits for has changed. Unlike `wake`, this also reaches a run that is about to park. */
+  async signal(id: string): Promise<void> {
+    await this.#options.call('wake-run', { run: id, signal: true });
+    await this.#options.notify(id);
   }
 
   /** Runs that are due for a worker. */

@@ -2,6 +2,8 @@
 import type { JobConfig } from '../config/schema.ts';
 import type { Engine } from '../engine/engine.ts';
 import { mailKey } from '../features/drain/owner-notices.ts';
+import { indexReplies, type OwnerReply } from '../features/owners/replies.ts';
+import { OWNER_REPLIES } from '../features/owners/tables.ts';
 import type { ExemptionRow } from '../features/patching/exempting.ts';
 import type { KnownOwner } from '../features/patching/explain-owner.ts';
 import type { EvaluatedFinding, ServerHistory } from '../features/patching/finding-history.ts';
@@ -10,7 +12,7 @@ import { type NextNotice, nextNotice } from '../features/patching/next-notice.ts
 import type { NoticeRow } from '../features/patching/notice-log.ts';
 import type { OwnedServer, OwnerStatus } from '../features/patching/owner-status.ts';
 import { PolicySchema } from '../features/patching/policy.ts';
-import { evaluateRow } from '../features/patching/server-status.ts';
+import { rowEvaluator } from '../features/patching/server-status.ts';
 import { EXEMPTIONS, PATCH_CASES, PATCH_NOTICES } from '../features/patching/tables.ts';
 import {
   ADDRESSES,
@@ -50,6 +52,7 @@ export async function readOwnerRecords(
     control.rows<Breaker>(BREAKERS),
     runs.list({ job: 'patch-compliance', limit: 1 }),
   ]);
+  const repliesOf = indexReplies((await control.rows<OwnerReply>(OWNER_REPLIES)).values());
   // The site's policy, else the default.
   const policy = PolicySchema.parse(config.jobs['patch-compliance']?.options.policy ?? {});
   const about = { policy, zone: config.timezone, now };
@@ -57,7 +60,7 @@ export async function readOwnerRecords(
 
   const findingsOf: OwnerRecords['findingsOf'] = (server, at = now) => {
     const row = cases.get(server.id);
-    return row === undefined ? [] : evaluateRow(row, server, { ...about, exemptions, now: at });
+    return row === undefined ? [] : rowEvaluator({ ...about, exemptions, now: at })(row, server);
   };
   const recordOf = ({ email }: OwnerStatus) => ({
     notices: notices.get(mailKey(email)),
@@ -69,6 +72,7 @@ export async function readOwnerRecords(
     const owner = {
       standing,
       findingsOf,
+      repliesOf,
       notices: sent,
       unreachable: mark && whyUndeliverable(mark),
       broken,

@@ -1,4 +1,5 @@
 /** HTTP server of the daemon: API, metrics and web pages. */
+
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { createSecureContext } from 'node:tls';
@@ -12,12 +13,17 @@ import { LIST_ACTIVITY } from '../operator-actions/activity.ts';
 import { ADDRESS_ACTIONS } from '../operator-actions/addresses.ts';
 import { APPROVE_RUN } from '../operator-actions/approve.ts';
 import { BREAKER_ACTIONS } from '../operator-actions/breakers.ts';
+import { CAMPAIGN_ACTIONS } from '../operator-actions/campaigns.ts';
 import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
+import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
+import { LIST_OWNERS } from '../operator-actions/owners.ts';
+import { PATCH_REPORT_JSON } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
+import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
@@ -33,7 +39,9 @@ import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
+import { addOwnerPages } from './owner-pages/routes.ts';
 import { addPages } from './pages/routes.ts';
+import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
 import { addRunRoutes } from './run-routes.ts';
@@ -67,8 +75,11 @@ const ACTIONS = [
   [LIST_HYPERVISORS, LIST_ACTIVITY, SEARCH_LOG],
   CLAIM_ACTIONS,
   BREAKER_ACTIONS,
+  CAMPAIGN_ACTIONS,
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
+  [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
+  REPLY_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
 ];
@@ -154,8 +165,10 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   addRunRoutes(app, context);
   addLogRoute(app, context);
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
+  addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
   addPages(app, context);
+  await addOwnerPages(app, context);
   addOpenApiRoute(app);
   refuseOtherMethods();
   return app;

@@ -94,11 +94,11 @@ describe('a run', () => {
     expect(run.report?.lines).toContain('since Fri 20 Nov 2026  nothing changed');
   });
 
-  it('with a replaced feed resolves findings that only the old feed had', async () => {
+  it('with a replaced feed withdraws findings that only the old feed had', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     site.feedName = 'wazuh';
-    site.feed = [];
+    site.feed = [host('stranger', ['CVE-2'])];
 
     for (const day of [3, 4]) {
       site.now = dayAfter(day);
@@ -107,7 +107,7 @@ describe('a run', () => {
 
     expect(owners()).toEqual([
       'alice@alpha.example: 1 of your servers needs security updates by Fri 4 Dec 2026',
-      'alice@alpha.example: Done: what we asked for on 1 of your servers',
+      'alice@alpha.example: Update on our security notice for 1 of your servers',
     ]);
   });
 
@@ -182,7 +182,7 @@ describe('a run', () => {
       site.now = dayAfter(day);
       await look(process);
     }
-    site.feed = [];
+    site.feed = [host('web', [])];
     for (const day of [20, 21, 24]) {
       site.now = dayAfter(day);
       await look(process);
@@ -192,11 +192,11 @@ describe('a run', () => {
       'alice@alpha.example 1 of your servers needs security updates by Fri 4 Dec 2026',
       'alice@alpha.example Reminder: 1 of your servers needs security updates by Fri 4 Dec 2026',
       'alice@alpha.example Reminder: 1 of your servers needs security updates by Fri 4 Dec 2026',
-      'alice@alpha.example Overdue since Fri 4 Dec 2026: 1 of your servers needs security updates',
-      'lead@alpha.example Overdue since Fri 4 Dec 2026: 1 server in your project needs security updates',
-      'alice@alpha.example Overdue since Fri 4 Dec 2026: 1 of your servers needs security updates',
-      'lead@alpha.example Overdue since Fri 4 Dec 2026: 1 server in your project needs security updates',
-      'alice@alpha.example Done: what we asked for on 1 of your servers',
+      'alice@alpha.example Overdue: 1 of your servers needs security updates',
+      'lead@alpha.example Overdue: 1 server in your project needs security updates',
+      'alice@alpha.example Overdue: 1 of your servers needs security updates',
+      'lead@alpha.example Overdue: 1 server in your project needs security updates',
+      'alice@alpha.example Update on our security notice for 1 of your servers',
     ]);
     expect(reports().filter((line) => line.includes('needs you'))).toHaveLength(1);
   });

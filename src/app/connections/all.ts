@@ -9,6 +9,7 @@ import type { Clients } from '../../context.ts';
 import { guestsProbe, LIST_DOMAINS, parseHostGuests } from '../../features/hosts/host-guests.ts';
 import { openClients, openMail } from '../clients.ts';
 import { redactor } from '../redact.ts';
+import { checkBmc } from './bmc.ts';
 import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 import { checkCloud } from './cloud.ts';
 import { checkJobAccess } from './job-access.ts';
@@ -29,6 +30,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
       checkCloud(main, secrets).then(async (cloud) => [
         ...cloud.connections,
         ...(await checkHypervisor(config, clients, hypervisor ?? cloud.hypervisor)),
+        ...(await checkBmc(clients, hypervisor ?? cloud.hypervisor)),
         ...checkAddresses(config, cloud.names),
       ]),
       ...others.map(async ([name, cloud]) => {
@@ -38,6 +40,7 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
       checkRelay(config),
       ...checkJobAccess(config, opened),
       ...Object.keys(config.feeds).map((name) => checkFeed(name, clients)),
+      ...checkKev(clients),
       ...Object.keys(config.mailboxes).map((name) => checkMailbox(name, clients)),
       ...checkMonitoring(clients),
     ]);
@@ -114,6 +117,16 @@ function checkFeed(name: string, clients: Clients): Promise<Connection> {
       ...warnings.slice(0, 3),
     ].join('; ');
   });
+}
+
+function checkKev({ vulnerabilities: { kev } = {} }: Clients): Promise<Connection>[] {
+  if (kev === undefined) return [];
+  return [
+    runCheck(checkOf('KEV catalog', 'vulnerabilities.kev'), async (signal) => {
+      const { cves, releasedAt } = await kev(signal);
+      return `${formatCount(Object.keys(cves).length, 'CVE')}, released ${releasedAt.slice(0, 10)}`;
+    }),
+  ];
 }
 
 function checkMailbox(name: string, clients: Clients): Promise<Connection> {

@@ -2,6 +2,8 @@
 
 /** Server id → `ServerHistory`. */
 export const PATCH_CASES = 'patch-cases';
+/** Feed → `FeedBaseline`. */
+export const PATCH_FEEDS = 'patch-feeds';
 /** `ownerRow` or `contactRow` → `NoticeRow`. */
 export const PATCH_NOTICES = 'patch-notices';
 /** `mailKey` of an owner → `OwnerStatus`. */
@@ -14,3 +16,20 @@ export const PATCH_MAILED = 'patch-mailed';
 export const PATCH_REPORTS = 'patch-reports';
 /** `exemptionKey` → `ExemptionRow`. */
 export const EXEMPTIONS = 'exemptions';
+/** `KEV_ROW` → the last good `KevList`. */
+export const PATCH_KEV = 'patch-kev';
+export const KEV_ROW = 'catalog';
+/** CVE → its assessment, and when it was read. */
+export const PATCH_ASSESSMENTS = 'patch-assessments';
+/** Server id → `RecordedServer`, while it has open findings. */
+export const PATCH_SERVERS = 'patch-servers';
+/** `TOTALS_ROW` → `FindingTotals`. */
+export const PATCH_TOTALS = 'patch-totals';
+export const TOTALS_ROW = 'latest';
+/** Its keys are the months, `2026-11`, that have a `closedTable`. */
+export const PATCH_ARCHIVES = 'patch-archives';
+
+/** Server id and instant → `ServerSpans`: the findings that a run in this month closed. */
+export function closedTable(month: string): string {
+  return `patch-closed-${month}`;
+}

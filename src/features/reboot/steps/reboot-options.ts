@@ -1,7 +1,9 @@
 /** Job options for draining, rebooting and verifying a hypervisor, shared by all jobs that do so. */
 import { z } from 'zod';
+import { ParallelSchema } from '../../drain/parallel-limits.ts';
 import { roomSettings } from '../../drain/steps/capacity-options.ts';
 import { drainSettings } from '../../drain/steps/drain-options.ts';
+import { Monitor } from '../../drain/steps/monitor-options.ts';
 import { ownerSettings } from '../../drain/steps/owner-options.ts';
 import { LIST_DOMAINS } from '../../hosts/host-guests.ts';
 import { NEXT_KERNEL } from '../../hosts/reboot-need.ts';
@@ -24,6 +26,7 @@ export const rebootSettings = {
   reboot: z.string().default(REBOOT).describe('Shell command on the host: reboots it'),
   gate: gateSettings,
   ...drainSettings,
+  monitor: Monitor.optional(),
   ...ownerSettings,
   ...roomSettings,
   ...holdOffSettings,
@@ -39,6 +42,12 @@ export const rebootSettings = {
     .positive()
     .default(30)
     .describe('Timeout from the reboot request until all checks pass'),
+  resetIfHung: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Reset a hypervisor once through its BMC if it does not come back; needs `bmc` in the configuration',
+    ),
   ...proofSettings,
   waitDays: z
     .number()
@@ -61,8 +70,9 @@ export const rebootSettings = {
       perRack: z.int().positive().default(1).describe('Of these, maximum per rack; see rackPrefixes'),
     })
     .prefault({})
-    .describe(
-      'Maximum number of empty hypervisors rebooted at once; those with guests always go one at a time',
-    ),
+    .describe('Maximum number of empty hypervisors rebooted at once; for those with guests see parallel'),
+  parallel: ParallelSchema.prefault({}).describe(
+    'Limits for simultaneous drains and migrations, as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }; default: one at a time',
+  ),
   pollMs: z.int().positive().default(2000).describe('Polling interval for operations in progress'),
 };

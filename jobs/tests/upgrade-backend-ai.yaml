@@ -18,6 +18,10 @@ tests:
       - { command: "* shipped *==24.03.10", stdout: "<base> -> r1\n" }
       - { command: "* shipped *==24.03.11", stdout: "<base> -> r1\nr1 -> r2\n" }
       - { command: "*alembic history*", stdout: "<base> -> r1, create tables\n" }
+      - { command: "*etcd get *status", after: "*etcd put *running", effect: read, stdout: running }
+      - { command: "*etcd get *status", after: "*etcd put *frozen", effect: read, stdout: frozen }
+      - { command: "*etcd get *status", effect: read, stdout: running }
+      - { command: "*docker ps *", effect: read }
       - { command: "*curl *", effect: read, stdout: "200" }
     expect:
       inOrder:

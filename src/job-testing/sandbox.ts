@@ -18,7 +18,7 @@ import { type Environment, openEnvironment } from '../rehearse/environment.ts';
 import { type Boundary, KillSwitch } from './kill-switch.ts';
 import { type RecordedEffect, Recorder, traced } from './recorder.ts';
 import { sampleHosts } from './sample-hosts.ts';
-import { recordingCloud, simulatorFor } from './simulated-cloud.ts';
+import { recordingCloud, simulatedBmc, simulatorFor } from './simulated-cloud.ts';
 import { SimulatedHosts } from './simulated-hosts.ts';
 import { type JournalledStep, SimulatedOperator } from './simulated-operator.ts';
 import { simulatedServices } from './simulated-services.ts';
@@ -66,7 +66,7 @@ export async function openSandbox(
 ): Promise<Sandbox> {
   const jobs = new Map([...registry].map(([name, one]) => [name, prepared(one)]));
   const templates = openTemplates(await readTemplates(undefined), 'UTC');
-  const letter: Clients['letter'] = async (name, facts) => templates.write(name, facts);
+  const letter: Clients['letter'] = async (...mail) => templates.write(...mail);
   const folder = await mkdtemp(join(tmpdir(), 'nightshift-test-'));
   const redis = await openRedis({ stateDir: folder, volatile: true, onError: () => {} });
   let count = 0;
@@ -136,12 +136,17 @@ async function simulate(
       operators,
       cloud: acting ? recordingCloud(cloud, simulator.world, recorder) : readOnly(cloud),
       host: (name) => hosts.host(name),
+      ...(test.cloud.bmc && { bmc: (name: string) => simulatedBmc(name, simulator.world, recorder) }),
       local: { machine: 'test', host: hosts.host('localhost') },
     }),
   });
   const { engine } = environment;
 
-  async function play(id: string, wanted: JobTest['before'][number], acting: boolean): Promise<RunRecord> {
+  async function play(
+    id: string,
+    wanted: { job: string; options: JobTest['options'] },
+    acting: boolean,
+  ): Promise<RunRecord> {
     const faults = optionFaults(findJob(place.jobs, wanted.job).job.options, wanted.options);
     if (faults.length > 0) throw new UserError(`${wanted.job} cannot be started with these options:`, faults);
     await engine.create({ id, ...wanted, acting, trigger: { kind: 'cli', by: 'starter' } });
@@ -164,8 +169,10 @@ async function simulate(
         await engine.control.setRow({ table, key, value }, { by: 'test', why: test.name });
     for (const [i, earlier] of test.before.entries()) {
       const { state, error } = await play(`${earlier.job}~before-${i + 1}`, earlier, true);
-      if (state !== 'succeeded')
-        throw new UserError(`${earlier.job}, which runs before the test, did not succeed: ${error ?? state}`);
+      if (state !== earlier.state)
+        throw new UserError(
+          `${earlier.job}, which runs before the test, ended as ${state}${error ? `: ${error}` : ''}`,
+        );
     }
     const earlierMails = (await environment.mails()).length;
     const run = await play(`${job}~test`, { job, options: test.options }, !test.dryRun);

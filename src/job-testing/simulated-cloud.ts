@@ -1,6 +1,7 @@
 /** The simulated cloud of a job test, and a client for it that records each request for a change. */
 import type { Cloud } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
+import type { Bmc } from '../features/hosts/bmc.ts';
 import { drawUuid } from '../simulator/random.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../simulator/simulator.ts';
 import type { World } from '../simulator/world.ts';
@@ -31,6 +32,20 @@ export function simulatorFor({ cloud: { faults, aggregates, ...size }, at }: Job
     });
   }
   return simulator;
+}
+
+/** A reset brings back even a hypervisor that hung in its reboot. */
+export function simulatedBmc(name: string, world: World, recorder: Recorder): Bmc {
+  return {
+    status: async () => ({ power: 'on' }),
+    async reset() {
+      currentCaller();
+      const hypervisor = world.named(name);
+      hypervisor.rebootFault = undefined;
+      world.plan(0, 'host stop', hypervisor.host);
+      recorder.record(`bmc: reset ${name}`, { repeatable: false });
+    },
+  };
 }
 
 /** Effects read like `cloud: liveMigrate web-1`. A request that the cloud refuses is no effect. */

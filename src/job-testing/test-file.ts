@@ -40,6 +40,7 @@ const Cloud = z.strictObject({
   servers: z.int().min(0).max(2000).default(6),
   seed: z.int().min(0).default(1),
   aggregates: z.record(z.string(), z.array(z.string())).default({}),
+  bmc: z.boolean().default(false),
   faults: z.array(z.enum(Object.keys(FAILURES) as (keyof typeof FAILURES)[])).default([]),
 });
 
@@ -72,7 +73,9 @@ export const JobTestSchema = z.strictObject({
   dryRun: z.boolean().default(false),
   at: z.iso.datetime({ offset: true }).default('2026-11-24T10:00:00Z'),
   within: Duration.prefault('7d'),
-  before: z.array(z.strictObject({ job: z.string(), options: Values.default({}) })).default([]),
+  before: z
+    .array(z.strictObject({ job: z.string(), options: Values.default({}), state: Expectations.shape.state }))
+    .default([]),
   tables: z.record(z.string(), Values).default({}),
   answers: z.record(Pattern, Answer).default({}),
   cloud: Cloud.prefault({}),

@@ -11,7 +11,7 @@ const ANY_NUMBER = 100_000;
 
 /** A job without a filter runs on Rundeck's own server. */
 export function hasNodeFilter(job: Fields): boolean {
-  return job.child('nodefilters').keys.some((key) => key !== 'dispatch');
+  return job.keys.includes('nodefilters') && job.child('nodefilters').keys.join() !== 'dispatch';
 }
 
 export function convertTargets(job: Fields, variables: Variables, notes: ImportNotes): object {

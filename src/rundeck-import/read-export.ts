@@ -55,7 +55,7 @@ function fromXml(text: string): unknown[] {
 }
 
 function jobOf(element: unknown): Mapping {
-  const { context, dispatch, nodefilters, sequence, notification, schedule, retry, ...job } =
+  const { context, dispatch, nodefilters, sequence, notification, schedule, retry, logging, ...job } =
     mappingOf(element);
   const { command, ...workflow } = mappingOf(sequence);
   const { month, dayofmonth, ...times } = mappingOf(schedule);
@@ -66,6 +66,7 @@ function jobOf(element: unknown): Mapping {
   });
   return {
     ...job,
+    loglimit: mappingOf(logging).limit,
     retry: isMapping(retry) ? retry['#text'] : retry,
     options: options.map(({ enforcedvalues, ...option }) => ({ ...option, enforced: enforcedvalues })),
     nodefilters: { ...mappingOf(nodefilters), dispatch },

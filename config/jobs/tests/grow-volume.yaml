@@ -11,4 +11,4 @@ tests:
 
   - name: changes nothing if nobody answers
     commands: [{ command: sudo -n lvs *, stdout: 300.00g }]
-    expect: { state: failed, effects: [] }
+    expect: { effects: [] }

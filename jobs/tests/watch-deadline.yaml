@@ -1,0 +1,4 @@
+tests:
+  - name: reports to operators, and reboots nothing
+    options: { by: "2026-11-24 12:00" }
+    expect: { effects: [] }

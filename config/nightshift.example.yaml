@@ -32,6 +32,14 @@ windows:
 #  #webhookSecret: env:WEBHOOK_SECRET        # signs the body: X-Nightshift-Signature: sha256=<HMAC-SHA256 in hex>
 #  #webhookCa: /etc/nightshift/ca.pem        # trusted in addition to the system's CAs
 
+# Further destinations, for all jobs or some: mail, slack, teams, matrix or webhook. See notifications.md. Default: none.
+#notifications:
+#  security:
+#    mail: [security@example.org]
+#    jobs: [patch-compliance]                 # default: all
+#    on: [failure, recovery, report]          # also question, delay, success; default: all but success
+#    subject: "[{{ event }}] {{ subject }}"
+
 # A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
 # work that is due. Alert when it stops. Default: none.
 #heartbeat:

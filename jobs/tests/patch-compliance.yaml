@@ -3,7 +3,7 @@ tests:
     options: { feed: scanner }
     feeds:
       scanner:
-        - host: db-2
+        - hostname: db-2
           lastReport: "2026-11-24T06:00:00Z"
           findings: [{ id: CVE-2026-1234, tags: [Critical], score: 9.8, package: openssl }]
     expect:

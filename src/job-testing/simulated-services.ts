@@ -1,5 +1,4 @@
 /** HTTP, monitoring, Kubernetes, feeds and mailboxes of a job test. They answer from the test and open no connection. */
-import { reportReader } from '../clients/file-feed/host-schema.ts';
 import { PermanentError } from '../common/errors.ts';
 import type { CallHttp } from '../common/http-call.ts';
 import type { Kubernetes } from '../common/kubernetes.ts';
@@ -83,12 +82,8 @@ function kubernetesOf(stubs: NonNullable<JobTest['kubernetes']>, recorder: Recor
 }
 
 function feedOf(name: string, { feeds, at }: JobTest): PatchFeed {
-  const reports = feeds[name];
-  if (reports === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
-  const hosts = reports.map(reportReader({ zone: 'UTC', order: [] })).map((read, i) => {
-    if ('host' in read) return read.host;
-    throw new PermanentError(`feeds.${name}[${i}] of the test: ${read.faults.join('; ')}`);
-  });
+  const hosts = feeds[name];
+  if (hosts === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
   return {
     name,
     poll: async () => ({ feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts }),

@@ -44,6 +44,19 @@ const Cloud = z.strictObject({
   faults: z.array(z.enum(Object.keys(FAILURES) as (keyof typeof FAILURES)[])).default([]),
 });
 
+const ReportedHost = z.strictObject({
+  hostname: z.string(),
+  lastReport: z.iso.datetime(),
+  findings: z.array(
+    z.strictObject({
+      id: z.string(),
+      tags: z.array(z.string()).default([]),
+      score: z.number().exactOptional(),
+      package: z.string().exactOptional(),
+    }),
+  ),
+});
+
 const Answer = z.union(
   [z.enum(['yes', 'no']), z.strictObject({ value: z.union([z.string(), z.number(), z.boolean()]) })],
   {
@@ -84,7 +97,7 @@ export const JobTestSchema = z.strictObject({
   http: z.array(HttpStub).default([]),
   prometheus: z.array(z.strictObject({ query: Pattern, ...conditions, value: z.number() })).optional(),
   kubernetes: z.array(z.strictObject({ list: Pattern, ...conditions, items: z.array(Values) })).optional(),
-  feeds: z.record(z.string(), z.array(Values)).default({}),
+  feeds: z.record(z.string(), z.array(ReportedHost)).default({}),
   mailboxes: z.record(z.string(), z.array(z.string())).default({}),
   releases: SiteInventorySchema.optional(),
   osism: OsismSequenceSchema.optional(),

@@ -140,7 +140,13 @@ function noteRest(job: Fields, notes: ImportNotes): void {
       `the orchestrator ${job.child('orchestrator').text('type')} limited or ordered the nodes; use \`where\` and \`batch\``,
     );
   job.ignore('retry', 'orchestrator', ...IRRELEVANT);
-  for (const path of job.unread()) notes.noEquivalent.add(path);
+  for (const path of job.unread()) {
+    if (/runner|executor|^nodefilters\.(?!dispatch)/i.test(path))
+      notes.missing.add(
+        `${path} has no equivalent, and may have decided where the job ran; check its \`targets\``,
+      );
+    else notes.noEquivalent.add(path);
+  }
 }
 
 /** Faults of the result, except those of the parts that are known to be missing. */

@@ -71,10 +71,12 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
   const isEnforced = option.flag('enforced') === true && values.length > 0;
   const delimiter = option.flag('multivalued') ? (option.text('delimiter') ?? ',') : undefined;
   const all = option.flag('multivalueAllSelected') && values.length > 0 ? values.join(delimiter) : undefined;
-  const isRequired = option.flag('required');
-  const value = option.text('value') ?? all ?? (isRequired ? undefined : '');
-  if (/\$[{A-Z]/.test(value ?? ''))
-    notes.decisions.add(`option ${name}: variables in its default are not expanded`);
+  const given = option.text('value') ?? all;
+  const hasVariables = /\$[{(A-Z]/.test(given ?? '');
+  if (hasVariables)
+    notes.decisions.add(`option ${name} is now required, because its default ${given} would not be expanded`);
+  const fallback = option.flag('required') ? undefined : '';
+  const value = hasVariables ? undefined : (given ?? fallback);
   const description = option.text('description') ?? option.text('label') ?? '';
   const examples = values.length > 0 && !isEnforced ? `(for example ${values.join(', ')})` : '';
   const about = `${description} ${examples}`.replaceAll(/\s+/g, ' ').trim();

@@ -15,7 +15,7 @@ export function replaceInShell(
     if (context === 'comment') return written;
     if (context === 'literal')
       throw new NotConvertible(
-        `${written} is in a place where the shell expands no variable; rewrite it to use ${expansionOf(name, true)}`,
+        `${written} follows a backslash or is in literal text, where the shell expands no variable; rewrite it to use ${expansionOf(name, true)}`,
       );
     return context === "'" ? `'"${expansionOf(name, true)}"'` : expansionOf(name, context === '"');
   });

@@ -38,6 +38,10 @@ export class Variables {
   templateOf(written: string): string {
     const name = written.replace(/^unquoted/, '');
     const known = this.#templates.get(name);
+    if (this.#options.some(({ original, isExposed }) => !isExposed && name === `option.${original}`))
+      throw new NotConvertible(
+        `it uses ${name}, whose value Rundeck did not expose to steps; pass a secret in \`env\``,
+      );
     if (known !== undefined) return known;
     const [, group, key = ''] = /^(?:\d+:)?(\w+)\.(.*)/.exec(name) ?? [];
     if (group === 'node' && this.#hasTargets) {

@@ -2,7 +2,6 @@
 import type { Cloud } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import type { Bmc } from '../features/hosts/bmc.ts';
-import { drawUuid } from '../simulator/random.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../simulator/simulator.ts';
 import type { World } from '../simulator/world.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
@@ -16,21 +15,9 @@ const REPEATABLE: ReadonlySet<string> = new Set<keyof Cloud>([
   'abortMigration',
 ]);
 
-export function simulatorFor({ cloud: { faults, aggregates, ...size }, at }: JobTest): InProcessSimulator {
-  const simulator = openInProcessSimulator({ ...size, at: Date.parse(at) });
-  const { state } = simulator.world;
+export function simulatorFor({ cloud: { faults, ...seed }, at }: JobTest): InProcessSimulator {
+  const simulator = openInProcessSimulator({ ...seed, at: Date.parse(at) });
   simulator.faults.rules.push(...faults.map((what) => ({ what })));
-  for (const [name, hosts] of Object.entries(aggregates)) {
-    const number = state.aggregates.length + 1;
-    state.aggregates.push({
-      number,
-      uuid: drawUuid(state),
-      name,
-      zone: null,
-      hosts: [...hosts],
-      createdAt: state.at,
-    });
-  }
   return simulator;
 }
 

@@ -41,7 +41,7 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
   noteLogFilters(sequence.child('pluginConfig'), to);
 
   const names = new Set<string>();
-  const steps = all.flatMap((step, i) => {
+  const steps = all.flatMap((step, i): object[] => {
     const place = `step ${i + 1}`;
     if (step.flag('enabled') === false) {
       step.ignore(...step.keys);

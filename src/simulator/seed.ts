@@ -34,6 +34,8 @@ export interface Seed {
   readonly rowsPerPage?: number;
   /** Number of cells; 1 by default. */
   readonly cells?: number;
+  /** Further aggregates, with their hosts. */
+  readonly aggregates?: Readonly<Record<string, string[]>>;
 }
 
 const OLD_KERNEL = '6.1.0-18-amd64';
@@ -120,7 +122,7 @@ export function seedWorld(seed: Seed, handlers: Handlers): World {
     migrations: [],
     actions: [],
     allocations: {},
-    aggregates: aggregates(dice, hypervisors, seed.at),
+    aggregates: aggregates(dice, hypervisors, seed),
     groups: [],
     flavors: FLAVORS,
     projects,
@@ -201,7 +203,11 @@ function people(dice: RandomState): { projects: Project[]; users: User[] } {
   };
 }
 
-function aggregates(dice: RandomState, hypervisors: readonly SimulatedHypervisor[], at: number): Aggregate[] {
+function aggregates(
+  dice: RandomState,
+  hypervisors: readonly SimulatedHypervisor[],
+  { at, aggregates = {} }: Seed,
+): Aggregate[] {
   const half = Math.ceil(hypervisors.length / 2);
   const hosts = hypervisors.map(({ host }) => host);
   const gpus = hypervisors.filter(({ stock }) => stock.gpus > 0).map(({ host }) => host);
@@ -211,6 +217,7 @@ function aggregates(dice: RandomState, hypervisors: readonly SimulatedHypervisor
     ['gpu', null, gpus],
     ['canary', null, hosts.slice(0, hosts.length < 8 ? 0 : 2)],
   ];
+  for (const [name, members] of Object.entries(aggregates)) made.push([name, null, members]);
   return made
     .filter(([, , members]) => members.length > 0)
     .map(([name, zone, members], index) => ({

@@ -25,7 +25,10 @@ const sandbox = await openSandbox(new Map([...jobs, ['own', { name: 'own', job: 
 afterAll(() => sandbox.close());
 
 describe('a drill', () => {
-  it.each(FAULTY_JOBS)('reports a job that %s: %s', async (_, kind, run) => {
+  // The platform test `drill` has all of them.
+  const onePerKind = [...new Map(FAULTY_JOBS.map((job) => [job[1], job])).values()];
+
+  it.each(onePerKind)('reports a job that %s: %s', async (_, kind, run) => {
     body = run;
     const result = await drill(sandbox, 'own', defaultTest({}));
     expect(verdictOfDrill(result, { strict: true, verbose: false }).failures.join('\n')).toContain(

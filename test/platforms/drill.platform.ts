@@ -1,15 +1,23 @@
-/** Every shipped job and example survives a kill at each of its boundaries. */
+/** Every shipped job and example survives a kill at each of its boundaries, and no faulty job does. */
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { z } from 'zod';
 import { drill } from '../../src/job-testing/drill.ts';
 import { findTests } from '../../src/job-testing/find-tests.ts';
 import { openSandbox } from '../../src/job-testing/sandbox.ts';
+import { defaultTest } from '../../src/job-testing/test-file.ts';
 import { verdictOfDrill } from '../../src/job-testing/verdicts.ts';
+import { FAULTY_JOBS } from '../job-testing/faulty-jobs.ts';
 
 const folder = join(import.meta.dirname, '../../config/jobs');
 const { jobs } = await findTests([], { folder });
 const { suites } = await findTests([...jobs.keys()], { folder });
-const sandbox = await openSandbox(jobs);
+const faulty = FAULTY_JOBS.map(([summary, , run], i) => ({
+  name: `faulty-${i}`,
+  definition: 'test',
+  job: { summary, options: z.object({}), run },
+}));
+const sandbox = await openSandbox(new Map([...jobs, ...faulty.map((one) => [one.name, one] as const)]));
 afterAll(() => sandbox.close());
 
 it.each(suites)('drills $job without a fault', async ({ job, tests }) => {
@@ -18,3 +26,11 @@ it.each(suites)('drills $job without a fault', async ({ job, tests }) => {
       verdictOfDrill(await drill(sandbox, job, test), { strict: false, verbose: false }).failures,
     ).toEqual([]);
 });
+
+it.each(FAULTY_JOBS.map(([mistake, kind], i) => [mistake, kind, i] as const))(
+  'reports a job that %s: %s',
+  async (_, kind, i) => {
+    const { findings } = await drill(sandbox, `faulty-${i}`, defaultTest({}));
+    expect(findings.map((finding) => finding.kind)).toContain(kind);
+  },
+);

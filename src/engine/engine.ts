@@ -91,6 +91,8 @@ export interface EngineOptions<Clients extends object> {
   readonly askApproval?: (run: string, key: string, question: Question) => Mail | undefined;
   /** Creates the mail for an alert about a job. Default: no alerts. */
   readonly alertMail?: FormatAlert;
+  /** Whether each success of this job raises an alert. Dry runs and child runs never do. */
+  readonly alertsOnSuccess?: (job: string) => boolean;
   /**
    * By job: how long a run may wait before operators are alerted. Jobs that are not listed may wait
    * indefinitely.
@@ -180,6 +182,7 @@ export class Engine<Clients extends object = object> {
       mailHost: options.mailHost,
       askOperators: options.askOperators ?? (() => undefined),
       askApproval: options.askApproval ?? (() => undefined),
+      alertsOnSuccess: options.alertsOnSuccess ?? (() => false),
       clock: this.clock,
       mostLosses: options.mostLosses ?? 3,
       makeChild: (child) => this.#runFactory.child(child),

@@ -9,14 +9,16 @@ import { questionMail } from '../emails/decision-mail.ts';
 import { openTemplates, readTemplates } from '../emails/mail-templates.ts';
 import type { OutgoingMail } from '../engine/outbox.ts';
 import { openRedis, type RedisAccess } from '../engine/redis.ts';
-import type { Registry } from '../engine/registry.ts';
+import type { RegisteredJob, Registry } from '../engine/registry.ts';
 import type { RunRecord } from '../engine/runs.ts';
+import type { CallScript } from '../engine/scripts.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
 import { findJob } from '../operator-actions/start-run.ts';
 import { type Environment, openEnvironment } from '../rehearse/environment.ts';
 import { type Boundary, KillSwitch } from './kill-switch.ts';
 import { type RecordedEffect, Recorder, traced } from './recorder.ts';
-import { recordingCloud, simulatorFor } from './simulated-cloud.ts';
+import { sampleHosts } from './sample-hosts.ts';
+import { recordingCloud, simulatedBmc, simulatorFor } from './simulated-cloud.ts';
 import { SimulatedHosts } from './simulated-hosts.ts';
 import { type JournalledStep, SimulatedOperator } from './simulated-operator.ts';
 import { simulatedServices } from './simulated-services.ts';
@@ -54,6 +56,7 @@ interface Place {
   readonly signal: AbortSignal;
 }
 
+const MAX_STEPS = 5000;
 const operators = ['operators@example.org'];
 
 /** Runs reject with the reason of `signal` when it aborts. */
@@ -61,9 +64,9 @@ export async function openSandbox(
   registry: Registry<Clients>,
   signal = new AbortController().signal,
 ): Promise<Sandbox> {
-  const jobs = new Map([...registry].map(([name, one]) => [name, { ...one, job: traced(one.job) }]));
+  const jobs = new Map([...registry].map(([name, one]) => [name, prepared(one)]));
   const templates = openTemplates(await readTemplates(undefined), 'UTC');
-  const letter: Clients['letter'] = async (name, facts) => templates.write(name, facts);
+  const letter: Clients['letter'] = async (...mail) => templates.write(...mail);
   const folder = await mkdtemp(join(tmpdir(), 'nightshift-test-'));
   const redis = await openRedis({ stateDir: folder, volatile: true, onError: () => {} });
   let count = 0;
@@ -87,6 +90,23 @@ export async function openSandbox(
   };
 }
 
+function prepared(registered: RegisteredJob<Clients>): RegisteredJob<Clients> {
+  const { job, source } = registered;
+  const run: typeof job.run = (ctx) =>
+    job.run({ inventory: async () => sampleHosts(source, ctx.options), ...ctx });
+  return { ...registered, job: traced({ ...job, run }) };
+}
+
+/** Aborts a job that loops, which a limit in simulated time would not stop. */
+function limitSteps(call: CallScript, limit: AbortController): CallScript {
+  let steps = 0;
+  return (script, args, blob) => {
+    if (script === 'finish-step' && ++steps > MAX_STEPS && 'key' in args)
+      limit.abort(new UserError(`the job was stopped after ${MAX_STEPS} steps, at "${String(args.key)}"`));
+    return call(script, args, blob);
+  };
+}
+
 async function simulate(
   { letter, signal, ...place }: Place,
   job: string,
@@ -98,6 +118,7 @@ async function simulate(
     killSwitch.reach({ run, step, moment: `after ${text}` }),
   );
   const operator = new SimulatedOperator(test.answers, recorder.effects, kills?.undisturbed.steps);
+  const limit = new AbortController();
   const simulator = simulatorFor(test);
   const hosts = new SimulatedHosts(test.commands, simulator, recorder);
   const services = await simulatedServices(test, recorder);
@@ -105,7 +126,7 @@ async function simulate(
     ...place,
     simulator,
     engine: {
-      around: (call) => killSwitch.around(operator.around(call)),
+      around: (call) => killSwitch.around(operator.around(limitSteps(call, limit))),
       askApproval: (run, key, question) => questionMail({ operators, run, key, ...question }),
       mostLosses: Number.MAX_SAFE_INTEGER,
     },
@@ -115,15 +136,26 @@ async function simulate(
       operators,
       cloud: acting ? recordingCloud(cloud, simulator.world, recorder) : readOnly(cloud),
       host: (name) => hosts.host(name),
+      ...(test.cloud.bmc && { bmc: (name: string) => simulatedBmc(name, simulator.world, recorder) }),
+      local: { machine: 'test', host: hosts.host('localhost') },
     }),
   });
   const { engine } = environment;
 
-  async function play(id: string, wanted: JobTest['before'][number], acting: boolean): Promise<RunRecord> {
+  async function play(
+    id: string,
+    wanted: { job: string; options: JobTest['options'] },
+    acting: boolean,
+  ): Promise<RunRecord> {
     const faults = optionFaults(findJob(place.jobs, wanted.job).job.options, wanted.options);
     if (faults.length > 0) throw new UserError(`${wanted.job} cannot be started with these options:`, faults);
     await engine.create({ id, ...wanted, acting, trigger: { kind: 'cli', by: 'starter' } });
-    const goal = { run: id, upTo: simulator.world.now + test.within, when: () => operator.isNeeded, signal };
+    const goal = {
+      run: id,
+      upTo: simulator.world.now + test.within,
+      when: () => operator.isNeeded,
+      signal: AbortSignal.any([signal, limit.signal]),
+    };
     do {
       await operator.act(engine.control);
       await environment.play(goal);
@@ -137,8 +169,10 @@ async function simulate(
         await engine.control.setRow({ table, key, value }, { by: 'test', why: test.name });
     for (const [i, earlier] of test.before.entries()) {
       const { state, error } = await play(`${earlier.job}~before-${i + 1}`, earlier, true);
-      if (state !== 'succeeded')
-        throw new UserError(`${earlier.job}, which runs before the test, did not succeed: ${error ?? state}`);
+      if (state !== earlier.state)
+        throw new UserError(
+          `${earlier.job}, which runs before the test, ended as ${state}${error ? `: ${error}` : ''}`,
+        );
     }
     const earlierMails = (await environment.mails()).length;
     const run = await play(`${job}~test`, { job, options: test.options }, !test.dryRun);

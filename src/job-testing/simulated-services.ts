@@ -1,6 +1,4 @@
 /** HTTP, monitoring, Kubernetes, feeds and mailboxes of a job test. They answer from the test and open no connection. */
-import { Readable } from 'node:stream';
-import { readNdjson } from '../clients/file-feed/ndjson.ts';
 import { PermanentError } from '../common/errors.ts';
 import type { CallHttp } from '../common/http-call.ts';
 import type { Kubernetes } from '../common/kubernetes.ts';
@@ -8,6 +6,7 @@ import type { Mailbox } from '../common/mailbox.ts';
 import type { Prometheus } from '../common/monitoring.ts';
 import { matchesWildcard } from '../common/wildcard.ts';
 import type { Clients } from '../context.ts';
+import { hostsOfFile } from '../features/hosts/host-inventory.ts';
 import type { PatchFeed } from '../features/patching/patch-feed.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
 import { simulatedReleases } from './simulated-releases.ts';
@@ -23,8 +22,10 @@ const EFFECT_OF_METHOD: Readonly<Record<string, 'read' | 'idempotent'>> = {
 };
 
 export async function simulatedServices(test: JobTest, recorder: Recorder): Promise<Partial<Clients>> {
-  const { prometheus, kubernetes, osism, releases } = test;
+  const { hosts, prometheus, kubernetes, osism, releases } = test;
   return {
+    secret: async (name) => `secret-${name}`,
+    ...(hosts && { inventory: async () => hostsOfFile('site', { hosts }) }),
     http: httpOf(test.http, recorder),
     feed: (name) => feedOf(name, test),
     mailbox: (name) => mailboxOf(name, test),
@@ -81,17 +82,11 @@ function kubernetesOf(stubs: NonNullable<JobTest['kubernetes']>, recorder: Recor
 }
 
 function feedOf(name: string, { feeds, at }: JobTest): PatchFeed {
-  const reports = feeds[name];
-  if (reports === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
+  const hosts = feeds[name];
+  if (hosts === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
   return {
     name,
-    async poll() {
-      const lines = Readable.from(reports.map((report) => Buffer.from(`${JSON.stringify(report)}\n`)));
-      const { hosts, faults, notes } = await readNdjson(lines, { zone: 'UTC', order: [] });
-      if (faults.length + notes.length > 0)
-        throw new PermanentError(`feeds.${name} of the test: ${[...faults, ...notes].join('; ')}`);
-      return { feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts };
-    },
+    poll: async () => ({ feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Schema of `tests/JOB.yaml`: the situations in which a job is tested, and what is expected of it. */
 import { z } from 'zod';
 import { RUN_STATES } from '../engine/records.ts';
+import { HostsFileSchema } from '../features/hosts/host-inventory.ts';
 import { SiteInventorySchema } from '../features/releases/site-inventory.ts';
 import { OsismSequenceSchema } from '../features/updates/osism.ts';
 import { FAILURES } from '../simulator/failures.ts';
@@ -39,8 +40,29 @@ const Cloud = z.strictObject({
   servers: z.int().min(0).max(2000).default(6),
   seed: z.int().min(0).default(1),
   aggregates: z.record(z.string(), z.array(z.string())).default({}),
+  bmc: z.boolean().default(false),
   faults: z.array(z.enum(Object.keys(FAILURES) as (keyof typeof FAILURES)[])).default([]),
 });
+
+const ReportedHost = z.strictObject({
+  hostname: z.string(),
+  lastReport: z.iso.datetime(),
+  findings: z.array(
+    z.strictObject({
+      id: z.string(),
+      tags: z.array(z.string()).default([]),
+      score: z.number().exactOptional(),
+      package: z.string().exactOptional(),
+    }),
+  ),
+});
+
+const Answer = z.union(
+  [z.enum(['yes', 'no']), z.strictObject({ value: z.union([z.string(), z.number(), z.boolean()]) })],
+  {
+    error: 'must be yes, no or { value: … }',
+  },
+);
 
 const ExpectedMail = z.strictObject({
   to: Pattern.default('*'),
@@ -64,15 +86,18 @@ export const JobTestSchema = z.strictObject({
   dryRun: z.boolean().default(false),
   at: z.iso.datetime({ offset: true }).default('2026-11-24T10:00:00Z'),
   within: Duration.prefault('7d'),
-  before: z.array(z.strictObject({ job: z.string(), options: Values.default({}) })).default([]),
+  before: z
+    .array(z.strictObject({ job: z.string(), options: Values.default({}), state: Expectations.shape.state }))
+    .default([]),
   tables: z.record(z.string(), Values).default({}),
-  answers: z.record(Pattern, z.union([z.enum(['yes', 'no']), Values])).default({}),
+  answers: z.record(Pattern, Answer).default({}),
   cloud: Cloud.prefault({}),
+  hosts: HostsFileSchema.shape.hosts.optional(),
   commands: z.array(CommandStubSchema).default([]),
   http: z.array(HttpStub).default([]),
   prometheus: z.array(z.strictObject({ query: Pattern, ...conditions, value: z.number() })).optional(),
   kubernetes: z.array(z.strictObject({ list: Pattern, ...conditions, items: z.array(Values) })).optional(),
-  feeds: z.record(z.string(), z.array(Values)).default({}),
+  feeds: z.record(z.string(), z.array(ReportedHost)).default({}),
   mailboxes: z.record(z.string(), z.array(z.string())).default({}),
   releases: SiteInventorySchema.optional(),
   osism: OsismSequenceSchema.optional(),

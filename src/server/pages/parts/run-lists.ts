@@ -77,7 +77,7 @@ export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 
 }
 
 /** `parameter`: the name of its offset in the query string. */
-export /** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
+/** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
 function reportLine(line: string): Html {
   const [, indent = '', label, text = ''] =
     /^( *)(?:(\S.{0,24}?) {2,})?(.*)$/s.exec(shortened(line, 1000)) ?? [];
@@ -86,7 +86,7 @@ function reportLine(line: string): Html {
   return html`<li class="indent-${Math.min(2, Math.ceil(indent.length / 2))}">${label && html`<b>${label}</b> `}${content}</li>`;
 }
 
-function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
+export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
     typeof value === 'object' && value !== null
       ? when(value.at, visit)

@@ -7,11 +7,11 @@ import type { Kubernetes } from './common/kubernetes.ts';
 import type { Mailbox } from './common/mailbox.ts';
 import type { Alertmanager, Prometheus } from './common/monitoring.ts';
 import type { SiteWindow } from './common/window.ts';
+import type { EngineContext, Job, StepScope } from './engine/job.ts';
 import type { Cloud, Host, HostAccess } from './features/fleet/cloud.ts';
+import type { Bmc } from './features/hosts/bmc.ts';
 import type { InventoryHost } from './features/hosts/host-inventory.ts';
 import type { LocalMachine } from './features/hosts/local-machine.ts';
-import type { EngineContext, Job, StepScope } from './engine/job.ts';
-import type { Bmc } from './features/hosts/bmc.ts';
 import type { IssueLinks } from './features/owners/linked-mail.ts';
 import type { BounceMailbox } from './features/patching/bounces.ts';
 import type { RenderMail } from './features/patching/owner-mails.ts';
@@ -64,7 +64,7 @@ export interface Clients {
   readonly releaseSite?: ReleaseSite;
   /** Mailbox for bounces of our mails. Absent if it is not configured. */
   readonly bounces?: BounceMailbox;
-  /** Recipients for mails to operators: addresses, and `webhook:operators` if a webhook is configured. */
+  /** Recipients for mails to operators: addresses, and the channels that take this job's reports. */
   readonly operators: readonly string[];
   /** Renders a mail to an owner from the site's template. */
   readonly letter: RenderMail;

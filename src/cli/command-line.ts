@@ -43,6 +43,7 @@ import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
 import { registerHostsCommand } from './hosts-command.ts';
+import { registerImportCommand } from './import-command.ts';
 import { registerInitCommand } from './init-command.ts';
 import { registerJobTestCommands } from './job-test-commands.ts';
 import { registerMailCommands } from './mail-commands.ts';
@@ -52,6 +53,7 @@ import { registerRehearseCommand } from './rehearse-command.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
+import { registerTestNotificationCommand } from './test-notification-command.ts';
 import { registerTokenCommand } from './token-command.ts';
 
 export function commandLine(): Command {
@@ -85,6 +87,7 @@ export function commandLine(): Command {
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
     ['Write jobs:', registerJobTestCommands],
+    ['Write jobs:', registerImportCommand],
     ['Releases:', registerAnnouncementCommand],
     ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],
@@ -98,6 +101,7 @@ export function commandLine(): Command {
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
+    ['Installation:', registerTestNotificationCommand],
     ['Installation:', registerHealthCommand],
     ['Installation:', actionCommands(SESSION_ACTIONS)],
     ['Installation:', actionCommands(PERSON_ACTIONS)],

@@ -1,7 +1,7 @@
 /** The simulated cloud of a job test, and a client for it that records each request for a change. */
 import type { Cloud } from '../features/fleet/cloud.ts';
 import { readOnly } from '../features/fleet/read-only.ts';
-import { drawUuid } from '../simulator/random.ts';
+import type { Bmc } from '../features/hosts/bmc.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../simulator/simulator.ts';
 import type { World } from '../simulator/world.ts';
 import { currentCaller, type Recorder } from './recorder.ts';
@@ -15,22 +15,24 @@ const REPEATABLE: ReadonlySet<string> = new Set<keyof Cloud>([
   'abortMigration',
 ]);
 
-export function simulatorFor({ cloud: { faults, aggregates, ...size }, at }: JobTest): InProcessSimulator {
-  const simulator = openInProcessSimulator({ ...size, at: Date.parse(at) });
-  const { state } = simulator.world;
+export function simulatorFor({ cloud: { faults, ...seed }, at }: JobTest): InProcessSimulator {
+  const simulator = openInProcessSimulator({ ...seed, at: Date.parse(at) });
   simulator.faults.rules.push(...faults.map((what) => ({ what })));
-  for (const [name, hosts] of Object.entries(aggregates)) {
-    const number = state.aggregates.length + 1;
-    state.aggregates.push({
-      number,
-      uuid: drawUuid(state),
-      name,
-      zone: null,
-      hosts: [...hosts],
-      createdAt: state.at,
-    });
-  }
   return simulator;
+}
+
+/** A reset brings back even a hypervisor that hung in its reboot. */
+export function simulatedBmc(name: string, world: World, recorder: Recorder): Bmc {
+  return {
+    status: async () => ({ power: 'on' }),
+    async reset() {
+      currentCaller();
+      const hypervisor = world.named(name);
+      hypervisor.rebootFault = undefined;
+      world.plan(0, 'host stop', hypervisor.host);
+      recorder.record(`bmc: reset ${name}`, { repeatable: false });
+    },
+  };
 }
 
 /** Effects read like `cloud: liveMigrate web-1`. A request that the cloud refuses is no effect. */

@@ -177,7 +177,12 @@ function authorOf({ source, words, line, version = '', kind }: MailContext): Ann
     : source.author;
 }
 
-function faultsOf({ source, words, line, version }: MailContext): readonly string[] {
+function faultsOf({ mail, source, words, line, version }: MailContext): readonly string[] {
+  const isHidden = /^[^\s@]+ at [\w.-]+(?: \(|$)/.test(mail.fields.get('from')?.[0]?.trim() ?? '');
+  if (source.role === 'stranger' && isHidden)
+    return [
+      'the archive hides its sender’s address, as Mailman 2 does: use the list’s raw mbox, or subscribe a mailbox',
+    ];
   if (source.role === 'stranger') return ['its sender is not on the allow list', ...source.faults];
   const isOther = source.faults.length === 0 && line === undefined && isOtherThanSigned(words, version);
   return isOther ? ['its subject and its signed text name different releases'] : source.faults;

@@ -153,8 +153,13 @@ windows:
 #bmc:
 #  - hypervisors: "*"                        # the first entry that matches counts
 #    redfish: "https://{{ shortname }}-bmc.example.org"
-#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish; also takes cipherSuite: 17
-#    #ironic: { cloud: undercloud, node: "{{ shortname }}" }   # or { url, node }
+#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish
+#    #cipherSuite: 17                        # for ipmi
+#    #ironic:                                # instead of redfish
+#      #node: "{{ shortname }}"
+#      #cloud: undercloud                    # instead of user, password and ca
+#      #file: /etc/nightshift/clouds.yaml
+#      #url: https://ironic.example.org:6385 # instead of cloud, for an Ironic without Keystone
 #    user: nightshift
 #    password: file:/run/secrets/bmc
 #    #ca: /etc/nightshift/ca.pem

@@ -26,6 +26,7 @@ const Options = z.strictObject({
 export default defineJob({
   summary: 'Drain and reboot one hypervisor that awaits a kernel',
   options: Options,
+  version: 2,
 
   async run(ctx) {
     const { hypervisor } = ctx.options;

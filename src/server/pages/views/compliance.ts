@@ -19,6 +19,7 @@ import {
 import { type HtmlContent, html } from '../parts/html.ts';
 import type { Tone } from '../parts/icons.ts';
 import { filterForm, filterSelect, pageQuery, pager, searchBox } from '../parts/lists.ts';
+import { needsSection } from '../parts/need-cards.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -56,13 +57,19 @@ export async function complianceTab(visit: Visit, title: string, content: HtmlCo
     rows.reduce((total, { count }) => total + count, 0);
   const overdue = sum(counts?.findings.filter(({ state }) => state === 'overdue') ?? []);
   const lead = counts
-    ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue.`
+    ? html`<strong>${counts.servers.compliant} of ${sum(parts)} servers are patched.</strong> ${capitalised(formatCount(overdue, 'finding is', 'findings are'))} overdue, according to the latest check.`
     : 'No totals are on record yet. The job patch-compliance collects them.';
   const tabs = Object.entries(TABS).map(
     ([path, name]) => html`<a href="${path}"${path === visit.path && html` aria-current="page"`}>${name}</a>`,
   );
   const body = [
     heading('Compliance', { lead, aside: buttons(jobButton(visit, 'patch-compliance', 'Check now')) }),
+    needsSection(
+      visit,
+      visit.overview.needs.filter(
+        ({ source }) => source?.[1].startsWith('/compliance') && source[1] !== visit.path,
+      ),
+    ),
     counts && html`<div class="section">${shareBar(parts.toSorted((a, b) => b.count - a.count))}</div>`,
     html`<nav class="sub" aria-label="Compliance">${tabs}</nav>`,
     content,

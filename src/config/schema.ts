@@ -8,6 +8,7 @@ import { didYouMeanMessage, quoteValue, unknownKeys } from '../common/validation
 import { WEEKDAYS, windowFault } from '../common/window.ts';
 import type { Json } from '../engine/job.ts';
 import { announcementsSchema } from './announcements.ts';
+import { bmcSchema } from './bmc.ts';
 import { feedsSchema } from './feeds.ts';
 import * as form from './forms.ts';
 import { jobAccessKeys } from './job-access.ts';
@@ -26,6 +27,8 @@ import {
   webUrl,
 } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
+import { SiteSchema } from './site.ts';
+import { vulnerabilitiesSchema } from './vulnerabilities.ts';
 
 /**
  * What the schema depends on: jobs by name, names of windows and mailboxes, and the context in which secrets
@@ -54,11 +57,13 @@ export function configSchema(site: SchemaContext) {
     redis: redisSchema(site).prefault({}),
     stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
     jobsDir: path(site).optional(),
+    site: SiteSchema.prefault({}),
     mailTemplates: path(site).optional(),
     http: httpSchema(site).prefault({}),
     clouds: cloudsSchema(site).default({}),
     ssh: sshSchema(site).optional(),
     ...jobAccessKeys(site),
+    bmc: bmcSchema(site).optional(),
     mail: mailSchema(site).optional(),
     mailboxes: mailboxesSchema(site).default({}),
     prometheus: monitoringSchema(site).optional(),
@@ -66,6 +71,7 @@ export function configSchema(site: SchemaContext) {
     kubernetes: kubernetesSchema(site).optional(),
     osism: z.strictObject({ manager: Word, sequence: file(site).optional() }).optional(),
     feeds: feedsSchema(site).default({}),
+    vulnerabilities: vulnerabilitiesSchema(site).optional(),
     announcements: announcementsSchema(site).optional(),
     jobs: jobsSchema(site).prefault({}),
     keep: KeepSchema.prefault({}),

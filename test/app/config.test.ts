@@ -1096,6 +1096,7 @@ describe('config/nightshift.example.yaml', () => {
     const yaml = (await withOptionalParts())
       .replace(/^mailTemplates: .*/m, '')
       .replaceAll(/file:\S+/g, 'file:secret')
+      .replace('/etc/nightshift/hosts.yaml', 'secret')
       .replaceAll(/(knownHosts|channel|matrix|inventory): \S+/g, '$1: secret');
 
     const config = await read(

@@ -9,7 +9,9 @@ import { evaluatePollCooperatively } from '../evaluate-poll.ts';
 import type { ExemptionRow } from '../exempting.ts';
 import type { Exemption } from '../exemptions.ts';
 import {
+  type FeedBaseline,
   type FeedShrinkage,
+  type Histories,
   historyInterner,
   type PollEvaluation,
   type ServerHistory,
@@ -18,8 +20,10 @@ import type { Poll } from '../patch-feed.ts';
 import { workingTimeOf } from '../policy.ts';
 import { adoptFindings } from '../removed-feeds.ts';
 import { breakerFor, feedBreaker } from '../shrunken-feed.ts';
-import { EXEMPTIONS, PATCH_CASES, PATCH_REPORTS } from '../tables.ts';
+import { EXEMPTIONS, PATCH_CASES, PATCH_FEEDS, PATCH_REPORTS } from '../tables.ts';
 import type { PatchSettings } from './patch-options.ts';
+import { readRisk } from './read-risk.ts';
+import { type PendingRecords, prepareRecords, writeRecords } from './record-findings.ts';
 import { runCooperatively } from './run-cooperatively.ts';
 
 type Ctx = Context<PatchSettings>;
@@ -29,6 +33,8 @@ export interface PollSnapshot {
   readonly poll: Omit<Poll, 'hosts'>;
   readonly servers: ReadonlyMap<string, Server>;
   readonly evaluation: Omit<PollEvaluation, 'next'>;
+  /** What is wrong with the sources that deadlines depend on. */
+  readonly riskWarnings: readonly string[];
   /** See `Standing`. */
   readonly accepted: boolean;
   /** The policy's time zone, else the site's. */
@@ -37,6 +43,8 @@ export interface PollSnapshot {
   readonly breaker: Breaker | undefined;
   /** Rows still to be written; null: to be deleted. */
   readonly unwritten: Map<string, ServerHistory | null>;
+  /** Written together with the row of their server. */
+  readonly records: PendingRecords;
 }
 
 /** Summary of a poll in the journal. */
@@ -55,6 +63,7 @@ export type PollSummary = {
 
 /** Rows written per step, so that the Redis script stays short. */
 const ROWS_AT_ONCE = 5000;
+const NO_HOSTS = 'the list is empty: no machine has a finding, or none reports to this feed';
 const MAX_WARNINGS = 20;
 const MAX_WARNING_LENGTH = 300;
 
@@ -91,15 +100,16 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
   const standing = await ctx.step('look', { effect: 'read' }, async (scope) => {
     const observed = await polls.see(scope);
     await settleDoubt(scope, observed);
+    await storeBaseline(scope, observed);
     return standingOf(observed);
   });
   let left = standing.rows;
   for (let n = 1; left > 0; n += 1) {
     let written: readonly string[] = [];
     left = await ctx.step(`remember ${n}`, { effect: 'read' }, async (scope) => {
-      const { unwritten } = await polls.see(scope, standing);
-      written = writeRows(scope, unwritten, ROWS_AT_ONCE);
-      return unwritten.size - written.length;
+      const observed = await polls.see(scope, standing);
+      written = writeRows(scope, observed, ROWS_AT_ONCE);
+      return observed.unwritten.size - written.length;
     });
     for (const id of written) polls.seen?.unwritten.delete(id);
   }
@@ -107,12 +117,15 @@ export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollS
 }
 
 /** Writes up to `most` rows when the step ends, and returns their server ids. */
-export function writeRows({ table }: StepScope, rows: PollSnapshot['unwritten'], most: number): string[] {
-  const batch = [...rows].slice(0, most);
+export function writeRows(scope: StepScope, { unwritten, records }: PollSnapshot, most: number): string[] {
+  const { table } = scope;
+  const batch = [...unwritten].slice(0, most);
   for (const [id, row] of batch)
     if (row === null) table(PATCH_CASES).delete(id);
     else table(PATCH_CASES).set(id, row);
-  return batch.map(([id]) => id);
+  const ids = batch.map(([id]) => id);
+  writeRecords(scope, records, ids);
+  return ids;
 }
 
 /** Exemptions made by people, without those in the policy. */
@@ -127,11 +140,14 @@ async function pollAndEvaluate(
   first: PollSummary | undefined,
 ): Promise<PollSnapshot> {
   const { policy, feed, doubtAt } = ctx.options;
-  const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal);
-  const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
-  const { servers } = await ctx.cloud.fleet();
   const rows = await scope.table(PATCH_CASES).all(historyInterner());
   const cases = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
+  const baseline = await scope.table(PATCH_FEEDS).get<FeedBaseline>(feed);
+  const request = { open: openAdvisories(cases, feed), checkpoint: baseline?.checkpoint };
+  const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal, request);
+  const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
+  const { servers } = await ctx.cloud.fleet();
+  const { risk, warnings: riskWarnings } = await readRisk(ctx, scope, hosts);
   const exemptions = await exemptionsIn(scope);
   const zone = ctx.zone ?? 'UTC';
   const now = scope.now();
@@ -142,6 +158,9 @@ async function pollAndEvaluate(
     servers,
     policy,
     exemptions,
+    baseline,
+    projectNames: await projectNamesFor(ctx, [...policy.exemptions, ...exemptions], servers),
+    risk,
     zone,
     now,
     ...(!accepted && { doubt: doubtAt }),
@@ -149,16 +168,41 @@ async function pollAndEvaluate(
   };
   const { next, ...evaluation } = await runCooperatively(scope, evaluatePollCooperatively(cases, all));
   const { doubted } = evaluation;
-  const poll = { ...asked, complete: asked.complete && doubted === undefined };
+  const warnings = [...(hosts.length === 0 ? [NO_HOSTS] : []), ...asked.warnings, ...evaluation.warnings];
+  const poll = { ...asked, warnings, complete: asked.complete && doubted === undefined };
   return {
     poll,
+    riskWarnings,
     accepted,
     breaker: doubted && (await breakerOf(scope, feed, doubted)),
     servers: new Map(servers.map((server) => [server.id, server])),
     evaluation,
     zone: workingTimeOf(policy, zone).zone,
-    unwritten: new Map(next),
+    ...(await prepareRecords(ctx, scope, { input: all, before: cases, evaluation: { ...evaluation, next } })),
   };
+}
+
+function openAdvisories(rows: Histories, feed: string): Set<string> {
+  const open = rows
+    .values()
+    .flatMap(({ cases }) => cases.filter(({ seenBy, counted }) => !counted && seenBy.includes(feed)));
+  return new Set(open.map(({ id }) => id));
+}
+
+/** Asks the cloud only if an exemption names a project by something other than its id. */
+async function projectNamesFor({ cloud }: Ctx, exemptions: readonly Exemption[], servers: readonly Server[]) {
+  const ids = new Set(servers.map(({ projectId }) => projectId));
+  const isNeeded = exemptions.some(({ project }) => project !== undefined && !ids.has(project));
+  return isNeeded ? await cloud.projectNames([...ids]) : {};
+}
+
+async function storeBaseline(
+  { table }: StepScope,
+  { poll, evaluation: { baseline } }: PollSnapshot,
+): Promise<void> {
+  if (baseline === undefined) return;
+  const stored = await table(PATCH_FEEDS).get<FeedBaseline>(poll.feed);
+  if (JSON.stringify(stored) !== JSON.stringify(baseline)) table(PATCH_FEEDS).set(poll.feed, baseline);
 }
 
 function hasFeed(ctx: Ctx, name: string): boolean {

@@ -110,6 +110,7 @@ async function work(step: CommandStep, at: StepContext): Promise<StepEnd> {
     ...(hasInput && { called: fillKnown(step.says, values) }),
     timeoutMs,
     once: onlyOnce || effect === 'verify',
+    ...(step.sudo !== false && { sudoUser: step.sudo === true ? 'root' : step.sudo }),
     onlyOnce,
   });
   const outputs = await ctx.step<StepOutputs | void>(

@@ -40,6 +40,10 @@ export function readDefinition(
   name: string,
   data: unknown,
 ): { readonly definition: Definition } | { readonly faults: readonly Fault[] } {
+  if (Array.isArray(data) && 'hosts' in mappingOf(data[0]))
+    return {
+      faults: [{ path: [], message: 'this is an Ansible playbook, not a job; move it to a subfolder' }],
+    };
   const faults: Fault[] = [];
   const parse = <T>(schema: z.ZodType<T>, input: unknown, path: readonly PropertyKey[]): T | undefined => {
     const { data, error } = schema.safeParse(input, { error: zodMessage });

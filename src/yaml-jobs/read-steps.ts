@@ -50,6 +50,7 @@ function readStep(raw: RawStep, { all, hasTargets, parent }: Surroundings): Pars
   if (place !== 'steps' && kind.whyNotInCleanup !== undefined)
     return fault(`is not allowed in \`${place}\`: ${kind.whyNotInCleanup}`, type);
 
+  if (Array.isArray(keys.onError)) return fault('must be fail, continue or { steps: […] }', 'onError');
   const handled =
     typeof keys.onError === 'object' ? Handled.safeParse(keys, { error: zodMessage }) : undefined;
   if (handled && parent)

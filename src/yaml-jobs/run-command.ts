@@ -28,6 +28,7 @@ export interface CommandRequest {
   readonly once: boolean;
   /** See `DetachedCommand`. */
   readonly onlyOnce?: boolean;
+  readonly sudoUser?: string;
 }
 
 /** Runs a command and logs its output. One that must not be sent twice is retried only if it was not sent. */

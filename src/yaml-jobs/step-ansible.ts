@@ -105,12 +105,15 @@ function asLiteralYaml(value: Json | undefined): string {
   return `${typeof value === 'string' && /\{|^#jinja2/.test(value) ? '!unsafe ' : ''}${JSON.stringify(value)}`;
 }
 
-function explain({ exit, stdout }: CommandResult, fault: string | undefined): string | undefined {
+function explain({ exit, stdout, stderr }: CommandResult, fault: string | undefined): string | undefined {
   // Ansible exits with 0 in this case.
   if (fault === undefined)
     return /no hosts matched\s+PLAY RECAP \*+\s*$/.test(stdout)
       ? 'the playbook matched no host; check its `hosts` and the inventory'
       : undefined;
-  const failure = exit === 0 ? undefined : stdout.match(/^(fatal|failed): .*/gm)?.at(-1);
+  const failure =
+    exit === 0
+      ? undefined
+      : (/^\[?ERROR\b.*/m.exec(stderr)?.[0] ?? stdout.match(/^(fatal|failed): .*/gm)?.at(-1));
   return failure === undefined ? fault : `exit ${exit}: ${failure.slice(0, MAX_FAILURE_LENGTH)}`;
 }

@@ -6,15 +6,21 @@ import { formatCommand } from './run-command.ts';
 import { Argument, Command } from './schemas.ts';
 import { stepType } from './step-type.ts';
 
-const Script = z.strictObject({
-  text: Argument.min(1).refine((text) => !/\{\{\s*(options|secrets|steps|target|run)\./.test(text), {
-    error: 'contains a template, but scripts are uploaded unchanged; pass the value in `args` or `env`',
-  }),
-  /** Where `text` came from; see `inlineScripts`. */
-  file: z.string().optional(),
-  interpreter: Command.optional(),
-  local: z.boolean().default(false),
-});
+const Script = z.strictObject(
+  {
+    text: Argument.min(1).refine((text) => !/\{\{\s*(options|secrets|steps|target|run)\./.test(text), {
+      error: 'contains a template, but scripts are uploaded unchanged; pass the value in `args` or `env`',
+    }),
+    /** Where `text` came from; see `inlineScripts`. */
+    file: z.string().optional(),
+    interpreter: Command.optional(),
+    local: z.boolean().default(false),
+  },
+  {
+    error: ({ code }) =>
+      code === 'invalid_type' ? 'must be the text of a script, or { file: PATH }' : undefined,
+  },
+);
 
 const Step = z
   .strictObject({

@@ -235,6 +235,27 @@ describe.skipIf(!isAble)(
       expect(existsSync(pathOn('db02', '/mnt/calls'))).toBe(false);
     });
 
+    it('ends a script that an unprivileged user runs with sudo at its timeout', async () => {
+      const { dir: home, port } = hosts.get('db02')!;
+      put('db02', '/etc/passwd', `${readOn('db02', '/etc/passwd')}ops:*:4711:4711::${home}:/bin/sh\n`);
+      put('db02', '/etc/sudoers.d/ops', 'ops ALL=(ALL) NOPASSWD: ALL\n');
+      execFileSync('chown', ['4711', home]);
+      rmSync(join(home, '.nightshift'), { recursive: true, force: true });
+      const step = {
+        script: 'id -un >/mnt/user; sleep 600',
+        sudo: true,
+        effect: 'read',
+        timeout: '5s',
+        on: `ops@127.0.0.1:${port}`,
+      };
+      site.write('jobs/clean-logs.yaml', stringify({ summary: 'Hang', steps: [step] }));
+
+      expect((await site.nightshift('run', 'clean-logs', '--go')).out).toContain(
+        'was stopped before it had finished',
+      );
+      expect(readOn('db02', '/mnt/user')).toBe('root\n');
+    });
+
     it('mails the output of all hosts, and leaves the token nowhere', async () => {
       const mails = join(site.dir, 'state/mail');
       await eventually(

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { localHost } from '../../src/clients/local-host.ts';
 import type { Clients } from '../../src/context.ts';
 import type { DeathPoint } from '../support/engine.ts';
 import { everywhere } from '../support/everywhere.ts';
-import { thisMachine } from '../support/this-machine.ts';
 import { openWorld, type World, workToEnd } from './support/world.ts';
 
 const ID = 'restart-agents~20261124T224100Z';
@@ -27,7 +27,8 @@ options:
 targets: { from: hypervisors, where: { aggregate: general }, batch: 2 }
 steps:
   - name: announce
-    ssh: [sh, -c, 'echo "$1" >> "$2"', sh, announced, "{{ options.dir }}/{{ options.night }}"]
+    script: echo "$1" >> "$2"; echo unlocked
+    args: [announced, "{{ options.dir }}/{{ options.night }}"]
     effect: idempotent
     on: hv1
   - name: restart
@@ -40,7 +41,7 @@ steps:
     wait: { ssh: [grep, -c, "counted {{ target.name }}", "{{ options.dir }}/{{ options.night }}"], within: 1m }
 finally:
   - name: unlock
-    ssh: [sh, -c, 'echo "$1" >> "$2"', sh, "unlocked {{ target.name }}", "{{ options.dir }}/{{ options.night }}"]
+    ssh: [sh, -c, 'echo "$1" >> "$2"', sh, "{{ steps.announce.stdout }} {{ target.name }}", "{{ options.dir }}/{{ options.night }}"]
     effect: idempotent
   - mail: { to: operators, template: report }
 `;
@@ -109,7 +110,7 @@ async function night({ place, boundary, later = JOB, clients = {} }: Death) {
 
 /** Runs commands without SSH, which is too slow for thousands of them. Each place has its own machine. */
 function withoutSsh(place: string): Partial<Clients> {
-  const machine = thisMachine({ HOME: `${world.dir}/home-${place}` });
+  const machine = localHost({ cwd: world.dir, env: { ...process.env, HOME: `${world.dir}/home-${place}` } });
   return { host: () => machine };
 }
 

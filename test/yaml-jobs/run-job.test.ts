@@ -419,6 +419,39 @@ finally:\n  - mail: { to: operators, template: report }`),
     ]);
   });
 
+  it('retries another job', async () => {
+    const child = `summary: Child\nsteps: [{ script: 'case $1 in *try-2) ;; *) exit 1 ;; esac', args: ["{{ run.id }}"], on: hv1 }]`;
+    const parent = 'summary: Parent\nsteps: [{ job: { name: child }, retry: { tries: 3, pause: 1s } }]';
+    const { engine } = await world.process({ job: parent, child }, { place: place() });
+    const id = await engine.create({ job: 'job', options: {}, trigger: { kind: 'cli' }, acting: true });
+    const { children } = await eventually('the end', async () => {
+      await engine.workRunTree(id);
+      const run = await engine.runs.get(id);
+      return run?.state === 'succeeded' && run;
+    });
+
+    expect(children.map(({ state }) => state)).toEqual(['failed', 'succeeded']);
+  });
+
+  it('reaches the cloud servers that it selects by metadata', async () => {
+    const app = {
+      ...server('server-id', 'hv1'),
+      name: 'app',
+      addresses: ['127.0.0.1'],
+      metadata: { role: 'web' },
+    };
+    const text = `summary: x\noptions: { dir: { type: string, required: true } }
+targets: { from: servers, where: { metadata: { role: web } } }
+steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
+    const run = await world.run(text, {
+      place: place(),
+      clients: { cloud: new FakeCloud(HYPERVISORS, [app, server('other', 'hv1')]) },
+    });
+
+    expect(run.report?.headline).toBe('1 server: 1 done.');
+    expect(world.lines('servers')).toEqual(['app web']);
+  });
+
   it('releases the lease of a hypervisor while a child run works on it', async () => {
     const options =
       'options: { dir: { type: string, required: true }, name: { type: string, required: true } }';

@@ -23,6 +23,8 @@ export interface DetachedCommand {
   readonly streamsApart: boolean;
   /** A shell program for its standard input, which is never written to disk. Implies `streamsApart`. */
   readonly input?: string | undefined;
+  /** The user that `argv` becomes with sudo, and as whom it has to be stopped. */
+  readonly sudoUser?: string;
   /** Never starts it a second time, whatever its outcome, unless a person had the step repeated. */
   readonly onlyOnce?: boolean;
   /** Pause before an unresponsive host is tried again. */
@@ -188,11 +190,12 @@ export class Detached {
 
   /** Calls the script on the host and parses its first line; the rest is output of the command. */
   async #call(act: Act, { onLine, ...options }: CommandOptions): Promise<HostReply> {
-    const { host, argv, streamsApart, onlyOnce = false } = this.#command;
+    const { host, argv, streamsApart, onlyOnce = false, sudoUser } = this.#command;
     const input = act === 'begin' ? this.#command.input : undefined;
     const streams = streamsApart ? 'apart' : '';
     const how = [this.#try, input ? 'input' : streams, onlyOnce ? 'once' : ''];
-    const more = act === 'begin' ? [...how, ...argv] : ['', '', ''];
+    const more =
+      act === 'begin' ? [...how, ...argv] : ['', '', '', ...(sudoUser === undefined ? [] : [sudoUser])];
     const result = await this.#ctx
       .host(host)
       .run(['sh', '-c', DETACHED, 'nightshift', act, nameOf(this.#command, this.#scope), ...more], {

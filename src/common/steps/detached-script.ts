@@ -42,7 +42,8 @@ echo $? >"$dir/exit"`;
  *
  * `look` prints its state. `follow` prints its output and how it ended. `begin` starts it and then follows
  * it, unless this very try was already started, another one is still running (which then counts as this one),
- * or a later one has ended. `stop` ends it with all processes of its session.
+ * or a later one has ended. `stop` ends it with all processes of its session; in place of the command it
+ * takes the user, if any, that has to signal them through sudo.
  */
 export const DETACHED = `
 printf '${HELLO}'
@@ -137,6 +138,10 @@ await_end() {
     sleep 0.2 2>/dev/null || sleep 1
   done
 }
+signal() {
+  kill "$1" $found
+  [ -z "$2" ] || sudo -n -u "$2" sh -c 'kill "$@"' sh "$1" $found
+}
 stop() {
   looks=25
   until [ -s "$dir/pid" ] || ! runs || [ "$looks" = 0 ]; do
@@ -148,9 +153,9 @@ stop() {
   touch "$dir/stopped"
   session=$(cat "$dir/pid")
   members
-  kill -TERM $found 2>/dev/null
+  signal -TERM "$1" 2>/dev/null
   await_end ${TERM_WITHIN}
-  kill -KILL $found 2>/dev/null
+  signal -KILL "$1" 2>/dev/null
   await_end ${KILL_WITHIN}
   rm -f "$dir/stopped"
   echo runs
@@ -182,6 +187,6 @@ if [ -z "$begun" ]; then
 fi
 case $act in
   look) if runs; then echo "runs $begun"; else echo "ended $begun"; fi ;;
-  stop) stop ;;
+  stop) stop "$1" ;;
   *) echo "follows $begun"; follow ;;
 esac`;

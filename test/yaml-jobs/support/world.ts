@@ -63,7 +63,8 @@ export async function openWorld(): Promise<World> {
   const hosts: SshHosts = sshHosts({
     user: sshd.user,
     key: sshd.userKey,
-    knownHosts: [sshd.knownHosts()],
+    knownHosts: [sshd.knownHosts(), sshd.knownHosts(`server-id ${sshd.hostKey}\n`)],
+    port: sshd.port,
     addresses,
   });
 
@@ -73,7 +74,7 @@ export async function openWorld(): Promise<World> {
   ): Promise<TestEngine<Clients>> {
     const world: Clients = {
       cloud: new FakeCloud(HYPERVISORS),
-      host: (name) => hosts.host(name),
+      host: (name, access) => hosts.host(name, access),
       http: callHttp,
       feed: (name) => ({ name, poll: () => Promise.reject(new Error('no feed in this test')) }),
       mailbox: (name) => {

@@ -134,6 +134,6 @@ describe('the suggestions', () => {
   it('include the API while the daemon is running', () => {
     const labels = suggestionsFor({ ...polls, apiUrl: 'http://127.0.0.1:7460' }).map(([label]) => label);
 
-    expect(labels.slice(4)).toEqual(['in a browser', 'the api', 'a dry run']);
+    expect([labels[0], ...labels.slice(5)]).toEqual(['the web console', 'the api', 'a dry run']);
   });
 });

@@ -31,6 +31,7 @@ export class PatchedSite {
   /** The site has no other. */
   feedName = 'pakiti';
   polls = 0;
+  vulnerabilities: NonNullable<Clients['vulnerabilities']> = {};
 
   constructor(place: string, ...names: readonly string[]) {
     this.place = place;
@@ -46,7 +47,7 @@ export class PatchedSite {
 
   process(
     testBed: TestBed,
-    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver }: Living = {},
+    { deathAt, leaseMs, takeoverMs = leaseMs ?? 6000, deliver, speed = 1 }: Living = {},
   ): Promise<TestEngine<Clients>> {
     const clients = clientsOver({
       cloud: this.cloud,
@@ -65,12 +66,13 @@ export class PatchedSite {
       },
     });
     return testBed.engine<Clients>(JOBS, {
-      clientsFor: () => Promise.resolve({ ...clients, armed: this.armed }),
+      clientsFor: () =>
+        Promise.resolve({ ...clients, armed: this.armed, vulnerabilities: this.vulnerabilities }),
       prefix: `{${this.place}}`,
       mailHost: this.place,
       stateDir: join(testBed.stateDir, this.place),
       refusals: REFUSALS,
-      clock: { now: () => this.now, realMs: (ms) => ms },
+      clock: { now: () => this.now, realMs: (ms) => ms / speed },
       takeoverMs,
       timings: { ...(leaseMs && { leaseMs }), renewMs: takeoverMs / 5, reconcileMs: 1000, graceMs: 30_000 },
       ...(deathAt && { deathAt }),
@@ -85,6 +87,8 @@ interface Living {
   /** For a process that is really killed. */
   readonly leaseMs?: number;
   readonly deliver?: Deliver;
+  /** How many times shorter the pauses between retries are. */
+  readonly speed?: number;
 }
 
 export interface Asked {

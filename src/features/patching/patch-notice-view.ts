@@ -9,9 +9,10 @@ import { noticeClock } from './notice-clock.ts';
 import { replyTo } from './notice-replies.ts';
 import type { NoticeFinding, NoticeRound, NoticeServer, PatchNotice } from './notice-types.ts';
 import type { PatchNoticeData } from './patch-notice-data.ts';
-import { type EscalationStep, type FindingKind, SEVERITIES, type Severity } from './policy.ts';
+import type { EscalationStep, FindingKind } from './policy.ts';
 import { severityOf } from './policy-rules.ts';
 import { remediesFor } from './remedy.ts';
+import { SEVERITIES, type Severity } from './rule-schema.ts';
 
 /** Servers listed in full, and findings of each. Owners of more treat them all alike. */
 const MAX_FULL_SERVERS = 20;
@@ -167,8 +168,8 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     id: plainName(id),
     kind,
     package: plainName(shown?.package ?? ''),
-    installed: plainName(shown?.installed ?? ''),
-    fixed: plainName(shown?.fixed ?? ''),
+    installed: versionOf(shown?.installed),
+    fixed: versionOf(shown?.fixed),
     severity: severityIn(finding),
     url: linkOr(shown?.url),
     since,
@@ -178,6 +179,11 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     news: news ?? '',
     exploited: finding.exploited === true,
   };
+}
+
+/** Without the epoch 0, which package managers do not show either. */
+function versionOf(version = ''): string {
+  return plainName(version.replace(/^0:/, ''));
 }
 
 /** Earliest due date first, then by severity. */

@@ -94,11 +94,11 @@ windows:
 #secrets:
 #  caToken:
 #    from: file:/run/secrets/ca-token
-#    jobs: []                                # the jobs that may use it
+#    jobs: [renew-certificates]              # the jobs that may use it
 
 # Jobs that may run commands, scripts and playbooks on this machine, with all rights of the daemon. Default: none.
 #localCommands:
-#  jobs: []
+#  jobs: [apply-baseline]
 
 # Outgoing mail. Default: kept in stateDir/mail, not sent.
 #mail:

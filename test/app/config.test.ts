@@ -1097,6 +1097,7 @@ describe('config/nightshift.example.yaml', () => {
       .replace(/^mailTemplates: .*/m, '')
       .replaceAll(/file:\S+/g, 'file:secret')
       .replace('/etc/nightshift/hosts.yaml', 'secret')
+      .replaceAll(/renew-certificates|apply-baseline/g, 'audit-cloud')
       .replaceAll(/(knownHosts|channel|matrix|inventory): \S+/g, '$1: secret');
 
     const config = await read(

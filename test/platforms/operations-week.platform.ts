@@ -250,9 +250,8 @@ describe.skipIf(!isAble)(
       };
       site.write('jobs/clean-logs.yaml', stringify({ summary: 'Hang', steps: [step] }));
 
-      expect((await site.nightshift('run', 'clean-logs', '--go')).out).toContain(
-        'was stopped before it had finished',
-      );
+      const { id } = await site.json<RunRecord>('run', 'clean-logs', '--go');
+      expect((await disturb(id, 1)).error).toContain('was stopped before it had finished');
       expect(readOn('db02', '/mnt/user')).toBe('root\n');
     });
 

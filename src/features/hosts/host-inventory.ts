@@ -55,7 +55,8 @@ export function mergeHosts(hosts: readonly InventoryHost[]): InventoryHost[] {
 
 function merge(a: InventoryHost, b: InventoryHost): InventoryHost {
   const agreed = <Key extends keyof HostAccess>(key: Key): HostAccess[Key] => {
-    const [first, second] = [a.access[key], b.access[key]];
+    const first = a.access[key];
+    const second = b.access[key];
     if (first === undefined) return second;
     if (second === undefined || first === second) return first;
     throw new PermanentError(

@@ -144,7 +144,7 @@ const RULES: Record<string, Rule> = {
       ...RULES_OF_FEATURES,
       'features/defragment/steps',
     ],
-    packages: ['node:*', 'zod'],
+    packages: ['node:*', 'csv-stringify', 'zod'],
   },
   cli: {
     parts: [
@@ -152,8 +152,10 @@ const RULES: Record<string, Rule> = {
       'common',
       'config',
       'engine',
+      'job-testing',
       'operator-actions',
       'rehearse',
+      'rundeck-import',
       'server',
       ...RULES_OF_FEATURES,
     ],
@@ -177,6 +179,25 @@ const RULES: Record<string, Rule> = {
     ],
   },
   simulator: { parts: ['common', 'features/fleet'], packages: ['node:*', 'ssh2'] },
+  'job-testing': {
+    parts: [
+      'app',
+      'clients',
+      'common',
+      'common/steps',
+      'config',
+      'context',
+      'emails',
+      'engine',
+      'operator-actions',
+      'rehearse',
+      'simulator',
+      'yaml-jobs',
+      ...RULES_OF_FEATURES,
+    ],
+    packages: ['node:*', 'fast-xml-parser', 'zod'],
+  },
+  'rundeck-import': { parts: ['common', 'config', 'yaml-jobs'], packages: ['fast-xml-parser', 'yaml'] },
   rehearse: {
     parts: [
       'app',

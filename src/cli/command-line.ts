@@ -18,10 +18,12 @@ import { CLAIM_ACTIONS } from '../operator-actions/claims.ts';
 import { EXEMPTION_ACTIONS } from '../operator-actions/exemptions.ts';
 import { LIST_FINDINGS } from '../operator-actions/findings.ts';
 import { LIST_HYPERVISORS } from '../operator-actions/hypervisors.ts';
+import { MAINTENANCE_ACTIONS } from '../operator-actions/maintenance.ts';
 import { MODE_ACTIONS } from '../operator-actions/mode.ts';
 import { LIST_OWNERS } from '../operator-actions/owners.ts';
 import { PATCH_REPORT } from '../operator-actions/patch-report.ts';
 import { PERSON_ACTIONS } from '../operator-actions/person.ts';
+import { REBOOT_REQUEST_ACTIONS } from '../operator-actions/reboot-requests.ts';
 import { RELEASE_ACTIONS } from '../operator-actions/releases.ts';
 import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN } from '../operator-actions/run-control.ts';
@@ -35,11 +37,13 @@ import { ACCEPT_HINT, type GlobalOptions, terminalFor } from './command-context.
 import { registerCompletionCommands } from './completion-commands.ts';
 import { registerDaemonCommands } from './daemon-commands.ts';
 import { registerDemoCommand } from './demo-command.ts';
+import { registerDrainCommand } from './drain-command.ts';
 import { codeOfError, EXIT, EXIT_CODES } from './exit-codes.ts';
 import { restoreSignals } from './exit-handling.ts';
 import { registerFleetCommand } from './fleet-command.ts';
 import { registerHealthCommand } from './health-command.ts';
 import { registerHostsCommand } from './hosts-command.ts';
+import { registerImportCommand } from './import-command.ts';
 import { registerInitCommand } from './init-command.ts';
 import { registerJobTestCommands } from './job-test-commands.ts';
 import { registerMailCommands } from './mail-commands.ts';
@@ -49,6 +53,7 @@ import { registerRehearseCommand } from './rehearse-command.ts';
 import { registerReportCommands } from './report-commands.ts';
 import { registerRunCommands } from './run-commands.ts';
 import { registerServiceCommands } from './service-commands.ts';
+import { registerTestNotificationCommand } from './test-notification-command.ts';
 import { registerTokenCommand } from './token-command.ts';
 
 export function commandLine(): Command {
@@ -70,6 +75,8 @@ export function commandLine(): Command {
     ['Start runs:', registerRunCommands],
     ['Control runs:', actionCommands([DECIDE_RUN, APPROVE_RUN, CANCEL_RUN, KILL_RUN])],
     ['Reboot campaigns:', actionCommands(CAMPAIGN_ACTIONS)],
+    ['Maintenance:', registerDrainCommand],
+    ['Maintenance:', actionCommands([...MAINTENANCE_ACTIONS, ...REBOOT_REQUEST_ACTIONS])],
     ['Inspect:', registerQueryCommands],
     ['Inspect:', actionCommands([LIST_HYPERVISORS, LIST_ACTIVITY])],
     ['Inspect:', registerReportCommands],
@@ -80,6 +87,7 @@ export function commandLine(): Command {
     ['Plan and rehearse:', registerPlanCommands],
     ['Plan and rehearse:', registerRehearseCommand],
     ['Write jobs:', registerJobTestCommands],
+    ['Write jobs:', registerImportCommand],
     ['Releases:', registerAnnouncementCommand],
     ['Releases:', actionCommands(RELEASE_ACTIONS)],
     ['Releases:', registerBundleCommands],
@@ -93,6 +101,7 @@ export function commandLine(): Command {
     ['Installation:', actionCommands(MODE_ACTIONS)],
     ['Installation:', registerServiceCommands],
     ['Installation:', registerTokenCommand],
+    ['Installation:', registerTestNotificationCommand],
     ['Installation:', registerHealthCommand],
     ['Installation:', actionCommands(SESSION_ACTIONS)],
     ['Installation:', actionCommands(PERSON_ACTIONS)],

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RunRecord, RunState } from '../../../src/engine/runs.ts';
+import { runCommand } from '../../support/command-hosts.ts';
 import { ADDRESSES, labDir, openrc, until } from './lab.ts';
 
 const launcher = new URL('../../../src/nightshift.js', import.meta.url).pathname;
@@ -35,8 +36,10 @@ export interface Daemon {
 
 export interface SiteOptions {
   /** Job options in addition to the defaults for the lab. */
-  readonly options?: Readonly<Record<string, string | number | object>>;
+  readonly options?: Readonly<Record<string, string | number | boolean | object>>;
   readonly knownHosts?: string;
+  /** The section `bmc` of the configuration. */
+  readonly bmc?: readonly object[];
 }
 
 /** Short timeouts, because the lab's hypervisors are fast. */
@@ -53,7 +56,7 @@ export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'nightshift-site-'));
   readonly #daemons = new Set<ChildProcess>();
 
-  constructor({ options = {}, knownHosts = join(labDir, 'ssh/known_hosts') }: SiteOptions = {}) {
+  constructor({ options = {}, bmc, knownHosts = join(labDir, 'ssh/known_hosts') }: SiteOptions = {}) {
     const config = {
       dryRun: false,
       operators: { mail: ['ops@example.org'] },
@@ -61,7 +64,9 @@ export class Site {
       http: { listen: '127.0.0.1:0' },
       ssh: { user: 'root', key: `file:${join(labDir, 'ssh/id_ed25519')}`, knownHosts, addresses: ADDRESSES },
       mail: { folder: join(this.dir, 'mail') },
+      bmc,
       jobs: {
+        'drain-hypervisor': { armed: true },
         'reboot-hypervisors': { armed: true, options: { ...OPTIONS, ...options } },
         'defragment-hypervisors': { armed: true, options: OPTIONS },
       },
@@ -72,7 +77,7 @@ export class Site {
 
   /** Runs the command line interface. */
   async nightshift(...args: string[]): Promise<Said> {
-    return await this.#finish(this.#start(args));
+    return await runCommand({ args: ['-c', this.#config, ...args], cwd: process.cwd(), env: this.#env });
   }
 
   /** Runs a command that must succeed, and parses its JSON output. */
@@ -88,7 +93,7 @@ export class Site {
   }
 
   /**
-   * Waits until a run is in this state and returns it. Each `show` costs a second of CPU, so it is repeated only when
+   * Waits until a run is in this state and returns it. To leave the CPU to the cloud, `show` is repeated only when
    * the run logs something outside a step, or after a while.
    */
   async reached(run: string, state: RunState): Promise<RunRecord> {

@@ -42,6 +42,9 @@ const TABLES = [
   'patch-trends',
   'patch-mailed',
   'patch-reports',
+  'patch-feeds',
+  'patch-servers',
+  'patch-totals',
 ];
 const EVERY_DAY = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 const AT_ONCE = 5;

@@ -180,6 +180,13 @@ it.skipIf(!HAS_PAKITI)(
     expect
       .soft(statements.filter(({ isTrue }) => !isTrue).map(({ day, sentence }) => `day ${day}: ${sentence}`))
       .toEqual([]);
+    // The checker does reject an all-clear for a vulnerable server, and a sentence that it does not know.
+    const forged = {
+      to: [],
+      subject: 'Done',
+      text: `- untagged, ${CVE.sudo}: no longer listed by our checks.`,
+    };
+    expect.soft(checkMail(forged, truth, site.now).map(({ isTrue }) => isTrue)).toEqual([false, false]);
     // Saying nothing would be true as well, so every owner must have been asked, and told of every end.
     expect
       .soft(truth.machines.filter(({ id }) => !truth.deadlines.has(id)).map(({ id }) => id))

@@ -128,7 +128,7 @@ it('counts several polls of one run as one, so that a crash resolves no finding'
   site.feed = [host('web', ['CVE-1'])];
   await look(living);
 
-  site.feed = [];
+  site.feed = [host('web', [])];
   site.now = dayAfter(1);
   const dying = await site.process(testBed, {
     takeoverMs: 500,

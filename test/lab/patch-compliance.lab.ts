@@ -69,7 +69,7 @@ it('notifies the creator of a server, or the contact of its project, or operator
   const textTo = (address: string) => mails.find(({ to }) => to === address)?.text ?? '';
   expect(namesIn(textTo('alice@alpha.example'))).toEqual(['vm01', 'vm04']);
   expect(namesIn(textTo('lead@gamma.example'))).toEqual(['vm03', 'vm06']);
-  expect(textTo('alice@alpha.example')).toContain('of project alpha need your attention');
+  expect(textTo('alice@alpha.example')).toContain('in your project alpha need attention');
   expect(textTo('alice@alpha.example')).toContain(idOf('vm01'));
   expect(textTo(OPERATORS)).toMatch(/server vm02 .*neither its creator nor its project has an address/);
   expect(textTo(OPERATORS)).toMatch(/server vm05 .*neither its creator nor its project has an address/);

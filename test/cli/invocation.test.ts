@@ -76,6 +76,7 @@ it('adapts and accepts every command in the sources of mails', () => {
     );
     return (
       whole
+        .replaceAll(/\$\{[^{}]* \? '' : "([^"]*)"\}/g, '$1')
         .replaceAll(/(?<=--sha256 )\S+/g, '0'.repeat(64))
         .replaceAll(/\$\{[^{}]*\}/g, 'x')
         .match(pattern) ?? []

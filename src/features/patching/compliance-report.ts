@@ -2,6 +2,7 @@
 
 import { formatCount, formatDay, formatInstant, formatList } from '../../common/format.ts';
 import { plainName, serverName } from '../../common/names.ts';
+import { asTyped } from '../../common/shell-quote.ts';
 import { OWNER_KEY } from '../fleet/owners.ts';
 import { clearCommand } from './address-report.ts';
 import type { ExemptionEnd } from './exemptions.ts';
@@ -196,7 +197,7 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
   const ideas = propose.map((one) => PROPOSAL_LABELS[one]);
   const could =
     ideas.length === 0
-      ? '; contact the owner, or grant time with nightshift exempt'
+      ? `; contact the owner, or grant time: nightshift exempt ${asTyped([server.id])} --until 1w --reason '…'`
       : `; could be done: ${ideas.join(', ')}`;
   const name = serverName({ id: server.id, name: plainName(server.name) });
   return `server ${name} of ${plainName(owner.email)}: ${names}${due}${could}`;

@@ -1,5 +1,10 @@
 tests:
-  - name: reports to operators, and reboots nothing
-    options: { by: "2026-11-24 12:00" }
-    within: 1h
-    expect: { state: waiting, effects: [], mails: [{ to: operators@* }] }
+  - name: reports at once and the next morning, and changes nothing
+    options: { by: 3d, hosts: [hv03] }
+    within: 23h
+    expect:
+      state: waiting
+      never: ["*: reboot", "cloud: cordon *"]
+      mails:
+        - { to: operators@*, subject: "*Reboots due *1 hypervisor left" }
+        - { to: operators@*, subject: "*Reboots due *1 hypervisor left" }

@@ -21,7 +21,8 @@ async function openSite(seed: number, { withForecast = false } = {}) {
   const settings: NightlySettings = {
     options: {
       pollMs: 60_000,
-      mbPerSecond: 40,
+      // The estimate counts disks, which this cloud does not copy.
+      mbPerSecond: 300,
       maxWaiting: 0,
       limit: random() < 0.3 ? between(random, 3, 8) : 100,
       ...(random() < 0.25 && { parallel: { hypervisors: 2, servers: 2 } }),

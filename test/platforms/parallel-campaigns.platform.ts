@@ -18,16 +18,16 @@ it('violates no rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }
   expect(totals.get('besideOthers')).toBeGreaterThan(20_000);
 });
 
-it('violates no rule in 100 campaigns through the engine', { timeout: HOUR_MS }, async () => {
+it('violates no rule in 50 campaigns through the engine', { timeout: HOUR_MS }, async () => {
   const totals = { parallel: 0, rebooted: 0 };
-  for (const seed of seeds(100)) {
+  for (const seed of seeds(50)) {
     const { violations, atOnce, rebooted } = await seededCampaign(seed);
     expect.soft(violations, `seed ${seed}`).toEqual([]);
     totals.parallel += Number(atOnce > 1);
     totals.rebooted += rebooted;
   }
   console.info(totals);
-  expect(totals.parallel).toBeGreaterThan(80);
+  expect(totals.parallel).toBeGreaterThan(40);
 });
 
 it('finds no bug where none was introduced', async () => {

@@ -1,4 +1,5 @@
 /** The forecast for a campaign: when it ends, and which changes would meet a deadline that it misses. */
+import { DAY_MS } from '../../common/local-time.ts';
 import { clusterOf } from '../drain/cluster-members.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import type { Server } from '../fleet/cloud.ts';
@@ -34,8 +35,12 @@ export interface Suggestion {
 
 export interface CampaignForecast extends Projection {
   readonly pace: AveragePace;
+  /** It ends in the last run before the deadline. */
+  readonly isTight?: boolean;
   /** Servers whose owners can unblock a hypervisor, and the end of the campaign if they do so before its next run. */
   readonly owners?: { readonly servers: readonly Server[]; readonly finish: number };
+  /** Number of hypervisors that neither owners nor suggestions unblock. */
+  readonly beyondHelp?: number;
   /** Alternatives that meet the deadline, or else the one that comes closest. They assume that the owners help. */
   readonly suggestions: readonly Suggestion[];
 }
@@ -75,6 +80,8 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
       : [];
   return {
     ...forecast,
+    beyondHelp: helped.blocked.length,
+    isTight: finish <= deadline && !scenario.starts.some((start) => finish < start && start < deadline),
     ...(servers.length > 0 && { owners: { servers, finish } }),
     suggestions: choices
       .map((speedups) => ({ changes: speedups.map(({ what }) => what), finish: finishWith(speedups) }))
@@ -82,16 +89,24 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
   };
 }
 
-/** Each setting that is enough alone. If there is none, a combination in which no change can be smaller. */
+/**
+ * Each setting that is enough alone. If there is none, a combination in which no change can be smaller. Where possible
+ * they leave a day to spare, because a drain that fails is only repeated by the next run.
+ */
 function smallestChanges(
   settings: readonly (readonly Speedup[])[],
   finishWith: (speedups: readonly Speedup[]) => number,
   deadline: number,
 ): Speedup[][] {
-  const single = settings.flatMap((steps) => steps.find((one) => finishWith([one]) <= deadline) ?? []);
+  const goals = [deadline - DAY_MS, deadline];
+  const single = settings.flatMap((steps) => {
+    const finishes = steps.map((one) => finishWith([one]));
+    return goals.flatMap((goal) => steps.filter((_, i) => finishes[i]! <= goal)).slice(0, 1);
+  });
   if (single.length > 0) return single.map((one) => [one]);
   let chosen = settings.map((steps) => steps.slice(-1));
-  const goal = Math.max(deadline, finishWith(chosen.flat()));
+  const earliest = finishWith(chosen.flat());
+  const goal = goals.find((one) => earliest <= one) ?? earliest;
   for (const [i, steps] of [...settings.entries()].toReversed()) {
     const trials = [[], ...steps.map((one) => [one])].map((smaller) => chosen.with(i, smaller));
     chosen = trials.find((trial) => finishWith(trial.flat()) <= goal) ?? chosen;

@@ -40,6 +40,9 @@ export function describeCampaignForecast(
     ),
     ...ownerLines(forecast, facts),
     ...suggestionLines(forecast, facts),
+    ...(forecast.isTight && ends.length > 0
+      ? ['There is no spare run: a drain that fails in the last one would miss the deadline.']
+      : []),
     ...basisOf(forecast, facts),
   ];
   return {
@@ -103,7 +106,7 @@ function ownerLines({ owners }: CampaignForecast, facts: ReportFacts): string[] 
 }
 
 function suggestionLines(
-  { suggestions, owners, ends, blocked }: CampaignForecast,
+  { suggestions, owners, ends, beyondHelp = 0 }: CampaignForecast,
   facts: ReportFacts,
 ): string[] {
   const { deadline = Number.POSITIVE_INFINITY } = facts;
@@ -113,13 +116,10 @@ function suggestionLines(
       : [];
   const isEnough = suggestions.every(({ finish }) => finish <= deadline);
   const enough = suggestions.length === 1 ? 'This change is enough' : 'Any one of these changes is enough';
-  const scope = owners
-    ? ", with those owners' help"
-    : blocked.length > 0
-      ? ', where only time is lacking'
-      : '';
+  const except = beyondHelp > 0 ? `, except for ${formatCount(beyondHelp, 'blocked hypervisor')}` : '';
+  const scope = owners ? ", with those owners' help" : '';
   return section(
-    `${isEnough ? enough : 'No change that was tried is enough; this comes closest'}${scope}`,
+    `${isEnough ? enough : 'No change that was tried is enough; this comes closest'}${scope}${except}`,
     suggestions.map(({ changes, finish }) => `${formatList(changes)}: ${formatFinish(finish, facts)}`),
   );
 }

@@ -17,6 +17,8 @@ import { readQuestion } from './plan-campaign.ts';
 const FORECASTER = import.meta.resolve('../campaign-forecast.ts');
 /** For the gate and the checks before a hypervisor is disabled. */
 const OVERHEAD_SECONDS = 5;
+/** A hypervisor does not answer during its reboot, but is not blocked. */
+const BOOTING = { need: 'yes', why: 'it is rebooting', bootId: '', running: '', next: '' } as const;
 
 export async function makeForecast(
   ctx: Campaign,
@@ -24,7 +26,15 @@ export async function makeForecast(
   { needs, deadline }: { readonly needs: CampaignQuestion['needs']; readonly deadline: number | undefined },
 ): Promise<ForecastRecord> {
   const read = await readQuestion(ctx, scope, needs);
-  const question = { ...read, policy: { ...read.policy, agreed: await agreementsIn(read, scope) } };
+  const busy = underWay(read);
+  const booting = busy
+    .filter((name) => needs[name]?.need === 'unclear')
+    .map((name) => [name, BOOTING] as const);
+  const question = {
+    ...read,
+    needs: { ...needs, ...Object.fromEntries(booting) },
+    policy: { ...read.policy, agreed: await agreementsIn(read, scope) },
+  };
   const { limit, budgets, ringDays, parallel, parallelEmpty, soakMinutes = 0 } = ctx.options;
   const [now, zone] = [scope.now().getTime(), ctx.zone ?? ctx.window?.zone ?? 'UTC'];
   const { window } = question.admission;
@@ -37,7 +47,7 @@ export async function makeForecast(
       ...dailyStarts(opening?.getTime() ?? now, first?.getTime() ?? now, zone),
     ];
   };
-  const starts = [...(isUnderWay(question) ? [now] : []), ...(scheduled ?? byHand())];
+  const starts = [...(busy.length > 0 ? [now] : []), ...(scheduled ?? byHand())];
   const { clusterOf: _, ...rules } = parallelRulesOf(ctx);
   const forecast = await scope.compute(FORECASTER, forecastCampaign, {
     question,
@@ -53,13 +63,13 @@ export async function makeForecast(
   return { ...describeCampaignForecast(forecast, facts), run: ctx.runId };
 }
 
-/** Whether a run of the campaign is working on a hypervisor right now. */
-function isUnderWay({ fleet, waiting, ended = [] }: CampaignQuestion): boolean {
-  return fleet.hypervisors.some(({ name, disabled = '' }) => {
+/** Hypervisors that a run of the campaign is working on right now. */
+function underWay({ fleet, waiting, ended = [] }: CampaignQuestion): string[] {
+  return fleet.hypervisors.flatMap(({ name, disabled = '' }) => {
     const run = rebootRunOf(disabled);
-    return (
-      run?.startsWith(`${CAMPAIGN_JOB}~`) === true && !ended.includes(run) && waiting[name] === undefined
-    );
+    return run?.startsWith(`${CAMPAIGN_JOB}~`) && !ended.includes(run) && waiting[name] === undefined
+      ? [name]
+      : [];
   });
 }
 

@@ -111,13 +111,13 @@ describe('a deadline', () => {
     expect(lines[1]).toContain('(limit: 4)');
     expect([...mails.map(({ subject }) => subject), mails.at(-1)?.text]).toMatchInlineSnapshot(`
       [
-        "[nightshift] Reboots due Thu 26 Nov 2026: 46 h 50 min late, 6 hypervisors left",
+        "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 50 min late, 6 hypervisors left",
         "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 33 min late, 4 hypervisors left",
         "[nightshift] Reboots due Thu 26 Nov 2026: met",
         "The deadline of Thu 26 Nov 2026 00:00 UTC was met: all hypervisors were done Wed 25 Nov 2026 22:36 UTC, 1 h 23 min to spare.
 
       0 of 2 forecasts said so:
-        Tue 24 Nov 2026 22:30 UTC  will be missed, done Fri 27 Nov 2026 22:50 UTC (2 days too late)
+        Tue 24 Nov 2026 22:30 UTC  will be missed, done Thu 26 Nov 2026 22:50 UTC (24 h 14 min too late)
         Wed 25 Nov 2026 08:00 UTC  will be missed, done Thu 26 Nov 2026 22:32 UTC (23 h 56 min too late)
 
       Details: nightshift show reboot-hypervisors~20261124T223001Z~deadline
@@ -125,6 +125,16 @@ describe('a deadline', () => {
       ]
     `);
     expect(await site.forecast()).toMatchObject({ remaining: 0, daysLeft: 0, onTime: true });
+  });
+
+  it.each([
+    [{ by: '2d' }, 'done'],
+    [{}, 'given back'],
+  ])('decides whether a failed drain gets a second try: %j', async (deadline, verdict) => {
+    const site = await open({ hosts: ['hv01'] }, 18);
+    site.world.state.faults.rules.push({ what: 'fail', when: { nth: 1 } });
+
+    expect((await site.run(deadline)).report?.headline).toBe(`1 needed a reboot: 1 ${verdict}.`);
   });
 
   it('that is unusable stops a run by hand, but not a configured one', async () => {

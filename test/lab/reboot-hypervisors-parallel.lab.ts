@@ -14,7 +14,7 @@ it('drains hypervisors of two zones at once, while Nova queues the second server
     options: { hosts: [HV01, HV04], parallel: { hypervisors: 2, servers: 2 }, pollMs: 500 },
   });
   onTestFinished(() => site.close());
-  setMigrations({ a: 'stuck', b: 'stuck', c: 'stuck', d: 'stuck' });
+  setMigrations(Object.fromEntries(Object.values(servers).map((id) => [id, 'stuck'] as const)));
   const watching = await watch();
 
   const campaign = site.nightshift('run', 'reboot-hypervisors', '--go');

@@ -14,7 +14,7 @@ const FLEETS = Number(process.env.FLEETS ?? 50);
 const FIRST_SEED = Number(process.env.FIRST_SEED ?? 1);
 const HOUR_MS = 3_600_000;
 
-async function openSite(seed: number, { withForecast = false } = {}) {
+async function openSite(seed: number) {
   const random = randomFrom(seed);
   const hypervisors = between(random, 12, 22);
   const lastHour = between(random, 0, 2);
@@ -52,9 +52,7 @@ async function openSite(seed: number, { withForecast = false } = {}) {
   );
   if (random() < 0.85) site.shutDown(({ flavor }) => flavor === 'g1.gpu');
   const deadline = Date.UTC(2026, 10, 25) + between(random, 30, 96) * HOUR_MS;
-  await site.day(withForecast ? { by: new Date(deadline).toISOString().slice(0, 16) } : {});
-  for (const { id, state } of await site.runs())
-    if (state === 'waiting') await site.control.kill(id, { by: 'the test', why: 'one forecast is enough' });
+  await site.day({ by: new Date(deadline).toISOString().slice(0, 16) });
   return { ...site, settings, deadline };
 }
 
@@ -88,7 +86,7 @@ it('is right about nine deadlines in ten, and about the changes that would meet 
     suggestion: [] as boolean[],
   };
   for (let seed = FIRST_SEED; seed < FIRST_SEED + FLEETS; seed += 1) {
-    const site = await openSite(seed, { withForecast: true });
+    const site = await openSite(seed);
     const { onTime, finishAt, blocked, headline, lines } = await site.forecast();
     const judge = (kind: keyof typeof results, isRight: boolean, said: string, end: number): void => {
       results[kind].push(isRight);

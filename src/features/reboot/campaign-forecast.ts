@@ -91,7 +91,7 @@ export function forecastCampaign(input: ForecastInput): CampaignForecast {
 
 /**
  * Each setting that is enough alone. If there is none, a combination in which no change can be smaller. Where possible
- * they leave a day to spare, because a drain that fails is only repeated by the next run.
+ * they leave a day to spare, for drains that fail.
  */
 function smallestChanges(
   settings: readonly (readonly Speedup[])[],

@@ -41,7 +41,7 @@ export function describeCampaignForecast(
     ...ownerLines(forecast, facts),
     ...suggestionLines(forecast, facts),
     ...(forecast.isTight && ends.length > 0
-      ? ['There is no spare run: a drain that fails in the last one would miss the deadline.']
+      ? ['There is no spare run: whatever the last one leaves undone misses the deadline.']
       : []),
     ...basisOf(forecast, facts),
   ];

@@ -47,7 +47,9 @@ export async function makeForecast(
       ...dailyStarts(opening?.getTime() ?? now, first?.getTime() ?? now, zone),
     ];
   };
-  const starts = [...(busy.length > 0 ? [now] : []), ...(scheduled ?? byHand())];
+  const { kind, by: parent = '' } = ctx.trigger;
+  const isRunning = busy.length > 0 || (kind === 'run' && (await isOpenCampaign(parent, scope)));
+  const starts = [...(isRunning ? [now] : []), ...(scheduled ?? byHand())];
   const { clusterOf: _, ...rules } = parallelRulesOf(ctx);
   const forecast = await scope.compute(FORECASTER, forecastCampaign, {
     question,
@@ -71,6 +73,11 @@ function underWay({ fleet, waiting, ended = [] }: CampaignQuestion): string[] {
       ? [name]
       : [];
   });
+}
+
+/** Whether the campaign that started this run is still open. */
+async function isOpenCampaign(parent: string, { hasEnded }: StepScope): Promise<boolean> {
+  return parent.startsWith(`${CAMPAIGN_JOB}~`) && !(await hasEnded(parent));
 }
 
 /** Consents to a stop that the runs of waiting hypervisors have received. */

@@ -20,6 +20,7 @@ import {
 } from './campaign-night.ts';
 import { type Campaign, childFor, ruleOf } from './campaign-options.ts';
 import type { CampaignPlan } from './plan-campaign.ts';
+import { retryDrains } from './retry-drains.ts';
 import { ParallelCampaign } from './run-parallel.ts';
 import { updateBreakers } from './update-breakers.ts';
 
@@ -72,6 +73,7 @@ async function runBatches(
     let stop: CampaignStop | undefined;
     for (const batch of inTurn) stop ??= await admitAndRun(ctx, night, { batch, baseline: baseline.value });
     if (isParallel) stop ??= await new ParallelCampaign(ctx, night, baseline.value).run(together.flat());
+    stop ??= await retryDrains(ctx, night, baseline.value);
     if (stop !== undefined) return stop;
     // Last, because each wait takes capacity away from the others.
     return await startWaits(ctx, plan);

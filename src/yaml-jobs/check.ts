@@ -57,6 +57,7 @@ export function orderFaults(
   return [
     ...nameFaults(placed),
     ...hostFaults(placed, hasTargets),
+    ...drainFaults(placed, targets),
     ...barrierFaults(placed),
     ...aloneFaults(placed, { hasTargets, targets }),
   ];
@@ -74,6 +75,13 @@ function nameFaults(placed: readonly PositionedStep[]): Fault[] {
       },
     ];
   });
+}
+
+/** The owner of a server could give it the name of a hypervisor. */
+function drainFaults(placed: readonly PositionedStep[], targets: Targets | undefined): Fault[] {
+  return placed
+    .filter(({ keys }) => 'drain' in keys && targets?.from === 'servers')
+    .map(({ path }) => ({ path, message: 'works only on hypervisors, not on servers' }));
 }
 
 function hostFaults(placed: readonly PositionedStep[], hasTargets: boolean): Fault[] {

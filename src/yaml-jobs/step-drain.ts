@@ -1,9 +1,11 @@
 /** Step type `drain`: maintenance of the target in a run of the job `drain-hypervisor`, whose end it waits for. */
+
 import { z } from 'zod';
 import { DEADLINE_FORMATS, parseDeadline } from '../common/parse-deadline.ts';
 import { asTyped } from '../common/shell-quote.ts';
 import { DRAIN_JOB } from '../features/reboot/maintenance.ts';
 import { MaintenanceOptions } from '../features/reboot/steps/maintenance-options.ts';
+import { wordsOf } from './run-command.ts';
 import { Command, Duration } from './schemas.ts';
 import { DONE, FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
 import { fillString } from './template.ts';
@@ -50,7 +52,7 @@ export const drain = stepType({
         reason: text(options.reason),
         until: options.until && text(options.until),
         commands: whileEmpty.map(({ ssh, on = host, timeout }) => ({
-          run: ssh.map(text),
+          run: wordsOf(ssh, values),
           on: text(on),
           withinMinutes: timeout / 60_000,
         })),

@@ -40,7 +40,7 @@ describe('a YAML job is refused', () => {
       'with a step without type',
       jobWith('  - name: rest'),
       [
-        '5:5 steps.0 has no type: a step needs one of ssh, script, local, ansible, http, wait, approval, mail, job, reboot',
+        '5:5 steps.0 has no type: a step needs one of ssh, script, local, ansible, http, wait, approval, mail, job, reboot, drain',
       ],
     ],
     [
@@ -345,3 +345,12 @@ it('a script file is stored with the definition, without Windows line ends', () 
   expect(source).toContain(JSON.stringify('#!/bin/sh\nid\n'));
   expect(restoreYamlJob(source).summary).toBe('x');
 });
+
+it.each(['reboot: {}', 'drain: { reason: a, until: 1h }'])(
+  'cloud servers cannot be the targets of %s',
+  (step) => {
+    expect(faultsIn(`summary: x\ntargets: { from: servers }\nsteps: [${step}]`)).toEqual([
+      expect.stringContaining('works only on hypervisors'),
+    ]);
+  },
+);

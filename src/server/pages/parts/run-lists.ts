@@ -76,7 +76,6 @@ export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 
   return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
 }
 
-/** `parameter`: the name of its offset in the query string. */
 /** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
 function reportLine(line: string): Html {
   const [, indent = '', label, text = ''] =
@@ -86,6 +85,7 @@ function reportLine(line: string): Html {
   return html`<li class="indent-${Math.min(2, Math.ceil(indent.length / 2))}">${label && html`<b>${label}</b> `}${content}</li>`;
 }
 
+/** `parameter`: the name of its offset in the query string. */
 export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
     typeof value === 'object' && value !== null

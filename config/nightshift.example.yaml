@@ -113,11 +113,11 @@ windows:
 #secrets:
 #  caToken:
 #    from: file:/run/secrets/ca-token
-#    jobs: []                                # the jobs that may use it
+#    jobs: [renew-certificates]              # the jobs that may use it
 
 # Jobs that may run commands, scripts and playbooks on this machine, with all rights of the daemon. Default: none.
 #localCommands:
-#  jobs: []
+#  jobs: [apply-baseline]
 
 # Outgoing mail. Default: kept in stateDir/mail, not sent.
 #mail:
@@ -172,8 +172,13 @@ windows:
 #bmc:
 #  - hypervisors: "*"                        # the first entry that matches counts
 #    redfish: "https://{{ shortname }}-bmc.example.org"
-#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish; also takes cipherSuite: 17
-#    #ironic: { cloud: undercloud, node: "{{ shortname }}" }   # or { url, node }
+#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish
+#    #cipherSuite: 17                        # for ipmi
+#    #ironic:                                # instead of redfish
+#      #node: "{{ shortname }}"
+#      #cloud: undercloud                    # instead of user, password and ca
+#      #file: /etc/nightshift/clouds.yaml
+#      #url: https://ironic.example.org:6385 # instead of cloud, for an Ironic without Keystone
 #    user: nightshift
 #    password: file:/run/secrets/bmc
 #    #ca: /etc/nightshift/ca.pem
@@ -230,7 +235,7 @@ windows:
 #        apt: ["*-security*"]
 #        yum: ["*"]                          # yum's origins do not tell security updates from others
 #  scans:
-#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-compliance.md, "Feeds"
+#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-feeds.md
 #      file: /var/lib/scans/findings.csv
 #      #url: https://scans.example.org/findings.ndjson      # instead of file; use env: or file: if it contains a token
 #      #token: env:SCANS_TOKEN               # this and the next three go with url

@@ -1096,6 +1096,8 @@ describe('config/nightshift.example.yaml', () => {
     const yaml = (await withOptionalParts())
       .replace(/^mailTemplates: .*/m, '')
       .replaceAll(/file:\S+/g, 'file:secret')
+      .replace('/etc/nightshift/hosts.yaml', 'secret')
+      .replaceAll(/renew-certificates|apply-baseline/g, 'audit-cloud')
       .replaceAll(/(knownHosts|channel|matrix|inventory): \S+/g, '$1: secret');
 
     const config = await read(

@@ -1,12 +1,10 @@
-/** Reads fields of many hashes with one reply. For a thousand hashes, a pipeline costs several times the processor time. */
+/** Reads fields of many hashes with one reply, which spares the client a command and a reply for each. */
 import type { Redis } from 'ioredis';
 
+/** As in the other scripts, one key is declared and all keys share its hash tag. */
 const SCRIPT = `
-local rows = {}
-for i, key in ipairs(KEYS) do
-  rows[i] = {}
-  for j, value in ipairs(redis.call('HMGET', key, unpack(ARGV))) do rows[i][ARGV[j]] = value or nil end
-end
+local call, rows = redis.call, {}
+for i, key in ipairs(cjson.decode(ARGV[1])) do rows[i] = call('HMGET', key, unpack(ARGV, 2)) end
 return cjson.encode(rows)`;
 
 /** Hashes per script, which blocks Redis while it runs. */
@@ -21,8 +19,14 @@ export async function readHashes(
   const rows: Record<string, string>[] = [];
   for (let from = 0; from < keys.length; from += BATCH) {
     const batch = keys.slice(from, from + BATCH);
-    const json = (await redis.eval(SCRIPT, batch.length, ...batch, ...fields)) as string;
-    rows.push(...(JSON.parse(json) as typeof rows));
+    const json = (await redis.eval(SCRIPT, 1, batch[0]!, JSON.stringify(batch), ...fields)) as string;
+    for (const values of JSON.parse(json) as (string | false)[][]) {
+      const row: Record<string, string> = {};
+      values.forEach((value, i) => {
+        if (value !== false) row[fields[i]!] = value;
+      });
+      rows.push(row);
+    }
   }
   return rows;
 }

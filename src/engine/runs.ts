@@ -31,6 +31,8 @@ export function isOver(state: RunState): boolean {
 /** A summary without the options, which can be large. */
 export type RunBrief = Omit<RunSummary, 'options' | 'definition'>;
 
+export type RunDetails = Omit<RunRecord, 'children'>;
+
 const CHILD_FIELDS = [
   'state',
   'createdAt',
@@ -98,13 +100,18 @@ export class Runs {
     }
   }
 
-  async #read(id: string): Promise<RunRecord | undefined> {
+  /** Like `get`, but its cost does not grow with the number of child runs. */
+  getWithoutChildren(id: string): Promise<RunDetails | undefined> {
+    return this.#read(id, false);
+  }
+
+  async #read(id: string, withChildren = true): Promise<RunRecord | undefined> {
     const key = `${this.#prefix}:run:${id}`;
     const [fields, journal, notes, children] = await Promise.all([
       this.#redis.hgetall(key),
       this.#redis.hgetall(`${key}:journal`),
       this.#redis.hgetall(`${key}:notes`),
-      this.#redis.lrange(`${key}:children`, '0', '-1'),
+      withChildren ? this.childIds(id) : [],
     ]);
     if (fields.state === undefined) return undefined;
     const started = await this.#fields(children, CHILD_FIELDS);

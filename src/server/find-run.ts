@@ -1,5 +1,5 @@
 /** Lookup of the run in a request path. */
-import type { RunRecord } from '../engine/runs.ts';
+import type { RunDetails, RunRecord } from '../engine/runs.ts';
 import { isValidRunId } from '../operator-actions/resolve-name.ts';
 import type { ServerContext } from './context.ts';
 import { Problem } from './problem.ts';
@@ -7,6 +7,13 @@ import { Problem } from './problem.ts';
 /** Rejects with a `Problem` if the run does not exist. */
 export async function findRun({ engine, ask }: ServerContext, id: string): Promise<RunRecord> {
   const run = isValidRunId(id) ? await ask(() => engine.runs.get(id)) : undefined;
+  if (run === undefined) throw runNotFound(engine, id);
+  return run;
+}
+
+/** Like `findRun`, without the child runs. */
+export async function findRunDetails({ engine, ask }: ServerContext, id: string): Promise<RunDetails> {
+  const run = isValidRunId(id) ? await ask(() => engine.runs.getWithoutChildren(id)) : undefined;
   if (run === undefined) throw runNotFound(engine, id);
   return run;
 }

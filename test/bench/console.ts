@@ -114,6 +114,7 @@ async function fill(): Promise<Record<string, string>> {
     'its preview': `/jobs/reboot-hypervisors?preview=${preview}`,
     'a zone of 400 tiles': '/hypervisors?zone=a',
     'one hypervisor': `/hypervisors/${NAMES[1]}`,
+    'a stop form': `/do/stop?run=${id}~${NAMES[1]}`,
     'the freeze form': '/do/freeze',
   };
 }

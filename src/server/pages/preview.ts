@@ -1,6 +1,6 @@
 /** Comparison of dry runs. A job is started only if a new dry run says the same as the one that the person saw. */
 import type { Report } from '../../engine/job.ts';
-import type { RunRecord } from '../../engine/runs.ts';
+import type { RunDetails } from '../../engine/runs.ts';
 
 /** A preview that is older cannot be started. */
 export const PREVIEW_VALID_MS = 15 * 60_000;
@@ -10,7 +10,7 @@ const INSTANT = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const TIME_OF_DAY = /(?<![\w:.])\d\d:\d\d(?::\d\d)?(?!\w|:\w)/g;
 const DURATION = /(?<![\w.-])\d+(?:\.\d+)? (?:ms|s|min|h)(?: \d+ min)?\b/g;
 
-type Plan = Pick<RunRecord, 'id' | 'definition' | 'options' | 'report' | 'notes'>;
+type Plan = Pick<RunDetails, 'id' | 'definition' | 'options' | 'report' | 'notes'>;
 
 export interface PreviewChanges {
   readonly added: readonly string[];

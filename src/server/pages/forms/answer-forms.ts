@@ -4,7 +4,7 @@ import { RefusedError } from '../../../engine/errors.ts';
 import type { Answered } from '../../../engine/records.ts';
 import { type ConsentRequest, OWNER_QUESTIONS } from '../../../features/drain/consent.ts';
 import { questionsOf } from '../../../operator-actions/describe-runs.ts';
-import { findRun } from '../../find-run.ts';
+import { findRunDetails } from '../../find-run.ts';
 import { type FormField, type FormValues, WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { openQuestions, runTitle } from '../parts/run-words.ts';
@@ -28,7 +28,7 @@ export const ANSWER_FORMS: ConsoleForms = {
   answer: {
     scope: 'run',
     async open(visit) {
-      const run = await findRun(visit, subjectOf(visit, 'run'));
+      const run = await findRunDetails(visit, subjectOf(visit, 'run'));
       const { key = questionsOf(run)[0] ?? '' } = visit.query;
       const answer = visit.query.answer === 'yes' ? 'yes' : 'no';
       const asked = openQuestions(run).find((one) => (one.key ?? key) === key);

@@ -1,9 +1,9 @@
 /** Forms that stop, kill and resume a run, and decide on a step whose outcome is unknown. */
 import { formatList } from '../../../common/format.ts';
-import { isOver, type RunRecord, type StepView } from '../../../engine/runs.ts';
+import { isOver, type RunDetails, type StepView } from '../../../engine/runs.ts';
 import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { parseValue } from '../../../operator-actions/parse-value.ts';
-import { findRun } from '../../find-run.ts';
+import { findRunDetails } from '../../find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { canResume, childName, isInTree, runBadge, runTitle } from '../parts/run-words.ts';
@@ -61,11 +61,14 @@ export const RUN_FORMS: ConsoleForms = {
   decide: runForm(resumeOrDecide),
 };
 
-function runForm(open: (visit: Visit, run: RunRecord) => FormConfirmation | FormOutcome): ConsoleForm {
-  return { scope: 'run', open: async (visit) => open(visit, await findRun(visit, subjectOf(visit, 'run'))) };
+function runForm(open: (visit: Visit, run: RunDetails) => FormConfirmation | FormOutcome): ConsoleForm {
+  return {
+    scope: 'run',
+    open: async (visit) => open(visit, await findRunDetails(visit, subjectOf(visit, 'run'))),
+  };
 }
 
-function stop(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
+function stop(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   if (isOver(run.state)) return nothingChanged('This run has already ended.');
   const isCampaign = run.job === CAMPAIGN_JOB && run.acting;
   return {
@@ -84,7 +87,7 @@ function stop(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
   };
 }
 
-function kill(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
+function kill(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   if (isOver(run.state)) return nothingChanged('This run has already ended.');
   return {
     title: `Kill "${runTitle(visit.engine, run)}" without cleanup?`,
@@ -104,7 +107,7 @@ function kill(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
   };
 }
 
-function resumeOrDecide(visit: Visit, run: RunRecord): FormConfirmation | FormOutcome {
+function resumeOrDecide(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   if (run.state !== 'needs-decision' && !canResume(run))
     return nothingChanged(`This run cannot be resumed now; its state is "${runBadge(run).word}".`);
   const unknown = run.steps.find(({ state }) => state === 'unknown');
@@ -127,7 +130,7 @@ function resumeOrDecide(visit: Visit, run: RunRecord): FormConfirmation | FormOu
   };
 }
 
-function decide(visit: Visit, run: RunRecord, step: StepView): FormConfirmation {
+function decide(visit: Visit, run: RunDetails, step: StepView): FormConfirmation {
   return {
     title: `Did "${step.key}" happen?`,
     facts: [
@@ -144,7 +147,7 @@ function decide(visit: Visit, run: RunRecord, step: StepView): FormConfirmation 
   };
 }
 
-function affectedHypervisors({ overview }: Visit, { id }: RunRecord): string[] {
+function affectedHypervisors({ overview }: Visit, { id }: RunDetails): string[] {
   const names = overview.hypervisors
     .filter(({ run, state }) => state !== 'up-to-date' && isInTree(run, id))
     .map(({ name }) => name);

@@ -4,9 +4,9 @@ import { formatArmed, mayAct } from '../../../common/dry-run.ts';
 import { formatList } from '../../../common/format.ts';
 import type { IdempotentRequest } from '../../../engine/idempotency-key.ts';
 import type { Json, Sheet } from '../../../engine/job.ts';
-import { isOver, type RunRecord } from '../../../engine/runs.ts';
+import { isOver, type RunDetails } from '../../../engine/runs.ts';
 import { startRun } from '../../../operator-actions/start-run.ts';
-import { findRun } from '../../find-run.ts';
+import { findRunDetails } from '../../find-run.ts';
 import { Problem } from '../../problem.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
@@ -53,20 +53,20 @@ export const START_FORM: ConsoleForm = {
   },
 };
 
-export async function findPreview(visit: Visit, job: string, id: string): Promise<RunRecord> {
-  const run = await findRun(visit, id);
+export async function findPreview(visit: Visit, job: string, id: string): Promise<RunDetails> {
+  const run = await findRunDetails(visit, id);
   if (run.job !== job || run.acting) throw new Problem('not-found', `${id} is not a dry run of ${job}`);
   return run;
 }
 
 /** The run that anybody has started from this preview. */
-export function startedFrom({ engine }: Visit, { id }: RunRecord): Promise<string | undefined> {
+export function startedFrom({ engine }: Visit, { id }: RunDetails): Promise<string | undefined> {
   return engine.runOf(startRequest(id));
 }
 
 export function whyNotStartable(
   { config, now }: Visit,
-  { job, state, endedAt = '' }: RunRecord,
+  { job, state, endedAt = '' }: RunDetails,
 ): string | undefined {
   const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
   if (!allowed.acting)
@@ -82,7 +82,7 @@ export async function dryRun(
   visit: Visit,
   wanted: { readonly job: string; readonly options: Options; readonly why?: string },
   waitMs: number,
-): Promise<RunRecord> {
+): Promise<RunDetails> {
   const { engine, ask, by, limits, closing } = visit;
   const { id } = await ask(() =>
     startRun(visit, { ...wanted, go: false, via: 'console', trigger: { kind: 'http', by } }),
@@ -92,10 +92,10 @@ export async function dryRun(
     await sleep(limits.pollMs);
     if (isOver((await ask(() => engine.runs.state(id))) ?? 'failed')) break;
   }
-  return findRun(visit, id);
+  return findRunDetails(visit, id);
 }
 
-async function recheckAndStart(visit: Visit, preview: RunRecord, why: string): Promise<FormOutcome> {
+async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): Promise<FormOutcome> {
   const { job } = preview;
   const options = preview.options as Options;
   if (!(await isFreshRecheck(visit, preview))) {
@@ -132,7 +132,7 @@ async function recheckAndStart(visit: Visit, preview: RunRecord, why: string): P
   return { text: 'The run has started.', next: pathTo('runs', id) };
 }
 
-async function isFreshRecheck(visit: Visit, preview: RunRecord): Promise<boolean> {
+async function isFreshRecheck(visit: Visit, preview: RunDetails): Promise<boolean> {
   const { before } = visit.query;
   const ended = Date.parse(preview.endedAt ?? '');
   const wasSlow = ended - Date.parse(preview.createdAt) >= visit.limits.recheckMs;
@@ -159,7 +159,7 @@ function startRequest(preview: string): IdempotentRequest {
   return { by: 'the console', key: `start ${preview}`, asks: {} };
 }
 
-function overriddenSafeguards({ engine, config }: Visit, { job, options }: RunRecord): string[] {
+function overriddenSafeguards({ engine, config }: Visit, { job, options }: RunDetails): string[] {
   const { limit, outsideWindow, ...others } = options as Options;
   const usual = engine.jobs.get(job)?.job.options.safeParse({ ...others, ...config.jobs[job]?.options })
     .data as Options | undefined;

@@ -16,17 +16,23 @@ export type Html = Markup;
 /** `false`, `null` and `undefined` give nothing, so that `${condition && html`…`}` works. */
 export type HtmlContent = Html | string | number | false | null | undefined | readonly HtmlContent[];
 
+/** Each template is the same object at every call. */
+const unindented = new WeakMap<TemplateStringsArray, readonly string[]>();
+/** Printable ASCII that needs no escaping, as most values are. */
+const PLAIN = /^[\w .,:/~@()-]*$/;
+
 export function html(literals: TemplateStringsArray, ...values: readonly HtmlContent[]): Html {
-  return new Markup(
-    literals.map((literal, i) => literal.replaceAll(/\n +/g, '\n') + render(values[i])).join(''),
-  );
+  const parts = unindented.get(literals) ?? literals.map((literal) => literal.replaceAll(/\n +/g, '\n'));
+  unindented.set(literals, parts);
+  return new Markup(parts.reduce((markup, part, i) => markup + part + render(values[i]), ''));
 }
 
 function render(value: HtmlContent): string {
   if (value === false || value === null || value === undefined) return '';
   if (value instanceof Markup) return value.markup;
   if (typeof value === 'object') return value.map(render).join('');
-  return String(value)
+  if (typeof value === 'number' || PLAIN.test(value)) return String(value);
+  return value
     .replaceAll(/[^\n\t]+/g, stripControlChars)
     .replaceAll(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }

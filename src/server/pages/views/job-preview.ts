@@ -1,5 +1,5 @@
 /** The result of a dry run on the page of its job, with what differs from an earlier one, and the button to start it. */
-import { isOver, type RunRecord } from '../../../engine/runs.ts';
+import { isOver, type RunDetails } from '../../../engine/runs.ts';
 import { findPreview, startedFrom, whyNotStartable } from '../forms/start-form.ts';
 import { confirmButton, whoMay } from '../parts/actions.ts';
 import { badge, buttons, card, link, linkButton, shortened } from '../parts/blocks.ts';
@@ -14,7 +14,7 @@ import type { Visit } from '../visit.ts';
 
 const CHANGES_SHOWN = 10;
 
-export async function previewCard(visit: Visit, preview: RunRecord): Promise<Html> {
+export async function previewCard(visit: Visit, preview: RunDetails): Promise<Html> {
   const { id, state, report, notes, createdAt } = preview;
   const summary =
     state === 'succeeded'
@@ -30,7 +30,7 @@ export async function previewCard(visit: Visit, preview: RunRecord): Promise<Htm
   return card('What it would do', content, html`<small>as of ${whenWithDistance(createdAt, visit)}</small>`);
 }
 
-async function changes(visit: Visit, preview: RunRecord): Promise<HtmlContent> {
+async function changes(visit: Visit, preview: RunDetails): Promise<HtmlContent> {
   const { before } = visit.query;
   if (before === undefined) return undefined;
   const found = changesBetween(await findPreview(visit, preview.job, before), preview);
@@ -45,7 +45,7 @@ async function changes(visit: Visit, preview: RunRecord): Promise<HtmlContent> {
   </ul>`;
 }
 
-async function nextStep(visit: Visit, preview: RunRecord): Promise<HtmlContent> {
+async function nextStep(visit: Visit, preview: RunDetails): Promise<HtmlContent> {
   if (!isOver(preview.state)) return linkButton(hereWith(visit, {}), 'Refresh');
   const started = await startedFrom(visit, preview);
   if (started !== undefined) return linkButton(pathTo('runs', started), 'Started: open the run');

@@ -1,6 +1,6 @@
 /** The list of jobs, and the page of one job with its options and its preview. */
 import { formatArmed } from '../../../common/dry-run.ts';
-import type { RunBrief, RunRecord } from '../../../engine/runs.ts';
+import type { RunBrief, RunDetails } from '../../../engine/runs.ts';
 import { pausedSchedules } from '../../../operator-actions/schedules.ts';
 import { findJob } from '../../../operator-actions/start-run.ts';
 import { findPreview } from '../forms/start-form.ts';
@@ -138,7 +138,7 @@ function latestResults(runs: readonly RunBrief[]): HtmlContent {
   );
 }
 
-function optionsCard(visit: Visit, job: string, preview: RunRecord | undefined): Html {
+function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined): Html {
   const configured = visit.config.jobs[job]?.options;
   const fields = optionFields(findJob(visit.engine.jobs, job).job.options, configured);
   if (!mayChange(visit, { job })) {

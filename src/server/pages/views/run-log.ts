@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { Engine } from '../../../engine/engine.ts';
 import { formatLogMessage } from '../../../operator-actions/format-log.ts';
 import { searchLog } from '../../../operator-actions/search-log.ts';
-import { findRun } from '../../find-run.ts';
+import { findRunDetails } from '../../find-run.ts';
 import { card, link, remark, shortened } from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
@@ -13,7 +13,7 @@ import type { ConsoleDownload, Visit } from '../visit.ts';
 
 const LINES = 100;
 /** Each log costs several reads, so those of a larger campaign are searched in portions. */
-const CHILD_RUNS = 25;
+const CHILD_RUNS = 20;
 const CHUNK_BYTES = 256 * 1024;
 
 export async function logCard(visit: Visit, id: string): Promise<Html> {
@@ -42,7 +42,7 @@ export async function logCard(visit: Visit, id: string): Promise<Html> {
 }
 
 export async function logDownload(visit: Visit): Promise<ConsoleDownload> {
-  const { id } = await findRun(visit, visit.params.id ?? '');
+  const { id } = await findRunDetails(visit, visit.params.id ?? '');
   const content = Readable.from(logsOfTree(visit.engine, id), { objectMode: false });
   return { fileName: `${id}.ndjson`, type: 'application/x-ndjson', content };
 }

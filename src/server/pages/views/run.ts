@@ -1,10 +1,10 @@
 /** The page of one run: what failed or waits, then its report, child runs, steps and log. */
 import { formatCount } from '../../../common/format.ts';
-import { isOver, type RunBrief, type RunRecord, type StepView } from '../../../engine/runs.ts';
+import { isOver, type RunBrief, type RunDetails, type StepView } from '../../../engine/runs.ts';
 import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
 import { formatProgress, formatRuntime } from '../../../operator-actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../../operator-actions/job-options.ts';
-import { findRun } from '../../find-run.ts';
+import { findRunDetails } from '../../find-run.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
   type Badge,
@@ -52,7 +52,7 @@ const STEP_BADGES: Readonly<Record<StepView['state'], Badge>> = {
 
 export async function runPage(visit: Visit): Promise<ConsolePage> {
   const { engine, overview } = visit;
-  const run = await findRun(visit, visit.params.id ?? '');
+  const run = await findRunDetails(visit, visit.params.id ?? '');
   const { id, report, notes, error, failedStep } = run;
   const title = `${runTitle(engine, run)}, ${when(run.createdAt, visit)}`;
   const needs = overview.needs.filter((need) => isInTree(need.run, id));
@@ -69,7 +69,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       html`${failedStep && html`<strong>The step "${failedStep}" failed:</strong> `}${shortened(error, 4000)}`,
     );
   const main = [
-    run.children.length > 0 && (await childrenCard(visit, run)),
+    await childrenCard(visit, id),
     report && Boolean(report.sheet ?? report.lines?.length) && card('Report', reportDetails(visit, report)),
     notes.length > 0 &&
       folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
@@ -89,7 +89,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   };
 }
 
-function controls(visit: Visit, run: RunRecord): Html {
+function controls(visit: Visit, run: RunDetails): Html {
   const button = (form: string, label: string): HtmlContent =>
     confirmButton(visit, { form, label, subject: { run: run.id } });
   return buttons(
@@ -104,10 +104,12 @@ function folded({ query }: Visit, name: string, summary: HtmlContent, content: H
   return html`<details class="card" id="${name}"${name in query && ' open'}><summary>${summary}</summary>${content}</details>`;
 }
 
-async function childrenCard(visit: Visit, { children }: RunRecord): Promise<Html> {
+async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> {
+  const ids = await visit.engine.runs.childIds(parent);
+  if (ids.length === 0) return undefined;
   const { open } = visit.overview;
-  const ended = await visit.engine.runs.briefs(children.map(({ id }) => id).filter((id) => !open.has(id)));
-  const all = urgentFirst([...children.flatMap(({ id }) => open.get(id) ?? []), ...ended]);
+  const ended = await visit.engine.runs.briefs(ids.filter((id) => !open.has(id)));
+  const all = urgentFirst([...ids.flatMap((id) => open.get(id) ?? []), ...ended]);
   const { done = [], others = [] } = Object.groupBy(all, ({ state }) =>
     state === 'succeeded' ? 'done' : 'others',
   );
@@ -131,7 +133,7 @@ async function childrenCard(visit: Visit, { children }: RunRecord): Promise<Html
   ]);
 }
 
-function stepsCard(visit: Visit, { steps, endedAt }: RunRecord): Html {
+function stepsCard(visit: Visit, { steps, endedAt }: RunDetails): Html {
   const sorted = steps.toSorted((a, b) => byUrgency(STEP_BADGES[a.state], STEP_BADGES[b.state]));
   const row = (step: StepView): HtmlContent[] => [
     withDetail(step.key, shortened(step.why ?? '', 400)),
@@ -150,7 +152,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunRecord): Html {
   );
 }
 
-function aboutCard(visit: Visit, run: RunRecord): Html {
+function aboutCard(visit: Visit, run: RunDetails): Html {
   const { engine, now } = visit;
   const facts = definitions('pairs', {
     Job: engine.jobs.has(run.job) ? link(pathTo('jobs', run.job), jobTitle(engine, run.job)) : run.job,
@@ -168,7 +170,7 @@ function aboutCard(visit: Visit, run: RunRecord): Html {
   return card('About this run', facts);
 }
 
-function optionsCard({ engine }: Visit, { job, options }: RunRecord): HtmlContent {
+function optionsCard({ engine }: Visit, { job, options }: RunDetails): HtmlContent {
   const texts = Object.entries(optionTexts(nonDefaultOptions(options, engine.jobs.get(job)?.job.options)));
   const values = Object.fromEntries(
     texts.map(([name, text]) => [name, html`<code>${shortened(text, 400)}</code>`]),

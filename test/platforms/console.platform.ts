@@ -10,7 +10,7 @@ import { ADDRESSES } from '../../src/features/patching/undeliverable-addresses.t
 import { PAGES } from '../../src/server/pages/routes.ts';
 import { type BrowserVariant, launchChromium, openUser } from '../server/console/support/browser.ts';
 import { BOUNCE, ownerReply } from '../server/console/support/rows.ts';
-import { defineScenarios } from '../server/console/support/scenarios.ts';
+import { defineLongScenarios, defineShortScenarios } from '../server/console/support/scenarios.ts';
 import { type ConsoleSite, openConsoleSite, tokenOf } from '../server/console/support/site.ts';
 import { releaseRows } from '../support/release-rows.ts';
 
@@ -39,7 +39,10 @@ describe('scenarios', () => {
   });
   afterAll(() => site.close());
 
-  describe.each(VARIANTS)('%s', (_, variant) => defineScenarios(variant, () => ({ site, browser })));
+  describe.each(VARIANTS)('%s', (_, variant) => {
+    defineShortScenarios(() => ({ site, browser, variant }));
+    defineLongScenarios(() => ({ site, browser, variant }));
+  });
 
   it('keeps input, focus and unfolded parts through a live update, has shortcuts, and leaves when signed out', async () => {
     const kim = await openUser(browser, DESKTOP, site.url);
@@ -62,6 +65,15 @@ describe('scenarios', () => {
     await page.waitForURL('/runs');
     await site.api('DELETE', '/sessions/kim');
     await page.getByLabel('Token').waitFor();
+  });
+
+  it.each([true, false])('has an audit that notices faults (JavaScript: %s)', async (script) => {
+    const user = await openUser(browser, { ...DESKTOP, script }, site.url);
+    await user.page.goto('/sign-in');
+    await user.page.evaluate(
+      `document.querySelector('main').innerHTML += '<input size="500" style="color: red">'`,
+    );
+    expect((await user.findings()).join()).toMatch(/label: .*too wide.*Content Security Policy/s);
   });
 
   it('opens a bookmark with Basic credentials, live and read-only', async () => {

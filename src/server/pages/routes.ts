@@ -50,20 +50,20 @@ export const PAGES: Readonly<Record<string, PageHandler>> = {
   '/jobs/:name': jobPage,
   '/hypervisors': hypervisorsPage,
   '/hypervisors/:name': hypervisorPage,
-  '/compliance': findingsPage,
-  '/compliance/owners': ownersPage,
-  '/compliance/notice': noticePage,
-  '/compliance/replies': repliesPage,
-  '/compliance/exemptions': exemptionsPage,
-  '/compliance/addresses': addressesPage,
-  '/compliance/report': patchReportPage,
-  '/compliance/report.csv': patchReportCsv,
+  '/compliance': onJobClock(findingsPage),
+  '/compliance/owners': onJobClock(ownersPage),
+  '/compliance/notice': onJobClock(noticePage),
+  '/compliance/replies': onJobClock(repliesPage),
+  '/compliance/exemptions': onJobClock(exemptionsPage),
+  '/compliance/addresses': onJobClock(addressesPage),
+  '/compliance/report': onJobClock(patchReportPage),
+  '/compliance/report.csv': onJobClock(patchReportCsv),
   '/releases': releasesPage,
   '/activity': activityPage,
   '/activity.csv': activityCsv,
   '/settings': settingsPage,
   '/search': searchPage,
-  '/why': whyPage,
+  '/why': onJobClock(whyPage),
   '/more': morePage,
 };
 
@@ -136,4 +136,9 @@ function addPageRoutes(app: App, context: ConsoleContext): void {
       });
       return reply.type(result.type).send(result.content);
     });
+}
+
+/** Findings have the times of the clock that jobs see. By the real one, those of the demo would all be overdue. */
+function onJobClock(handler: PageHandler): PageHandler {
+  return (visit) => handler({ ...visit, now: visit.engine.clock.now() });
 }

@@ -1,9 +1,9 @@
-/** The browser scenarios on a phone. test/platforms/console.platform.ts runs them in all variants. */
+/** The short browser scenarios on a phone. test/platforms/console.platform.ts runs all scenarios in all variants. */
 import { existsSync } from 'node:fs';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { CHROMIUM_PATH, launchChromium } from './support/browser.ts';
-import { defineScenarios } from './support/scenarios.ts';
+import { defineShortScenarios } from './support/scenarios.ts';
 import { type ConsoleSite, openConsoleSite } from './support/site.ts';
 
 describe.skipIf(!existsSync(CHROMIUM_PATH))('the console in Chromium', () => {
@@ -16,5 +16,5 @@ describe.skipIf(!existsSync(CHROMIUM_PATH))('the console in Chromium', () => {
   });
   afterAll(() => Promise.all([browser?.close(), site?.close()]));
 
-  defineScenarios({ device: 'phone', scheme: 'dark', script: true }, () => ({ site, browser }));
+  defineShortScenarios(() => ({ site, browser, variant: { device: 'phone', scheme: 'dark', script: true } }));
 });

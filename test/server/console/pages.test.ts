@@ -25,6 +25,7 @@ const ASK = { question: 'May db-1 stop?', withinMs: 3_600_000, otherwise: 'no' }
 
 /** Dry runs of `plans` do not end before this resolves. */
 let planning = Promise.resolve();
+let servers = 10;
 
 const jobs: Record<string, Job> = {
   campaign: jobOf(async (ctx) => {
@@ -59,7 +60,7 @@ const jobs: Record<string, Job> = {
     title: 'Plan the night',
     summary: 'Plans',
     options: z.strictObject({ limit: z.int().default(5), hosts: z.array(z.string()).default([]) }),
-    run: (ctx) => planning.then(() => ctx.report({ headline: `Plan for ${JSON.stringify(ctx.options)}` })),
+    run: (ctx) => planning.then(() => ctx.report({ headline: `${servers} servers move` })),
   },
 };
 
@@ -202,6 +203,16 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before + 1);
   });
 
+  it('does not happen if the repeated dry run differs', async () => {
+    const before = await realRuns();
+    const form = await (await preview()).follow('Start…');
+    servers = 11;
+    expect((await form.press('Plan the night')).text).toMatch(
+      /Nothing was started.*New: 11 servers.*No longer: 10 servers/,
+    );
+    expect(await realRuns()).toBe(before);
+  });
+
   it('above the configured limit needs the name typed', async () => {
     const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
       'Plan the night',
@@ -257,6 +268,23 @@ describe('the forms', () => {
     // The same submission once more, as after the browser's back button.
     await freeze.press('Stop new work');
     expect((await server.engine.control.mode()).mode).toBe('');
+  });
+
+  it('tell the second of two people whose answer counts', async () => {
+    const id = await run('asks', 'waiting');
+    const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
+    await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
+    expect((await form.press('Answer yes', { value: '1' })).text).toContain(
+      'lee has already answered no (too late)',
+    );
+  });
+
+  it('answer a question that the first release asked', async () => {
+    const id = await run('asks', 'waiting');
+    const redis = server.testBed.redis.connect();
+    await redis.hdel(`{nightshift}:run:${id}`, 'questions').finally(() => redis.disconnect());
+    await confirm(`/runs/${id}`, 'No…', 'Answer no');
+    await reaches(id, 'succeeded');
   });
 
   it('ask for the value of a question, and not the person who started the run', async () => {

@@ -38,7 +38,7 @@ export const START_FORM: ConsoleForm = {
       facts: [
         `Preview: ${preview.report?.headline ?? 'the dry run reported nothing.'}`,
         ...namesIn(preview.report?.sheet),
-        `It may make changes ${typeof armed === 'object' ? `in ${formatArmed(armed)}` : 'everywhere'}.`,
+        `This run makes changes${typeof armed === 'object' ? `, in ${formatArmed(armed)} only` : ''}.`,
         ...overrides,
         ...(visit.overview.mode.mode === ''
           ? []

@@ -11,6 +11,8 @@ import { paged } from './lists.ts';
 import { runBadge, runLine, runTitle } from './run-words.ts';
 import { when } from './times.ts';
 
+const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
+
 const VERDICT_TONES = new Map<string, Tone>([
   ['failed', 'failed'],
   ['red', 'failed'],
@@ -54,7 +56,8 @@ export async function currentSteps(
 ): Promise<ReadonlyMap<string, string>> {
   const running = runs.filter(({ state }) => state === 'running');
   const steps = running.map(
-    async ({ id }) => [id, shortened((await engine.runs.stepsUnderWay(id)).join(', '))] as const,
+    async ({ id }) =>
+      [id, shortened((await engine.runs.stepsUnderWay(id)).join(', ').replace(UUID, '$1…'))] as const,
   );
   return new Map(await Promise.all(steps));
 }

@@ -75,8 +75,11 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       visit.overview.needs.filter(({ run = '' }) => runs.has(run)),
     ),
     chips(visit, 'state', [['', `All ${all.length}`], ...states]),
-    columns(fleetMap(shown), [await forecastCard(visit), kernelsCard(all)]),
-    shown.length === 0 ? empty('No hypervisor matches.') : listCard(visit, shown),
+    columns(shown.length === 0 ? empty('No hypervisor matches.') : fleetMap(shown), [
+      await forecastCard(visit),
+      kernelsCard(all),
+    ]),
+    shown.length > 0 && listCard(visit, shown),
   ];
   return { title, body };
 }
@@ -86,7 +89,7 @@ async function forecastCard(visit: Visit): Promise<Html> {
   if (forecast === undefined)
     return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
   const lines = forecast.lines.slice(0, 6).map((line) => html`<p class="quiet">${shortened(line)}</p>`);
-  const content = html`<div class="body section"><p><strong>${forecast.headline}</strong></p>${lines}</div>`;
+  const content = html`<div class="body section"><p><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>${lines}</div>`;
   return card('Forecast', content, link(pathTo('runs', forecast.run), when(forecast.at, visit)));
 }
 

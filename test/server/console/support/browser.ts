@@ -23,7 +23,9 @@ export interface BrowserUser {
   sees(text: string | RegExp): Promise<void>;
   /** On the sign-in page. The token is filled in as a password manager would, without a tap. */
   signIn(name: string): Promise<void>;
-  /** Fails on a finding of axe, and on horizontal scrolling. */
+  /** Findings of axe, horizontal scrolling, and the policy violations and script errors since the last call. */
+  findings(): Promise<string[]>;
+  /** Fails if there are findings. */
   audit(): Promise<void>;
 }
 
@@ -70,8 +72,11 @@ export async function openUser(
       await page.locator('#content').waitFor();
     },
     async audit() {
+      expect.soft(await user.findings(), page.url()).toEqual([]);
+    },
+    async findings() {
       await page.waitForLoadState();
-      expect.soft(await page.evaluate(OVERFLOWING), `too wide on ${page.url()}`).toEqual([]);
+      const tooWide = await page.evaluate<string[]>(OVERFLOWING);
       if (!script) await (copy ??= await mirrorOf(page, browser, options)).goto('/copy');
       const audited = copy ?? page;
       await audited.evaluate(`if (!window.axe) { ${AXE} }`);
@@ -79,7 +84,7 @@ export async function openUser(
       const findings = violations.map(
         ({ id, nodes: [node] }) => `${id}: ${node?.html} ${node?.failureSummary}`,
       );
-      expect.soft(findings, `axe on ${page.url()}`).toEqual([]);
+      return [...findings, ...tooWide.map((element) => `too wide: ${element}`), ...errors.splice(0)];
     },
   };
   return user;

@@ -7,21 +7,22 @@ import type { ConsoleSite } from './site.ts';
 
 const QUESTION = 'Restart storage switch stor-sw2 now?';
 
-export function defineScenarios(
-  variant: BrowserVariant,
-  setting: () => { site: ConsoleSite; browser: Browser },
-): void {
-  async function signedInAt(address: string, name = 'kim'): Promise<BrowserUser> {
-    const user = await openUser(setting().browser, variant, setting().site.url);
-    await user.page.goto(address);
-    await user.signIn(name);
-    return user;
-  }
+/** A function, because the site and the browser are opened after the tests are defined. */
+type Setting = () => { site: ConsoleSite; browser: Browser; variant: BrowserVariant };
 
+async function signedInAt(setting: Setting, address: string, name = 'kim'): Promise<BrowserUser> {
+  const { site, browser, variant } = setting();
+  const user = await openUser(browser, variant, site.url);
+  await user.page.goto(address);
+  await user.signIn(name);
+  return user;
+}
+
+export function defineShortScenarios(setting: Setting): void {
   it('leads from a mail to an answered question in four taps, signing in included', async () => {
-    const { site } = setting();
+    const { site, variant } = setting();
     const id = await site.run('restart-switch', 'waiting');
-    const kim = await signedInAt(await site.linkInMail(id));
+    const kim = await signedInAt(setting, await site.linkInMail(id));
     const tapsOnLink = 1;
 
     await kim.sees(QUESTION);
@@ -38,7 +39,7 @@ export function defineScenarios(
 
   it('freezes in two taps', async () => {
     const { site } = setting();
-    const kim = await signedInAt('/jobs');
+    const kim = await signedInAt(setting, '/jobs');
     kim.taps = 0;
 
     await kim.tap('Freeze');
@@ -53,14 +54,44 @@ export function defineScenarios(
     await kim.sees('Thawed');
   });
 
+  it('signs in through OpenID Connect, with the permissions of the group', async () => {
+    const { site, browser, variant } = setting();
+    const user = await openUser(browser, variant, site.url);
+    const logIn = async (name: string): Promise<void> => {
+      await user.page.context().clearCookies();
+      await user.tap('Sign in with single sign-on');
+      await user.page.getByLabel('User').fill(name);
+      await user.tap('Log in');
+    };
+    await user.page.goto('/jobs/restart-switch');
+
+    await logIn('guest');
+    await user.sees('guest is in none of the groups');
+    await user.audit();
+
+    await logIn('network');
+    await user.tap('Preview');
+    await user.sees('What it would do');
+    expect(await user.page.getByRole('link', { name: 'Freeze' }).count()).toBe(0);
+    expect((await user.page.request.get('/do/freeze')).status()).toBe(403);
+
+    await user.page.goto('about:blank');
+    await site.api('DELETE', '/sessions/network');
+    await user.page.goto('/');
+    await logIn('oncall');
+    await user.sees('Freeze');
+  });
+}
+
+export function defineLongScenarios(setting: Setting): void {
   it('starts nothing if the cloud changed after the preview, and starts the job from the new preview', async () => {
-    const { site } = setting();
+    const { site, variant } = setting();
     const [first, second] = Object.values(site.simulator.world.state.hypervisors);
     const realRuns = async () =>
       (await site.api<RunPage>('GET', '/runs?job=reboot-hypervisors')).runs.filter(({ acting }) => acting);
     const before = { runs: (await realRuns()).length, boots: [first!.boots, second!.boots] };
     for (const one of [first!, second!]) one.kernels = [one.boot.kernel, `6.1.0-${40 + before.runs}-amd64`];
-    const kim = await signedInAt('/jobs/reboot-hypervisors');
+    const kim = await signedInAt(setting, '/jobs/reboot-hypervisors');
     const start = async (): Promise<void> => {
       await kim.tap('Start…');
       await kim.page.getByRole('button', { name: 'Reboot hypervisors' }).click();
@@ -91,7 +122,10 @@ export function defineScenarios(
   it('counts one answer when two people answer at the same time, and tells the other whose it was', async () => {
     const { site } = setting();
     const id = await site.run('restart-switch', 'waiting');
-    const [kim, lee] = [await signedInAt(`/runs/${id}`), await signedInAt(`/runs/${id}`, 'lee')];
+    const [kim, lee] = [
+      await signedInAt(setting, `/runs/${id}`),
+      await signedInAt(setting, `/runs/${id}`, 'lee'),
+    ];
     await Promise.all([kim.tap('Yes…'), lee.tap('No…')]);
     await Promise.all([kim.sees('Answer yes'), lee.sees('Answer no')]);
 
@@ -113,8 +147,8 @@ export function defineScenarios(
   });
 
   it('keeps the session and a half-filled form while the daemon is killed and started again', async () => {
-    const { site } = setting();
-    const kim = await signedInAt('/');
+    const { site, variant } = setting();
+    const kim = await signedInAt(setting, '/');
     await kim.tap('Freeze');
     await kim.page.getByLabel('Why?').fill('storage is slow');
 
@@ -131,33 +165,5 @@ export function defineScenarios(
 
     await kim.sees('kim: storage is slow');
     await site.api('POST', '/thaw');
-  });
-
-  it('signs in through OpenID Connect, with the permissions of the group', async () => {
-    const { site, browser } = setting();
-    const user = await openUser(browser, variant, site.url);
-    const logIn = async (name: string): Promise<void> => {
-      await user.page.context().clearCookies();
-      await user.tap('Sign in with single sign-on');
-      await user.page.getByLabel('User').fill(name);
-      await user.tap('Log in');
-    };
-    await user.page.goto('/jobs/restart-switch');
-
-    await logIn('guest');
-    await user.sees('guest is in none of the groups');
-    await user.audit();
-
-    await logIn('network');
-    await user.tap('Preview');
-    await user.sees('What it would do');
-    expect(await user.page.getByRole('link', { name: 'Freeze' }).count()).toBe(0);
-    expect((await user.page.request.get('/do/freeze')).status()).toBe(403);
-
-    await user.page.goto('about:blank');
-    await site.api('DELETE', '/sessions/network');
-    await user.page.goto('/');
-    await logIn('oncall');
-    await user.sees('Freeze');
   });
 }

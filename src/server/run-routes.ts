@@ -7,6 +7,7 @@ import { startRun } from '../operator-actions/start-run.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
 import { findRun } from './find-run.ts';
+import { assertMaySetOptions } from './option-permissions.ts';
 import { faulty } from './problem.ts';
 import { resultIfAvailable } from './redis-timeout.ts';
 import {
@@ -63,6 +64,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       const { job } = request.params;
       const { options, go } = request.body;
       const by = userOf(request);
+      await assertMaySetOptions({ config, name: by, may: request.token?.may ?? 'read' }, job, options);
       const key = request.headers['idempotency-key'];
       const keyed: IdempotentRequest | undefined =
         key === undefined ? undefined : { by, key, asks: { job, options, go } };

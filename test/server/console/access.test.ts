@@ -2,8 +2,10 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import rebootHypervisors from '../../../jobs/reboot-hypervisors.ts';
 import { DAY_MS } from '../../../src/common/local-time.ts';
 import { type Config, readConfig } from '../../../src/config/read-config.ts';
+import type { Job } from '../../../src/engine/job.ts';
 import { FORMS, PAGES } from '../../../src/server/pages/routes.ts';
 import { openServer } from '../../../src/server/server.ts';
 import { CLI, jobOf } from '../../engine/support/jobs.ts';
@@ -13,13 +15,22 @@ import { ConsoleClient } from './support/client.ts';
 const LIMITED = 'a-token-for-one-job';
 const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');
 const basic = (token: string) => ({ authorization: `Basic ${btoa(`whoever:${token}`)}` });
-const jobs = { mine: jobOf(async () => {}), other: jobOf(async () => {}) };
+const jobs = {
+  mine: jobOf(async () => {}),
+  other: jobOf(async () => {}),
+  'reboot-hypervisors': rebootHypervisors as Job,
+};
 const limitedTo = (job: string): string =>
   TOKENS.replace('[', `[{ name: pat, may: { operate: [${job}] }, sha256: "${sha256(LIMITED)}" }, `);
 
 let server: TestServer;
 beforeAll(async () => {
-  server = await openTestServer({ jobs, http: limitedTo('mine'), limits: { anonymousPerMinute: 1000 } });
+  server = await openTestServer({
+    jobs,
+    http: limitedTo('mine, reboot-hypervisors'),
+    settings: 'jobs: { reboot-hypervisors: { options: { maxFailed: 2 } } }',
+    limits: { anonymousPerMinute: 1000 },
+  });
 });
 afterAll(() => server.close());
 
@@ -194,6 +205,22 @@ describe('a change', () => {
         text: expect.stringContaining('so nothing was changed'),
       });
     }
+  });
+
+  it('with a permission for single jobs cannot set the commands of a built-in job', async () => {
+    const start = (job: string, options: object, token = LIMITED) =>
+      server.ask(`/api/v1/jobs/${job}/runs`, { method: 'POST', token, body: { options } });
+    const command = { nextKernel: 'uname -r' };
+    expect((await start('mine', { name: 'any' })).status).toBe(201);
+    expect((await start('reboot-hypervisors', { hosts: ['hv01'], maxFailed: 2 })).status).toBe(201);
+    expect((await start('reboot-hypervisors', command)).json.detail).toContain('setting nextKernel needs');
+
+    const pat = await signedIn(LIMITED);
+    const page = await pat.open('/jobs/reboot-hypervisors');
+    expect(page.html).not.toContain('options.nextKernel');
+    expect((await page.press('Preview', { 'options.nextKernel': 'uname -r' })).status).toBe(403);
+    const { json } = await start('reboot-hypervisors', command, OPERATE);
+    expect((await pat.open(`/do/start?job=reboot-hypervisors&preview=${String(json.id)}`)).status).toBe(403);
   });
 
   it('through the API is limited to the jobs of the token', async () => {

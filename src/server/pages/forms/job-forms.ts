@@ -1,8 +1,9 @@
 /** Forms of a job: preview, start, and pausing its schedule. */
 import { findJob } from '../../../operator-actions/start-run.ts';
+import { assertMaySetOptions } from '../../option-permissions.ts';
 import { untilField, WHY_FIELD } from '../parts/fields.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { optionFields, optionsFrom } from '../parts/option-fields.ts';
+import { optionsFrom, settableFields } from '../parts/option-fields.ts';
 import { jobTitle } from '../parts/run-words.ts';
 import { type ConsoleForms, perform, subjectOf } from './form.ts';
 import { dryRun, START_FORM } from './start-form.ts';
@@ -14,18 +15,16 @@ export const JOB_FORMS: ConsoleForms = {
   start: START_FORM,
   preview: {
     scope: 'job',
-    open(visit) {
+    async open(visit) {
       const { name, job } = findJob(visit.engine.jobs, subjectOf(visit, 'job'));
       return {
         title: `Preview "${jobTitle(visit.engine, name)}"`,
-        fields: optionFields(job.options, visit.config.jobs[name]?.options),
+        fields: await settableFields(visit, name),
         button: 'Preview',
         async submit(values) {
-          const { id } = await dryRun(
-            visit,
-            { job: name, options: optionsFrom(values, job.options) },
-            PREVIEW_WAIT_MS,
-          );
+          const options = optionsFrom(values, job.options);
+          await assertMaySetOptions({ ...visit.visitor, config: visit.config }, name, options);
+          const { id } = await dryRun(visit, { job: name, options }, PREVIEW_WAIT_MS);
           return { text: '', next: withQuery(pathTo('jobs', name), { preview: id }) };
         },
       };

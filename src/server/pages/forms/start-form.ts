@@ -7,6 +7,7 @@ import type { Json, Sheet } from '../../../engine/job.ts';
 import { isOver, type RunDetails } from '../../../engine/runs.ts';
 import { startRun } from '../../../operator-actions/start-run.ts';
 import { findRunDetails } from '../../find-run.ts';
+import { assertMaySetOptions } from '../../option-permissions.ts';
 import { Problem } from '../../problem.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
@@ -26,6 +27,7 @@ export const START_FORM: ConsoleForm = {
   async open(visit) {
     const job = subjectOf(visit, 'job');
     const preview = await findPreview(visit, job, subjectOf(visit, 'preview'));
+    await assertMaySetOptions({ ...visit.visitor, config: visit.config }, job, preview.options as Options);
     const started = await startedFrom(visit, preview);
     if (started !== undefined)
       return { ...nothingChanged('This preview has already been started.'), next: pathTo('runs', started) };

@@ -2,6 +2,9 @@
 import { z } from 'zod';
 import type { Json } from '../../../engine/job.ts';
 import { valuesOf } from '../../../operator-actions/job-options.ts';
+import { findJob } from '../../../operator-actions/start-run.ts';
+import { settableOptions } from '../../option-permissions.ts';
+import type { Visit } from '../visit.ts';
 import { capitalised } from './blocks.ts';
 import type { FormField, FormValues } from './fields.ts';
 
@@ -39,6 +42,13 @@ export function optionFields(
     };
   });
   return fields.toSorted((a, b) => Number(b.required) - Number(a.required));
+}
+
+/** The fields of those options that the visitor may override. */
+export async function settableFields({ engine, config, visitor }: Visit, job: string): Promise<FormField[]> {
+  const isSettable = await settableOptions(visitor.may, job);
+  const fields = optionFields(findJob(engine.jobs, job).job.options, config.jobs[job]?.options);
+  return fields.filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
 }
 
 export function optionsFrom(values: FormValues, schema: z.ZodType): Record<string, Json> {

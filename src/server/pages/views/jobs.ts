@@ -21,7 +21,7 @@ import { formField } from '../parts/fields.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { OPTION_PREFIX, optionFields, optionTexts } from '../parts/option-fields.ts';
+import { OPTION_PREFIX, optionFields, optionTexts, settableFields } from '../parts/option-fields.ts';
 import { runList } from '../parts/run-lists.ts';
 import { jobTitle, runBadge } from '../parts/run-words.ts';
 import { when } from '../parts/times.ts';
@@ -77,7 +77,7 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     Window: config.jobs[name]?.window,
     'May change': scopeOf(visit, name),
   });
-  const main = [preview && (await previewCard(visit, preview)), optionsCard(visit, name, preview)];
+  const main = [preview && (await previewCard(visit, preview)), await optionsCard(visit, name, preview)];
   const side = [
     card('About this job', facts),
     card(
@@ -138,20 +138,17 @@ function latestResults(runs: readonly RunBrief[]): HtmlContent {
   );
 }
 
-function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined): Html {
+async function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined): Promise<Html> {
   const configured = visit.config.jobs[job]?.options;
-  const fields = optionFields(findJob(visit.engine.jobs, job).job.options, configured);
   if (!mayChange(visit, { job })) {
-    const rows = fields.map(({ label, placeholder, help }) => [
-      label,
-      html`<code>${placeholder}</code>`,
-      help,
-    ]);
+    const all = optionFields(findJob(visit.engine.jobs, job).job.options, configured);
+    const rows = all.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
     return card('Options', [
       remark(whoMay(visit, { job })),
       rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows),
     ]);
   }
+  const fields = await settableFields(visit, job);
   const usual = optionTexts(configured);
   const previewed = Object.entries(optionTexts(preview?.options)).filter(
     ([name, text]) => text !== usual[name],
@@ -164,7 +161,7 @@ function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined)
     i < OPTIONS_SHOWN || required || name in values ? 'shown' : 'more',
   );
   const controls = html`<div class="form">
-    ${fields.length === 0 && html`<p class="quiet">This job has no options.</p>`}
+    ${fields.length === 0 && html`<p class="quiet">There are no options to set.</p>`}
     ${shown.map((field) => formField(field, { values, faults: {} }))}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary><div class="form">${more.map((field) => formField(field))}</div></details>`}
     ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A dry run: nothing is changed.</small>`)}

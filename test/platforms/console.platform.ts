@@ -71,7 +71,7 @@ describe('scenarios', () => {
     const user = await openUser(browser, { ...DESKTOP, script }, site.url);
     await user.page.goto('/sign-in');
     await user.page.evaluate(
-      `document.querySelector('main').innerHTML += '<input size="500" style="color: red">'`,
+      `document.querySelector('main').innerHTML += '<input style="color: red"><pre>${'x'.repeat(500)}</pre>'`,
     );
     expect((await user.findings()).join()).toMatch(/label: .*too wide.*Content Security Policy/s);
   });
@@ -80,6 +80,8 @@ describe('scenarios', () => {
     const display = await openUser(browser, DESKTOP, site.url);
     await display.page.goto(site.url.replace('//', `//wall:${tokenOf('kim')}@`), { waitUntil: 'commit' });
     await display.sees('may only read');
+    await display.tap('Runs');
+    await display.sees('Export CSV');
     await display.page.getByRole('img', { name: 'Live' }).waitFor();
   });
 });

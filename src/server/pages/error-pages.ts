@@ -4,6 +4,7 @@ import { didYouMean } from '../../common/did-you-mean.ts';
 import type { Config } from '../../config/read-config.ts';
 import { applyProblem } from '../error-handler.ts';
 import { resultIfAvailable } from '../redis-timeout.ts';
+import { readCookie } from './access/cookies.ts';
 import { BASIC_PATH } from './access/sign-in.ts';
 import { heading, link } from './parts/blocks.ts';
 import { html } from './parts/html.ts';
@@ -23,7 +24,7 @@ export async function sendErrorPage(
   const { request } = reply;
   const { config } = context;
   const { status, title, detail } = applyProblem(error, { request, reply, context });
-  if (status === 401 && request.routeOptions.url !== BASIC_PATH) {
+  if (status === 401 && request.routeOptions.url !== BASIC_PATH && !readCookie(request, config, 'basic')) {
     // The challenge would make a browser open its own password dialog.
     if (isFromBrowser(request) || request.routeOptions.url === '/events')
       reply.removeHeader('www-authenticate');
@@ -40,7 +41,7 @@ export async function sendErrorPage(
     stays disabled. Runs continue by themselves when Redis is back.</p>
     <p>On the daemon's machine, <code>nightshift check-config --connect</code> tests the connection. The files in
     <code>handback</code> in its state directory list the commands that undo unfinished work.</p>`;
-  const body = html`<h1>${title}</h1><p>${detail}</p>${status === 503 && outage}<p>${link('/', 'Go to the start page')}</p>`;
+  const body = html`<h1>${title}</h1><p>${detail}</p>${status === 503 && outage}<p>${status === 401 ? link('/sign-in', 'Sign in') : link('/', 'Go to the start page')}</p>`;
   return sendBarePage(reply, config, { title, body, isStatic: status !== 503 || request.method !== 'GET' });
 }
 

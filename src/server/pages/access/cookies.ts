@@ -4,7 +4,13 @@ import type { CookieSerializeOptions } from '@fastify/cookie';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Config } from '../../../config/read-config.ts';
 
-const MAX_AGE_SECONDS = { session: 30 * 86_400, theme: 365 * 86_400, oidc: 600, message: 60 };
+const MAX_AGE_SECONDS = {
+  session: 30 * 86_400,
+  theme: 365 * 86_400,
+  basic: 365 * 86_400,
+  oidc: 600,
+  message: 60,
+};
 
 type CookieKind = keyof typeof MAX_AGE_SECONDS;
 

@@ -9,11 +9,11 @@ import { type FormValues, formField, formValuesOf, hiddenFields } from '../parts
 import { html } from '../parts/html.ts';
 import { localPath, withQuery } from '../parts/links.ts';
 import { PAGE, PUBLIC_PAGE, redirect, sendBarePage } from '../respond.ts';
-import { writeCookie } from './cookies.ts';
+import { readCookie, writeCookie } from './cookies.ts';
 
 const TOKEN_SESSION_MS = 30 * DAY_MS;
 
-/** The only path at which browsers are asked for Basic credentials. */
+/** Browsers are asked for Basic credentials only here, and after they have given them here. */
 export const BASIC_PATH = '/read-only';
 
 export function addSignInRoutes(app: App, context: ServerContext): void {
@@ -49,9 +49,11 @@ export function addSignInRoutes(app: App, context: ServerContext): void {
     return redirect(reply, config, '/sign-in');
   });
 
-  app.get(BASIC_PATH, PAGE, ({ query }, reply) =>
-    redirect(reply, config, localPath(formValuesOf(query).next)),
-  );
+  app.get(BASIC_PATH, PAGE, ({ query }, reply) => {
+    // A browser with credentials in its address sends them only when challenged, so it has to be on every page.
+    writeCookie(reply, config, 'basic', '1');
+    return redirect(reply, config, localPath(formValuesOf(query).next));
+  });
 }
 
 export async function beginSession(
@@ -61,6 +63,7 @@ export async function beginSession(
 ): Promise<void> {
   const { engine, config, ask } = context;
   await endSession(reply, context, 'signed in again');
+  if (readCookie(reply.request, config, 'basic')) writeCookie(reply, config, 'basic');
   const now = new Date();
   const session = {
     ...person,

@@ -143,5 +143,6 @@ addEventListener('submit', ({ submitter }) => submitter?.setAttribute('aria-busy
 addEventListener('visibilitychange', connect);
 connect();
 
-// A browser uses the credentials in a bookmark only when it is asked for them.
-if (new URL(document.URL).password) document.getElementById('basic')?.querySelector('a')?.click();
+// A browser uses the credentials in a bookmark only when it is asked for them. A link to sign in has a referrer.
+if (new URL(document.URL).password && document.referrer === '')
+  document.getElementById('basic')?.querySelector('a')?.click();

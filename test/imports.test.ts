@@ -144,7 +144,7 @@ const RULES: Record<string, Rule> = {
       ...RULES_OF_FEATURES,
       'features/defragment/steps',
     ],
-    packages: ['node:*', 'csv-stringify', 'zod'],
+    packages: ['node:*', 'csv-stringify', 'yaml', 'zod'],
   },
   cli: {
     parts: [

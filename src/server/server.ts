@@ -1,8 +1,9 @@
-/** HTTP server of the daemon: API, metrics and web pages. */
+/** HTTP server of the daemon: API, metrics and the web console. */
 
 import { readFile } from 'node:fs/promises';
 import { type AddressInfo, isIPv6 } from 'node:net';
 import { createSecureContext } from 'node:tls';
+import cookies from '@fastify/cookie';
 import fastify from 'fastify';
 import { serializerCompiler } from 'fastify-type-provider-zod';
 import { messageOf, PermanentError, readingFault } from '../common/errors.ts';
@@ -27,6 +28,7 @@ import { REPLY_ACTIONS } from '../operator-actions/replies.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../operator-actions/run-control.ts';
 import { LIST_SCHEDULE, PAUSE_SCHEDULE, UNPAUSE_SCHEDULE } from '../operator-actions/schedules.ts';
 import { SEARCH_LOG } from '../operator-actions/search-log.ts';
+import { SESSION_ACTIONS } from '../operator-actions/sessions.ts';
 import { addActionRoute } from './action-routes.ts';
 import { isReadOnly, registerAuth } from './auth.ts';
 import { checkRequest } from './check-request.ts';
@@ -39,8 +41,9 @@ import { addLogRoute } from './log-route.ts';
 import { refuseWrongMethods } from './method-not-allowed.ts';
 import { addMetrics } from './metrics.ts';
 import { addOpenApiRoute, registerOpenApi } from './openapi.ts';
+import { basePathOf, withoutBasePath } from './pages/parts/links.ts';
+import { addConsole, answerUnknownPages } from './pages/routes.ts';
 import { addOwnerPages } from './owner-pages/routes.ts';
-import { addPages } from './pages/routes.ts';
 import { addPatchReportCsvRoute } from './patch-report-csv.ts';
 import { addPreviewRoute } from './preview-route.ts';
 import { withRedisTimeout } from './redis-timeout.ts';
@@ -52,6 +55,8 @@ export interface ServerOptions {
   readonly config: Config;
   readonly log: Log;
   readonly limits?: Partial<RequestLimits>;
+  /** Only for the demo: a token that the sign-in page fills in. */
+  readonly demoToken?: string;
   /** Called when everything else is ready, to free the port. */
   readonly beforeListen?: () => Promise<void>;
 }
@@ -79,6 +84,7 @@ const ACTIONS = [
   ADDRESS_ACTIONS,
   EXEMPTION_ACTIONS,
   [LIST_FINDINGS, LIST_OWNERS, PATCH_REPORT_JSON],
+  SESSION_ACTIONS,
   REPLY_ACTIONS,
   PERSON_ACTIONS,
   RELEASE_ACTIONS,
@@ -99,13 +105,17 @@ export async function openServer({
   config,
   log,
   limits: given,
+  demoToken,
   beforeListen,
 }: ServerOptions): Promise<OpenServer> {
   const limits = { ...LIMITS, ...given };
   const closing = new AbortController();
   const ask = withRedisTimeout({ probe: () => engine.control.mode(), ...limits });
   const certificate = await certificateOf(config);
-  const app = await appFor({ engine, config, log, ask, limits, closing: closing.signal }, certificate);
+  const app = await appFor(
+    { engine, config, log, ask, limits, demoToken, closing: closing.signal },
+    certificate,
+  );
   const { host, port } = config.http.listen;
   try {
     await app.ready();
@@ -133,7 +143,9 @@ export async function openServer({
 async function appFor(context: ServerContext, certificate: Certificate | undefined): Promise<App> {
   const { limits, log } = context;
   const handleError = createErrorHandler(context);
+  const basePath = basePathOf(context.config.http.publicUrl);
   const app = fastify({
+    rewriteUrl: ({ url = '/' }) => withoutBasePath(url, basePath),
     serverFactory: (handler) => createHttpServer(handler, limits, certificate),
     clientErrorHandler: refuseConnection,
     frameworkErrors: (error, request, reply) => void handleError(error, request, reply as never),
@@ -157,6 +169,8 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
     log.info('HTTP API request', { by: token.name, method, path: url, status: statusCode });
   });
 
+  await app.register(cookies);
+  answerUnknownPages(app, context);
   await registerAuth(app, context);
   await registerOpenApi(app);
   const refuseOtherMethods = refuseWrongMethods(app);
@@ -167,7 +181,7 @@ async function appFor(context: ServerContext, certificate: Certificate | undefin
   for (const action of ACTIONS.flat()) addActionRoute(app, context, action);
   addPatchReportCsvRoute(app, context);
   addPreviewRoute(app, context);
-  addPages(app, context);
+  await addConsole(app, context, ACTIONS.flat());
   await addOwnerPages(app, context);
   addOpenApiRoute(app);
   refuseOtherMethods();

@@ -205,7 +205,7 @@ function findReferenced(reference: Fields, all: readonly SourceJob[]): SourceJob
 
 function fullName(job: Fields): string {
   return [job.text('group'), job.text('name')]
-    .flatMap((part) => part?.replaceAll(/\s+/g, ' ').trim() ?? [])
+    .flatMap((part) => part?.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim() ?? [])
     .join('/');
 }
 

@@ -64,15 +64,26 @@ windows:
 # are checked with the configuration. Default: the built-in templates.
 #mailTemplates: /etc/nightshift/mail
 
-# The HTTP API and the web pages.
+# The HTTP API and the web console.
 #http:
 #  listen: 127.0.0.1:7460                    # any address other than loopback needs one of the next two
 #  #tls: { cert: /etc/nightshift/tls.pem, key: file:/etc/nightshift/tls-key.pem }
 #  #insecure: true                           # instead of tls, behind a proxy that encrypts
 #  #publicUrl: https://nightshift.example.org   # where browsers reach the daemon; default: mails contain no links to it
 #  # Default: no access. `nightshift token kim --may operate` creates a token and prints its entry, which contains only
-#  # its hash. `may` is read or operate.
+#  # its hash. `may` is read, operate, or { operate: [JOB, …] } for some jobs only.
 #  #tokens: [{ name: kim, may: operate, sha256: "64 digits that it prints" }]
+#  #oidc:                                    # sign-in to the console by OpenID Connect; needs publicUrl
+#  #  issuer: https://login.example.org/realms/ops
+#  #  clientId: nightshift
+#  #  clientSecret: env:OIDC_SECRET          # sent by HTTP Basic; default: a public client
+#  #  ca: /etc/nightshift/ca.pem             # default: the system's CAs
+#  #  groups: { cloud-ops: operate, helpdesk: read }   # values as for `may`
+#  #  label: single sign-on                  # completes "Sign in with"
+#  #  scopes: [profile, email]               # some providers also need `groups`
+#  #  nameClaim: preferred_username
+#  #  groupsClaim: groups                    # or a path, such as realm_access.roles
+#  #  sessionHours: 12
 
 # Entries of clouds.yaml, under names of your choice. If there are several, Nightshift manages the one named `main`.
 # Default: the OS_* variables, or the only entry of clouds.yaml.
@@ -102,11 +113,11 @@ windows:
 #secrets:
 #  caToken:
 #    from: file:/run/secrets/ca-token
-#    jobs: []                                # the jobs that may use it
+#    jobs: [renew-certificates]              # the jobs that may use it
 
 # Jobs that may run commands, scripts and playbooks on this machine, with all rights of the daemon. Default: none.
 #localCommands:
-#  jobs: []
+#  jobs: [apply-baseline]
 
 # Outgoing mail. Default: kept in stateDir/mail, not sent.
 #mail:
@@ -156,6 +167,22 @@ windows:
 #  password: file:/run/secrets/alertmanager
 #  #token: env:ALERTMANAGER_TOKEN            # instead of user and password
 #  #ca: /etc/nightshift/ca.pem
+
+# Management controllers, to reset hypervisors that hang in a reboot (jobs/reset-hypervisor.md). Default: none.
+#bmc:
+#  - hypervisors: "*"                        # the first entry that matches counts
+#    redfish: "https://{{ shortname }}-bmc.example.org"
+#    #ipmi: "{{ shortname }}-bmc.example.org"   # instead of redfish
+#    #cipherSuite: 17                        # for ipmi
+#    #ironic:                                # instead of redfish
+#      #node: "{{ shortname }}"
+#      #cloud: undercloud                    # instead of user, password and ca
+#      #file: /etc/nightshift/clouds.yaml
+#      #url: https://ironic.example.org:6385 # instead of cloud, for an Ironic without Keystone
+#    user: nightshift
+#    password: file:/run/secrets/bmc
+#    #ca: /etc/nightshift/ca.pem
+#    checkUuid: true                         # refuse if the BMC reports another machine
 
 # The cluster that runs the control plane, for update-edpm. Default: none.
 #kubernetes:
@@ -208,7 +235,7 @@ windows:
 #        apt: ["*-security*"]
 #        yum: ["*"]                          # yum's origins do not tell security updates from others
 #  scans:
-#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-compliance.md, "Feeds"
+#    drop:                                   # a CSV or NDJSON file that others write: jobs/patch-feeds.md
 #      file: /var/lib/scans/findings.csv
 #      #url: https://scans.example.org/findings.ndjson      # instead of file; use env: or file: if it contains a token
 #      #token: env:SCANS_TOKEN               # this and the next three go with url
@@ -268,6 +295,11 @@ jobs:
     schedule: "0 22 * * mon-thu"
     window: nightly
     options: { maxMoves: 200 }              # wanted: campaign (as many as the campaign takes) | a number | max
+#  drain-hypervisor:                         # `nightshift drain`; follows the options of reboot-hypervisors
+#    armed: false
+#    options: { remindMinutes: 60 }
+#  reset-hypervisor:                         # by hand; campaigns have the option resetIfHung
+#    armed: false
 #  update-edpm:                              # minor update of a cloud run by openstack-k8s-operators
 #    armed: false
 #    window: nightly

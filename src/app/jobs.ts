@@ -93,7 +93,7 @@ async function loadYamlJob(
   if (scripts.has(name))
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
   const read = readYamlJob(name, decodeText(await readFile(file)), (script) =>
-    readFileSync(resolve(dirname(file), script), 'utf8'),
+    decodeText(readFileSync(resolve(dirname(file), script))),
   );
   if ('faults' in read) return { name, faults: read.faults.map((one) => ({ ...one, file })) };
   const { job, source } = read;

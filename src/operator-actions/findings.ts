@@ -17,14 +17,16 @@ import { KEV_ROW, PATCH_KEV, PATCH_NOTICES, PATCH_TOTALS, TOTALS_ROW } from '../
 import { exploitedIn, type KevList } from '../features/patching/vulnerabilities.ts';
 import { defineAction } from './action.ts';
 import {
-  compareTexts,
   Filter,
+  flatMapInBatches,
   formatPage,
   Named,
   PAGE_FIELDS,
   PAGE_OPTIONS,
   pageOf,
   searchFor,
+  sortedByKey,
+  sortedByName,
 } from './listing.ts';
 import {
   type AffectedServer,
@@ -114,21 +116,17 @@ export async function listFindings(
   const { control, now } = context;
   const { servers, policy } = await readOpenFindings(context);
   const matches = searchFor(search);
-  const all = inProject(servers, project)
-    .filter((server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)))
-    .flatMap((server) => {
-      const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
-      return server.findings
-        .filter((finding) => isMatch || matches(finding.id))
-        .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
-        .map((finding) => ({ server, finding }));
-    })
-    .toSorted(
-      (a, b) =>
-        compareTexts(a.finding.due, b.finding.due) ||
-        compareTexts(a.server.name, b.server.name) ||
-        compareTexts(a.server.id, b.server.id),
-    );
+  const selected = inProject(servers, project).filter(
+    (server) => owner === undefined || (server.owner && ownerRow(server.owner) === mailKey(owner)),
+  );
+  const matching = await flatMapInBatches(sortedByName(selected), (server) => {
+    const isMatch = [server.id, server.name, server.projectName, server.owner?.email].some(matches);
+    return server.findings
+      .filter((finding) => isMatch || matches(finding.id))
+      .filter((finding) => state === undefined || findingStateAt(finding, now) === state)
+      .map((finding) => ({ server, finding }));
+  });
+  const all = sortedByKey(matching, ({ finding }) => finding.due);
   const notices = await control.rows<NoticeRow>(PATCH_NOTICES);
   const isExploited = exploitedIn((await control.rows<KevList>(PATCH_KEV)).get(KEV_ROW), policy.kev);
   const findings = pageOf(all, paging).map(({ server, finding }) => ({

@@ -2,6 +2,7 @@
 
 import { ansible } from './step-ansible.ts';
 import { approval } from './step-approval.ts';
+import { drain } from './step-drain.ts';
 import { http } from './step-http.ts';
 import { job } from './step-job.ts';
 import { mail } from './step-mail.ts';
@@ -22,4 +23,5 @@ export const STEP_TYPES: Readonly<Record<string, StepType>> = {
   mail,
   job,
   reboot,
+  drain,
 };

@@ -39,6 +39,18 @@ windows:
 #    jobs: [patch-compliance]                 # default: all
 #    on: [failure, recovery, report]          # also question, delay, success; default: all but success
 #    subject: "[{{ event }}] {{ subject }}"
+#    text: "{{ text }}"
+#    # Instead of mail, one of:
+#    #slack: env:SLACK_WEBHOOK
+#    #teams: env:TEAMS_WEBHOOK
+#    #matrix: { url: https://matrix.example.org, room: "!abc:example.org", token: env:MATRIX_TOKEN }
+#    #webhook: https://tickets.example.org/api/issues
+#    #ca: /etc/nightshift/ca.pem
+#    # Only with webhook:
+#    #body: { title: "{{ subject }}" }
+#    #contentType: application/json
+#    #headers: { Authorization: env:TICKETS_AUTHORIZATION }
+#    #secret: env:WEBHOOK_SECRET
 
 # A heartbeat for your monitoring, sent only while the daemon trusts Redis, checks its runs and schedules, and takes the
 # work that is due. Alert when it stops. Default: none.

@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { z } from 'zod';
+import type { Clients } from '../../src/context.ts';
+import type { RegisteredJob } from '../../src/engine/registry.ts';
 import { drill } from '../../src/job-testing/drill.ts';
 import { findTests } from '../../src/job-testing/find-tests.ts';
 import { openSandbox } from '../../src/job-testing/sandbox.ts';
@@ -12,11 +14,13 @@ import { FAULTY_JOBS } from '../job-testing/faulty-jobs.ts';
 const folder = join(import.meta.dirname, '../../config/jobs');
 const { jobs } = await findTests([], { folder });
 const { suites } = await findTests([...jobs.keys()], { folder });
-const faulty = FAULTY_JOBS.map(([summary, , run], i) => ({
-  name: `faulty-${i}`,
-  definition: 'test',
-  job: { summary, options: z.object({}), run },
-}));
+const faulty = FAULTY_JOBS.map(
+  ([summary, , run], i): RegisteredJob<Clients> => ({
+    name: `faulty-${i}`,
+    definition: 'test',
+    job: { summary, options: z.object({}), run },
+  }),
+);
 const sandbox = await openSandbox(new Map([...jobs, ...faulty.map((one) => [one.name, one] as const)]));
 afterAll(() => sandbox.close());
 

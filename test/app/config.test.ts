@@ -111,6 +111,7 @@ describe('the configuration file', () => {
       timezone: 'UTC',
       windows: {},
       operators: { mail: [] },
+      notifications: {},
       redis: {},
       stateDir: join(cwd, 'var/nightshift'),
       http: { listen: { host: '127.0.0.1', port: 7460 }, insecure: false, tokens: [] },

@@ -274,6 +274,7 @@ export interface EngineContext<Options> {
   fork(key: string, job: string, options: Json): Promise<ForkedRun>;
   /**
    * Takes one of `places` slots called `name`, first come, first served; parks the run while all are taken.
+   * If runs ask for different numbers, none shares the slots with more runs than it has allowed.
    * The slot is given up whenever the run parks: use a lease for what must be held across waits.
    */
   slot(name: string, places: number, why: string): Promise<void>;

@@ -75,6 +75,31 @@ describe('the queue for a slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
+  it('lets no run join one that asked to be alone', async () => {
+    const alone = await holder();
+    places = 3;
+    const sharing = [await create('stands'), await create('stands')];
+    for (const id of sharing) expect(await engine.work(id)).toBe('waiting');
+
+    await alone.end();
+
+    for (const id of sharing) expect(await engine.runs.state(id)).toBe('queued');
+  });
+
+  it('lets no run overtake one that waits to be alone', async () => {
+    places = 3;
+    const sharing = await holder();
+    const [alone, later] = [await create('stands'), await create('stands')];
+    places = 1;
+    await engine.work(alone);
+    places = 3;
+    expect(await engine.work(later)).toBe('waiting');
+
+    await sharing.end();
+
+    expect([await engine.runs.state(alone), await engine.runs.state(later)]).toEqual(['queued', 'waiting']);
+  });
+
   it('goes on when one who stands in it waits for a person', async () => {
     const first = await holder();
     const [asking, next] = [await create('asks'), await create('stands')];

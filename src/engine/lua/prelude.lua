@@ -154,19 +154,34 @@ local function post(mails)
   end
 end
 
--- Whether a slot is free for this run, considering those ahead of it in the queue.
+-- The number of places that a run asked for. Release 15c17ac stored only the latest number for each name.
+local function places_of(name, run)
+  return tonumber(redis.call('HGET', run_key(run), 'places:' .. name) or redis.call('HGET', key('slots'), name) or '1')
+end
+
+-- The runs at the head of the queue that may take a slot now. The lowest number of places among them and the
+-- holders applies.
+local function admitted_to(name)
+  local holders = redis.call('ZRANGE', key('slot', name), 0, -1)
+  local places, admitted = math.huge, {}
+  for _, run in ipairs(holders) do places = math.min(places, places_of(name, run)) end
+  for _, run in ipairs(redis.call('ZRANGE', key('slot', name, 'queue'), 0, -1)) do
+    places = math.min(places, places_of(name, run))
+    if #holders + #admitted >= places then break end
+    admitted[#admitted + 1] = run
+  end
+  return admitted
+end
+
+-- A run that has lost its place in the queue has to ask again, so the slot counts as free for it.
 local function slot_is_free(name, run)
-  local places = tonumber(redis.call('HGET', key('slots'), name) or '1')
-  local ahead = redis.call('ZRANK', key('slot', name, 'queue'), run) or 0
-  return redis.call('ZCARD', key('slot', name)) + ahead < places
+  local ahead = redis.call('ZRANK', key('slot', name, 'queue'), run)
+  return not ahead or ahead < #admitted_to(name)
 end
 
 -- Wakes as many queued runs as there are free slots. A run that is about to wait checks again when it parks.
 local function wake_next(name)
-  local places = tonumber(redis.call('HGET', key('slots'), name) or '1')
-  local free = places - redis.call('ZCARD', key('slot', name))
-  if free <= 0 then return end
-  for _, run in ipairs(redis.call('ZRANGE', key('slot', name, 'queue'), 0, free - 1)) do
+  for _, run in ipairs(admitted_to(name)) do
     if redis.call('HGET', run_key(run), 'state') == 'waiting' then requeue(run) end
   end
 end

@@ -40,6 +40,7 @@ const DrainBody = z.strictObject({
     .boolean()
     .optional()
     .describe('Accept that servers which a campaign would stop stay down until the end'),
+  ignoreLimits: z.boolean().optional().describe('Drain it even if a budget is used up or a breaker is open'),
   outsideWindow: z.boolean().optional(),
   go: z.boolean().optional().describe('Without it, the report of the run is a preview'),
 });
@@ -75,9 +76,14 @@ export const DRAIN_HYPERVISOR = defineAction({
       help: 'accept that servers which a campaign would stop stay down until the end',
       optional: true,
     },
+    ignoreLimits: {
+      flag: '--ignore-limits',
+      help: 'act even if a budget is used up or a breaker is open',
+      optional: true,
+    },
     outsideWindow: {
       flag: '--outside-window',
-      help: 'act even while the window of the job is closed',
+      help: 'act even while the maintenance window is closed',
       optional: true,
     },
     go: { flag: '--go', help: 'make changes; without it, only the effect is shown', optional: true },
@@ -91,7 +97,7 @@ export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDra
 
 export async function startDrain(
   hypervisor: string,
-  { until, exec = [], go = false, reason, stopServers, outsideWindow }: DrainRequest,
+  { until, exec = [], go = false, reason, stopServers, ignoreLimits, outsideWindow }: DrainRequest,
   context: ActionContext,
   kind: 'cli' | 'http',
 ) {
@@ -104,6 +110,7 @@ export async function startDrain(
     ...(until !== undefined && { until: `${parseUntil(until, context).toISOString().slice(0, 16)}Z` }),
     ...(exec.length > 0 && { commands: exec.map((line) => ({ run: ['sh', '-c', line] })) }),
     ...(stopServers && { stopServers }),
+    ...(ignoreLimits && { ignoreLimits }),
     ...(outsideWindow && { outsideWindow }),
   };
   const trigger = { kind, by: context.by };

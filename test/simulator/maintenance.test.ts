@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { Json } from '../../src/engine/job.ts';
+import { OWNER_NOTICES } from '../../src/features/drain/steps/notify-of-maintenance.ts';
 import { REBOOT_REQUESTS } from '../../src/features/hosts/reboot-requests.ts';
+import { ALL_REBOOTS, BREAKERS } from '../../src/features/reboot/breakers.ts';
 import { claim } from '../../src/operator-actions/claims.ts';
 import { listMaintenances, undrain } from '../../src/operator-actions/maintenance.ts';
 import type { World } from '../../src/simulator/world.ts';
@@ -81,6 +83,38 @@ describe('a drain on demand', () => {
     expect((await show(await drain({}, false))).report?.headline).toContain(why);
     expect(await show(await drain())).toMatchObject({ state: 'failed', error: expect.stringContaining(why) });
     expect(world.log).toEqual([]);
+  });
+
+  it.each(['budget', 'breaker'])('keeps to the %s of campaigns unless told otherwise', async (limit) => {
+    const budgets = [{ per: 'zone', atMost: limit === 'budget' ? 0 : 1 }];
+    const { drain, show, control } = await open({ rules: { budgets } });
+    const value = { state: 'open', since: '2026-11-24T20:00:00Z', why: 'a server was lost' };
+    if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
+
+    expect((await show(await drain())).error).toMatch(RegExp(`the ${limit}.*--ignore-limits`));
+    expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
+  });
+
+  it('keeps to the window of campaigns unless told otherwise', async () => {
+    const times = { open: '06:00', startBy: '08:00', backBy: '09:00', days: ['wed'], except: [] } as const;
+    const window = { name: 'mornings', times, zone: 'UTC' };
+    const { drain, show } = await open({ site: () => ({ scheduleOf: () => ({ armed: true, window }) }) });
+
+    expect((await show(await drain())).error).toMatch(/mornings.*--outside-window/);
+    expect((await show(await drain({ outsideWindow: true }))).state).toBe('waiting');
+  });
+
+  it('announces a stop to owners only if the operator has accepted it', async () => {
+    const { drain, show, world, control } = await open({
+      rules: { allow: { stop: true }, owners: { noticeHours: 24 } },
+    });
+    guestsOn(world, 'hv01')[0].metadata['nightshift:drain'] = 'stop';
+
+    const { error } = await show(await drain());
+    expect((await control.rows(OWNER_NOTICES)).size).toBe(0);
+    expect(error).toContain('--stop-servers');
+    await drain({ stopServers: true });
+    expect((await control.rows(OWNER_NOTICES)).size).toBe(1);
   });
 
   it("respects other people's claims, but not the requester's own", async () => {

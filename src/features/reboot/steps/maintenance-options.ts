@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { DEADLINE_FORMATS } from '../../../common/parse-deadline.ts';
 import type { Context } from '../../../context.ts';
+import { admissionSettings } from './admission-options.ts';
 import { Template } from './option-schemas.ts';
 import { rebootSettings } from './reboot-options.ts';
 
@@ -35,12 +36,16 @@ export const MaintenanceOptions = z.strictObject({
     .boolean()
     .default(false)
     .describe('Accept that servers which a campaign would stop stay down for the whole maintenance'),
+  ignoreLimits: z
+    .boolean()
+    .default(false)
+    .describe('Drain it even if a budget is used up or a breaker is open'),
   outsideWindow: rebootSettings.outsideWindow,
 });
 export type MaintenanceOrder = z.output<typeof MaintenanceOptions>;
 
 /** The rules of the site's campaigns, which a maintenance follows too. Other options of campaigns are dropped. */
-export const CampaignRules = z.object(rebootSettings);
+export const CampaignRules = z.object({ ...rebootSettings, ...admissionSettings });
 
 export type MaintenanceContext = Context<MaintenanceOrder & z.output<typeof CampaignRules>> & {
   readonly zone: string;

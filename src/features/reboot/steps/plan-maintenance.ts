@@ -6,12 +6,15 @@ import { deadlineFrom } from '../../../common/parse-deadline.ts';
 import { whyNotNow } from '../../../common/window.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
-import type { Server } from '../../fleet/cloud.ts';
+import type { Fleet, Server } from '../../fleet/cloud.ts';
+import { domainsOf } from '../../fleet/failure-domains.ts';
 import { maintenanceReason } from '../../hosts/disable-reason.ts';
 import type { RebootNeed } from '../../hosts/reboot-need.ts';
 import { askNeed } from '../../hosts/steps/ask-host.ts';
 import { needHypervisor } from '../../hosts/steps/need-hypervisor.ts';
+import { ADMIT_ALL, admissionRules } from '../admission-rules.ts';
 import { type Exclusions, whyAllStopped } from '../exclusions.ts';
+import { CAMPAIGN_JOB } from '../forecast-record.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { type DrainEffect, effectsOn } from '../maintenance-report.ts';
 import type { RebootPlan } from '../reboot-plan.ts';
@@ -39,13 +42,20 @@ export async function openMaintenance(
     return {
       hypervisor: await needHypervisor(given, options.hypervisor),
       until: end?.toISOString() ?? null,
-      rules: JSON.stringify(given.optionsOf?.('reboot-hypervisors') ?? {}),
+      rules: JSON.stringify(given.optionsOf?.(CAMPAIGN_JOB) ?? {}),
     };
   });
   const reason = plainName(options.reason, 1000);
   const all = { ...CampaignRules.parse(JSON.parse(rules)), ...options };
+  const window = given.window ?? given.scheduleOf?.(CAMPAIGN_JOB).window;
   return {
-    ctx: { ...given, zone, options: all, disableReason: maintenanceReason(run, reason) },
+    ctx: {
+      ...given,
+      ...(window && { window }),
+      zone,
+      options: all,
+      disableReason: maintenanceReason(run, reason),
+    },
     maintenance: { ...target, run, by: trigger.by ?? trigger.kind, reason, state: 'draining', problem: null },
   };
 }
@@ -63,22 +73,43 @@ export async function planMaintenance(
   const holds = await exclusionsFor(ctx, scope);
   // An unarmed job still shows what it would do.
   const armed = ctx.acting ? ctx.armed : ctx.armed || true;
-  const campaign = await planOne({ ...ctx, armed }, { name, need, fleet, holds }, scope);
+  // Breakers of single kernels do not apply, because no kernel is booted.
+  const campaign = await planOne(
+    { ...ctx, armed },
+    { name, need, fleet, holds: { ...holds, breakers: {} } },
+    scope,
+  );
   const projects = await ctx.cloud.projectNames([...new Set(servers.map(({ projectId }) => projectId))]);
   const shown = { campaign, effects: effectsOn(servers, ctx.options, projects) };
 
+  const unaccepted = whyNotStopped(ctx, servers);
+  // Without `held`, owners get no notice of a stop that will not happen.
+  if (unaccepted !== undefined) return { ...shown, campaign: { ...campaign, held: [] }, held: unaccepted };
   const [planned] = campaign.order;
-  if (planned === undefined || need.need === 'unclear')
-    return {
-      ...shown,
-      held: (campaign.held[0] ?? campaign.waits[0])?.why ?? 'it is no longer a hypervisor of this cloud',
-    };
+  if (planned === undefined || need.need === 'unclear') return { ...shown, held: whyNotPlanned(campaign) };
   const { drainSeconds } = planned;
   const held =
-    whyAllStopped(holds) ??
-    whyNotStopped(ctx, servers) ??
-    whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
+    whyLimited(ctx, name, { fleet, holds }) ?? whyNoTime(ctx, maintenance, scope.now(), drainSeconds * 1000);
   return held === undefined ? { ...shown, bootId: need.bootId, drainSeconds } : { ...shown, held };
+}
+
+/** A campaign waits for servers that cannot be moved, which can take weeks. A maintenance is wanted now. */
+function whyNotPlanned({ held, waits: [wait] }: RebootPlan): string {
+  if (wait !== undefined) return `${wait.why}; agree a shutdown with the owners, then try again`;
+  return held[0]?.why ?? 'it is no longer a hypervisor of this cloud';
+}
+
+function whyLimited(
+  { options: { budgets, rackPrefixes, ignoreLimits }, window }: MaintenanceContext,
+  name: string,
+  { fleet, holds }: { readonly fleet: Fleet; readonly holds: Exclusions },
+): string | undefined {
+  if (ignoreLimits) return undefined;
+  const admission = { ...ADMIT_ALL, budgets, rackPrefixes, window };
+  const { budget } = admissionRules({ fleet, needs: {}, holds, admission }, []);
+  const domains = fleet.hypervisors.flatMap((one) => (one.name === name ? domainsOf(one, rackPrefixes) : []));
+  const why = whyAllStopped(holds) ?? budget.whyNot({ name, domains, needSeconds: 0 });
+  return why && `${why}; to drain it anyway, give --ignore-limits (option ignoreLimits)`;
 }
 
 /** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
@@ -87,13 +118,13 @@ async function needOf(ctx: MaintenanceContext, name: string, { signal }: StepSco
   return need.need === 'unclear' ? need : { ...need, need: 'yes', why: 'maintenance' };
 }
 
-/** People are held back neither by their own claims nor by breakers. */
+/** People are not held back by their own claims. */
 async function exclusionsFor(ctx: MaintenanceContext, scope: StepScope): Promise<Exclusions> {
   const holds = { ...(await readExclusions(ctx, scope)), zone: ctx.zone };
   const { kind, by } = ctx.trigger;
   if (kind === 'run' || kind === 'cron') return holds;
   const claims = Object.entries(holds.claims).filter(([, claim]) => claim.by !== by);
-  return { ...holds, claims: Object.fromEntries(claims), breakers: {} };
+  return { ...holds, claims: Object.fromEntries(claims) };
 }
 
 /** Owners who accept a stop expect it to last as long as a reboot. */
@@ -111,5 +142,6 @@ function whyNoTime(
 ): string | undefined {
   if (until !== null && now.getTime() + drainMs >= Date.parse(until))
     return `the maintenance would end before the drain does (${formatEstimate(drainMs)})`;
-  return window === undefined || options.outsideWindow ? undefined : whyNotNow(window, now, drainMs);
+  const why = window === undefined || options.outsideWindow ? undefined : whyNotNow(window, now, drainMs);
+  return why && `${why}; to drain it anyway, give --outside-window (option outsideWindow)`;
 }

@@ -27,6 +27,7 @@ export function bmcsOf(
     );
     if (entry === undefined) return undefined;
     return {
+      address: addressOf(entry, name),
       async status(signal) {
         const status = await (await open(entry, name, secrets)).status(signal);
         return entry.checkUuid ? status : { power: status.power };
@@ -38,6 +39,10 @@ export function bmcsOf(
     };
   };
   return { bmc };
+}
+
+function addressOf({ redfish, ipmi, ironic }: Entry, name: string): string {
+  return fillFor(redfish ?? ipmi ?? `${ironic?.cloud ?? ironic?.url} ${ironic?.node}`, name);
 }
 
 async function open(entry: Entry, name: string, secrets: Secret[]): Promise<Bmc> {

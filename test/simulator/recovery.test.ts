@@ -14,8 +14,8 @@ const LEE = { by: 'lee', why: 'checked' };
 
 describe('a hypervisor that hangs in its reboot', () => {
   /** Half an hour into the reboot, ten minutes before it counts as hung. */
-  async function hang(options: object = {}) {
-    const machine = { uuid: UUID, boots: true, resets: 0 };
+  async function hang(options: object = {}, uuidProbe = ['echo', UUID]) {
+    const machine = { uuid: UUID, boots: true, resets: 0, address: '' };
     const bmc: Bmc = {
       status: async () => ({ power: 'on', uuid: machine.uuid }),
       async reset() {
@@ -24,11 +24,14 @@ describe('a hypervisor that hangs in its reboot', () => {
       },
     };
     const withUuid = (host: Host): Host => ({
-      run: (argv, how) => host.run(argv[2] === UUID_PROBE ? ['echo', UUID] : argv, how),
+      run: (argv, how) => host.run(argv[2] === UUID_PROBE ? uuidProbe : argv, how),
     });
     const scene = await openScene({
       servers: 0,
-      site: (host) => ({ bmc: () => bmc, host: (name) => withUuid(host(name)) }),
+      site: (host) => ({
+        bmc: (name) => ({ ...bmc, address: machine.address || name }),
+        host: (name) => withUuid(host(name)),
+      }),
     });
     scene.world.state.faults.reboots.hv01 = 'never back';
     const run = await scene.start('reboot-hypervisor', {
@@ -66,6 +69,7 @@ describe('a hypervisor that hangs in its reboot', () => {
 
   it.for<[string, (scene: Awaited<ReturnType<typeof hang>>) => unknown]>([
     ['controls the machine', ({ machine }) => (machine.uuid = UUID.replace('32', '33'))],
+    ['also the BMC of hv02', ({ machine }) => Object.assign(machine, { uuid: '', address: 'node-1' })],
     ['disabled by somebody else', ({ world }) => takeOut(world, 'hv01')],
     [
       'Placement holds',
@@ -96,6 +100,25 @@ describe('a hypervisor that hangs in its reboot', () => {
 
     expect((await scene.goOn(scene.run)).error).toContain(why);
     expect([scene.machine.resets, scene.hv01.disabled]).toEqual([0, true]);
+  });
+
+  it('is not reset if only its BMC has a UUID', async () => {
+    const { goOn, run, machine } = await hang({}, ['false']);
+
+    expect((await goOn(run)).error).toContain('the UUID of hv01 could not be read');
+    expect(machine.resets).toBe(0);
+  });
+
+  it('is not reset by hand if its run failed before the reboot', async () => {
+    const { start, show, machine, world, wait } = await hang({ update: 'false' });
+    world.plan(0, 'host stop', 'hv01');
+    hv(world, 'hv01').rebootFault = 'never back';
+    await wait(5);
+
+    const { error } = await show(await start('reset-hypervisor', { hypervisor: 'hv01' }));
+
+    expect(machine.resets).toBe(0);
+    expect(error).toContain('is not known to have been empty');
   });
 
   it('is reset only by hand if it may be installing firmware', async () => {

@@ -1,6 +1,6 @@
 /** Connection check of one hypervisor's BMC: that it answers, and that it belongs to that machine. */
 import type { Clients } from '../../context.ts';
-import { isSameMachine, UUID_PROBE } from '../../features/hosts/bmc.ts';
+import { isSameMachine, UUID_PROBE, whyWrongBmc } from '../../features/hosts/bmc.ts';
 import { type Connection, type ConnectionTarget, runCheck, skipped } from './check.ts';
 
 const BMC: ConnectionTarget = {
@@ -23,8 +23,8 @@ export async function checkBmc(clients: Clients, name: string | undefined): Prom
       .run(['sh', '-c', UUID_PROBE], { signal, timeoutMs: 30_000 })
       .catch(() => undefined);
     const isSame = isSameMachine(own?.stdout, uuid);
-    if (isSame === false)
-      throw new Error(`it controls the machine ${uuid}, but ${name} is ${own?.stdout.trim()}`);
+    const wrong = own && whyWrongBmc(name, { ofHost: own.stdout.trim(), ofBmc: uuid });
+    if (wrong !== undefined) throw new Error(wrong);
     return `the power of ${name} is ${power}; its UUID ${isSame ? 'matches' : 'could not be compared'}`;
   });
   return [connection];

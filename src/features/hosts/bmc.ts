@@ -8,6 +8,8 @@ export interface BmcStatus {
 
 /** Implemented for Redfish, IPMI and Ironic. */
 export interface Bmc {
+  /** Where requests go; absent if it is simulated. */
+  readonly address?: string;
   /** Changes nothing. Throws if the machine cannot be reset now. */
   status(signal: AbortSignal): Promise<BmcStatus>;
   /** Restarts the machine without a shutdown, or switches it on. Sends the request once. */
@@ -24,6 +26,21 @@ export function isSameMachine(ofHost: string | undefined, ofBmc: string | undefi
   if (bytes === undefined || other === undefined) return undefined;
   const smbios = [...[3, 2, 1, 0, 5, 4, 7, 6].map((i) => bytes[i]), ...bytes.slice(8)];
   return [bytes, smbios, bytes.toReversed()].some((order) => order.join('') === other.join(''));
+}
+
+/** Why the BMC may belong to another machine. `sharedWith`: a hypervisor whose BMC has the same address. */
+export function whyWrongBmc(
+  name: string,
+  { ofHost, ofBmc, sharedWith }: Partial<Record<'ofHost' | 'ofBmc' | 'sharedWith', string | undefined>>,
+): string | undefined {
+  const isSame = isSameMachine(ofHost, ofBmc);
+  if (isSame) return undefined;
+  if (isSame === false)
+    return `the BMC controls the machine ${ofBmc}, but ${name} is ${ofHost}; check \`bmc\` in the configuration`;
+  if (sharedWith !== undefined)
+    return `its BMC is also the BMC of ${sharedWith}; give each an entry of its own under \`bmc\` in the configuration`;
+  if (bytesOf(ofBmc) === undefined) return undefined;
+  return `the BMC controls the machine ${ofBmc}, and the UUID of ${name} could not be read; allow the SSH user \`sudo cat /sys/class/dmi/id/product_uuid\`, or set \`checkUuid: false\``;
 }
 
 function bytesOf(uuid = ''): readonly string[] | undefined {

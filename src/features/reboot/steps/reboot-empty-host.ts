@@ -8,7 +8,7 @@ import { bootTimeoutOf, type Deadlines } from '../boot-timeout.ts';
 import { reboot } from './reboot.ts';
 import type { Before } from './recheck.ts';
 import { type RecoverySettings, recoverIfHung } from './recover-host.ts';
-import { recordUuid } from './reset-host.ts';
+import { recordEmptyReboot, recordUuid } from './reset-host.ts';
 import { type HostUpdateSettings, updateHost } from './update-host.ts';
 import { type ProveSettings, verifyHost } from './verify-host.ts';
 
@@ -54,6 +54,7 @@ export async function rebootEmptyHost(
   if (!rebooted.value.asked) return { end: 'back', why: `not rebooted: ${rebooted.value.why}` };
 
   const askedAt = ctx.now();
+  await recordEmptyReboot(ctx, name);
   const recovered = await tryStep(() =>
     recoverIfHung(known, name, { ...before, ...updated.value }, keepHeldOff),
   );

@@ -6,7 +6,8 @@ import type { Context, StepScope } from '../../../context.ts';
 import { reasonsByRecords } from '../../drain/is-empty.ts';
 import { BOOKS } from '../../drain/steps/check-stale-records.ts';
 import type { KnownRows } from '../../fleet/stale-records.ts';
-import { type Bmc, type BmcStatus, isSameMachine, UUID_PROBE } from '../../hosts/bmc.ts';
+import { type Bmc, type BmcStatus, isSameMachine, UUID_PROBE, whyWrongBmc } from '../../hosts/bmc.ts';
+import { ownReason } from '../../hosts/disable-reason.ts';
 import { askBoot } from '../../hosts/steps/ask-host.ts';
 import { whyNotOurs } from '../../hosts/steps/cordon.ts';
 import { whyClaimed } from '../claims.ts';
@@ -16,6 +17,8 @@ type Ctx = Context<{ readonly backWithinMinutes: number; readonly pollMs: number
 
 /** The table of UUIDs that hosts reported before their latest reboot: hypervisor → UUID. */
 const MACHINE_UUIDS = 'machine-uuids';
+/** The table of the latest reboots of empty hosts: hypervisor → the reason under which it was disabled. */
+const EMPTY_REBOOTS = 'empty-reboots';
 const PROBE_MS = 30_000;
 
 /** Records which machine the hypervisor is while it still answers. For use inside a step. */
@@ -29,6 +32,14 @@ export async function recordUuid(
     .host(name)
     .run(['sh', '-c', UUID_PROBE], { timeoutMs: PROBE_MS, signal });
   if (exit === 0) table(MACHINE_UUIDS).set(name, stdout.trim());
+}
+
+/** Records that the host was empty when it accepted its reboot. Once it hangs, it can no longer confirm that. */
+export async function recordEmptyReboot(ctx: Context<unknown>, name: string): Promise<void> {
+  if (ctx.bmc?.(name) === undefined) return;
+  await ctx.step(`record that ${name} was empty`, { effect: 'read' }, async ({ table }) => {
+    table(EMPTY_REBOOTS).set(name, ownReason(ctx));
+  });
 }
 
 /**
@@ -83,10 +94,16 @@ export async function checkReset(
   try {
     const { power, uuid } = await bmc.status(scope.signal);
     const own = await scope.table(MACHINE_UUIDS).get<string>(name);
-    const isSame = isSameMachine(own, uuid);
-    if (isSame === false)
-      return `the BMC controls the machine ${uuid}, but ${name} is ${own}; check \`bmc\` in the configuration`;
-    return (await whyUnsafe(ctx, name, scope)) ?? { bmc, power, isIdentified: isSame === true };
+    const { hypervisors } = await ctx.cloud.fleet();
+    const twin = hypervisors.find(
+      (one) => one.name !== name && bmc.address !== undefined && ctx.bmc?.(one.name)?.address === bmc.address,
+    );
+    const { aggregates = [] } = hypervisors.find((one) => one.name === name) ?? {};
+    const why =
+      whyNotArmed(ctx.armed, aggregates) ??
+      whyWrongBmc(name, { ofHost: own, ofBmc: uuid, sharedWith: twin?.name }) ??
+      (await whyUnsafe(ctx, name, scope));
+    return why ?? { bmc, power, isIdentified: isSameMachine(own, uuid) === true };
   } catch (error) {
     scope.signal.throwIfAborted();
     return messageOf(error);
@@ -94,10 +111,11 @@ export async function checkReset(
 }
 
 async function whyUnsafe(ctx: Ctx, name: string, scope: StepScope): Promise<string | undefined> {
-  const { aggregates = [] } = (await ctx.cloud.fleet()).hypervisors.find((one) => one.name === name) ?? {};
+  if ((await scope.table(EMPTY_REBOOTS).get<string>(name)) !== ownReason(ctx))
+    return 'its run has recorded no reboot, so it is not known to have been empty; check its console';
   const holds = await readExclusions(ctx, scope);
-  const forbidden = whyNotArmed(ctx.armed, aggregates) ?? whyClaimed(holds.claims, name, holds);
-  if (forbidden !== undefined) return forbidden;
+  const claimed = whyClaimed(holds.claims, name, holds);
+  if (claimed !== undefined) return claimed;
   const { up, forcedDown } = await ctx.cloud.service(name);
   if (forcedDown) return 'somebody else has forced its compute service down';
   if (up) return 'its compute service is up, so the machine may be running; check SSH';

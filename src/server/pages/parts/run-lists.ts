@@ -11,6 +11,8 @@ import { paged } from './lists.ts';
 import { runBadge, runLine, runTitle } from './run-words.ts';
 import { when } from './times.ts';
 
+const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
+
 const VERDICT_TONES = new Map<string, Tone>([
   ['failed', 'failed'],
   ['red', 'failed'],
@@ -54,7 +56,8 @@ export async function currentSteps(
 ): Promise<ReadonlyMap<string, string>> {
   const running = runs.filter(({ state }) => state === 'running');
   const steps = running.map(
-    async ({ id }) => [id, shortened((await engine.runs.stepsUnderWay(id)).join(', '))] as const,
+    async ({ id }) =>
+      [id, shortened((await engine.runs.stepsUnderWay(id)).join(', ').replace(UUID, '$1…'))] as const,
   );
   return new Map(await Promise.all(steps));
 }
@@ -76,7 +79,6 @@ export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 
   return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
 }
 
-/** `parameter`: the name of its offset in the query string. */
 /** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
 function reportLine(line: string): Html {
   const [, indent = '', label, text = ''] =
@@ -86,6 +88,7 @@ function reportLine(line: string): Html {
   return html`<li class="indent-${Math.min(2, Math.ceil(indent.length / 2))}">${label && html`<b>${label}</b> `}${content}</li>`;
 }
 
+/** `parameter`: the name of its offset in the query string. */
 export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
     typeof value === 'object' && value !== null

@@ -67,6 +67,11 @@ export interface OperatorAction<
   /** The part of the result that the API returns. Default: all of it. */
   readonly response?: z.ZodType;
   run(input: Params & Body, context: Context): Promise<RecordOf<Result>>;
+  /** For an action that starts a job: what the request sets, because not every permission allows all options. */
+  starts?(input: NoInfer<Params & Body>): {
+    readonly job: string;
+    readonly options: Readonly<Record<string, unknown>>;
+  };
   /** Why the result is not what was requested, if so. The API then responds with 409; the command only says so. */
   conflict?(result: RecordOf<Result>, input: NoInfer<Params & Body>): string | undefined;
 

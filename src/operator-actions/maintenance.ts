@@ -55,6 +55,10 @@ export const DRAIN_HYPERVISOR = defineAction({
   body: DrainBody,
   result: StartedDrain,
   run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
+  starts: ({ go: _, ...request }) => ({
+    job: DRAIN_JOB,
+    options: Object.fromEntries(Object.entries(request).filter(([, value]) => value !== false)),
+  }),
   command: [
     'drain <hypervisor>',
     'drain a hypervisor for maintenance; a preview unless --go is given',

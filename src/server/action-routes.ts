@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { actionContext, type OperatorAction } from '../operator-actions/action.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
+import { assertMaySetOptions } from './option-permissions.ts';
 import { Problem } from './problem.ts';
 
 export function addActionRoute(
@@ -29,6 +30,9 @@ export function addActionRoute(
         ...(request.params as object),
         ...((query ? request.query : body && request.body) as object | undefined),
       };
+      const start = action.starts?.(input);
+      const user = { config, name: userOf(request), may: request.token?.may ?? 'read' };
+      if (start) await assertMaySetOptions(user, start.job, start.options);
       const value = await ask(() =>
         action.run(input, actionContext({ engine, config }, userOf(request), 'api')),
       );

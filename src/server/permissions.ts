@@ -1,6 +1,7 @@
 /** Permission rules, the same for the API and the console. */
 import { formatList } from '../common/format.ts';
 import type { Permission } from '../config/access.ts';
+import { DRAIN_JOB } from '../features/reboot/maintenance.ts';
 
 /** `job` is undefined for changes that concern the whole installation, such as a freeze. */
 export function mayOperate(may: Permission, job: string | undefined): boolean {
@@ -19,6 +20,7 @@ export function jobOfRoute(
   params: { readonly id?: string; readonly job?: string },
 ): string | undefined {
   if (route.includes('/runs/:id')) return jobOfRun(params.id ?? '');
+  if (route.includes('/drains/:hypervisor')) return DRAIN_JOB;
   return route.includes('/:job') ? params.job : undefined;
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
-import { openTestServer, READ } from '../server/support/server.ts';
+import { openTestServer, READ, TOKENS } from '../server/support/server.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { ON_DEMAND_JOBS } from '../support/on-demand.ts';
 import { guestsOn } from '../support/play-night.ts';
@@ -94,10 +94,11 @@ it('runs the commands of a YAML step while the hypervisor is empty', async () =>
   expect(steps.map(({ key }) => key).join()).toMatch(/migrate.*check that it is empty.*command 1.*uncordon/);
 });
 
-it('starts a drain through the API, as a preview unless `go` is set', async () => {
+it('starts a drain with a token for that job alone, as a preview unless `go` is set', async () => {
   const jobs = ON_DEMAND_JOBS as never;
   const api = await openTestServer({
     jobs,
+    http: TOKENS.replace('may: operate', 'may: { operate: [drain-hypervisor] }'),
     settings: 'dryRun: false\njobs: { drain-hypervisor: { armed: true } }',
   });
   onTestFinished(() => api.close());
@@ -107,6 +108,7 @@ it('starts a drain through the API, as a preview unless `go` is set', async () =
   expect((await api.post(path, { ...body, go: true })).json).toMatchObject({ acting: true });
   expect((await api.post(path, { ...body, until: 'soon' })).status).toBe(422);
   expect((await api.ask(path, { method: 'POST', body, token: READ })).status).toBe(403);
+  expect((await api.post(path, { ...body, exec: ['id'] })).json.detail).toContain('setting exec needs');
   expect((await api.post(`${path}/end`)).status).toBe(409);
   expect((await api.ask('/api/v1/drains')).json).toEqual({ drains: [] });
 });

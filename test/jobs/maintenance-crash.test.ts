@@ -6,6 +6,7 @@ import { defineJob } from '../../src/context.ts';
 import { isOver } from '../../src/engine/runs.ts';
 import { rebootReason } from '../../src/features/hosts/disable-reason.ts';
 import { MAINTENANCES } from '../../src/features/reboot/maintenance.ts';
+import { recordEmptyReboot } from '../../src/features/reboot/steps/reset-host.ts';
 import { undrain } from '../../src/operator-actions/maintenance.ts';
 import { hypervisor, server } from '../support/builders.ts';
 import { type DeathPoint, eventually, openTestBed, type TestBed } from '../support/engine.ts';
@@ -17,7 +18,11 @@ import { openProcess, work } from '../support/run-job.ts';
 
 const JOBS = {
   ...ON_DEMAND_JOBS,
-  earlier: defineJob({ summary: 'End', options: z.object({}), async run() {} }),
+  earlier: defineJob({
+    summary: 'Reboot',
+    options: z.object({}),
+    run: (ctx) => recordEmptyReboot(ctx, 'hv2'),
+  }),
 };
 const OPTIONS = {
   'drain-hypervisor': {

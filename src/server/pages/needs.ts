@@ -1,10 +1,12 @@
 /** Everything that waits for a person: what it is, since when, what happens if nobody acts, and the ways to continue. */
+
 import { formatCount } from '../../common/format.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { RunBrief } from '../../engine/runs.ts';
 import { needsDecision, type OwnerReply } from '../../features/owners/replies.ts';
 import { OWNER_REPLIES } from '../../features/owners/tables.ts';
 import type { HypervisorStatus } from '../../features/reboot/hypervisor-status.ts';
+import { DRAIN_JOB } from '../../features/reboot/maintenance.ts';
 import { listBreakers } from '../../operator-actions/breakers.ts';
 import { listMaintenances } from '../../operator-actions/maintenance.ts';
 import type { FormLink } from './parts/actions.ts';
@@ -134,7 +136,7 @@ async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
     otherwise: `${hypervisor} stays disabled and takes no new servers.`,
     run,
     source: [hypervisor, pathTo('hypervisors', hypervisor)],
-    forms: [{ form: 'undrain', label: 'End the maintenance', subject: { hypervisor } }],
+    forms: [{ form: 'undrain', label: 'End the maintenance', subject: { hypervisor, job: DRAIN_JOB } }],
   }));
 }
 

@@ -34,6 +34,7 @@ export const HYPERVISOR_FORMS: ConsoleForms = {
     },
   },
   undrain: {
+    scope: 'job',
     async open(visit) {
       const hypervisor = subjectOf(visit, 'hypervisor');
       const found = (await listMaintenances(visit.engine)).find((one) => one.hypervisor === hypervisor);

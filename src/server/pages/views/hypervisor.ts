@@ -58,7 +58,11 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
         })
       : confirmButton(visit, { form: 'claim', label: 'Claim', subject: { hypervisor: name } }),
     run?.job === DRAIN_JOB &&
-      confirmButton(visit, { form: 'undrain', label: 'End the maintenance', subject: { hypervisor: name } }),
+      confirmButton(visit, {
+        form: 'undrain',
+        label: 'End the maintenance',
+        subject: { hypervisor: name, job: DRAIN_JOB },
+      }),
     !run && [
       jobButton(visit, DRAIN_JOB, 'Drain', { hypervisor: name }),
       // Through the campaign, whose configuration has the site's window, checks and gates.

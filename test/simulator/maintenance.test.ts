@@ -285,6 +285,21 @@ describe('a campaign', () => {
     },
   );
 
+  it('assigns no targets while a drain on demand waits to begin', async () => {
+    const { drain, start, show, engine } = await open({
+      hypervisors: 5,
+      needs: ['hv02', 'hv03'],
+      rules: { gate: { commands: [{ name: 'ceph', on: 'hv05', run: ['false'] }], patienceMinutes: 600 } },
+    });
+    await drain();
+    expect(await listMaintenances(engine)).toMatchObject([{ state: 'draining' }]);
+
+    const run = await start('reboot-hypervisors', { ...QUICK, parallel: { hypervisors: 2 } });
+
+    const children = await Promise.all((await show(run)).children.map(({ id }) => show(id)));
+    expect(children.map(({ options }) => 'assigned' in (options as object))).toEqual([false, false]);
+  });
+
   it('does not disable a hypervisor to wait for its servers without approval', async () => {
     const { play, world } = await open();
     Object.assign(guestsOn(world, 'hv01')[0], { flavor: 't1.vtpm' });

@@ -6,6 +6,7 @@ import type { Fleet } from '../../fleet/cloud.ts';
 import { rebootRunOf, runOf } from '../../hosts/disable-reason.ts';
 import { budgetStart } from '../admission-rules.ts';
 import { whyAllStopped } from '../exclusions.ts';
+import { MAINTENANCES, type Maintenance } from '../maintenance.ts';
 import { type NextDrain, nextDrain } from '../parallel-scheduler.ts';
 import type { AssignedDrain } from '../parallel-state.ts';
 import type { PlannedReboot } from '../reboot-plan.ts';
@@ -92,6 +93,9 @@ export async function chooseNext(
 
 /** A hypervisor that a run outside this campaign is draining or rebooting. Where its servers go is unknown. */
 async function otherDrain(ctx: Campaign, scope: StepScope, fleet: Fleet): Promise<string | undefined> {
+  // A drain on demand that waits for its turn has disabled nothing yet, but goes before our next hypervisor.
+  for (const [name, { state, run }] of await scope.table(MAINTENANCES).all<Maintenance>())
+    if (state === 'draining' && !(await scope.hasEnded(run))) return name;
   for (const { name, disabled = '' } of fleet.hypervisors) {
     const run = runOf(disabled);
     if (run === undefined || run.startsWith(`${ctx.runId}~`)) continue;

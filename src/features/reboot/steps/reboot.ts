@@ -19,6 +19,8 @@ export interface RebootSettings {
   readonly stopWithinSeconds: number;
   readonly backWithinMinutes: number;
   readonly pollMs: number;
+  /** Set if its campaign drains other hypervisors at the same time. */
+  readonly assigned?: object | undefined;
 }
 
 export type Rebooted = { readonly asked: true } | { readonly asked: false; readonly why: string };
@@ -148,9 +150,11 @@ async function didReboot(
     { everyMs: pollMs, withinMs: backWithinMinutes * 60_000, signal, timers },
   );
   if (seen === 'rebooted') return { happened: 'yes', value: { asked: true } };
+  const others = ctx.options.assigned
+    ? 'continues with other hypervisors unless you stop it'
+    : 'starts no other hypervisor until this is settled';
   // True whether or not the request took effect.
-  const situation =
-    'it is empty and disabled (by nightshift), and its campaign starts no other hypervisor until this is settled';
+  const situation = `it is empty and disabled (by nightshift), and its campaign ${others}`;
   const why = `unknown whether it was rebooted: ${evidence}`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', why });
   return { happened: 'unclear', evidence: `${evidence}; ${situation}` };

@@ -61,36 +61,41 @@ describe('the request to reboot, in a real shell', () => {
 });
 
 describe('a reboot request with an unknown outcome', () => {
-  it('is reported with the state of the hypervisor, for the person who has to decide', async () => {
-    const cloud = new FakeCloud([hypervisor('hv1')]);
-    cloud.hosts.get('hv1')!.fault = 'unreachable';
-    const options = { pollMs: 1, stopWithinSeconds: 0.01, backWithinMinutes: 0.001 };
-    let verdict: unknown;
-    const step = async (_: string, { verify }: { verify: (scope: object) => Promise<unknown> }) => {
-      verdict = await verify({ signal: new AbortController().signal, timers: REAL_TIMERS });
-    };
-    const notes: unknown[] = [];
-    const ctx = {
-      cloud,
-      options,
-      step,
-      host: (name: string) => cloud.host(name),
-      note: (note: object) => void notes.push(note),
-    };
+  it.each([
+    [undefined, 'starts no other hypervisor until this is settled'],
+    [{}, 'continues with other hypervisors unless you stop it'],
+  ])(
+    'is reported with the state of the hypervisor, for the person who has to decide (assigned: %j)',
+    async (assigned, others) => {
+      const cloud = new FakeCloud([hypervisor('hv1')]);
+      cloud.hosts.get('hv1')!.fault = 'unreachable';
+      const options = { pollMs: 1, stopWithinSeconds: 0.01, backWithinMinutes: 0.001 };
+      let verdict: unknown;
+      const step = async (_: string, { verify }: { verify: (scope: object) => Promise<unknown> }) => {
+        verdict = await verify({ signal: new AbortController().signal, timers: REAL_TIMERS });
+      };
+      const notes: unknown[] = [];
+      const ctx = {
+        cloud,
+        options,
+        step,
+        host: (name: string) => cloud.host(name),
+        note: (note: object) => void notes.push(note),
+      };
 
-    await reboot(ctx as unknown as Context<RebootSettings>, 'hv1', 'boot-1');
+      await reboot(ctx as unknown as Context<RebootSettings>, 'hv1', 'boot-1');
 
-    expect(notes).toEqual([
-      {
-        subject: 'hypervisor hv1',
-        verdict: 'needs you',
-        why: 'unknown whether it was rebooted: hv1 does not answer: connection refused',
-      },
-    ]);
-    expect(verdict).toEqual({
-      happened: 'unclear',
-      evidence:
-        'hv1 does not answer: connection refused; it is empty and disabled (by nightshift), and its campaign starts no other hypervisor until this is settled',
-    });
-  });
+      expect(notes).toEqual([
+        {
+          subject: 'hypervisor hv1',
+          verdict: 'needs you',
+          why: 'unknown whether it was rebooted: hv1 does not answer: connection refused',
+        },
+      ]);
+      expect(verdict).toEqual({
+        happened: 'unclear',
+        evidence: `hv1 does not answer: connection refused; it is empty and disabled (by nightshift), and its campaign ${others}`,
+      });
+    },
+  );
 });

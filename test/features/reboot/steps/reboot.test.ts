@@ -69,7 +69,7 @@ describe('a reboot request with an unknown outcome', () => {
     async (assigned, others) => {
       const cloud = new FakeCloud([hypervisor('hv1')]);
       cloud.hosts.get('hv1')!.fault = 'unreachable';
-      const options = { pollMs: 1, stopWithinSeconds: 0.01, backWithinMinutes: 0.001 };
+      const options = { assigned, pollMs: 1, stopWithinSeconds: 0.01, backWithinMinutes: 0.001 };
       let verdict: unknown;
       const step = async (_: string, { verify }: { verify: (scope: object) => Promise<unknown> }) => {
         verdict = await verify({ signal: new AbortController().signal, timers: REAL_TIMERS });

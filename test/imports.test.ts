@@ -83,6 +83,7 @@ const RULES: Record<string, Rule> = {
       'engine',
       'features/fleet',
       'features/hosts',
+      'features/reboot',
       'features/reboot/steps',
     ],
     packages: ['zod'],
@@ -112,7 +113,7 @@ const RULES: Record<string, Rule> = {
     ],
   },
   config: {
-    parts: ['common', 'emails', 'engine', 'features/owners', 'features/releases'],
+    parts: ['common', 'emails', 'engine', 'features/owners', 'features/reboot', 'features/releases'],
     packages: ['node:*', 'yaml', 'zod'],
   },
   emails: {

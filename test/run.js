@@ -65,7 +65,7 @@ async function check() {
 /** @param {readonly string[]} args */
 async function test(args) {
   await installTestPrerequisites();
-  const projects = ['--project=rules', '--project=nightshift'];
+  const projects = ['--project=nightshift'];
   // Crash tests run only if they are named.
   if (args.some((arg) => !arg.startsWith('-'))) projects.push('--project=crash');
   return await vitest('test', [...projects, ...args], environment());

@@ -1,13 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { COMPILE_CACHE } from './support/compile-cache.ts';
 
-/** Tests of pure rules. */
-const PURE = [
-  'test/common/*.test.ts',
-  'test/features/*/*.test.ts',
-  'test/features/defragment/planner/*.test.ts',
-];
-
 /** Crash and soak tests: kills at every boundary of a journal or at random, long outages, random requests. */
 const CRASH = [
   'test/**/*crash.test.ts',
@@ -31,17 +24,17 @@ export default defineConfig({
     // Tests wait more than they work: for leases, processes and answers.
     maxWorkers: 5,
     projects: [
-      // What holds no state can share a process, which spares the loading of everything for each file.
-      { extends: true, test: { name: 'rules', include: PURE, isolate: false } },
       {
         extends: true,
         test: {
           name: 'nightshift',
+          // Files share a process, which saves loading and compiling the sources for each. Restore what a test changes in it.
+          isolate: false,
           include: ['test/**/*.test.ts'],
-          exclude: [...PURE, ...CRASH, 'test/lab/**', 'node_modules/**'],
+          exclude: [...CRASH, 'test/lab/**', 'node_modules/**'],
         },
       },
-      { extends: true, test: { name: 'crash', include: CRASH } },
+      { extends: true, test: { name: 'crash', include: CRASH, isolate: false } },
       { extends: true, test: { name: 'containers', include: ['test/containers/*.containers.ts'] } },
       { extends: true, test: { name: 'platforms', include: ['test/platforms/*.platform.ts'] } },
     ],

@@ -55,7 +55,7 @@ export function registerHostsCommand(program: Command): void {
     .option(
       '--fingerprint <sha256>',
       'trust the new key of the named hosts if it has this fingerprint; repeatable',
-      (one: string, earlier: readonly string[] = []) => [...earlier, one],
+      (one: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), one],
     )
     .action(async (names: string[], _: unknown, self: Command) => {
       process.exitCode = await showHosts(names, self.optsWithGlobals<HostsOptions>());

@@ -16,7 +16,7 @@ export interface OidcSettings {
 }
 
 /** Random values that tie the provider's response to the browser that began the sign-in. */
-export interface OidcChecks {
+interface OidcChecks {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;

@@ -29,7 +29,7 @@ export async function explainSubject(
  * Explains `owner alice@…`, an address alone, `server` with its id, or the name of a server with findings. Undefined
  * for anything else, and if nothing is stored.
  */
-export async function explainPatching(
+async function explainPatching(
   engine: EngineAccess,
   words: string,
   when: { readonly config: PolicySettings; readonly now: Date },
@@ -54,7 +54,7 @@ export async function explainPatching(
 }
 
 /** Explains `hypervisor hv19`, or its name alone, while a person claims it. Undefined for anything else. */
-export async function whyClaimed(
+async function whyClaimed(
   { control, runs }: EngineAccess,
   words: string,
   now: Date,

@@ -71,11 +71,8 @@ export function summarizeReport({ from, to, recordedSince, total }: PatchReport,
 }
 
 /** The first `limit` rows of a table. */
-export function reportSheet<Table extends ReportTable>(
-  report: Tables,
-  table: Table,
-  limit: number,
-): Sheet {
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- ties the rows to their columns
+export function reportSheet<Table extends ReportTable>(report: Tables, table: Table, limit: number): Sheet {
   const rows: readonly RowOf[Table][] = report[table];
   return sheetOf(
     rows.slice(0, limit),
@@ -84,6 +81,7 @@ export function reportSheet<Table extends ReportTable>(
 }
 
 /** One line per row, with times in UTC. Owners choose the names of servers, so no cell is left to run as a formula. */
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- ties the rows to their columns
 export function reportCsv<Table extends ReportTable>(report: Tables, table: Table): string {
   const { columns, rows } = sheetOf<RowOf[Table]>(report[table], COLUMNS[table]);
   const plain = (cell: Cell) => {

@@ -55,7 +55,7 @@ export const DRAIN_HYPERVISOR = defineAction({
   body: DrainBody,
   result: StartedDrain,
   run: ({ hypervisor, ...request }, context) => startDrain(hypervisor, request, context, 'http'),
-  starts: ({ go: _, ...request }) => ({
+  starts: ({ go: _go, ...request }) => ({
     job: DRAIN_JOB,
     options: Object.fromEntries(Object.entries(request).filter(([, value]) => value !== false)),
   }),

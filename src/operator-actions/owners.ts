@@ -30,7 +30,7 @@ const OwnerSchema = z
     held: z.string().optional().describe('Why a notice that is due was not sent'),
   })
   .meta({ id: 'Owner' });
-export type ListedOwner = RecordOf<typeof OwnerSchema>;
+type ListedOwner = RecordOf<typeof OwnerSchema>;
 
 const OwnerList = z.object({
   total: z.int().describe('Matches on all pages'),

@@ -77,7 +77,7 @@ export const REPLY_ACTIONS = [
     route: ['POST', '/replies/:id/accept', 'Accept a request for more time, or an offer to stop a server'],
     params,
     body: z
-      .strictObject({ why: z.string().max(1000).default('').describe('Shown to the owner') })
+      .strictObject({ why: z.string().max(1000).optional().describe('Shown to the owner') })
       .prefault({}),
     result: ReplySchema,
     async run({ id, why = '' }, context) {

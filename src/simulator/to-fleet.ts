@@ -77,7 +77,7 @@ function serverIn(world: World, server: SimulatedServer, extraOf: ExtraOf): Flee
     vcpus,
     ramMb,
     diskGb,
-    movable: !pinned !== undefined,
+    movable: pinned === undefined,
     ...(pinned !== undefined && { pinned }),
     ...(zone !== undefined && { az: zone }),
     requiredTraits: required.map(([key]) => key.replace(/^trait:/, '')),

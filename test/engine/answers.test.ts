@@ -20,7 +20,7 @@ const yes = (by: string, value?: Scalar) =>
   ({ key: 'size', answer: 'yes', by, why: 'full', ...(value !== undefined && { value }) }) as const;
 
 let testBed: TestBed;
-let engine: Engine<object>;
+let engine: Engine;
 beforeAll(async () => {
   testBed = await openTestBed();
   ({ engine } = await testBed.engine<object>({

@@ -12,7 +12,7 @@ import { eventually } from '../support/engine.ts';
 import { FakeCloud } from '../support/fake-cloud.ts';
 import { host, poll, servers } from '../support/polls.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
-import { openTestServer, type TestServer, type TestServerOptions } from './support/server.ts';
+import { openTestServer, type TestServer } from './support/server.ts';
 
 const [ALICE, BOB, LEAD, OPS] = [
   'alice@alpha.example',
@@ -55,7 +55,7 @@ beforeEach(async () => {
     armed: true,
   });
   api = await openTestServer({
-    jobs: { ...REBOOT_JOBS, 'patch-compliance': patchCompliance } as Required<TestServerOptions>['jobs'],
+    jobs: { ...REBOOT_JOBS, 'patch-compliance': patchCompliance },
     engine: { clientsFor: async () => clients, clock: { now: () => timeOn(day), realMs: (ms) => ms } },
   });
 });

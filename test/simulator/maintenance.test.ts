@@ -30,7 +30,7 @@ async function open({ rules = {}, ...wish }: Omit<Wish, 'rules'> & { rules?: obj
         { hypervisor: 'hv01', reason: 'disk swap', until: 'Wed 02:00', ...options },
         acting,
       ),
-    async undrain(request: { at?: string; acceptChanges?: boolean } = {}) {
+    async undrain(this: void, request: { at?: string; acceptChanges?: boolean } = {}) {
       await undrain(
         'hv01',
         { ...request, why: 'done' },

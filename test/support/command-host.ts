@@ -2,8 +2,11 @@
  * Process that runs commands one after another, each as `src/cli/main.ts` does: it spares tests the start of a process
  * for each command. The folder and the environment of a command come with it; what it writes is sent back.
  */
-import './flush-compile-cache.ts';
+
 import { runCommandLine } from '../../src/cli/command-line.ts';
+import { saveCompiledCode } from './compile-cache.ts';
+
+saveCompiledCode();
 
 export interface Command {
   readonly args: readonly string[];

@@ -21,7 +21,7 @@ export async function openScene(wish: Wish = {}) {
     world,
     wait,
     /** Starts a run as kim, and lets half an hour pass. */
-    async start(job: string, options: Json, acting = true): Promise<string> {
+    async start(this: void, job: string, options: Json, acting = true): Promise<string> {
       runs += 1;
       const id = await engine.create({
         job,

@@ -57,7 +57,7 @@ export async function startSshd(
     ].join('\n'),
   );
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true });
-  const [program = '', ...args] = [...(options.wrapper ?? []), '/usr/sbin/sshd'];
+  const [program, ...args] = [...(options.wrapper ?? []), '/usr/sbin/sshd'];
   const child = spawn(program, [...args, '-D', '-e', '-f', join(dir, 'sshd_config')], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });

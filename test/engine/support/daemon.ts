@@ -2,7 +2,7 @@
  * A daemon that tests start, suspend and kill. Its jobs append their effects to a file. It prints `ready`,
  * and on SIGTERM hands over its runs and exits.
  */
-import '../../support/flush-compile-cache.ts';
+
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,10 @@ import { z } from 'zod';
 import { Engine } from '../../../src/engine/engine.ts';
 import type { Job } from '../../../src/engine/job.ts';
 import { openRedis } from '../../../src/engine/redis.ts';
+import { saveCompiledCode } from '../../support/compile-cache.ts';
 import { type DaemonOptions, leaveOf, stepsOptions } from './daemons.ts';
+
+saveCompiledCode();
 
 const {
   stateDir,

@@ -1,8 +1,11 @@
 /** A daemon that tests kill while it sends a mail through a relay. Prints `ready`. */
-import '../../support/flush-compile-cache.ts';
+
 import { smtpTransport } from '../../../src/clients/mail.ts';
 import { Engine } from '../../../src/engine/engine.ts';
 import { openRedis } from '../../../src/engine/redis.ts';
+import { saveCompiledCode } from '../../support/compile-cache.ts';
+
+saveCompiledCode();
 
 interface MailDaemonOptions {
   readonly stateDir: string;

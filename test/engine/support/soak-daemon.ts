@@ -1,12 +1,15 @@
 /** The daemon of the soak test: executes the job `soak`, writes mails to a file, and prints `ready`. */
-import '../../support/flush-compile-cache.ts';
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Engine } from '../../../src/engine/engine.ts';
 import type { Job } from '../../../src/engine/job.ts';
 import { openRedis } from '../../../src/engine/redis.ts';
+import { saveCompiledCode } from '../../support/compile-cache.ts';
 import type { DaemonOptions } from './daemons.ts';
 import { addLine, type SoakWorld, soakJob } from './soak-job.ts';
+
+saveCompiledCode();
 
 const { stateDir, url, timings, world } = JSON.parse(process.argv[2] ?? '{}') as DaemonOptions & {
   world: SoakWorld;

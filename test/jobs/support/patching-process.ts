@@ -5,11 +5,14 @@
  *
  * If it survives, it prints the number of boundaries.
  */
-import '../../support/flush-compile-cache.ts';
+
 import { smtpTransport } from '../../../src/clients/mail.ts';
+import { saveCompiledCode } from '../../support/compile-cache.ts';
 import { openTestBed } from '../../support/engine.ts';
 import { look } from '../../support/patching.ts';
 import { BOUNDARIES, FROM, type ProcessSettings, RUN, siteAt } from './patching-killed.ts';
+
+saveCompiledCode();
 
 const { url, place, smtp, dieAt } = JSON.parse(process.argv[2] ?? '{}') as ProcessSettings;
 

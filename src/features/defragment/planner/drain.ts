@@ -50,7 +50,7 @@ function stillHome({ model, placement }: CandidatePlan, hypervisor: number): num
 }
 
 /** Moves a server with its whole unit to the best hypervisor. Returns false, and changes nothing, if none fits. */
-export function moveUnit(draft: CandidatePlan, server: number, weights: Weights): boolean {
+function moveUnit(draft: CandidatePlan, server: number, weights: Weights): boolean {
   const { units, unitOf } = draft.model;
   const unit = unitOf[server]!;
   const from = units.start[unit]!;

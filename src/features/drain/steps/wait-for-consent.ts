@@ -160,7 +160,7 @@ async function check(
   if (open.length === 0) return { is: 'free', agreed: pinned.flatMap(asAgreed) };
   const refused = pinned.flatMap(asRefused);
   const fresh = refused.filter((one) => one.fresh);
-  if (fresh.length > 0) return { is: 'refused', refused: fresh.map(({ fresh: _, ...one }) => one) };
+  if (fresh.length > 0) return { is: 'refused', refused: fresh.map(({ fresh: _fresh, ...one }) => one) };
   if (refused.length > 0 && rules.otherwise === 'give-back')
     return {
       is: 'over',

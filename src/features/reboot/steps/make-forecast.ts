@@ -35,7 +35,7 @@ export async function makeForecast(
     needs: { ...needs, ...Object.fromEntries(booting) },
     policy: { ...read.policy, agreed: await agreementsIn(read, scope) },
   };
-  const { limit, budgets, ringDays, parallel, parallelEmpty, soakMinutes = 0 } = ctx.options;
+  const { limit, budgets, ringDays, parallel, parallelEmpty, soakMinutes } = ctx.options;
   const [now, zone] = [scope.now().getTime(), ctx.zone ?? ctx.window?.zone ?? 'UTC'];
   const { window } = question.admission;
   const scheduled = await ctx.scheduleOf?.(CAMPAIGN_JOB).startsWithin?.(HORIZON_DAYS * DAY_MS, scope);

@@ -75,7 +75,7 @@ async function giveAnswer(visit: Visit, id: string, key: string, given: FormValu
   }).catch(async (error: unknown) => {
     // Somebody else's answer may have ended the run a moment ago.
     const hasContinued = error instanceof RefusedError && (await visit.engine.runs.state(id)) !== 'waiting';
-    return (hasContinued && (await visit.control.answerTo(id, key))) || Promise.reject(error as Error);
+    return (hasContinued && (await visit.control.answerTo(id, key))) || Promise.reject(error);
   });
   return first.by === visit.by && first.answer === given.answer
     ? { text: `You answered ${first.answer}.` }

@@ -15,7 +15,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { type Daemon, runOf, Site } from './support/site.ts';
+import { commandsAfter, type Daemon, runOf, Site } from './support/site.ts';
 import { type Watch, watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04] = HYPERVISORS;
@@ -121,7 +121,7 @@ it('continues with the answer of a person who typed the command from the mail', 
     expect(found?.text).toContain('old boot');
     return found;
   });
-  const command = /it did not, retry +(nightshift .*)/.exec(mail?.text ?? '')?.[1] ?? '';
+  const [command] = commandsAfter('it did not, retry', mail?.text ?? '');
 
   const { exit, out } = await site.type(command);
 

@@ -25,7 +25,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { runOf, Site } from './support/site.ts';
+import { commandsAfter, runOf, Site } from './support/site.ts';
 import { watch } from './support/watch.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
@@ -66,9 +66,7 @@ it('leaves hypervisors disabled that boot the old kernel or do not come back, an
 
 it('resumes both where they stopped, once somebody has repaired the machines', async () => {
   const text = await mailed('2 need you');
-  const commands = [...text.matchAll(/resume once repaired: +(nightshift .*)/g)].map(
-    ([, typed = '']) => typed,
-  );
+  const commands = commandsAfter('resume once repaired:', text);
   rmSync(fileOf(HV01, FALLS_BACK));
   rmSync(fileOf(HV02, NO_RETURN));
   await Promise.all([atMachine(HV01, 'reboot'), atMachine(HV02, 'on')]);

@@ -12,7 +12,7 @@ import {
   setMigrations,
   until,
 } from './support/lab.ts';
-import { runOf, Site } from './support/site.ts';
+import { commandsAfter, runOf, Site } from './support/site.ts';
 
 const [HV01, HV02, HV03, HV04, HV05] = HYPERVISORS;
 
@@ -146,7 +146,7 @@ it('refuses to reboot a hypervisor that only looks empty because its cell is dow
     expect(found).toBeDefined();
     return found;
   });
-  const command = /resume once repaired: +(nightshift .*)/.exec(mail?.text ?? '')?.[1] ?? '';
+  const [command] = commandsAfter('resume once repaired:', mail?.text ?? '');
   expect(await site.type(command)).toMatchObject({
     exit: 0,
     out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),

@@ -52,6 +52,15 @@ export function runOf(campaign: string, hypervisor: string): string {
   return `${campaign}~${hypervisor}`;
 }
 
+/** The commands that a mail prints after this label. Fails if there is none. */
+export function commandsAfter(label: string, text: string): [string, ...string[]] {
+  const [first, ...others] = [...text.matchAll(new RegExp(`${label} +(\\S.*)`, 'g'))].map(
+    ([, command = '']) => command,
+  );
+  if (first === undefined) throw new Error(`no command follows "${label}" in:\n${text}`);
+  return [first, ...others];
+}
+
 export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'nightshift-site-'));
   readonly #daemons = new Set<ChildProcess>();
@@ -112,10 +121,7 @@ export class Site {
 
   /** Runs a command in a shell, exactly as shown in a mail or on a page. */
   async type(commandLine: string): Promise<Said> {
-    const nightshift = `nightshift() { "${process.execPath}" "${launcher}" -c "${this.#config}" "$@"; }`;
-    return await this.#finish(
-      spawn('sh', ['-c', `${nightshift}; ${commandLine}`], { env: this.#env, stdio: 'pipe' }),
-    );
+    return await this.#finish(spawn('sh', ['-c', commandLine], { env: this.#env, stdio: 'pipe' }));
   }
 
   /** Starts a daemon. */

@@ -246,7 +246,9 @@ async function vitest(name, args, env) {
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
   const exit = await run('vitest', ['run', '-c', config, ...reporters, ...args], env);
   const result = tally(exit, readReport(report));
-  for (const skipped of result.skippedNames) console.log(`Skipped here: ${skipped}`);
+  // Vitest also counts the tests that a name pattern leaves out as skipped.
+  if (!args.some((arg) => /^(-t|--testNamePattern)\b/.test(arg)))
+    for (const skipped of result.skippedNames) console.log(`Skipped here: ${skipped}`);
   return result;
 }
 

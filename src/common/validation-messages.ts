@@ -138,7 +138,8 @@ function noneOf(input: unknown, forms: readonly (readonly z.core.$ZodIssue[])[])
     : `${quoteValue(input)} is not ${wanted.join(' or ')}`;
 }
 
-function notOneOf(input: unknown, values: readonly string[]): string {
+/** Lists the allowed values, and suggests the one that was probably meant. */
+export function notOneOf(input: unknown, values: readonly string[]): string {
   if (input === undefined) return 'is missing';
   const meant = typeof input === 'string' ? didYouMean(input, values) : undefined;
   const hint = meant === undefined ? '' : `, did you mean \`${meant}\`?`;

@@ -1,6 +1,6 @@
 /** Schema of the settings that say who may use the API and the console: permissions and OpenID Connect. */
 import { z } from 'zod';
-import { didYouMeanMessage, quoteValue } from '../common/validation-messages.ts';
+import { didYouMeanMessage, notOneOf } from '../common/validation-messages.ts';
 import { webFault } from './forms.ts';
 import { file, Positive, secret, text, Word } from './schema-parts.ts';
 import type { ResolveContext } from './secret.ts';
@@ -10,10 +10,7 @@ export type Permission = 'read' | 'operate' | { readonly operate: readonly strin
 
 export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission> {
   const forms = z.union([z.enum(['read', 'operate']), z.strictObject({ operate: z.array(Word).min(1) })], {
-    error: ({ input }) =>
-      input === undefined
-        ? 'is missing'
-        : `${quoteValue(input)} is not one of read, operate, { operate: [job, …] }`,
+    error: ({ input }) => notOneOf(input, ['read', 'operate', '{ operate: [job, …] }']),
   });
   return forms.superRefine((may, ctx) => {
     if (typeof may === 'string') return;

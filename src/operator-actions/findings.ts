@@ -29,12 +29,12 @@ import {
   sortedByName,
 } from './listing.ts';
 import {
-  type AffectedServer,
   type FindingsContext,
   inProject,
   PROJECT_OPTION,
   projectOf,
   readOpenFindings,
+  type ServerWithFindings,
 } from './open-findings.ts';
 
 const FindingSchema = z
@@ -157,7 +157,7 @@ export async function warnIfNeverPolled(
 }
 
 function listed(
-  server: AffectedServer,
+  server: ServerWithFindings,
   finding: EvaluatedFinding,
   notices: NoticeLog,
 ): Omit<ListedFinding, 'state' | 'exploited'> {

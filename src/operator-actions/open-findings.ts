@@ -14,7 +14,7 @@ import type { PolicySettings } from './owner-records.ts';
 
 export type FindingsContext = Pick<ActionContext, 'control' | 'now'> & { readonly config: PolicySettings };
 
-export interface AffectedServer extends RecordedServer {
+export interface ServerWithFindings extends RecordedServer {
   readonly id: string;
   readonly owner: OwnerStatus | undefined;
   /** Open or exempt; at least one. */
@@ -22,7 +22,7 @@ export interface AffectedServer extends RecordedServer {
 }
 
 interface OpenFindings {
-  readonly servers: readonly AffectedServer[];
+  readonly servers: readonly ServerWithFindings[];
   readonly policy: Policy;
   readonly granted: readonly ExemptionRow[];
 }
@@ -50,7 +50,7 @@ export async function readOpenFindings({ control, config, now }: FindingsContext
       .values()
       .flatMap((owner) => owner.servers.map((server) => [server.id, { server, owner }] as const)),
   );
-  const servers = await flatMapInBatches([...cases], ([id, row]): AffectedServer[] => {
+  const servers = await flatMapInBatches([...cases], ([id, row]): ServerWithFindings[] => {
     // Release 15c17ac stored servers only with their owners.
     const server = { name: id, projectId: 'unknown', ...(recorded.get(id) ?? owned.get(id)?.server), id };
     const findings = evaluate(row, server).filter(({ standing }) => standing !== 'resolved');

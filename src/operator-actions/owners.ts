@@ -8,12 +8,12 @@ import { defineAction } from './action.ts';
 import { warnIfNeverPolled } from './findings.ts';
 import { compareTexts, Filter, formatPage, PAGE_FIELDS, PAGE_OPTIONS, pageOf, searchFor } from './listing.ts';
 import {
-  type AffectedServer,
   type FindingsContext,
   inProject,
   PROJECT_OPTION,
   projectOf,
   readOpenFindings,
+  type ServerWithFindings,
 } from './open-findings.ts';
 
 const OwnerSchema = z
@@ -118,7 +118,7 @@ export async function listOwners(
   };
 }
 
-function summarize(servers: readonly AffectedServer[], now: Date) {
+function summarize(servers: readonly ServerWithFindings[], now: Date) {
   const findings = servers.flatMap((server) => server.findings);
   const count = (state: FindingState) => findings.filter((one) => findingStateAt(one, now) === state).length;
   return {

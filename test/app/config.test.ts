@@ -112,6 +112,10 @@ describe('the configuration file', () => {
       windows: {},
       operators: { mail: [] },
       notifications: {},
+      site: {},
+      inventories: {},
+      secrets: {},
+      localCommands: { jobs: [] },
       redis: {},
       stateDir: join(cwd, 'var/nightshift'),
       http: { listen: { host: '127.0.0.1', port: 7460 }, insecure: false, tokens: [] },
@@ -577,7 +581,7 @@ jobs:
     [
       'an unknown permission',
       `http: { tokens: [{ name: kim, may: raed, sha256: "${'0'.repeat(64)}" }] }`,
-      'line 1 http.tokens[0].may: "raed" is not one of read, operate, did you mean `read`?',
+      'line 1 http.tokens[0].may: "raed" is not one of read, operate, { operate: [job, …] }, did you mean `read`?',
     ],
     [
       'a token from examples',
@@ -1121,7 +1125,7 @@ describe('config/nightshift.example.yaml', () => {
     const site = { env: {}, cwd, jobs, windows: [] };
     const schema = z.toJSONSchema(configSchema(site), { io: 'input', unrepresentable: 'any' });
     const text = await withOptionalParts();
-    const shown = keysIn(parse(text.replaceAll(/^( *)#(\w+:)/gm, '$1$2')));
+    const shown = keysIn(parse(text.replaceAll(/^( *)#((?: {2})*\w+:)/gm, '$1$2')));
 
     const wanted = keysOf(schema).filter((key) => !key.startsWith('jobs.watch-announcements'));
 

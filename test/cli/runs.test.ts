@@ -331,9 +331,10 @@ describe('stored data', () => {
     expect(several.exit).toBe(2);
     expect((await site.nightshift('show', id.slice(0, -2))).exit).toBe(0);
     const second = await site.ring();
-    expect((await site.nightshift('show', 'ring-bell')).err).toMatch(
-      new RegExp(`^several runs begin with ring-bell: (${id} and ${second}|${second} and ${id})\n$`),
+    expect((await site.nightshift('show', 'ring-b')).err).toMatch(
+      new RegExp(`^several runs begin with ring-b: (${id} and ${second}|${second} and ${id})\n$`),
     );
+    expect(await site.json('show', 'ring-bell')).toMatchObject({ id: second });
   });
 
   it('is JSON with --json for every command', async () => {

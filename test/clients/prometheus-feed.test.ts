@@ -82,7 +82,14 @@ describe('a poll of Prometheus', () => {
 
     const { takenAt, hosts, ...told } = await poll();
 
-    expect(told).toEqual({ feed: 'exporters', complete: true, warnings: [], listsClean: true });
+    expect(told).toEqual({
+      feed: 'exporters',
+      complete: true,
+      countsOnly: true,
+      endVerified: true,
+      warnings: [],
+      listsClean: true,
+    });
     expect(hosts).toEqual([
       {
         hostname: 'vm1',

@@ -1062,7 +1062,7 @@ describe('the audit', () => {
     expect(await audited('')).toEqual(['halt', 'thaw']);
     const entries = await redis.xrange('{nightshift}:audit', '-', '+');
     const kill = entries.find(([, fields]) => fields.includes('kill'))?.[1];
-    expect(kill).toEqual(['run', id, 'act', 'kill', 'by', 'lee', 'why', 'killed by lee: enough']);
+    expect(kill).toEqual(['run', id, 'act', 'kill', 'by', 'lee', 'why', 'killed by lee: enough', 'via', '']);
   });
 });
 

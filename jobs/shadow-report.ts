@@ -42,6 +42,7 @@ export default defineJob({
       compute(COMPARER, compareShadow, nights, now),
     );
     ctx.report(describeShadow({ nights, cases, ...(!asked.ok && { blind: asked.error.message }) }, shown));
-    return { nights: nights.length, ...agreementOf(cases), counts: countShadow(cases) };
+    const { agreed, evaluated } = agreementOf(cases);
+    return { nights: nights.length, agreed, judged: evaluated, counts: countShadow(cases) };
   },
 });

@@ -36,6 +36,7 @@ const ExemptionSchema = z
     at: Timestamp,
     until: Timestamp,
     ended: z.object({ by: z.string(), why: z.string(), at: Timestamp }).optional(),
+    note: z.string().optional().describe('Only when it is created: why it has no effect at present'),
   })
   .meta({ id: 'Exemption', description: 'What is exempt from patch notices; all given ids must match' });
 type ShownExemption = RecordOf<typeof ExemptionSchema>;
@@ -68,9 +69,7 @@ export const EXEMPTION_ACTIONS = [
       'Suspend patch notices for a while; the token is recorded as the approver',
     ],
     body: ExemptionBody,
-    result: ExemptionSchema.extend({
-      note: z.string().optional().describe('Why it has no effect at present'),
-    }),
+    result: ExemptionSchema,
     async run({ until, reason, ...subject }, context) {
       const { control, by, now } = context;
       const note = await whyWithoutEffect(control, subject);

@@ -36,7 +36,7 @@ it('is fetched, verified and planned, with one mail and one approval request', a
   expect(told.map(({ subject }) => subject)).toEqual([
     expect.stringContaining(`AI Factory ${VERSION} is available: verified`),
   ]);
-  expect(told[0]?.text).toContain(`nightshift run update-ai-factory --option release=${VERSION}`);
+  expect(told[0]?.text).toContain(`nightshift.yaml run update-ai-factory --option release=${VERSION}`);
   expect((await day.site.nightshift('why', 'release', VERSION)).out).toContain(`is signed by PGP`);
   const requests = mirror.requests.map(({ path }) => path);
   expect(requests.filter((path) => path.endsWith(ARCHIVE))).toHaveLength(1);

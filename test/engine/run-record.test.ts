@@ -17,10 +17,11 @@ it('shows no run that waits for a child which has ended, even if it ends while i
   await engine.create({ job: 'parent', ...CLI, id: 'p' });
   await engine.work('p');
   const redis = testBed.redis.connect();
-  const hgetall = redis.hgetall.bind(redis);
-  redis.hgetall = async (key: string) => {
-    if (key.endsWith(':run:p~hv07')) await engine.work('p~hv07');
-    return hgetall(key);
+  const evaluate = redis.eval.bind(redis) as (...args: unknown[]) => Promise<unknown>;
+  // The children are read by a script, after the run itself.
+  redis.eval = async (...args: unknown[]) => {
+    if (args.includes('{nightshift}:run:p~hv07')) await engine.work('p~hv07');
+    return evaluate(...args);
   };
 
   const run = await new Runs(redis, '{nightshift}').get('p');

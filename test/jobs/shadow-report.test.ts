@@ -86,7 +86,7 @@ it('compares the nights of an unarmed campaign with later reboots', async () => 
     '  hv1  it needed a reboot',
     expect.stringMatching(/^operators rebooted /),
   ]);
-  expect(result).toMatchObject({ nights: 2, agreed: 1, evaluated: 3 });
+  expect(result).toMatchObject({ nights: 2, agreed: 1, judged: 3 });
   expect(cloud.calls).toEqual(['reboot hv2', 'reboot hv3']);
 });
 

@@ -1,4 +1,5 @@
 /** A listing of the exit code and the JSON fields of every released command that ends by itself. */
+import { randomUUID } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -72,6 +73,8 @@ const CLOUD_SESSION = [
 export async function listOutputs(): Promise<Entry[]> {
   const cloud = await openTestSimulator({ hypervisors: 8, servers: 40 });
   onTestFinished(() => cloud.close());
+  // An orphaned allocation, so that the audit has a repair to suggest.
+  cloud.simulator.world.book(randomUUID(), { host: 'hv03', vcpus: 2, ramMb: 2048, diskGb: 10 });
   const site = await siteWithSample(cloud.simulator.env);
   const entries = [
     ...(await play(await siteWithSample(), SESSION)),

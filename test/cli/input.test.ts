@@ -43,7 +43,7 @@ describe('invalid input', () => {
       'there is no run ring-bell~1999; to list all runs: nightshift runs',
     ],
     ['an unknown subject', ['why', 'hv19'], 'no run has recorded anything about "hv19"'],
-  ])('%s is told to standard error, and the exit code is 2', async (_, args, words) => {
+  ])('%s is reported on standard error, with exit code 2', async (_, args, words) => {
     const { exit, out, err } = await site.nightshift(...args);
 
     expect(err).toContain(words);

@@ -129,7 +129,7 @@ jobs:
     const held = await post(`runs/${run}/approve`, { key: 'go on', answer: 'yes', why: 'looks good' });
     const over = await reaches(run, 'succeeded');
 
-    expect(waiting.waiting?.for).toBe('an answer to "Shall it go on?"');
+    expect(waiting.waiting?.for).toBe('an answer to "Continue?"');
     expect(held).toEqual({ answer: 'yes', by: 'kim', why: 'looks good' });
     expect(over.report?.headline).toBe('kim said yes.');
     expect(answers()).toBe('yes by kim\n');

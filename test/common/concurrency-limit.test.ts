@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { mapWithLimit } from '../../src/common/concurrency-limit.ts';
 
 describe('in parallel', () => {
-  it('answers in order, with never more at once than allowed', async () => {
+  it('returns results in order, and never exceeds the limit', async () => {
     const cases = fc.tuple(fc.array(fc.integer({ min: 0, max: 5 })), fc.integer({ min: 1, max: 9 }));
     await fc.assert(
       fc.asyncProperty(cases, async ([turns, limit]) => {
@@ -25,7 +25,7 @@ describe('in parallel', () => {
     );
   });
 
-  it('begins nothing more once something has failed', async () => {
+  it('starts nothing more after a failure', async () => {
     const begun: number[] = [];
 
     const work = mapWithLimit([1, 2, 3, 4, 5, 6], 2, async (item) => {

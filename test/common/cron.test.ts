@@ -11,7 +11,7 @@ describe('cronFault', () => {
     '  0   3  *  *  sun ',
     '0 0 29 2 *',
     '0 0 31 2 mon',
-  ])('has nothing against "%s"', (expression) => {
+  ])('accepts "%s"', (expression) => {
     expect(cronFault(expression)).toBeUndefined();
   });
 
@@ -66,11 +66,11 @@ describe('parseCron', () => {
     ['@hourly', { minutes: [0], hours: all(0, 23), followsClock: true }],
   ];
 
-  it.each(recorded)("takes %s as Debian's cron does", (expression, times) => {
+  it.each(recorded)('reads %s as Debian’s cron does', (expression, times) => {
     expect(parseCron(expression)).toMatchObject(times);
   });
 
-  it('goes on to the end from a value with a step', () => {
+  it('continues to the end of the range after a value with a step', () => {
     expect(parseCron('5/20 * * * *').minutes).toEqual([5, 25, 45]);
   });
 });

@@ -14,7 +14,7 @@ describe('didYouMean', () => {
     expect(didYouMean(word, ['hosts', 'limit', 'startBy', 'on', 'Europe/London'])).toBe(meant);
   });
 
-  it.each(['colour', 'x', ''])('answers nothing rather than something far: "%s"', (word) => {
+  it.each(['colour', 'x', ''])('suggests nothing if no word is close: "%s"', (word) => {
     expect(didYouMean(word, ['limit', 'hosts', 'armed'])).toBeUndefined();
   });
 

@@ -5,6 +5,6 @@ it.each([
   ['', '811c9dc5'],
   ['a', 'e40c292c'],
   ['foobar', 'bf9cf968'],
-])('of %j is %s, as the authors of FNV-1a have it', (text, expected) => {
+])('of %j is %s, as in the test vectors of FNV-1a', (text, expected) => {
   expect(fingerprint(text)).toBe(expected);
 });

@@ -23,11 +23,11 @@ describe('an instant', () => {
     ['2026-11-24T22:58:00Z', 'Europe/Berlin', 'Tue 24 Nov 2026 23:58 CET'],
     ['2026-07-01T00:00:00Z', 'America/New_York', 'Tue 30 Jun 2026 20:00 EDT'],
     ['2026-11-24T22:58:00Z', 'Asia/Tokyo', 'Wed 25 Nov 2026 07:58 GMT+9'],
-  ])('%s is said with weekday, year and zone: %s, "%s"', (instant, zone, said) => {
+  ])('%s is formatted with weekday, year and zone: %s, "%s"', (instant, zone, said) => {
     expect(formatInstant(new Date(instant), zone)).toBe(said);
   });
 
-  it('has a day that depends on where one asks', () => {
+  it('has a date that depends on the time zone', () => {
     const newYear = new Date('2027-01-01T00:30:00Z');
 
     expect(formatDay(newYear, 'UTC')).toBe('Fri 1 Jan 2027');

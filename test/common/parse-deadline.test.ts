@@ -17,7 +17,7 @@ it.each([
   { text: '8h', means: '2026-11-25T06:41:00.000Z' },
   { text: '3d', means: '2026-11-27T22:41:00.000Z' },
   { text: '2w', means: '2026-12-08T22:41:00.000Z' },
-])('takes $text for $means in Berlin', ({ text, means }) => {
+])('reads $text as $means in Berlin', ({ text, means }) => {
   expect(parseDeadline(text, 'Europe/Berlin', NOW)?.toISOString()).toBe(means);
 });
 
@@ -34,7 +34,7 @@ it.each([
   '3 d',
   '-3d',
   'd',
-])('takes "%s" for nothing', (text) => {
+])('rejects "%s"', (text) => {
   expect(parseDeadline(text, 'UTC', NOW)).toBeUndefined();
 });
 

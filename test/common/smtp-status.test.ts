@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { classifyStatus, quoteReply } from '../../src/common/smtp-status.ts';
 
-describe('an answer about an address', () => {
+describe('a reply about an address', () => {
   it.each([
     ['550 5.1.1 no such user', 'bounced'],
     ['5.1.1', 'bounced'],
@@ -32,11 +32,11 @@ describe('an answer about an address', () => {
     [['5.2.2', 'smtp; 550 5.1.1 no such user'], 'doubtful'],
     [['', '550 5.1.1 no such user'], 'bounced'],
     [['', '550 no such user'], 'bounced'],
-  ])('of which the first that says more than "it failed" counts: %j: %s', (texts, verdict) => {
+  ])('uses the first specific status: %j: %s', (texts, verdict) => {
     expect(classifyStatus(...texts)).toBe(verdict);
   });
 
-  it('is quoted on one line, without what steers a terminal, and not for ever', () => {
+  it('is quoted on one line, without control characters, and shortened', () => {
     expect(quoteReply('550\r\n  no\u001B[31m \u202Esuch user\t')).toBe('550 no [31m such user');
     expect(quoteReply('x'.repeat(10_000))).toHaveLength(302);
   });

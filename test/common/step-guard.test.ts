@@ -45,7 +45,7 @@ describe('a step that may not act any more', () => {
     expect(seen).toEqual([]);
   });
 
-  it('asks an OpenStack, and has it change nothing', async () => {
+  it('may read from OpenStack, but changes nothing', async () => {
     const exchange = openHttpClient().send;
     const limits = { url, headers: {}, connectMs: 10_000, answerMs: 10_000 };
 
@@ -59,7 +59,7 @@ describe('a step that may not act any more', () => {
     expect(seen).toEqual(['GET']);
   });
 
-  it('begins no command on a host, also when its connection was on the way', async () => {
+  it('starts no command on a host, even if it was already connecting', async () => {
     const sshd = await startSshd();
     onTestFinished(() => sshd.stop());
     const { user, userKey: key, port } = sshd;
@@ -82,7 +82,7 @@ describe('a step that may not act any more', () => {
     expect(existsSync(file)).toBe(false);
   });
 
-  it('is any whose lease could not be renewed', async () => {
+  it('includes any step whose lease could not be renewed', async () => {
     const testBed = await openTestBed();
     onTestFinished(() => testBed.close());
     const silent =
@@ -109,7 +109,7 @@ describe('a step that may not act any more', () => {
   });
 });
 
-it('what is done on nobody’s behalf is not refused for a step', () => {
+it('work outside a step is not refused because of a step', () => {
   expect(() => guarded(refuse, assertMayAct)).toThrow('the lease is over');
   expect(() => guarded(refuse, () => unguarded(assertMayAct))).not.toThrow();
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toSingleLine } from '../../src/common/strip-control-chars.ts';
 
-it('makes one line of several, and shows what would steer a terminal or turn a text round', () => {
+it('joins lines, and escapes control and text direction characters', () => {
   expect(toSingleLine('  exit 1\n\tstderr: no\n')).toBe('exit 1 stderr: no');
   expect(toSingleLine('\u001b[2Jhv01\u202e')).toBe('�[2Jhv01�');
 });

@@ -12,7 +12,7 @@ describe('zoneFault', () => {
     'EST5EDT',
     'Singapore',
     '+01:00',
-  ])('has nothing against %s, which is read as it is meant', (zone) => {
+  ])('accepts %s, and reads it as intended', (zone) => {
     expect(zoneFault(zone)).toBeUndefined();
   });
 

@@ -8,7 +8,7 @@ describe('the sender of a mail', () => {
   it.each([
     ['alice@site.example', 'patchd+b=alice=site.example@example.org'],
     ['a.b+c=d@site.example', 'patchd+b=a.b+c=d=site.example@example.org'],
-  ])('for %s is %s, and names that reader', (reader, sender) => {
+  ])('for %s is %s, which names that recipient', (reader, sender) => {
     expect(bounceAddress(OURS, reader)).toBe(sender);
     expect(readerIn(OURS, sender)).toBe(reader);
   });
@@ -32,15 +32,15 @@ describe('the sender of a mail', () => {
     'other+b=alice=site.example@example.org',
     'patchd+b=alice=site.example@elsewhere.example',
     '',
-  ])('%j is read as that of nobody', (given) => {
+  ])('%j names no recipient', (given) => {
     expect(readerIn(OURS, given)).toBeUndefined();
   });
 
-  it('is told whatever became of its capitals on the way', () => {
+  it('is recognized in any case', () => {
     expect(readerIn(OURS, 'Patchd+B=Alice=Site.example@EXAMPLE.ORG')).toBe('Alice@Site.example');
   });
 
-  it('tells again whom it names, for any reader', () => {
+  it('can be decoded for any recipient', () => {
     fc.assert(
       fc.property(fc.emailAddress(), (reader) => {
         const sender = bounceAddress(OURS, reader);

@@ -55,7 +55,7 @@ describe('windowAt', () => {
       next: '2026-11-30T22:00Z',
     },
     { when: 'in an excepted night', now: '2026-12-28T23:00Z', next: '2027-01-04T22:00Z' },
-  ])('is closed $when, and tells when it opens', ({ now, next }) => {
+  ])('is closed $when, and says when it opens', ({ now, next }) => {
     const state = windowAt(nightly, 'Europe/London', new Date(now));
 
     expect(state).toMatchObject({ mayStart: false, next: { opensAt: new Date(next) } });
@@ -168,7 +168,7 @@ describe('windowAt', () => {
     );
   });
 
-  it('agrees with somebody who watches the clock on the wall minute by minute', () => {
+  it('agrees with a reference that checks the wall clock every minute', () => {
     fc.assert(
       fc.property(windows, zones, instants, (window, zone, now) => {
         const state = windowAt(window, zone, now);
@@ -194,7 +194,7 @@ describe('windowFault', () => {
     { open: '22:00', startBy: '05:00', backBy: '05:00' },
     { open: '09:00', startBy: '16:00', backBy: '17:00' },
     { open: '00:00', startBy: '00:00', backBy: '00:00' },
-  ])('has nothing against $open, $startBy, $backBy', (window) => {
+  ])('accepts $open, $startBy, $backBy', (window) => {
     expect(windowFault(window)).toBeUndefined();
   });
 

@@ -99,7 +99,7 @@ describe('endOfWork', () => {
     expect(end(start, '1wd', { ...LONDON, zone })).toBe(due);
   });
 
-  it('is before, where the count is negative', () => {
+  it('is earlier for a negative count', () => {
     const due = new Date('2026-11-30T17:00Z');
 
     expect(endOfWork(due, parseOffset('-2d')!, LONDON)).toEqual(new Date('2026-11-28T17:00Z'));
@@ -107,7 +107,7 @@ describe('endOfWork', () => {
     expect(endOfWork(due, parseOffset('+0d')!, LONDON)).toEqual(due);
   });
 
-  it('takes any day where holidays leave none for a year', () => {
+  it('falls back to any day if holidays leave none for a year', () => {
     const holidays = [{ from: '2020-01-01', to: '2099-12-31' }];
 
     expect(end('2026-11-20T09:00Z', '2wd', { ...LONDON, holidays })).toBe('2026-11-22T17:00Z');

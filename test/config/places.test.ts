@@ -73,7 +73,7 @@ describe('the state directory', () => {
     expect(chooseState('var', BASES, (path) => found[path] ?? 'nothing')).toEqual(chosen);
   });
 
-  it('is where an absolute path says, whatever lies elsewhere', () => {
+  it('follows an absolute path, whatever exists elsewhere', () => {
     expect(chooseState('/state', BASES, () => 'ours')).toEqual({ path: '/state', isEarlier: false });
   });
 

@@ -14,7 +14,7 @@ it.each([
   ],
   ['in a file for Windows', `\uFEFFstateDir: /state\r\n${BROKEN}`, { stateDir: '/state' }],
   ['nowhere', `${BROKEN}# redis: { url: /r.sock }\n`, {}],
-])('a section is read where it stands %s', (_, text, found) => {
+])('a section is found %s', (_, text, found) => {
   expect(readSections(text, WANTED)).toMatchObject(found);
 });
 

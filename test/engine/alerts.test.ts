@@ -75,7 +75,7 @@ async function age(key: string, field: string, ms: number): Promise<void> {
 }
 
 describe('a job that fails', () => {
-  it('is told once, and once when it works again, however many of its runs failed', async () => {
+  it('is reported once, and once when it recovers, however many of its runs failed', async () => {
     const { engine } = await alertingEngine();
 
     const runs = [];
@@ -94,7 +94,7 @@ describe('a job that fails', () => {
     expect(await redis.hlen('{nightshift}:alerts')).toBe(0);
   });
 
-  it('shows how it does', async () => {
+  it('shows its health', async () => {
     const { engine } = await alertingEngine();
     expect((await engine.health()).get('try')).toEqual({ state: 'ok' });
 
@@ -114,7 +114,7 @@ describe('a job that fails', () => {
     });
   });
 
-  it('is told again after a day, two, four, and then once a week, and not meanwhile', async () => {
+  it('is reported again after one, two and four days, and then weekly', async () => {
     const { engine } = await alertingEngine();
     await have(engine, 'failed');
     const days = [];
@@ -128,7 +128,7 @@ describe('a job that fails', () => {
     expect(days).toEqual([1, 3, 7, 14, 21, 28]);
   });
 
-  it('is told again after it worked', async () => {
+  it('is reported again if it fails after a recovery', async () => {
     const { engine } = await alertingEngine();
     for (const how of ['failed', 'succeeded', 'failed', 'succeeded'] as const) await have(engine, how);
     await engine.sendMails();
@@ -137,7 +137,7 @@ describe('a job that fails', () => {
     expect(new Set(testBed.sent.map(({ messageId }) => messageId)).size).toBe(4);
   });
 
-  it('works again when the run that failed is resumed and succeeds', async () => {
+  it('recovers when the failed run is resumed and succeeds', async () => {
     const { engine } = await alertingEngine();
     let fails = true;
     const steps = jobOf(async (ctx) => {
@@ -164,7 +164,7 @@ describe('a job that fails', () => {
     ['after', 'end-run'],
     ['before', 'settle-alert'],
     ['after', 'settle-alert'],
-  ] as const)('is told once although the process dies just %s it sends "%s"', async (when, script) => {
+  ] as const)('is reported once, even if the process dies just %s it sends "%s"', async (when, script) => {
     const dying = await alertingEngine({
       deathAt: (point) => point.when === when && point.script === script,
     });
@@ -184,7 +184,7 @@ describe('a job that fails', () => {
     expect(told()).toMatchObject([{ kind: 'failing', run }]);
   });
 
-  it('is told once, although ten engines look at the same time', async () => {
+  it('is reported once, even if ten engines check at the same time', async () => {
     const engines = await Promise.all(Array.from({ length: 10 }, () => alertingEngine()));
     const jobs = ['try', 'other'];
     for (const job of jobs) await have((engines[0] as TestEngine<object>).engine, 'failed', job);
@@ -194,7 +194,7 @@ describe('a job that fails', () => {
     expect(told().map(({ job }) => job)).toEqual(jobs);
   });
 
-  it('that cannot be told keeps up no other, and no mail; a version that has words for it tells it', async () => {
+  it('blocks no other alert or mail if its alert cannot be formatted; a newer version sends it', async () => {
     const { engine: old } = await alertingEngine({
       alertMail: (alert) => {
         if (alert.job === 'try') throw new Error('no words');
@@ -213,7 +213,7 @@ describe('a job that fails', () => {
     expect(told().map(({ job }) => job)).toEqual(['try', 'other']);
   });
 
-  it('is told when Redis is back, once, although it went away in between', async () => {
+  it('is reported once after an outage of Redis', async () => {
     const server = await redisServer();
     const away = await openTestBed({ url: server.socket });
     try {
@@ -235,8 +235,8 @@ describe('a job that fails', () => {
   });
 });
 
-describe('no word on a job', () => {
-  it('is a run that somebody cancelled or killed', async () => {
+describe('no alert is sent for', () => {
+  it('a run that was cancelled or killed', async () => {
     const { engine } = await alertingEngine();
     const { passed, open } = gate();
     const { engine: slow } = await testBed.engine({ slow: jobOf(() => passed) }, { alertMail: tell });
@@ -253,7 +253,7 @@ describe('no word on a job', () => {
     expect(told()).toEqual([]);
   });
 
-  it('is a dry run that a person asked for: neither its failure nor its success', async () => {
+  it('a dry run that a person started, whether it fails or succeeds', async () => {
     const { engine } = await alertingEngine();
     broken.add('dry');
     const dry = { ...CLI, job: 'try', acting: false, options: { name: 'dry' } };
@@ -266,7 +266,7 @@ describe('no word on a job', () => {
     expect(told().map(({ kind }) => kind)).toEqual(['failing']);
   });
 
-  it('is a run that another called, but one that it only started is', async () => {
+  it('a run that another one called, unlike one that it only started', async () => {
     const { engine } = await alertingEngine();
     await engine.start();
     broken.add('bad');
@@ -289,8 +289,8 @@ describe('no word on a job', () => {
   });
 });
 
-describe('a dry run by schedule', () => {
-  it('tells that the job fails: nobody looks on', async () => {
+describe('a scheduled dry run', () => {
+  it('raises an alert when it fails, because nobody is watching', async () => {
     const { engine } = await alertingEngine();
     broken.add('try');
     const trigger = { kind: 'cron', instant: '2026-11-24T22:30:00.000Z' } as const;
@@ -302,7 +302,7 @@ describe('a dry run by schedule', () => {
   });
 });
 
-describe('a run that is taken out of the way', () => {
+describe('a run that the engine stops', () => {
   it('fails its job when it is quarantined', async () => {
     const dying = await alertingEngine({
       deathAt: ({ when, script }) => when === 'after' && script === 'acquire-run',
@@ -344,7 +344,7 @@ describe('an outage', () => {
   const start = new Date('2027-01-01T00:00:30Z').getTime();
   const minute = (n: number): Date => new Date(start + n * 60_000);
 
-  it('is told once with all that was missed, although ten engines come back at once', async () => {
+  it('is reported once with all missed runs, even if ten engines come back at once', async () => {
     const schedules = [minutely];
     const daemons = await Promise.all(Array.from({ length: 10 }, () => alertingEngine({ schedules })));
     const tick = (n: number) => Promise.all(daemons.map(({ engine }) => engine.cron.tick(minute(n))));
@@ -359,7 +359,7 @@ describe('an outage', () => {
     ]);
   });
 
-  it('says that the latest instant is run late where that is so', async () => {
+  it('says whether the latest missed run is started late', async () => {
     const { engine } = await alertingEngine({ schedules: [{ ...minutely, catchUp: 'last' }] });
     for (const n of [0, 5, 6, 20]) await engine.cron.tick(minute(n));
     await engine.sendMails();
@@ -370,7 +370,7 @@ describe('an outage', () => {
     ]);
   });
 
-  it('is none when only the schedule was changed', async () => {
+  it('is not reported if only the schedule has changed', async () => {
     const before = await alertingEngine({ schedules: [minutely] });
     await before.engine.cron.tick(minute(0));
     const after = await alertingEngine({ schedules: [{ ...minutely, cron: '*/2 * * * *' }] });
@@ -419,7 +419,7 @@ describe('a run that waits', () => {
     );
   }
 
-  it('for longer than its job should is told once, and again for a new wait', async () => {
+  it('longer than its job allows is reported once per wait', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 25);
@@ -437,7 +437,7 @@ describe('a run that waits', () => {
     expect(ofRun()).toHaveLength(2);
   });
 
-  it('is not told while it waits for less, or as long as it was promised, or for a child that does', async () => {
+  it('is not reported within the limit, before its expected end, or while only its child is overdue', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const quiet = [await waiting(engine, 'queues', 23), await waiting(engine, 'until', 200)];
@@ -450,7 +450,7 @@ describe('a run that waits', () => {
     for (const run of [...quiet, parent]) expect(named).not.toContain(run);
   });
 
-  it('is told when the time that it was promised has been over for an hour', async () => {
+  it('is reported an hour after its expected end', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 1);
@@ -469,7 +469,7 @@ describe('a run that needs a decision', () => {
     await ctx.step('reboot', options, () => Promise.reject(new Error('broken pipe')));
   });
 
-  it('is told by the mail that asks, and by no other', async () => {
+  it('is reported only by the mail with its question', async () => {
     const askOperators = (): Mail => ({ to: OPS, subject: 'did it happen?', text: '{}' });
     const { engine } = await testBed.engine({ unsure }, { alertMail: tell, askOperators });
     const run = await engine.create({ job: 'unsure', ...CLI });
@@ -479,7 +479,7 @@ describe('a run that needs a decision', () => {
     expect(testBed.sent.map(({ subject }) => subject)).toEqual(['did it happen?']);
   });
 
-  it('is told where it has no question of its own', async () => {
+  it('raises an alert if it has no question of its own', async () => {
     const { engine: maker } = await alertingEngine();
     const run = await maker.create({ job: 'try', ...CLI });
     const { engine } = await testBed.engine({}, { alertMail: tell, timings: { declineMs: 0 } });
@@ -492,8 +492,8 @@ describe('a run that needs a decision', () => {
   });
 });
 
-describe('a mail to several ways', () => {
-  it('is an item of the outbox for each, so that one that fails does not repeat the others', async () => {
+describe('a mail for several channels', () => {
+  it('has one outbox entry per channel, so that a failure does not repeat the others', async () => {
     const tried: string[] = [];
     const { engine } = await alertingEngine({
       alertMail: (alert) => ({ ...tell(alert), to: [...OPS, 'kim@example.org', 'webhook:operators'] }),

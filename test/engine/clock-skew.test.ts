@@ -76,7 +76,7 @@ describe('the clock of a daemon', () => {
   });
 
   it.each([90_000, -300_000])(
-    'when it is %i ms off starts nothing by schedule and says so to all, until it is set right',
+    'that is off by %i ms starts no scheduled runs, and is reported until it is corrected',
     async (aheadMs) => {
       const clock = clockAhead(aheadMs);
       const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock });
@@ -100,7 +100,7 @@ describe('the clock of a daemon', () => {
     },
   );
 
-  it('is not mentioned any more when its daemon is gone', async () => {
+  it('is no longer reported once its daemon is gone', async () => {
     const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock: clockAhead(90_000) });
     const right = await testBed.engine(jobs);
     await wrong.engine.start();
@@ -112,7 +112,7 @@ describe('the clock of a daemon', () => {
     expect(await right.engine.heldSchedules()).toEqual([]);
   });
 
-  it('may go its own way, as the one of the demo', async () => {
+  it('may be independent of real time, as in the demo', async () => {
     const clock: Clock = { now: () => new Date('2031-06-01T12:00:30Z'), realMs: (ms) => ms / 60 };
     const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY], clock });
     await engine.cron.tick(new Date('2031-06-01T11:59:30Z'));
@@ -127,7 +127,7 @@ describe('the clock of a daemon', () => {
 });
 
 describe('daemons whose clocks differ', () => {
-  it('make one run of each instant and miss none, also when one jumps back', async () => {
+  it('create exactly one run per instant, even if one clock jumps back', async () => {
     const aheadMs = [
       () => 0,
       () => 90_000,
@@ -167,7 +167,7 @@ describe('daemons whose clocks differ', () => {
   it.each([
     { ahead: 'five hours', aheadMs: 300 * MINUTE_MS },
     { ahead: 'a year', aheadMs: 365 * 1440 * MINUTE_MS },
-  ])('make the runs that are due after all of them were $ahead ahead for a while', async ({ aheadMs }) => {
+  ])('create the runs that are due after all clocks were $ahead ahead for a while', async ({ aheadMs }) => {
     const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY] });
     const start = Date.parse('2027-03-28T00:00:30Z');
     for (const now of [start, start + aheadMs]) await engine.cron.tick(new Date(now));
@@ -183,7 +183,7 @@ describe('daemons whose clocks differ', () => {
   it.each([
     [90_000, -300_000],
     [-300_000, 90_000],
-  ])('leave each other their runs: %i ms against %i ms', async (ofOwner, ofOther) => {
+  ])('do not take over each other’s runs: %i ms against %i ms', async (ofOwner, ofOther) => {
     const going = gate();
     const works = { try: jobOf((ctx) => ctx.step('work', { effect: 'once' }, () => going.passed)) };
     const owner = await testBed.engine(works, { clock: clockAhead(ofOwner) });
@@ -233,7 +233,7 @@ describe("Redis's clock", () => {
     redis.disconnect();
   }
 
-  it('may be put forward by hours: no living owner loses its run or the step under way', async () => {
+  it('may jump forward by hours: no living owner loses its run or its current step', async () => {
     const [under, go] = [gate(), gate()];
     const works = jobOf(
       (ctx) =>
@@ -266,7 +266,7 @@ describe("Redis's clock", () => {
     expect(run).toMatchObject({ state: 'succeeded', claims: 1 });
   });
 
-  it('may be put back by hours: what waits looks again when it meant to, runs and mails', async () => {
+  it('may jump back by hours: waiting runs and mails still wake up on time', async () => {
     let looks = 0;
     const waits = jobOf(async (ctx) => {
       await ctx.mail('begun', { to: ['ops@example.org'], subject: 'x', text: '' });

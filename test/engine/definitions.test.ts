@@ -93,7 +93,7 @@ it.each([
     },
     says: 'a version that can read the definition that it began with: it speaks of a kind that there is not',
   },
-])('that $what has the run wait for a person', async ({ lose, revive, says }) => {
+])('that $what makes the run wait for a person', async ({ lose, revive, says }) => {
   const id = await halfDone('old');
   await lose();
   const { engine } = await testBed.engine(
@@ -107,7 +107,7 @@ it.each([
   expect(said).toEqual(['first old']);
 });
 
-it('that was never stored gives way to the one that this version has', async () => {
+it('that was never stored is replaced by the current one', async () => {
   const first = await testBed.engine({ say: saying('old') });
   const id = await first.engine.create({ job: 'say', ...CLI });
   const changed = { name: 'say', job: saying('new'), definition: 'sha256:new' };
@@ -118,7 +118,7 @@ it('that was never stored gives way to the one that this version has', async () 
   expect(said).toEqual(['first new', 'second new']);
 });
 
-it('is stored also with runs that a schedule makes, and with child runs', async () => {
+it('is also stored for scheduled runs and child runs', async () => {
   const parent = jobOf(async (ctx) => void (await ctx.call('child', 'say', {})));
   const jobs = new Map([
     ['say', stored('old')],
@@ -149,7 +149,7 @@ it.each([
   ['has another effect', 'read', '"first" differs from when it ran'],
   ['is not asked for again', undefined, '"first" was run by another version of this job'],
 ] as const)(
-  'that was never stored has the run wait for a person where a journalled step %s',
+  'that was never stored makes the run wait for a person if a journalled step %s',
   async (_, effect, why) => {
     const deathAt = ({ when, script, key }: DeathPoint): boolean =>
       when === 'before' && script === 'begin-step' && key === 'second';

@@ -15,7 +15,7 @@ const quiet = jobOf(async () => {});
 const asked = { by: 'kim', key: 'tonight', asks: { job: 'quiet', options: { a: 1, b: 2 } } } as const;
 
 describe('a request with a key', () => {
-  it('makes one run, however often and by whichever engine it is asked', async () => {
+  it('creates one run, however often and to whichever engine it is sent', async () => {
     const [first, second] = await Promise.all([testBed.engine({ quiet }), testBed.engine({ quiet })]);
     const ask = () => ({ job: 'quiet', ...CLI, request: asked });
 
@@ -28,7 +28,7 @@ describe('a request with a key', () => {
     expect(await second.engine.runOf(asked)).toBe(ids[0]);
   });
 
-  it('is the same request whatever the order of its words', async () => {
+  it('is the same request in any order of its fields', async () => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });
 
@@ -38,7 +38,7 @@ describe('a request with a key', () => {
     expect(await engine.create({ job: 'quiet', ...CLI, request: turned })).toBe(id);
   });
 
-  it('is refused with other words, and names the run that the key stands for', async () => {
+  it('is refused if its content differs, naming the run of that key', async () => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });
 
@@ -63,7 +63,7 @@ describe('a request with a key', () => {
     expect(await engine.create({ job: 'quiet', ...CLI, request: other })).not.toBe(id);
   });
 
-  it('leaves nothing behind when the run could not be made', async () => {
+  it('leaves nothing behind if the run could not be created', async () => {
     const { engine } = await testBed.engine({ quiet });
 
     await expect(
@@ -73,7 +73,7 @@ describe('a request with a key', () => {
     expect(await engine.runOf(asked)).toBeUndefined();
   });
 
-  it('is forgotten after a day, and its key is kept in no readable form', async () => {
+  it('expires after a day, and its key is never stored in readable form', async () => {
     const { engine } = await testBed.engine({ quiet });
     const redis = testBed.redis.connect();
     await engine.create({ job: 'quiet', ...CLI, request: asked });

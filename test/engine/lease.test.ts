@@ -27,7 +27,7 @@ describe('the time that has passed for a lease of a minute', () => {
 });
 
 describe('a lease', () => {
-  it('counts from when its renewal was sent, not from when that was answered', async () => {
+  it('counts from when its renewal was sent, not from the response', async () => {
     const answered = gate();
     const over = gate();
     const asked: number[] = [];
@@ -49,7 +49,7 @@ describe('a lease', () => {
     lease.giveUp();
   });
 
-  it('that ran out while Redis was silent lasts again once a renewal is granted', async () => {
+  it('that expired while Redis was silent is valid again after a renewal', async () => {
     let silent = true;
     const renew = async (): Promise<boolean> => !silent;
     const lease = new Lease(

@@ -35,7 +35,7 @@ it.each([
   { when: 'between DATA and the answer, which the relay then would have given', taken: 2 },
   { when: 'before DATA', taken: 1 },
 ])(
-  'a daemon that is killed $when: the mail is there $taken times, under one Message-ID',
+  'a daemon that is killed $when: the mail arrives $taken times, with one Message-ID',
   async ({ when, taken }) => {
     const dying = gate();
     const kept: string[] = [];

@@ -56,7 +56,7 @@ describe('a mail in the outbox', () => {
     await redis.zadd('{nightshift}:outbox:due', 'XX', 0, id);
   }
 
-  it('has a subject of one plain line, whatever it quotes, so that a server takes it', async () => {
+  it('has a single-line subject, whatever it quotes, so that servers accept it', async () => {
     const sent: OutgoingMail[] = [];
     const quoting = jobOf(async (ctx) => {
       const subject = `About ${ctx.options.name}`;
@@ -76,7 +76,7 @@ describe('a mail in the outbox', () => {
     await composeMail(sent[0]!, { from: 'nightshift@example.org' });
   });
 
-  it('leaves once, although two engines send', async () => {
+  it('is sent once, even with two engines', async () => {
     const sent: OutgoingMail[] = [];
     const deliver: Deliver = async (mail) => {
       await redis.ping();
@@ -94,7 +94,7 @@ describe('a mail in the outbox', () => {
     expect(await redis.zcard('{nightshift}:outbox:due')).toBe(0);
   });
 
-  it('whose sender dies is sent by another, the same to the byte; the dead one does not bring it back', async () => {
+  it('is sent unchanged by another engine if its sender dies, and only by that one', async () => {
     const seen: OutgoingMail[] = [];
     const trying = gate();
     const waking = gate();
@@ -125,7 +125,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('is left to others by a sender that was frozen with it for too long', async () => {
+  it('is left to other engines by a sender that was frozen for too long', async () => {
     const sent: string[] = [];
     const taken = gate();
     const thawed = gate();
@@ -156,7 +156,7 @@ describe('a mail in the outbox', () => {
     expect(sent.toSorted()).toEqual(ids.toSorted());
   });
 
-  it('that is refused for good is kept with the reason and not tried again', async () => {
+  it('that is permanently refused is kept with the reason, and not retried', async () => {
     let tries = 0;
     const engine = await sender(() => {
       tries += 1;
@@ -174,7 +174,7 @@ describe('a mail in the outbox', () => {
     expect(testBed.logged.join()).toContain('no such mailbox');
   });
 
-  it('that cannot be sent yet is tried again after pauses that grow up to six hours, and given up in the end', async () => {
+  it('that is deferred is retried with a backoff of up to six hours, and finally given up', async () => {
     const engine = await sender(() => Promise.reject(new MailError('greylisted', { retryable: true })));
     const [id = ''] = await post(engine);
 
@@ -193,7 +193,7 @@ describe('a mail in the outbox', () => {
     expect(await stateOf(id)).toBe('refused: greylisted');
   });
 
-  it('of which nobody knows whether it was taken is tried twice, however often it could not be sent before', async () => {
+  it('with an unknown outcome is sent at most twice, however often it was deferred before', async () => {
     let tries = 0;
     const outcomes = ['not sent', 'not sent', 'unknown', 'not sent', 'unknown', 'unknown'] as const;
     const engine = await sender(() => {
@@ -213,7 +213,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('of which nobody knows whether it was taken is left alone for ten minutes, so that the trouble may pass', async () => {
+  it('with an unknown outcome is retried only after ten minutes', async () => {
     const engine = await sender(() =>
       Promise.reject(new MailError('the line went dead', { retryable: true, outcome: 'unknown' })),
     );
@@ -224,7 +224,7 @@ describe('a mail in the outbox', () => {
     expect(Math.round((await dueIn(id))! / 60_000)).toBe(10);
   });
 
-  it('leaves beside as many others as may be sent at once, and not more', async () => {
+  it('is sent in parallel with others, up to the limit', async () => {
     const rest = gate();
     const three = gate();
     let underWay = 0;
@@ -247,7 +247,7 @@ describe('a mail in the outbox', () => {
     expect(most).toBe(3);
   });
 
-  it('waits in the outbox, and no process for it, when as many as may have left within the minute', async () => {
+  it('waits in the outbox without blocking a process once the rate limit is reached', async () => {
     const sent: string[] = [];
     const deliver: Deliver = async ({ subject }) => void sent.push(subject);
     const mailPace = { perMinute: 3, atOnce: 2 };
@@ -267,7 +267,7 @@ describe('a mail in the outbox', () => {
     expect(sent.toSorted()).toEqual(Array.from({ length: 8 }, (_, i) => `No. ${i}`));
   });
 
-  it('is not tried in vain with all others while nobody can be sent anything, and loses no try by it', async () => {
+  it('is not attempted while the relay is down, and loses no attempt', async () => {
     let away = true;
     let tries = 0;
     const engine = await sender(() => {
@@ -297,7 +297,7 @@ describe('a mail in the outbox', () => {
     expect(await redis.exists('{nightshift}:outbox:closed')).toBe(0);
   });
 
-  it('that nobody can be sent holds up no channel', async () => {
+  it('blocks no other channel while the relay is down', async () => {
     const posted: string[] = [];
     const engine = await sender(async ({ to }) => {
       if (!to[0]!.startsWith('webhook:')) {
@@ -317,7 +317,7 @@ describe('a mail in the outbox', () => {
     expect(posted).toEqual(['webhook:operators']);
   });
 
-  it('is tried again for those alone who need it, whichever process tries, and says in a table whom it was refused for', async () => {
+  it('is retried only for the remaining recipients, by any process, and records who refused it', async () => {
     const asked: (readonly string[])[] = [];
     const answers = [
       new MailError('ann has it, bob is refused, eve is put off', {
@@ -359,7 +359,7 @@ describe('a mail in the outbox', () => {
     ]);
   });
 
-  it('that names itself leaves once, whichever runs post it, and says which mails it follows', async () => {
+  it('with an id of its own is sent once, whichever runs post it, and refers to earlier mails', async () => {
     const notice = jobOf(async (ctx) => {
       await ctx.mail('alice', {
         to: ['alice@example.org'],

@@ -26,7 +26,7 @@ const QUICK = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200 };
 /** With a lease that only a daemon that is really stopped loses, even on a busy machine. */
 const STEADY = { ...QUICK, leaseMs: 3000, renewMs: 200 };
 
-describe('daemons in processes of their own', () => {
+describe('daemons in separate processes', () => {
   let server: RedisServer;
   let testBed: TestBed;
   let control: Engine;
@@ -88,7 +88,7 @@ describe('daemons in processes of their own', () => {
     await control.control.decide(run, { step, happened, ...KIM });
   }
 
-  it('killed again and again at any moment do every step; no `once` and no verified step twice', async () => {
+  it('complete every step when killed at random, and repeat no `once` or `verify` step', async () => {
     const kills = 20;
     const runs = await Promise.all([1, 2, 3, 4].map(() => create({ steps: 40, stepMs: 120 })));
     await daemon(QUICK);
@@ -118,7 +118,7 @@ describe('daemons in processes of their own', () => {
     console.log(`${kills} kills, ${times.length} steps, ${again} repeated`);
   });
 
-  it('frozen beyond its lease and awake again: nothing that is finished is done again', async () => {
+  it('repeat no finished step when one wakes up after its lease has expired', async () => {
     await Promise.all([daemon(STEADY), daemon(STEADY)]);
     const run = await create({ steps: 30, stepMs: 60, effects: ['idempotent'] });
     const frozen = await ownerOf(run);
@@ -189,7 +189,7 @@ describe('daemons in processes of their own', () => {
     expect((await control.runs.get(run))?.claims).toBe(2);
   });
 
-  it('three on one Redis work each of fifty runs once', async () => {
+  it('execute each of fifty runs once, with three on one Redis', async () => {
     await Promise.all([daemon({}), daemon({}), daemon({})]);
 
     const runs = await Promise.all(Array.from({ length: 50 }, () => create({ steps: 4, stepMs: 10 })));
@@ -203,7 +203,7 @@ describe('daemons in processes of their own', () => {
     expect(new Set(effectsIn(world).map(({ pid }) => pid)).size).toBeGreaterThan(1);
   });
 
-  it('told to end hand their runs over at once', async () => {
+  it('hand their runs over immediately at shutdown', async () => {
     await Promise.all([daemon({}), daemon({})]);
     const run = await create({ steps: 20, stepMs: 200, effects: ['idempotent'] });
     const leaving = await ownerOf(run);
@@ -223,7 +223,7 @@ describe('daemons in processes of their own', () => {
     expect((await control.runs.get(run))?.claims).toBe(2);
   });
 
-  it('told to end see a `once` step through first, and take nothing else meanwhile', async () => {
+  it('finish a `once` step before shutting down, and take no new runs meanwhile', async () => {
     await Promise.all([daemon({}), daemon({})]);
     const run = await create({ steps: 2, stepMs: 3000, effects: ['once'] });
     await eventually('the first step', async () => (await control.runs.get(run))?.steps.length === 1);

@@ -73,7 +73,7 @@ describe('a run that kills its owners', { timeout: 90_000 }, () => {
     await eventually('another run', async () => (await control.runs.state(other)) === 'succeeded');
   });
 
-  it('continues where it was when a person resumes it after the cure', async () => {
+  it('continues where it stopped when it is resumed after the fix', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
     await feed(run);
     appendFileSync(world, 'cured\n');
@@ -88,7 +88,7 @@ describe('a run that kills its owners', { timeout: 90_000 }, () => {
     ]);
   });
 
-  it('has as many owners to lose as at first when it is resumed without a cure', async () => {
+  it('may lose as many owners as before when it is resumed without a fix', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
     await feed(run);
     await control.control.resume(run, KIM);

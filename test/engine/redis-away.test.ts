@@ -116,7 +116,7 @@ describe.concurrent('a run whose Redis goes away', () => {
     },
   );
 
-  it.concurrent('is refused at once, with a sentence, where no Redis ever answered', async () => {
+  it.concurrent('is refused immediately, with a clear message, if Redis has never responded', async () => {
     const nowhere = { url: 'redis://kim:p@ss@127.0.0.1:1', stateDir: '/nowhere', onError: () => {} };
 
     await expect(openRedis(nowhere)).rejects.toThrow(
@@ -169,7 +169,7 @@ describe('an engine', () => {
       begin: ['CONFIG', 'SET', 'maxmemory', '1'],
       end: ['CONFIG', 'SET', 'maxmemory', '0'],
     },
-  ])('waits while Redis $trouble and cannot write: no step fails by it', async ({ begin, end }) => {
+  ])('waits while Redis $trouble and cannot write, without failing a step', async ({ begin, end }) => {
     const redis = testBed.redis.connect();
     const job = fiveSteps(did, async () => {
       await redis.call(...(begin as [string, ...string[]]));

@@ -38,7 +38,7 @@ function saver(until: number): Promise<number | null> {
 }
 
 describe('the mark of a state directory', () => {
-  it('keeps the highest count that any process there saw', () => {
+  it('keeps the highest count that any of its processes has seen', () => {
     const ahead = trusting('one', 100);
     const behind = trusting('one', 7);
     behind.saw(8);
@@ -50,7 +50,7 @@ describe('the mark of a state directory', () => {
     expect(mark()).toEqual({ epoch: 'one', seq: 101 });
   });
 
-  it('is that of the Redis which a person accepted, however little it has counted', () => {
+  it('follows an accepted Redis, however low its count is', () => {
     trusting('one', 100);
     trusting('two', 3);
 

@@ -10,7 +10,7 @@ import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { CLI, type Context, gate, jobOf, KIM, until } from './support/jobs.ts';
 import { gone, lives, privatePid, type RedisServer, redisServer } from './support/redis-server.ts';
 
-describe('a Redis that lost its past', () => {
+describe('a Redis that has lost data', () => {
   let server: RedisServer;
   let testBed: TestBed;
   let did: string[];
@@ -47,7 +47,7 @@ describe('a Redis that lost its past', () => {
     return eventually('doubt', async () => engine.doubt);
   }
 
-  it('by a flush is noticed in the midst of a run: nothing goes on until a person accepts it', async () => {
+  it('through a flush is noticed during a run, and nothing continues until a person accepts it', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -74,7 +74,7 @@ describe('a Redis that lost its past', () => {
     redis.disconnect();
   });
 
-  it('by an older copy is noticed by who knew it; what was under way waits for a person', async () => {
+  it('through a restore is noticed, and runs that were in progress wait for a person', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -114,7 +114,7 @@ describe('a Redis that lost its past', () => {
     expect(did).toEqual(['one', 'two', 'two', 'three']);
   });
 
-  it('is accepted once, although the answer was lost: the next loss is noticed like the first', async () => {
+  it('is accepted only once if the response is lost, so that the next loss is noticed', async () => {
     const redis = testBed.redis.connect();
     const { engine } = await testBed.engine(
       { try: jobOf(async () => {}) },
@@ -167,7 +167,7 @@ describe('a Redis that lost its past', () => {
     redis.disconnect();
   });
 
-  it('leaves no place taken by a run that waits for a person', async () => {
+  it('frees the slots of runs that wait for a person', async () => {
     const redis = testBed.redis.connect();
     const job = jobOf(async (ctx) => {
       await ctx.slot('drains', 1, 'drains');
@@ -190,7 +190,7 @@ describe('a Redis that lost its past', () => {
     redis.disconnect();
   });
 
-  it('and a damaged mark are both told apart from a good one, in a sentence', async () => {
+  it('and a damaged mark are each reported with a clear message', async () => {
     const engine = await machine('here');
     await engine.close();
     writeFileSync(join(testBed.stateDir, 'here', 'redis-mark.json'), '');
@@ -230,7 +230,7 @@ describe('a private Redis', () => {
     return access;
   }
 
-  it('is one, however many processes start at once, and the last to leave stops it', async () => {
+  it('is started once, however many processes start together, and stopped by the last', async () => {
     const script = new URL('./support/redis-user.ts', import.meta.url).pathname;
     const users = Array.from({ length: 4 }, () =>
       spawn(process.execPath, [script, stateDir], { stdio: ['pipe', 'pipe', 'inherit'] }),
@@ -270,7 +270,7 @@ describe('a private Redis', () => {
     await redis.quit();
   });
 
-  it('that hangs is waited for, never doubled: two over one file would ruin it', async () => {
+  it('that hangs is never started a second time, which would corrupt its files', async () => {
     await ensurePrivateRedis({ stateDir });
     const pid = privatePid(stateDir);
     process.kill(pid, 'SIGSTOP');
@@ -292,7 +292,7 @@ describe('a private Redis', () => {
     await gone(pid);
   });
 
-  it('killed under a living engine comes back with all that was written', async () => {
+  it('that is killed under a running engine restarts with all its data', async () => {
     const testBed = await openTestBed({ durable: true });
     const did: string[] = [];
     const go = gate();
@@ -324,7 +324,7 @@ describe('a private Redis', () => {
     await gone(next);
   });
 
-  it('lives on a shorter path where the state directory has too long a one for a socket', async () => {
+  it('uses a shorter socket path if the state directory’s is too long', async () => {
     const deep = join(stateDir, 'a'.repeat(60), 'b'.repeat(60));
     mkdirSync(deep, { recursive: true });
 
@@ -336,14 +336,14 @@ describe('a private Redis', () => {
     await redis.quit();
   });
 
-  it('says in a sentence what to do where there is no program to start', async () => {
+  it('explains what to do if no Redis program is installed', async () => {
     await expect(findServer([stateDir])).rejects.toThrow(
       'no redis-server or valkey-server on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
     );
   });
 });
 
-describe('a Redis that would lose what it is given', () => {
+describe('a Redis whose settings would lose data', () => {
   it.each([
     { fault: 'no append-only file', options: ['--appendonly', 'no'], says: 'appendonly is off' },
     {

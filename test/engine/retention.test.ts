@@ -63,7 +63,7 @@ async function tenNewer(engine: Engine, ...jobs: string[]): Promise<void> {
 }
 
 describe('runs', () => {
-  it('go with everything that belongs to them and leave no key behind', async () => {
+  it('are deleted with all their keys', async () => {
     const rich = jobOf(async (ctx) => {
       await ctx.lease('hypervisor hv01', 'it is drained');
       await ctx.slot('migrations', 2, 'they are slow');
@@ -104,7 +104,7 @@ describe('runs', () => {
     expect(await engine.forget()).toEqual(NOTHING);
   });
 
-  it('stay while the newest ten of their job, however old', async () => {
+  it('are kept while they are among the latest ten of their job, however old', async () => {
     const engine = await engineOf();
     for (let i = 0; i < 25; i += 1) await age(await worked(engine, 'quiet', `quiet~${i}`), 500 - i);
 
@@ -114,7 +114,7 @@ describe('runs', () => {
     expect(left).toEqual(Array.from({ length: 10 }, (_, i) => `quiet~${24 - i}`));
   });
 
-  it('stay until they have been over for long enough', async () => {
+  it('are kept for the retention period after their end', async () => {
     const engine = await engineOf();
     const id = await worked(engine);
     await tenNewer(engine, 'quiet');
@@ -159,7 +159,7 @@ describe('runs', () => {
     });
   });
 
-  it('go all in one turn where there are many, run trees and others, and some that stay between them', async () => {
+  it('are deleted in one pass, even if there are many and some between them are kept', async () => {
     const engine = await engineOf({ parent: quiet, quiet });
     for (let i = 0; i < 60; i += 1) {
       const id = `parent~${i}`;
@@ -181,7 +181,7 @@ describe('runs', () => {
     expect((await engine.runs.list({ limit: 1000 })).length).toBe(6 * 4 + 20);
   });
 
-  it('that a person resumes are not forgotten', async () => {
+  it('that a person resumes are not deleted', async () => {
     const engine = await engineOf();
     for (const id of ['quiet~left', 'quiet~resumed']) {
       await engine.create({ job: 'quiet', ...CLI, id });
@@ -196,7 +196,7 @@ describe('runs', () => {
     expect(await engine.work('quiet~resumed')).toBe('succeeded');
   });
 
-  it('go once, however many daemons forget them at the same time', async () => {
+  it('are deleted once, however many daemons try at the same time', async () => {
     const engine = await engineOf();
     const others = await Promise.all(Array.from({ length: 9 }, () => engineOf()));
     const ids = Array.from({ length: 300 }, (_, i) => `quiet~${i}`);
@@ -212,7 +212,7 @@ describe('runs', () => {
     expect((await engine.runs.list({ limit: 1000 })).length).toBe(10);
   });
 
-  it('and their logs stay where Redis is in doubt', async () => {
+  it('and their logs are kept while Redis is not trusted', async () => {
     const engine = await engineOf();
     const id = await worked(engine);
     await tenNewer(engine, 'quiet');
@@ -224,7 +224,7 @@ describe('runs', () => {
     expect(existsSync(logOf(id))).toBe(true);
   });
 
-  it('that may have been forgotten are said to be gone, others not to be there', async () => {
+  it('that may have expired are reported as deleted, and others as unknown', async () => {
     const engine = await engineOf();
 
     expect(engine.describeMissingRun('quiet~20200102T030405Z')).toBe(
@@ -238,7 +238,7 @@ describe('runs', () => {
 });
 
 describe('logs', () => {
-  it('go after their own time where their run is over or gone, and stay with an open one', async () => {
+  it('expire after their own retention period, unless their run is still open', async () => {
     const { engine } = await testBed.engine(
       { quiet, waits: jobOf((ctx) => ctx.sleep('rest', 3_600_000)) },
       { keep: { logsDays: 14 } },
@@ -270,7 +270,7 @@ describe('mails', () => {
     }
   }
 
-  it('lose what they say, and are not sent again by a run that goes on after that', async () => {
+  it('lose their text, and are not sent again by a run that continues later', async () => {
     const asks = jobOf(async (ctx) => {
       await ctx.approval('go', { question: 'Go?', withinMs: 60 * DAY_MS, otherwise: 'no' });
     });
@@ -292,7 +292,7 @@ describe('mails', () => {
     expect(await engine.forget()).toEqual(NOTHING);
   });
 
-  it('that were refused lose what the server said, and keep that they were', async () => {
+  it('that were refused lose the server’s reply, but stay marked as refused', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const deliver = () => Promise.reject(new Error('no mailbox bob@example.org'));
     const { engine } = await testBed.engine({ posts }, { deliver });
@@ -305,7 +305,7 @@ describe('mails', () => {
     expect(Object.values(await redis.hgetall('{nightshift}:outbox:state'))).toEqual(['refused']);
   });
 
-  it('that are not out yet stay, and their run with them', async () => {
+  it('that have not been sent are kept, and so is their run', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const engine = await engineOf({ posts });
     const id = await worked(engine, 'posts');
@@ -319,7 +319,7 @@ describe('mails', () => {
   });
 });
 
-describe('the ledger', () => {
+describe('the history of a schedule', () => {
   const minutely: CronJob = {
     job: 'quiet',
     cron: '* * * * *',
@@ -359,7 +359,7 @@ describe('the ledger', () => {
     expect(await redis.zcard('{nightshift}:runs')).toBe(runs + 1);
   });
 
-  it('keeps what is younger', async () => {
+  it('keeps newer entries', async () => {
     const { engine } = await testBed.engine({ quiet }, { schedules: [minutely], keep: { ledgerDays: 501 } });
     for (const minute of [0, 1, 2]) await tick(engine, minute);
 

@@ -139,7 +139,7 @@ describe('a lease', () => {
     expect(did).toEqual([dead, dead, other]);
   });
 
-  it('holds up one branch of a run only; the run parks when the other has nothing more to do', async () => {
+  it('blocks only one branch of a run, which parks when the other has finished', async () => {
     const release = gate();
     const working = gate();
     const finish = gate();
@@ -175,7 +175,7 @@ describe('a lease', () => {
     expect(did.toSorted()).toEqual(['has hv1', 'one', 'two', 'two']);
   });
 
-  it('that comes free while another branch still works is not slept through', async () => {
+  it('that is released while another branch is still working is not missed', async () => {
     const finish = gate();
     const working = gate();
     const engine = await engineFor(async (ctx) => {
@@ -210,7 +210,7 @@ describe('a lease', () => {
     expect(await engine.work(id)).toBe('succeeded');
   });
 
-  it('is no longer queued for by a run that is cancelled, which puts back what it holds', async () => {
+  it('drops a cancelled run from its queue, and that run cleans up', async () => {
     const stay = gate();
     const holding = gate();
     const engine = await engineFor(async (ctx) => {
@@ -242,7 +242,7 @@ describe('a lease', () => {
 });
 
 describe('a freeze', () => {
-  it('holds back what disrupts and lets the rest go on, until the thaw', async () => {
+  it('blocks disruptive steps until the thaw, and lets others continue', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.step('put back', { effect: 'idempotent' }, async () => void did.push('put back'));
       await ctx.step(
@@ -266,7 +266,7 @@ describe('a freeze', () => {
 });
 
 describe('a halt', () => {
-  it('revokes what disrupts under way; after the thaw the world is asked how it ended', async () => {
+  it('aborts disruptive steps, whose outcome is verified after the thaw', async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step(
@@ -300,7 +300,7 @@ describe('a halt', () => {
     expect(did).toEqual(['migrates, try 1', 'aborted', 'asked', 'migrates, try 2']);
   });
 
-  it('leaves a `once` step alone, and what does not disrupt', async () => {
+  it('does not abort `once` steps or harmless ones', async () => {
     const both = gate();
     let begun = 0;
     const go = gate();
@@ -336,7 +336,7 @@ describe('a halt', () => {
 });
 
 describe('a cancel', () => {
-  it('ends a run that never began, at once', async () => {
+  it('immediately ends a run that never started', async () => {
     const engine = await engineFor(async () => void did.push('ran'));
     const id = await create(engine);
 
@@ -347,7 +347,7 @@ describe('a cancel', () => {
     await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has ended already (cancelled)');
   });
 
-  it('revokes what disrupts under way and refuses what would; what puts back goes on', async () => {
+  it('aborts disruptive steps and refuses new ones, but allows cleanup', async () => {
     const under = gate();
     const run: Run = async (ctx) => {
       try {
@@ -380,7 +380,7 @@ describe('a cancel', () => {
     await expect(engine.control.resume(id, KIM)).rejects.toThrow('it was cancelled and has cleaned up');
   });
 
-  it('is not forgotten when it comes while the run parks', async () => {
+  it('is not lost if it arrives while the run is parking', async () => {
     const parking = gate();
     const cancelled = gate();
     const around =
@@ -427,7 +427,7 @@ describe('a cancel', () => {
 });
 
 describe('a kill', () => {
-  it('ends a run whose owner hangs; the owner stops at its next word and writes nothing more', async () => {
+  it('ends a run whose owner hangs, and refuses that owner’s next write', async () => {
     const under = gate();
     const thawed = gate();
     // Every call of the first owner to Redis hangs from its first `finish-step`, as if the process were
@@ -465,7 +465,7 @@ describe('a kill', () => {
     expect(testBed.logged.join('\n')).toContain('lost ownership');
   });
 
-  it('leaves a run that can be resumed: the step under way is settled by its effect', async () => {
+  it('leaves a resumable run, whose interrupted step is handled according to its effect', async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step('cordon', { effect: 'idempotent' }, async () => void did.push('cordoned'));
@@ -500,7 +500,7 @@ describe('a kill', () => {
 });
 
 describe('a decision', () => {
-  it('may come from any process; the run goes on wherever somebody works', async () => {
+  it('may come from any process, and the run continues on any worker', async () => {
     const run: Run = async (ctx) => {
       await ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead')));
       await ctx.step('after', { effect: 'read' }, async () => void did.push('after'));
@@ -517,7 +517,7 @@ describe('a decision', () => {
     expect(did).toEqual(['after']);
   });
 
-  it('is waited for by the whole run: it is due for nobody, although another branch would look again soon', async () => {
+  it('blocks the whole run, even if another branch is due soon', async () => {
     const engine = await engineFor(async (ctx) => {
       await Promise.all([
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
@@ -531,7 +531,7 @@ describe('a decision', () => {
     expect(await redis.zscore('{nightshift}:open', id)).toBe('inf');
   });
 
-  it('asks for no lease again that the run has given up: who has it may wait for this run', async () => {
+  it('does not reacquire a released lease, whose holder may be waiting for this run', async () => {
     const { engine } = await testBed.engine({
       reboots: jobOf(async (ctx) => {
         await ctx.lease('hv1', 'reboots it');
@@ -572,7 +572,7 @@ describe('a decision', () => {
 });
 
 describe('a deadline', () => {
-  it('of a step is kept by another engine when the owner outlives it', async () => {
+  it('of a step is enforced by another engine if the owner misses it', async () => {
     const under = gate();
     const stuck = gate();
     const around =
@@ -603,7 +603,7 @@ describe('a deadline', () => {
     expect(await audited(id)).toContain('seize');
   });
 
-  it('of a run revokes what disrupts and refuses more, and leaves time to put back', async () => {
+  it('of a run aborts disruptive steps, refuses new ones, and leaves time for cleanup', async () => {
     const engine = await engineFor(
       async (ctx) => {
         const options = { effect: 'idempotent', disruptive: true } as const;
@@ -626,7 +626,7 @@ describe('a deadline', () => {
     expect((await engine.runs.get(id))?.error).toContain('the run exceeded its time limit');
   });
 
-  it('of a run is kept by another engine when the owner outlives it or is gone', async () => {
+  it('of a run is enforced by another engine if the owner misses it or is gone', async () => {
     const under = gate();
     const run: Run = (ctx) =>
       ctx.step('hang', { effect: 'read' }, async () => {
@@ -649,7 +649,7 @@ describe('a deadline', () => {
     expect((await other.runs.get(id))?.resumes).toBe(1);
   });
 
-  it('of a run stops those that it waits for, and leaves time to put back once they have', async () => {
+  it('of a run stops the children that it waits for, and then leaves time for cleanup', async () => {
     const putBack = (ctx: Context, ms: number) =>
       ctx.step('put back', { effect: 'idempotent' }, async ({ timers, signal }) => {
         await timers.pause(ms, signal);
@@ -683,7 +683,7 @@ describe('a deadline', () => {
   });
 });
 
-describe('a word whose answer was lost', () => {
+describe('a request whose response was lost', () => {
   /** As ioredis does: sends the call again, although it was executed. */
   const twice =
     (call: CallScript): CallScript =>
@@ -746,7 +746,7 @@ describe('a deadline that passes', () => {
     expect((await engine.runs.get(id))?.error).toBe('the run exceeded its time limit');
   });
 
-  it('while everybody is busy leaves the run to whoever is free next, with time to put back', async () => {
+  it('while all workers are busy leaves the run to the next free one, with time for cleanup', async () => {
     const busy = gate();
     const { engine } = await testBed.engine(
       {
@@ -781,7 +781,7 @@ describe('a deadline that passes', () => {
     expect(did).toEqual(['put back']);
   });
 
-  it('while the run waits wakes it, so that it puts back what it holds', async () => {
+  it('while the run is waiting wakes it, so that it cleans up', async () => {
     const hold = jobOf(async (ctx) => {
       await ctx.lease('hv1', 'held');
       await ctx.step('hold', { effect: 'once' }, () => Promise.reject(new Error('the line went dead')));
@@ -807,8 +807,8 @@ describe('a deadline that passes', () => {
   });
 });
 
-describe('many runs made at once', () => {
-  it('have a name each, however many a second makes', async () => {
+describe('many runs created at once', () => {
+  it('get distinct ids, even within one second', async () => {
     const engine = await engineFor(async () => {});
     // With four random characters, two of 700 ids in one second almost certainly collide.
     const ids = await Promise.all(Array.from({ length: 700 }, () => create(engine)));
@@ -817,8 +817,8 @@ describe('many runs made at once', () => {
   });
 });
 
-describe('a run asked for twice at once', () => {
-  it('is worked once, and the other asker is refused', async () => {
+describe('a run that is requested twice at once', () => {
+  it('is executed once, and the other request is refused', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.step('one', { effect: 'idempotent' }, async () => void did.push('one'));
     });
@@ -831,8 +831,8 @@ describe('a run asked for twice at once', () => {
   });
 });
 
-describe('a word that is sent again because its answer was lost', () => {
-  it('changes nothing: the run ends, waits, is decided about and mails as if each were said once', async () => {
+describe('a write that is repeated because its response was lost', () => {
+  it('changes nothing: ends, waits, decisions and mails each count once', async () => {
     const around =
       (call: CallScript): CallScript =>
       async (name, args, blob) => {
@@ -870,8 +870,8 @@ describe('a word that is sent again because its answer was lost', () => {
   });
 });
 
-describe('the end of a step that is sent again because its answer was lost', () => {
-  it('writes nothing over that another run has written since', async () => {
+describe('the end of a step that is repeated because its response was lost', () => {
+  it('overwrites nothing that another run has written since', async () => {
     const carriedOut = gate();
     const writtenOver = gate();
     const around =
@@ -900,7 +900,7 @@ describe('the end of a step that is sent again because its answer was lost', () 
 });
 
 describe('a hand-over', () => {
-  it('does not wait for a job that never returns from something that is no step', async () => {
+  it('does not wait for a job that hangs outside a step', async () => {
     const stuck = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step('one', { effect: 'read' }, async () => {});
@@ -978,7 +978,7 @@ describe('a hand-over', () => {
     expect(did).toEqual(['once', 'about to']);
   });
 
-  it('does not wait longer than it may for a `once` step: nobody has seen how that ends', async () => {
+  it('waits only a limited time for a `once` step, whose outcome is then unknown', async () => {
     const under = gate();
     const run: Run = (ctx) =>
       ctx.step('reboot', { effect: 'once' }, async () => {
@@ -999,7 +999,7 @@ describe('a hand-over', () => {
   });
 });
 
-describe('steps side by side', () => {
+describe('parallel steps', () => {
   it('keep their large results apart, also in a resumed run', async () => {
     const rows = (name: string): string[] => Array.from({ length: 10_000 }, (_, i) => `${name} row ${i}`);
     let broken = true;

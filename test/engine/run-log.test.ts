@@ -18,7 +18,7 @@ describe('the log of a run', () => {
     return logs.read(run, 0, 100_000).text.toString();
   }
 
-  it('has a line of JSON for each word, with job, run, step and try, through the redaction', () => {
+  it('has one redacted JSON line per message, with job, run, step and attempt', () => {
     const logs = new RunLogs(dir, (line) => line.replaceAll('hunter2', '…'));
     const log = logs.open('try', 'try~1');
 
@@ -40,7 +40,7 @@ describe('the log of a run', () => {
     expect(second).toMatchObject({ level: 'warn', step: 'migrate', try: 2, message: 'slow' });
   });
 
-  it('is read by ranges of bytes while it grows', () => {
+  it('can be read by byte ranges while it grows', () => {
     const logs = new RunLogs(dir);
     const log = logs.open('try', 'try~1');
     log.log.info('one');
@@ -55,7 +55,7 @@ describe('the log of a run', () => {
     expect(logs.read('try~unheard', 0, 10)).toEqual({ text: Buffer.alloc(0), next: 0, size: 0 });
   });
 
-  it('keeps the order of lines that are written soon, for readers and at its end, too', () => {
+  it('keeps buffered lines in order, for readers and when it is closed', () => {
     const logs = new RunLogs(dir);
     const log = logs.open('try', 'try~1');
     const soon = log.forStep('migrate', 1, { soon: true });
@@ -71,7 +71,7 @@ describe('the log of a run', () => {
     expect(messages()).toEqual(['begins', 'moves', 'done', 'last']);
   });
 
-  it('takes no late word of something that was not waited for: its file may be another one by then', () => {
+  it('ignores messages after it is closed, because its descriptor may have been reused', () => {
     const logs = new RunLogs(dir);
     const left = logs.open('try', 'try~left');
     const late = left.forStep('migrate', 1);
@@ -86,7 +86,7 @@ describe('the log of a run', () => {
   });
 });
 
-it('a run whose log cannot be kept is worked all the same, and the daemon says so', async () => {
+it('a run whose log cannot be written is still executed, and the daemon reports it', async () => {
   const testBed = await openTestBed();
   writeFileSync(join(testBed.stateDir, 'logs'), 'no folder');
   const { engine } = await testBed.engine({ try: jobOf(async (ctx) => ctx.log.info('begins')) });

@@ -57,7 +57,7 @@ describe('pages of runs', () => {
     expect(await idsByPages({ state: 'failed' })).toEqual([]);
   });
 
-  it('go on where they were when runs were made or forgotten meanwhile', async () => {
+  it('continue at the same position if runs were created or deleted meanwhile', async () => {
     const first = await engine.runs.page({ limit: 10 });
     const last = first.runs.at(-1)?.id ?? '';
     const redis = testBed.redis.connect();

@@ -35,7 +35,7 @@ describe('dueInstants', () => {
     expect(instants.map((at) => at.toISOString().slice(11, 16))).toEqual(due);
   });
 
-  it('agrees with somebody who watches the clock on the wall minute by minute', () => {
+  it('agrees with a reference that checks the wall clock every minute', () => {
     fc.assert(
       fc.property(expressions, nights, (cron, [zone, evening]) => {
         const after = new Date(evening);
@@ -144,7 +144,7 @@ function minutesOn(zone: string, from: number, upTo: number): Minute[] {
 describe('planTick', () => {
   const hourly = { cron: '0 * * * *', zone: 'UTC', overlap: 'skip' } as const;
 
-  it('runs only the last of the missed instants, or none, and says so of the others', () => {
+  it('runs at most the last missed instant, and reports the others', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 72 }),
@@ -206,7 +206,7 @@ describe('cron', () => {
     redis.disconnect();
   });
 
-  it('leaves an instant out while the run before is not over, and says which', async () => {
+  it('skips an instant while the previous run is open, and names that run', async () => {
     const { engine } = await testBed.engine(jobs, { schedules: [minutely('skip')] });
     const start = new Date('2027-01-01T00:00:30Z').getTime();
 
@@ -244,7 +244,7 @@ describe('cron', () => {
     expect((await engine.runs.list({ state: 'failed' })).length).toBe(0);
   });
 
-  it('says what was missed while no daemon lived', async () => {
+  it('reports what was missed while no daemon was running', async () => {
     const { engine } = await testBed.engine(jobs, { schedules: [minutely('queue')] });
     const start = new Date('2027-01-01T00:00:30Z').getTime();
     await engine.cron.tick(new Date(start));

@@ -61,7 +61,7 @@ describe('the queue for a slot', () => {
     };
   }
 
-  it('goes on when the one whose turn it is is cancelled before it took its place', async () => {
+  it('advances when the first run is cancelled before it takes the slot', async () => {
     const first = await holder();
     const [cancelled, next] = [await create('stands'), await create('stands')];
     await engine.work(cancelled);
@@ -100,7 +100,7 @@ describe('the queue for a slot', () => {
     expect([await engine.runs.state(alone), await engine.runs.state(later)]).toEqual(['queued', 'waiting']);
   });
 
-  it('goes on when one who stands in it waits for a person', async () => {
+  it('advances when a queued run waits for a person', async () => {
     const first = await holder();
     const [asking, next] = [await create('asks'), await create('stands')];
     await engine.work(asking);
@@ -112,7 +112,7 @@ describe('the queue for a slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
-  it('goes on when one behind has the lease that one who stands in it gave up before', async () => {
+  it('advances when a later run holds a lease that an earlier one has released', async () => {
     const first = await holder();
     const [ahead, behind] = [await create('leases'), await create('keeps')];
     await engine.work(ahead);
@@ -123,7 +123,7 @@ describe('the queue for a slot', () => {
     expect(await engine.work(behind)).toBe('succeeded');
   });
 
-  it('sends as many as there are places, when several come free at once', async () => {
+  it('admits one run per place when several become free at once', async () => {
     places = 2;
     const holders = [await holder(), await holder()];
     const waiting = [await create('stands'), await create('stands')];

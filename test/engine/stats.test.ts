@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => testBed.close());
 
 describe('stats', () => {
-  it('is empty where nothing was ever done', async () => {
+  it('are empty in a new installation', async () => {
     const { engine } = await testBed.engine({});
 
     expect(await engine.stats()).toEqual({
@@ -24,7 +24,7 @@ describe('stats', () => {
     });
   });
 
-  it('counts what is under way, waits and has ended, on whichever engine it is asked', async () => {
+  it('count running, waiting and finished runs, on any engine', async () => {
     const { passed, open } = gate();
     const jobs = {
       holds: jobOf(async (ctx) => {

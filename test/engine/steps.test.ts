@@ -39,7 +39,7 @@ describe('a run', () => {
     );
   }
 
-  it('does each step once, keeps what it said, and ends', async () => {
+  it('executes each step once, records its result, and ends', async () => {
     const { engine } = await engineFor(async (ctx) => {
       const a = await ctx.step('first', { effect: 'read' }, () => Promise.resolve({ n: 1 }));
       await ctx.step(
@@ -168,7 +168,7 @@ describe('a run', () => {
       { happened: 'yes', effects: ['rebooted', 'after theirs'], outcome: 'succeeded' },
       { happened: 'no', effects: ['rebooted', 'rebooted', 'after mine'], outcome: 'succeeded' },
       { happened: 'failed', effects: ['rebooted'], outcome: 'failed' },
-    ] as const)('goes on as a person decides: $happened', async ({ happened, effects, outcome }) => {
+    ] as const)('continues as a person decides: $happened', async ({ happened, effects, outcome }) => {
       const { id, engine } = await parked();
 
       await engine.control.decide(id, { step: 'reboot', happened, value: 'theirs', ...KIM });
@@ -178,7 +178,7 @@ describe('a run', () => {
       expect(world.effects).toEqual(effects);
     });
 
-    it('is not decided about another step, and not resumed without a decision', async () => {
+    it('accepts no decision about another step, and cannot be resumed without one', async () => {
       const { id, engine } = await parked();
 
       await expect(engine.control.decide(id, { step: 'after', happened: 'yes', ...KIM })).rejects.toThrow(
@@ -229,7 +229,7 @@ describe('a run', () => {
     it.each([
       { acting: true, tries: 5 },
       { acting: false, tries: 2 },
-    ])('is tried $tries times where it does not say how often and acting is $acting', async (run) => {
+    ])('makes $tries attempts by default if acting is $acting', async (run) => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('ask', { effect: 'read', retry: { firstMs: 1, maxMs: 2 } }, async ({ attempt }) =>
           failing({ retryable: true }, 9)(attempt),
@@ -243,7 +243,7 @@ describe('a run', () => {
       expect(step?.tries).toBe(run.tries);
     });
 
-    it('says what went wrong with a `once` step one time', async () => {
+    it('reports the error of a `once` step only once', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
       );
@@ -255,7 +255,7 @@ describe('a run', () => {
       expect(step).toMatchObject({ state: 'unknown', why: 'the line went dead' });
     });
 
-    it('begins the evidence with what went wrong where asking the world did not help', async () => {
+    it('starts the evidence with the error if verification did not help', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step(
           'reboot',
@@ -271,7 +271,7 @@ describe('a run', () => {
       expect(step?.why).toBe('the line went dead; it is silent');
     });
 
-    it('fails again in a replay, with the same words, and leaves the job on the same way', async () => {
+    it('throws the same error in a replay, so that the job takes the same path', async () => {
       const run = async (ctx: Context): Promise<void> => {
         const fails = ctx.step('move', { effect: 'idempotent' }, async () => {
           ctx.world.effects.push('tried');
@@ -298,7 +298,7 @@ describe('a run', () => {
       expect(world.effects).toEqual(['tried', 'no valid host', 'no valid host', 'gave back']);
     });
 
-    it('is resumed at the step that failed; what was done before stays done, what came after is done again', async () => {
+    it('resumes at the failed step, keeps earlier steps and repeats later ones', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('first', { effect: 'idempotent' }, async () => void ctx.world.effects.push('first'));
         const proof = ctx.step('prove', { effect: 'read' }, async () => {
@@ -327,7 +327,7 @@ describe('a run', () => {
       await expect(engine.control.resume(id, KIM)).rejects.toThrow('it has succeeded');
     });
 
-    it('sees through what its other branches have under way, and begins nothing more', async () => {
+    it('finishes the steps in progress in other branches, and starts no more', async () => {
       const { engine } = await engineFor(async (ctx) => {
         const slow = ctx
           .step('slow', { effect: 'idempotent' }, async () => {
@@ -349,7 +349,7 @@ describe('a run', () => {
       expect(steps).toEqual(['slow done', 'fails failed']);
     });
 
-    it('keeps an error whose text was cut in the middle of a sign', async () => {
+    it('stores an error whose text was cut in the middle of a character', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('cut', { effect: 'read' }, () => Promise.reject(new Error(`it said ${'🙂'.slice(0, 1)}`))),
       );
@@ -359,7 +359,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.error).toContain('it said');
     });
 
-    it('keeps no secret of an error, and no more of it than people read', async () => {
+    it('redacts and shortens errors', async () => {
       const fail = (ctx: Context, effect: 'read' | 'once', says: string) =>
         ctx.step(`${effect} it`, { effect }, () => Promise.reject(new Error(`hunter2 ${says}`)));
       const jobs = {
@@ -385,7 +385,7 @@ describe('a run', () => {
       expect((await engine.runs.get(failed))?.error).toBe('… is wrong');
     });
 
-    it('times a step out and tries again, although the function never listens', async () => {
+    it('times a step out and retries it, even if the function ignores its signal', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('hang', { effect: 'read', timeoutMs: 20, retry: QUICK }, ({ attempt }) =>
           attempt < 2 ? new Promise<void>(() => {}) : Promise.resolve(),
@@ -396,7 +396,7 @@ describe('a run', () => {
       expect(await engine.work(id)).toBe('succeeded');
     });
 
-    it('does not know how a `once` step ended that timed out', async () => {
+    it('treats the outcome of a timed-out `once` step as unknown', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('hang', { effect: 'once', timeoutMs: 20 }, () => new Promise<void>(() => {})),
       );
@@ -439,7 +439,7 @@ describe('a run', () => {
           await ctx.start('hv/1', 'try', {});
         },
       },
-    ])('fails over $fault', async ({ says, run }) => {
+    ])('fails because of $fault', async ({ says, run }) => {
       const { engine } = await engineFor(run);
       const id = await engine.create({ job: 'try', ...CLI });
 
@@ -447,7 +447,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.error).toContain(says);
     });
 
-    it('lets a dry run remember in a table, and tell operators, what a step has seen', async () => {
+    it('lets a step of a dry run write tables and mail operators', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('look', { effect: 'read' }, async (scope) => {
           scope.table('seen').set('hv1', 'up');

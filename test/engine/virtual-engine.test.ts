@@ -61,7 +61,7 @@ it('a run that waits for days is woken by the clock of its engine, and by no oth
   expect(clock.now().getTime()).toBe(START + 29 * HOUR_MS);
 });
 
-it('goes no further than it was asked to, and goes on from there', async () => {
+it('advances only to the given time, and continues from there', async () => {
   const { engine, clock, play } = await open((ctx) => ctx.sleep('two hours', 2 * HOUR_MS));
   const run = await engine.create({ job: 'try', ...CLI });
 
@@ -74,7 +74,7 @@ it('goes no further than it was asked to, and goes on from there', async () => {
   expect(clock.now().getTime()).toBe(START + 2 * HOUR_MS);
 });
 
-it('makes runs of a schedule at its instants, and leaves out those that find one under way', async () => {
+it('creates scheduled runs on time, and skips those that would overlap', async () => {
   const began: string[] = [];
   const schedule = { cron: '0 22 * * *', zone: 'UTC', overlap: 'skip', catchUp: 'none' } as const;
   const { engine, play } = await open(
@@ -97,7 +97,7 @@ it('makes runs of a schedule at its instants, and leaves out those that find one
   ]);
 });
 
-it('gives up when it is called off', async () => {
+it('stops when it is aborted', async () => {
   const { engine, play } = await open((ctx) => ctx.sleep('a year', 8760 * HOUR_MS));
   await engine.create({ job: 'try', ...CLI });
 

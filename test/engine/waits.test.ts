@@ -30,7 +30,7 @@ function inState(engine: Engine, id: string, state: string) {
 }
 
 describe('a run that waits', () => {
-  it('holds no worker between two looks, and goes on with what it saw', async () => {
+  it('holds no worker between checks, and continues with the last result', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -73,7 +73,7 @@ describe('a run that waits', () => {
     expect(run.error).toContain('timed out waiting for the port to open');
   });
 
-  it('counts a look that may pass as one that saw nothing, and one that will not as the end', async () => {
+  it('checks again after a temporary error, and fails on a permanent one', async () => {
     let failure = Object.assign(new Error('busy'), { retryable: true });
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -92,7 +92,7 @@ describe('a run that waits', () => {
     expect(run.error).toContain('no such port');
   });
 
-  it('goes on when it is cancelled where what it waits for cannot be stopped, and says what each look has found', async () => {
+  it('keeps waiting after a cancel if the work cannot be stopped, and reports each check', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -132,7 +132,7 @@ describe('a run that waits', () => {
     await inState(engine, id, 'cancelled');
   });
 
-  it('sleeps its time and no second time after a take-over', async () => {
+  it('does not restart its sleep after a takeover', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         await ctx.sleep('nap', 60);
@@ -150,7 +150,7 @@ describe('a run that waits', () => {
 describe('an approval', () => {
   const asks: Run = async (ctx) => {
     const { answer, by } = await ctx.approval('go', {
-      question: 'Shall it go on?',
+      question: 'Continue?',
       withinMs: 60_000,
       otherwise: 'no',
     });
@@ -175,7 +175,7 @@ describe('an approval', () => {
     expect(did.at(-1)).toBe('yes by kim');
   });
 
-  it('may be given before it is asked, even before there is the run', async () => {
+  it('may be given in advance, even before the run exists', async () => {
     const engine = await daemonFor({ try: asks });
 
     await engine.control.approve('try~20261124T030000Z', { key: 'go', answer: 'yes', ...KIM });
@@ -251,8 +251,8 @@ describe('what a run is about to wait for', () => {
   });
 });
 
-describe('a subject that a run has in hand', () => {
-  it('is known with that run and those that wait for it, until the run has ended', async () => {
+describe('a subject that a run is working on', () => {
+  it('is listed with that run and those that wait for it, until the run ends', async () => {
     let over = false;
     const hold = async (ctx: Context) => {
       await ctx.lease('thing x', 'mends it');
@@ -282,7 +282,7 @@ describe('a subject that a run has in hand', () => {
 });
 
 describe('a lease that a run has given up', () => {
-  it('is not taken again by a replay, so that it does not wait for who has it now', async () => {
+  it('is not acquired again by a replay, which would wait for its new holder', async () => {
     let open = false;
     const engine = await daemonFor({
       passes: async (ctx) => {
@@ -316,7 +316,7 @@ describe('a lease that a run has given up', () => {
     expect((await inState(engine, other, 'waiting')).waiting?.for).toBe('its end');
   });
 
-  it('is asked for again by two who pass it many times in turn, and both come to their end', async () => {
+  it('can pass back and forth between two runs, and both finish', async () => {
     const engine = await daemonFor({
       passes: async (ctx) => {
         for (let round = 1; round <= 4; round += 1) {
@@ -339,7 +339,7 @@ describe('a lease that a run has given up', () => {
 });
 
 describe('an answer that a person gave to one run', () => {
-  it('can be read by another, and is none to it', async () => {
+  it('can be read by another run, but does not answer its questions', async () => {
     const engine = await daemonFor({
       one: async () => 'asks nothing',
       two: async (ctx) =>
@@ -408,37 +408,34 @@ describe('a child run', () => {
   it.each([
     { said: 'cancel', becomes: 'cancelled' },
     { said: 'kill', becomes: 'lost' },
-  ] as const)(
-    'is not made any more by an owner that has not heard of the $said yet',
-    async ({ said, becomes }) => {
-      const about = gate();
-      const heard = gate();
-      const jobs = {
-        parent: jobOf(async (ctx) => void (await ctx.call('hv07', 'child', {}))),
-        child: jobOf(async () => void did.push('rebooted')),
-      };
-      const { engine: owner } = await testBed.engine(jobs, {
-        around: (call) => async (name, args, blob) => {
-          if (name === 'create-run' && 'parent' in args) {
-            about.open();
-            await heard.passed;
-          }
-          return call(name, args, blob);
-        },
-      });
-      const { engine: other } = await testBed.engine(jobs);
-      const id = await other.create({ job: 'parent', ...CLI });
-      const working = owner.work(id);
-      await about.passed;
+  ] as const)('is not created by an owner that has not yet seen the $said', async ({ said, becomes }) => {
+    const about = gate();
+    const heard = gate();
+    const jobs = {
+      parent: jobOf(async (ctx) => void (await ctx.call('hv07', 'child', {}))),
+      child: jobOf(async () => void did.push('rebooted')),
+    };
+    const { engine: owner } = await testBed.engine(jobs, {
+      around: (call) => async (name, args, blob) => {
+        if (name === 'create-run' && 'parent' in args) {
+          about.open();
+          await heard.passed;
+        }
+        return call(name, args, blob);
+      },
+    });
+    const { engine: other } = await testBed.engine(jobs);
+    const id = await other.create({ job: 'parent', ...CLI });
+    const working = owner.work(id);
+    await about.passed;
 
-      await other.control[said](id, KIM);
-      heard.open();
+    await other.control[said](id, KIM);
+    heard.open();
 
-      expect(await working).toBe(becomes);
-      expect(await other.runs.get(`${id}~hv07`)).toBeUndefined();
-      expect(did).toEqual([]);
-    },
-  );
+    expect(await working).toBe(becomes);
+    expect(await other.runs.get(`${id}~hv07`)).toBeUndefined();
+    expect(did).toEqual([]);
+  });
 
   it('outlives a parent that only started it, and is cancelled with one that waits for it', async () => {
     const engine = await daemonFor({
@@ -461,7 +458,7 @@ describe('a child run', () => {
 });
 
 describe('a slot', () => {
-  it('is given up when its run parks, and has to be had again', async () => {
+  it('is released when its run parks, and must be acquired again', async () => {
     const go = new Set<string>();
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -487,7 +484,7 @@ describe('a slot', () => {
     expect(did).toEqual(['a begins', 'b begins', 'b ends', 'a ends']);
   });
 
-  it('is never had by more than its places at once', async () => {
+  it('never has more holders than places', async () => {
     let inside = 0;
     let most = 0;
     const engine = await daemonFor({

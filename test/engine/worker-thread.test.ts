@@ -7,7 +7,7 @@ const MODULE = new URL('./support/computed.ts', import.meta.url).href;
 const never = new AbortController().signal;
 
 describe('computing', () => {
-  it('gives back what the function returns, Maps and all', async () => {
+  it('returns the function’s result, including Maps', async () => {
     const counted = await openComputeThread(never)(MODULE, countTo, 3, new Map([['a', 1]]));
     expect(counted).toEqual(
       new Map([

@@ -48,7 +48,7 @@ const SHOWN_DOUBTS = 12;
 export function releaseMailText(occasion: Occasion, facts: ReleaseMailData): ReleaseMailText {
   return {
     subject: `[nightshift] ${subjectOf(occasion, facts)}`,
-    text: `${[...BODIES[occasion](facts), '', `All of it: nightshift why release ${argumentOf(facts.release)}`].join('\n')}\n`,
+    text: `${[...BODIES[occasion](facts), '', `Details: nightshift why release ${argumentOf(facts.release)}`].join('\n')}\n`,
   };
 }
 

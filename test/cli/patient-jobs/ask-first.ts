@@ -9,7 +9,7 @@ export default defineJob({
 
   async run(ctx) {
     const { answer, by } = await ctx.approval('go on', {
-      question: 'Shall it go on?',
+      question: 'Continue?',
       withinMs: 3_600_000,
       otherwise: 'no',
     });

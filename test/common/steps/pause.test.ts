@@ -6,7 +6,7 @@ const never = new AbortController().signal;
 const timers = REAL_TIMERS;
 
 describe('pause', () => {
-  it('ends with the reason as soon as nobody waits any more', async () => {
+  it('rejects with the reason as soon as it is aborted', async () => {
     const stop = new AbortController();
     const paused = REAL_TIMERS.pause(60_000, stop.signal);
 
@@ -15,13 +15,13 @@ describe('pause', () => {
     await expect(paused).rejects.toThrow('handed over');
   });
 
-  it('does not begin when nobody waits', async () => {
+  it('does not start if it is already aborted', async () => {
     await expect(REAL_TIMERS.pause(60_000, AbortSignal.abort(new Error('gone')))).rejects.toThrow('gone');
   });
 });
 
 describe('poll', () => {
-  it('looks until it sees something', async () => {
+  it('checks until there is a result', async () => {
     let looks = 0;
     const look = async (): Promise<string | undefined> => (++looks === 3 ? 'seen' : undefined);
 
@@ -29,7 +29,7 @@ describe('poll', () => {
     expect(looks).toBe(3);
   });
 
-  it('looks once more when its time is over, then gives up', async () => {
+  it('checks once more at its deadline, then gives up', async () => {
     let looks = 0;
     const look = async (): Promise<undefined> => void (looks += 1);
 
@@ -37,7 +37,7 @@ describe('poll', () => {
     expect(looks).toBe(2);
   });
 
-  it('hands on what a look throws', async () => {
+  it('passes on errors of the check', async () => {
     await expect(
       poll(() => Promise.reject(new Error('503')), { everyMs: 1, withinMs: 60_000, signal: never, timers }),
     ).rejects.toThrow('503');

@@ -82,7 +82,7 @@ const mark = (word: string): string => `echo ${word} >> ${file('marks')}`;
 const marks = (): string[] =>
   existsSync(file('marks')) ? readFileSync(file('marks'), 'utf8').trim().split('\n') : [];
 
-it('answers with what it printed last, of both streams, all of which is in the log', async () => {
+it('returns the end of both streams, and logs all output', async () => {
   const { engine, id } = await begin('seq 1 3000; echo well >&2');
 
   expect(await engine.work(id)).toBe('succeeded');
@@ -96,7 +96,7 @@ it('answers with what it printed last, of both streams, all of which is in the l
   expect(said).toEqual([...Array.from({ length: 3000 }, (_, n) => String(n + 1)), 'well']);
 });
 
-it('says how it failed and where all of it is; resumed it runs again', async () => {
+it('reports its failure and where its output is, and runs again when resumed', async () => {
   const { engine, id } = await begin(`${mark('tried')}; echo no such service; [ -e ${file('cure')} ]`);
 
   expect(await engine.work(id)).toBe('failed');
@@ -111,7 +111,7 @@ it('says how it failed and where all of it is; resumed it runs again', async () 
   expect(marks()).toEqual(['tried', 'tried']);
 });
 
-it('goes on when its owner dies, and is followed to its end by the next one', async () => {
+it('continues when its owner dies, and is followed by the next one', async () => {
   const command = `${mark('begun')}; while [ ! -e ${file('go')} ]; do sleep 0.05; done; ${mark('ended')}`;
   const first = await begin(command);
   void first.engine.work(first.id);
@@ -130,7 +130,7 @@ it('goes on when its owner dies, and is followed to its end by the next one', as
   expect(marks()).toEqual(['begun', 'ended']);
 });
 
-it('that failed while nobody looked is not run again by itself: a person is asked', async () => {
+it('that failed while no daemon was running is not repeated without asking a person', async () => {
   const dead = ({ when, script, key }: DeathPoint) =>
     when === 'before' && script === 'finish-step' && key === 'work';
   const first = await begin(`${mark('begun')}; echo disk full; exit 3`, {}, dead);
@@ -160,7 +160,7 @@ it('outlasts a host that cannot be reached for a while', async () => {
   expect((await engine.runs.get(id))?.report?.headline).toBe('done');
 });
 
-it('whose process is gone without an exit code is for a person to classify', async () => {
+it('whose process has ended without an exit code needs a decision', async () => {
   const { engine, id } = await begin(`${mark('begun')}; kill -9 $PPID; sleep 1`);
 
   expect(await engine.work(id)).toBe('failed');
@@ -170,7 +170,7 @@ it('whose process is gone without an exit code is for a person to classify', asy
   );
 });
 
-it('that takes longer than it may asks a person, and goes on meanwhile', async () => {
+it('that exceeds its time limit needs a decision, and keeps running meanwhile', async () => {
   const { engine, id } = await begin(`until [ -e ${file('go')} ]; do sleep 0.05; done; ${mark('ended')}`, {
     withinMinutes: 0.05,
   });

@@ -101,7 +101,7 @@ describe('the mail about a release', () => {
         'To preview the update (add --go to run it):',
         '  nightshift run update-ai-factory --option release=2.4.0',
         '',
-        'All of it: nightshift why release 2.4.0',
+        'Details: nightshift why release 2.4.0',
       ),
     });
   });
@@ -146,7 +146,7 @@ describe('the mail about a release', () => {
         'To preview the update and see what is missing to run it:',
         '  nightshift run update-ai-factory --option release=3.0.0',
         '',
-        'All of it: nightshift why release 3.0.0',
+        'Details: nightshift why release 3.0.0',
       ].join('\n'),
     );
   });
@@ -195,7 +195,7 @@ describe('the mail about a release', () => {
         '',
         'No update to it is planned.',
         '',
-        'All of it: nightshift why release 2.4.0',
+        'Details: nightshift why release 2.4.0',
       ),
     });
   });
@@ -219,7 +219,7 @@ describe('the mail about a release', () => {
         'Do not install it. Nightshift no longer plans an update to it.',
         'Its bundle is still stored and can be deleted: /srv/bundles/2.4.0/ai-factory-2.4.0',
         '',
-        'All of it: nightshift why release 2.4.0',
+        'Details: nightshift why release 2.4.0',
       ),
     });
     expect(due(release, { installed: '2.4.0' })?.subject).toBe(
@@ -250,7 +250,7 @@ describe('the mail about a release', () => {
         'What to do: ask the release team, through a channel that you trust, which checksum is right; do not reply to either mail. Then:',
         "  nightshift release confirm 2.4.0 --sha256 SHA-256 --reason '…'",
         '',
-        'All of it: nightshift why release 2.4.0',
+        'Details: nightshift why release 2.4.0',
       ),
     });
   });
@@ -311,7 +311,7 @@ describe('a notification', () => {
         '',
         'Nightshift will retry automatically, next on Tue 3 Nov 2026 11:20 UTC. You will get a mail when it is available.',
         '',
-        'All of it: nightshift why release 2.4.0',
+        'Details: nightshift why release 2.4.0',
       ),
     });
     const here = mergeBundle(told(waiting, late), obtained(), AT);

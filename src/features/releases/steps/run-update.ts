@@ -75,7 +75,7 @@ export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
     await ctx.mail('installed', {
       to: ctx.operators,
       subject: `[nightshift] ${nameOf(plan)} is installed`,
-      text: [report.headline, ...report.lines, '', `All of it: nightshift show ${ctx.runId}`, ''].join('\n'),
+      text: [report.headline, ...report.lines, '', `Details: nightshift show ${ctx.runId}`, ''].join('\n'),
     });
   await noteInstalled(ctx);
 }

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Connection } from '../../src/app/connections/check.ts';
 import { cloud } from './support/cloud.ts';
-import { labDir, openrc, PATH, RELEASE } from './support/lab.ts';
+import { labDir, NETWORK_AGENTS, openrc, PATH } from './support/lab.ts';
 import { Site } from './support/site.ts';
 
 const run = promisify(execFile);
@@ -26,22 +26,24 @@ async function openstack(...args: string[]): Promise<Record<string, unknown>[]> 
   return JSON.parse(stdout);
 }
 
-it('passes check-config --connect', async () => {
+it('passes check-config --connect, unless its Neutron has no agents', async () => {
   const site = new Site();
   onTestFinished(() => site.close());
 
-  const { connections } = await site.ask<{ connections: Connection[] }>('check-config', '--connect');
+  const { exit, out } = await site.nightshift('--json', 'check-config', '--connect');
 
-  expect(connections.filter(({ result }) => result === 'ok').map(({ name }) => name)).toEqual(
-    expect.arrayContaining([
-      'Keystone',
-      'Nova',
-      'Placement',
-      ...(RELEASE === 'zed' ? [] : ['Neutron']),
-      'SSH',
-      'guests',
-    ]),
-  );
+  const { connections } = JSON.parse(out) as { connections: Connection[] };
+  const hasAgents = NETWORK_AGENTS.length > 0;
+  expect(Object.fromEntries(connections.map(({ name, result }) => [name, result]))).toMatchObject({
+    Keystone: 'ok',
+    Nova: 'ok',
+    Placement: 'ok',
+    Neutron: hasAgents ? 'ok' : 'failed',
+    Glance: 'ok',
+    SSH: 'ok',
+    guests: 'ok',
+  });
+  expect(exit).toBe(hasAgents ? 0 : 78);
 });
 
 describe('the fleet', () => {

@@ -34,7 +34,7 @@ export class NoticeSite {
     return this.decide(new Date(one.takenAt), more);
   }
 
-  judge(one: Poll, more: Partial<Site> = {}): void {
+  judge(one: Poll, more: Partial<Site> & { now?: Date } = {}): void {
     this.#judged = this.memory.see(one, more).servers;
   }
 

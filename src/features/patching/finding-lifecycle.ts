@@ -152,17 +152,18 @@ function startOf(
 }
 
 /**
- * Applies a changed rule. A longer grace period counts from the start that the rule sets; a shorter one counts from this poll,
- * so that nothing becomes due in the past.
+ * Applies a changed rule. A longer grace period counts from the start that the rule sets. A shorter one counts from
+ * now, so that nothing becomes due in the past: the poll of a file may be days older than the change of risk.
  */
 function withRule(before: TrackedFinding, { kind, term }: MatchedFinding, turn: PollContext): TrackedFinding {
   if (before.rule === term.key) return before.kind === kind ? before : { ...before, kind };
   const start = term.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
   const more = turn.dueOf(start, term);
   if (more >= before.due) return { ...before, kind, rule: term.key, due: more };
-  const less = turn.dueOf(turn.takenAt, term);
+  const now = toIsoSeconds(turn.now);
+  const less = turn.dueOf(now, term);
   if (less >= before.due) return { ...before, kind, rule: term.key };
-  return { ...before, kind, rule: term.key, due: less, worseAt: turn.takenAt };
+  return { ...before, kind, rule: term.key, due: less, worseAt: now };
 }
 
 /** Returns the finding itself if the feed has not missed it. */

@@ -22,8 +22,8 @@ export interface NoticeClock {
   /** `20261127`: the current day in the policy's time zone. Nobody gets two notices of one kind in a day. */
   readonly period: string;
   readonly zone: string;
-  /** The record of a finding that is told now; `first`: when it was first told, if earlier. */
-  readonly notifiedNow: (first?: string) => ToldTimes;
+  /** The record of a finding that is told now; `first`: when it was first told, if earlier; `since`: see `askedSince`. */
+  readonly notifiedNow: (first?: string, since?: string) => ToldTimes;
   /**
    * The deadline for an owner who was told then: the due date, or the end of the next working day if that had passed.
    */
@@ -58,7 +58,8 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
   return {
     now,
     at,
-    notifiedNow: (first = at) => toldNow({ first, at }),
+    notifiedNow: (first = at, since = first) =>
+      toldNow({ first, at, ...(since !== first && { again: since }) }),
     period: dayIn(now.getTime(), zone).replaceAll('-', ''),
     zone,
     askedBy,

@@ -109,7 +109,10 @@ function afterwards(
   const told: Record<string, ToldFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
-    const now = open.map(({ finding: { id } }) => [id, notifiedNow(toldTimesOf(row, server.id, id)?.first)]);
+    const now = open.map(({ finding: { id }, toldAt }) => [
+      id,
+      notifiedNow(toldTimesOf(row, server.id, id)?.first, kind === 'contact' ? undefined : toldAt),
+    ]);
     told[server.id] = { ...told[server.id], ...Object.fromEntries(now) };
   }
   const thread = Object.keys(told).length === 0 ? {} : { thread: row.thread ?? id };

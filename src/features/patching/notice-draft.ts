@@ -5,6 +5,7 @@ import type { Owner } from '../fleet/cloud.ts';
 import type { EvaluatedFinding, EvaluatedServer } from './finding-history.ts';
 import type { NoticeClock } from './notice-clock.ts';
 import {
+  askedSince,
   keptOf,
   NO_ROW,
   type NoticeKind,
@@ -137,7 +138,7 @@ export function cachedNoticeFinding(clock: NoticeClock) {
     news: NoticeFinding['news'] | undefined,
   ): NoticeFinding => {
     const alike = known.get(finding) ?? [];
-    const toldAt = told?.first ?? clock.at;
+    const toldAt = askedSince(told, finding, clock.at);
     const same = alike.find((each) => each.toldAt === toldAt && each.news === news);
     if (same !== undefined) return same;
     const claim = { ...noticeFindingFor(finding, told, clock), ...(news && { news }) };
@@ -152,7 +153,7 @@ export function noticeFindingFor(
   told: ToldTimes | undefined,
   clock: NoticeClock,
 ): NoticeFinding {
-  const toldAt = told?.first ?? clock.at;
+  const toldAt = askedSince(told, finding, clock.at);
   return { finding, askedBy: clock.askedBy(finding.due, toldAt), toldAt, overdue: finding.due <= clock.at };
 }
 

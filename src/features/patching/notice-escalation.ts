@@ -9,7 +9,15 @@ import {
   noticeFindingFor,
   worstFirst,
 } from './notice-draft.ts';
-import { contactRow, keptOf, NO_ROW, type NoticeRow, ownerRow, toldTimesOf } from './notice-log.ts';
+import {
+  askedSince,
+  contactRow,
+  keptOf,
+  NO_ROW,
+  type NoticeRow,
+  ownerRow,
+  toldTimesOf,
+} from './notice-log.ts';
 import { answeredUntil } from './notice-replies.ts';
 import { isNotifiable } from './notice-triggers.ts';
 import type { Escalated, NoticeFinding, NoticeServer, ServerWithOwner } from './notice-types.ts';
@@ -101,7 +109,7 @@ function reachedOf(
     const told = toldTimesOf(row, server.id, finding.id);
     if (told === undefined || !isNotifiable(finding)) return [];
     const reached = steps.flatMap((step) => {
-      const at = clock.stepAt(step.at, finding.due, told.first);
+      const at = clock.stepAt(step.at, finding.due, askedSince(told, finding, clock.at));
       return at <= clock.now.getTime() ? [{ step, at }] : [];
     });
     if (reached.length === 0) return [];

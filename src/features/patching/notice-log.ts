@@ -3,13 +3,19 @@
 import { interner } from '../../common/intern.ts';
 import { mailKey } from '../drain/owner-notices.ts';
 import type { Owner } from '../fleet/cloud.ts';
+import type { EvaluatedFinding } from './finding-history.ts';
 
 /** Why a notice is sent, the most important reason first. `contact`: to a project contact, about servers of others. */
 export const NOTICE_KINDS = ['escalated', 'worse', 'first', 'reminder', 'resolved', 'contact'] as const;
 export type NoticeKind = (typeof NOTICE_KINDS)[number];
 
 /** When a finding was first and last told to a reader, ISO 8601 in UTC. */
-export type ToldTimes = { readonly first: string; readonly at: string };
+export type ToldTimes = {
+  readonly first: string;
+  readonly at: string;
+  /** When its owner was told of a shortened due date, if that had already passed. */
+  readonly again?: string;
+};
 
 /** By server id and finding id. */
 export type ToldFindings = Readonly<Record<string, Readonly<Record<string, ToldTimes>>>>;
@@ -74,6 +80,19 @@ export function keptOf(row: NoticeRow, keep: (server: string, finding: string) =
 /** The row can be deleted: it has no findings, and nothing was sent in this period. */
 export function isSpent({ sent, told }: NoticeRow, period: string): boolean {
   return Object.keys(told).length === 0 && Object.values(sent).every((each) => each < period);
+}
+
+/**
+ * The notice that an owner's deadline and its escalation count from: the first, unless the due date was shortened and
+ * passed before the owner was told. `now` if that notice is still to be sent.
+ */
+export function askedSince(
+  told: ToldTimes | undefined,
+  { due, worseAt = '' }: Pick<EvaluatedFinding, 'due' | 'worseAt'>,
+  now: string,
+): string {
+  if (told === undefined || (worseAt > told.at && due <= now)) return now;
+  return told.again ?? told.first;
 }
 
 /** Safe for any id that a feed makes up, such as `constructor`. */

@@ -1,7 +1,7 @@
 /** Decides whether a finding gives reason for a notice now, why not, and when it will. */
 import type { EvaluatedFinding } from './finding-history.ts';
 import type { NoticeClock } from './notice-clock.ts';
-import type { NoticeKind, ToldTimes } from './notice-log.ts';
+import { askedSince, type NoticeKind, type ToldTimes } from './notice-log.ts';
 import type { EscalationStep } from './policy.ts';
 
 /** `news`: the reason for a notice; `quiet`: why none is due. */
@@ -59,7 +59,7 @@ export function triggerOf(
   return quiet('grace', [
     ...(remindAt === undefined ? [] : [{ at: remindAt, what: 'reminder' } as const]),
     ...own.map((step) => ({
-      at: clock.stepAt(step.at, due, told.first),
+      at: clock.stepAt(step.at, due, askedSince(told, finding, clock.at)),
       what: isEscalation(step) ? ('escalated' as const) : ('reminder' as const),
     })),
   ]);
@@ -73,10 +73,10 @@ export function triggerOf(
 /** The step took effect after the owner was last told. */
 function isNew(
   { at }: EscalationStep,
-  { due }: EvaluatedFinding,
+  finding: EvaluatedFinding,
   { told, clock }: { told: ToldTimes; clock: NoticeClock },
 ): boolean {
-  const moment = clock.stepAt(at, due, told.first);
+  const moment = clock.stepAt(at, finding.due, askedSince(told, finding, clock.at));
   return moment <= clock.now.getTime() && moment > Date.parse(told.at);
 }
 

@@ -50,7 +50,7 @@ export interface NoticeFinding {
   readonly finding: EvaluatedFinding;
   /** The deadline for its owner: the due date, or later if that had passed when the owner was first told. */
   readonly askedBy: string;
-  /** When its owner was first told; now if this notice is the first. */
+  /** See `askedSince`. */
   readonly toldAt: string;
   readonly overdue: boolean;
   /** Why the finding causes this notice; absent if it does not. */

@@ -101,6 +101,37 @@ describe('one owner', () => {
     expect(said(owners)).toEqual([`worse alice@alpha.example: web ${CVE}=worse`]);
   });
 
+  it('gets the whole shorter period if a finding in an old list turns out to be exploited', () => {
+    const rules = [{ match: { kev: true }, grace: '3d' }, ...RULES];
+    const site = siteOf({ rules }, ['web']);
+    const weekly = poll(FIRST_POLL, [web(CVE)]);
+    site.see(weekly);
+
+    site.judge(weekly, { now: dayAfter(5), policy: policy({ rules, kev: [CVE] }) });
+
+    expect(site.decide(dayAfter(5)).owners).toMatchObject([
+      { send: { kind: 'worse', servers: [{ open: [{ askedBy: '2026-11-28T17:00:00Z' }] }] } },
+    ]);
+  });
+
+  it('is not escalated for a shortened due date that passed before it could be told', () => {
+    const site = siteOf({}, ['web']);
+    const contacts = { alpha: CONTACT };
+    const on = (day: number, more = {}) =>
+      site.see(poll(dayAfter(day), [web(critical(CVE))]), { contacts, ...more });
+    site.see(poll(FIRST_POLL, [web(CVE)]));
+    on(1, { maxOwnersPerDay: 0 });
+    expect(on(10, { maxOwnersPerDay: 0 }).contacts).toEqual([]);
+
+    const [told, nextDay, late] = [on(11), on(12), on(13)];
+
+    expect(told.owners).toMatchObject([
+      { send: { kind: 'worse', servers: [{ open: [{ overdue: true, askedBy: '2026-12-02T17:00:00Z' }] }] } },
+    ]);
+    expect([told.contacts, nextDay.contacts]).toEqual([[], []]);
+    expect(said([...late.owners, ...late.contacts]).join()).toMatch(/^escalated .*,contact /);
+  });
+
   it('gets one notice when everything is resolved, and none after that', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../common/local-time.ts';
 import { parseDeadline } from '../../common/parse-deadline.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
 import type { Server } from '../fleet/cloud.ts';
+import { canonicalFindingId } from './patch-feed.ts';
 
 /** Every exemption has an end. */
 export const ExemptionSchema = z
@@ -82,7 +83,8 @@ export function grantsBy(exemptions: readonly Exemption[], { now, zone }: { now:
     const latestFirst = own.toSorted((a, b) => b.endsAt.getTime() - a.endsAt.getTime());
     return (id) => {
       const found = latestFirst.find(
-        ({ exemption: { cve } }) => cve === undefined || cve.toLowerCase() === id.toLowerCase(),
+        ({ exemption: { cve } }) =>
+          cve === undefined || canonicalFindingId(cve).toLowerCase() === id.toLowerCase(),
       );
       return found && { ...found, stands: found.endsAt > now };
     };

@@ -2,6 +2,7 @@
 import type { Server } from '../fleet/cloud.ts';
 import { type Exposure, formatExposure } from './exposure.ts';
 import type { EvaluatedFinding, FindingOutcome, ServerHistory } from './finding-history.ts';
+import { canonicalFindingId } from './patch-feed.ts';
 import type { FindingKind } from './policy.ts';
 
 export type RecordedServer = {
@@ -71,7 +72,8 @@ export function closedBy(
   { before, after, isDeleted, at }: RowChange,
 ): FindingSpan[] {
   return findings.flatMap((finding): FindingSpan[] => {
-    const [was, is] = [before, after].map((row) => row?.cases.find(({ id }) => id === finding.id));
+    const ids = [finding.id, canonicalFindingId(finding.id)];
+    const [was, is] = [before, after].map((row) => row?.cases.find(({ id }) => ids.includes(id)));
     if (finding.standing === 'resolved' || (is && is.resolvedAt === undefined)) return [];
     if (isDeleted) return [{ ...spanOf(finding), closedAt: at, outcome: 'deleted' }];
     const [missed] = Object.values(was?.missed ?? {});

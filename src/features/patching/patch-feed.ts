@@ -86,7 +86,17 @@ export interface PatchFeed {
   poll(signal: AbortSignal, request?: PollRequest): Promise<Poll>;
 }
 
-/** CVE ids are in upper case. Other ids keep theirs: `GHSA-jfh8-c2jp-5v3q`. */
+const PLAIN_CVE = /^CVE-\d+-\d+$/;
+/** Another long number in the text may be a second CVE: `CVE-2026-1234/1235`. */
+const CVE_IN_TEXT = /^(?:\D|\d{1,3}(?!\d))*?\bCVE[-_ ](\d{4})[-_ ](\d{4,})\b(?!.*\d{4})/is;
+
+/**
+ * A text about one CVE is that CVE, so that exemptions and the list of exploited ones apply to it: `cve-2026-1234`,
+ * `openssl (CVE-2026-1234)`. Other ids keep their case: `GHSA-jfh8-c2jp-5v3q`.
+ */
 export function canonicalFindingId(id: string): string {
+  if (PLAIN_CVE.test(id)) return id;
+  const [, year, number] = CVE_IN_TEXT.exec(id) ?? [];
+  if (year !== undefined) return `CVE-${year}-${number}`;
   return !id.startsWith('CVE-') && /^cve-/i.test(id) ? id.toUpperCase() : id;
 }

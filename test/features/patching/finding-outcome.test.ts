@@ -77,6 +77,17 @@ it.each<[string, Story]>([
   expect(outcome(play(story))).toBe('open');
 });
 
+it('keeps the due date of a finding that was stored with words around its CVE', () => {
+  const { servers: all } = play({
+    first: around(0, host('web', ['openssl (CVE-2026-1234)'])),
+    later: (day) => around(day, host('web', ['CVE-2026-1234'], { lastReport: at(day) })),
+  });
+
+  expect(all.get('web')?.findings).toMatchObject([
+    { id: 'CVE-2026-1234', standing: 'open', since: '2026-11-20T09:00:00Z' },
+  ]);
+});
+
 it.each<[string, string, Story]>([
   [
     'fixed',

@@ -145,7 +145,15 @@ describe('a link', () => {
     const foreign = await linkIssuer(other.control, '')(timeOn(9));
     const [bobsServer] = await serversOnPage(linkTo(BOB, mails));
 
-    for (const forged of [...changed, token.slice(0, -1), `${token}=`, 'é'.repeat(38), 'x', verifyToken])
+    for (const forged of [
+      ...changed,
+      token.slice(0, -1),
+      `${token}=`,
+      `${token}/`,
+      'é'.repeat(38),
+      'x',
+      verifyToken,
+    ])
       expect(await submit(`/mail/reply/${forged}`, answer)).toMatchObject({ status: 404 });
     expect(await open(`/mail/verify/${token}`)).toMatchObject({ status: 404 });
     expect(await submit(foreign.reply, answer)).toMatchObject({ status: 404 });
@@ -194,7 +202,7 @@ describe('a link', () => {
     for (const [fields, fault] of [
       [{ answer: 'maybe' }, 'Choose one of the answers'],
       [{ answer: 'more-time', until: '2027-02-31' }, 'Enter the date'],
-      [{ answer: 'more-time', until: dateOn(2) }, 'You already have until'],
+      [{ answer: 'more-time', until: dateOn(2) }, 'That mail already gives web until'],
       [{ answer: 'more-time', until: dateOn(91) }, 'Choose a date before'],
       [{ answer: 'may-stop', from: `${dateOn(0)}T11:00` }, 'is in the past'],
     ] as const) {
@@ -243,8 +251,10 @@ describe('the reply to a patch notice', () => {
     expect((await api.ask('/api/v1/exemptions')).json.exemptions).toMatchObject([
       { server: 'web', cve: 'CVE-1' },
     ]);
-    expect(textTo(ALICE, decided)).toContain('We agree. Please fix it by');
-    expect(textTo(BOB, decided)).toContain('It is being exploited.');
+    expect(textTo(ALICE, decided)).toContain('We agree. You have until');
+    expect(textTo(BOB, decided)).toContain(
+      'Please follow our latest notice about this server. Our comment: It is being exploited.',
+    );
     expect(textTo(BOB, decided)).toContain('CVE-1');
     expect(textTo(ALICE, await patchRunOn(20))).toBe('');
     expect(textTo(ALICE, await patchRunOn(21))).toContain('CVE-1');

@@ -99,7 +99,9 @@ function deadlineFault(
   const deadline = new Date(server.deadline);
   const isLater = new Date(time) > deadline;
   if (topic === 'patch' && answer === 'more-time' && !isLater)
-    return { fault: `You already have until ${formatInstant(deadline, zone)} for ${server.name}.` };
+    return {
+      fault: `That mail already gives ${server.name} until ${formatInstant(deadline, zone)}. Choose a later date. If a newer mail has an earlier deadline, use its link.`,
+    };
   if (topic === 'reboot' && answer === 'may-stop' && isLater)
     return {
       fault: `We can wait for ${server.name} only until ${formatInstant(deadline, zone)}. Choose an earlier time, or answer that it must keep running.`,

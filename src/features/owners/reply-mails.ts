@@ -1,5 +1,5 @@
 /** Texts of the mails about replies: new replies to operators, and their decisions to owners. */
-import { formatCount, formatInstant } from '../../common/format.ts';
+import { formatCount, formatDay, formatInstant } from '../../common/format.ts';
 import { serverName } from '../../common/names.ts';
 import type { LocalNow } from '../../common/parse-deadline.ts';
 import { formatReply, needsDecision, type OwnerReply } from './replies.ts';
@@ -45,19 +45,21 @@ export function decidedRepliesMail(replies: readonly OwnerReply[], zone: string)
   return { subject: `Our answer about ${about}`, text: paragraphs.join('\n\n') };
 }
 
-/** What follows from an operator's decision, for the owner. Empty without a decision. */
+/**
+ * What follows from an operator's decision, for the owner; empty without one. It does not repeat the deadline of the
+ * answered mail, which a later notice may have shortened.
+ */
 export function formatDecision(
-  { topic, answer, time = '', server, decision }: OwnerReply,
+  { topic, answer, time = '', askedAt, decision }: OwnerReply,
   zone: string,
 ): string {
   if (decision === undefined) return '';
-  const at = (instant: string) => formatInstant(new Date(instant), zone);
   const note = decision.why === '' ? '' : ` Our comment: ${decision.why}`;
   if (decision.verdict === 'declined') {
-    const due =
-      topic === 'patch' ? ` Please follow our security notice; its deadline is ${at(server.deadline)}.` : '';
-    return `Unfortunately, we cannot accept this.${due}${note}`;
+    const next = topic === 'patch' ? ' Please follow our latest notice about this server.' : '';
+    return `Unfortunately, we cannot accept this.${next}${note}`;
   }
-  if (answer === 'more-time') return `We agree. Please fix it by ${at(time)}.${note}`;
-  return `We agree. Please save your work before ${at(time)}.${note}`;
+  const when = formatInstant(new Date(time), zone);
+  if (answer !== 'more-time') return `We agree, and may stop it from ${when}. Please save your work.${note}`;
+  return `We agree. You have until ${when} for the problems in our notice of ${formatDay(new Date(askedAt), zone)}.${note}`;
 }

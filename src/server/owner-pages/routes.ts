@@ -10,7 +10,7 @@ import type { LinkPurpose } from '../../features/owners/linked-mail.ts';
 import type { App, ServerContext } from '../context.ts';
 import { type OwnerPage, replyPage } from './reply-page.ts';
 
-type LinkRoute = { Params: { token: string }; Body: URLSearchParams | undefined };
+type LinkRoute = { Params: { '*': string }; Body: URLSearchParams | undefined };
 
 const REFUSED = {
   invalid: { status: 404, template: 'refused', data: { why: 'invalid' } },
@@ -23,7 +23,7 @@ export async function addOwnerPages(app: App, context: ServerContext): Promise<v
 
   async function pageFor(
     purpose: LinkPurpose,
-    { method, params: { token }, body = new URLSearchParams() }: FastifyRequest<LinkRoute>,
+    { method, params: { '*': token }, body = new URLSearchParams() }: FastifyRequest<LinkRoute>,
   ): Promise<OwnerPage> {
     const now = engine.clock.now();
     const mail = await readLink(engine.control, { purpose, token }, now);
@@ -56,7 +56,8 @@ export async function addOwnerPages(app: App, context: ServerContext): Promise<v
     for (const purpose of ['verify', 'reply'] as const)
       pages.route<LinkRoute>({
         method: purpose === 'reply' ? ['GET', 'POST'] : 'GET',
-        url: linkPath(purpose, ':token'),
+        // Also matches damaged links, which would otherwise be asked for an API token.
+        url: linkPath(purpose, '*'),
         config: { open: true },
         schema: { hide: true },
         handler: async (request, reply) => send(reply, await ask(() => pageFor(purpose, request))),

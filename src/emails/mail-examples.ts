@@ -50,6 +50,7 @@ const REBOOTS = {
     owner: { name: 'alpha', by: 'project' },
     servers: (['live', 'cold', 'stop'] as const).map((how) => ({
       ...GPU,
+      name: `app-${how}`,
       how,
       outlook: 'usually deleted within days',
     })),
@@ -72,6 +73,7 @@ const FOUND: PatchServer['findings'][number] = {
   askedBy: '2026-12-04T17:00:00Z',
   news: 'first',
   exploited: false,
+  sooner: false,
 };
 const WEB: PatchServer = {
   id: '7c1d0b52-6f0e-4a53-9a3f-2f2b8d0f4e11',
@@ -159,7 +161,7 @@ const LATE = { ...FOUND, overdue: true, askedBy: '2026-12-07T17:00:00Z', news: '
 const LATE_WEB: PatchServer = {
   ...WEB,
   saidFixedAt: '2026-11-26T10:00:00Z',
-  findings: [LATE, { ...LATE, askedBy: LATE.due, fixed: '' }],
+  findings: [LATE, { ...LATE, id: 'CVE-2026-1240', askedBy: LATE.due, fixed: '', url: '' }],
 };
 const ESCALATED: PatchNoticeData = {
   ...FIRST,
@@ -176,7 +178,12 @@ const ESCALATED: PatchNoticeData = {
   unnamed: 41,
   resolved: OVER,
   exempt: [
-    { name: 'web-1', finding: 'CVE-2026-2', until: '2026-12-31T23:59:00Z', reason: 'an upgrade is planned' },
+    {
+      name: 'web-1',
+      finding: 'reboot-required',
+      until: '2026-12-31T23:59:00Z',
+      reason: 'an upgrade is planned',
+    },
   ],
   late: true,
   contactsAt: '',
@@ -200,7 +207,9 @@ const PATCHES: Readonly<Record<string, PatchNoticeData>> = {
     kind: 'worse',
     count: 1,
     mentioned: 1,
-    servers: [{ ...WEB, triage: true, findings: [{ ...FOUND, news: 'worse', exploited: true }] }],
+    servers: [
+      { ...WEB, triage: true, findings: [{ ...FOUND, news: 'worse', exploited: true, sooner: true }] },
+    ],
   },
   reboot: { ...FIRST, asks: 'reboot', count: 1, mentioned: 1, servers: [BATCH] },
   escalated: ESCALATED,
@@ -208,6 +217,7 @@ const PATCHES: Readonly<Record<string, PatchNoticeData>> = {
     ...ESCALATED,
     kind: 'contact',
     reader: { name: 'alpha', by: 'project' },
+    servers: [{ ...LATE_WEB, saidFixedAt: '' }, QUIET],
     resolved: [],
     exempt: [],
   },

@@ -12,7 +12,7 @@ import {
   type RenderedMail,
   type TemplateData,
 } from '../features/patching/owner-mails.ts';
-import { PatchNoticeSchema } from '../features/patching/patch-notice-data.ts';
+import { formatFindingIds, PatchNoticeSchema } from '../features/patching/patch-notice-data.ts';
 import { compileTemplate, type RenderTemplate } from './fast-liquid.ts';
 import { EXAMPLE_SITE, EXAMPLES, exampleLinks } from './mail-examples.ts';
 
@@ -163,6 +163,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
   const filters = {
     day: memoize((at) => formatDay(at, zone)),
     instant: memoize((at) => formatInstant(at, zone)),
+    in_words: formatFindingIds,
   };
   for (const engine of Object.values(engines))
     for (const [name, format] of Object.entries(filters)) engine.registerFilter(name, format);

@@ -87,7 +87,8 @@ export async function renderPreview<Name extends MailTemplateName>(
     throw new PermanentError(`mailTemplates: ${messageOf(error)}`);
   });
   const templates = openTemplates(texts, config.timezone, siteIdentityOf(config));
-  const links = exampleLinks(config.http.publicUrl);
+  const isForContact = 'kind' in facts && facts.kind === 'contact';
+  const links = { ...exampleLinks(config.http.publicUrl), ...(isForContact && { reply: '' }) };
   return { ...templates.write(name, facts, links), facts };
 }
 

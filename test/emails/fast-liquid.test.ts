@@ -14,6 +14,7 @@ function engineOf(options: { readonly outputEscape?: 'escape' } = {}): Liquid {
   const engine = new Liquid({ ...OPTIONS, ...options });
   engine.registerFilter('day', (at: string) => `day of ${at}`);
   engine.registerFilter('instant', (at: string) => `instant of ${at}`);
+  engine.registerFilter('in_words', (ids: unknown) => `words for ${String(ids)}`);
   return engine;
 }
 

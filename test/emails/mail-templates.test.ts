@@ -46,7 +46,9 @@ it.each(MAIL_TEMPLATES)('signs every %s, says how to verify it, and uses no inte
       'You receive this mail because',
     ])
       expect(text).toContain(words);
-    expect(subject + text).not.toMatch(/hypervisor|hv19|drain|migrat|escalat|finding|nightshift/i);
+    expect(subject + text).not.toMatch(
+      /hypervisor|hv19|drain|migrat|escalat|finding|nightshift|reboot-required/i,
+    );
     expect(wordsOf(html.replaceAll(/<[^>]*>|&amp;/g, ' '))).toEqual(wordsOf(text));
   }
 });

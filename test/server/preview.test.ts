@@ -39,7 +39,9 @@ it('shows a mail as a sandboxed page to read-only tokens', async () => {
   expect(shown.headers.get('content-security-policy')).toBe(
     "default-src 'none'; style-src 'unsafe-inline'; sandbox",
   );
-  expect(shown.text).toContain('<title>Overdue: 45 of your servers need attention</title>');
+  expect(shown.text).toContain(
+    '<title>Overdue: 45 of your servers need attention, the first since Fri 4 Dec 2026</title>',
+  );
   expect(shown.text).toContain('<b>web-1</b>');
 });
 

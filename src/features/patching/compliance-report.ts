@@ -204,7 +204,7 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
 }
 
 function formatChange(
-  { opened, resolved, withdrawn, states, overdue }: Counts,
+  { opened, resolved, withdrawn, states, overdue, exempt }: Counts,
   before: ComplianceTrend | undefined,
 ): string {
   const findingChanges =
@@ -215,6 +215,7 @@ function formatChange(
       : [
           ...STATE_LABELS.map(([state, words]) => [states[state] - before.states[state], words] as const),
           [overdue - before.overdue, 'overdue'] as const,
+          [exempt - before.exempt, 'exempt'] as const,
         ].filter(([change]) => change !== 0);
   const parts = [
     ...findingChanges,

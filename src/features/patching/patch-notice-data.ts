@@ -1,6 +1,7 @@
 /** Schema of the data that the template of patch notices is filled with. */
 import { z } from 'zod';
 import { NOTICE_KINDS } from './notice-log.ts';
+import { NOT_REPORTING, PENDING_UPDATES, REBOOT_REQUIRED } from './policy.ts';
 
 const Instant = z.iso.datetime();
 const Maybe = z.union([Instant, z.literal('')]);
@@ -24,6 +25,8 @@ const FindingFacts = z.strictObject({
   news: z.enum(['first', 'worse', 'escalated', 'reminder', 'resolved', '']),
   /** It is in the list of known exploited vulnerabilities. */
   exploited: z.boolean().default(false),
+  /** Its due date was shortened after the last notice. */
+  sooner: z.boolean().default(false),
 });
 
 const ServerFacts = z.strictObject({
@@ -111,3 +114,17 @@ export const PatchNoticeSchema = NoticeFacts.transform((facts) => ({
 
 export type PatchNoticeInput = z.input<typeof PatchNoticeSchema>;
 export type PatchNoticeData = z.output<typeof PatchNoticeSchema>;
+
+const FINDING_WORDS = new Map([
+  [NOT_REPORTING, 'missing reports'],
+  [REBOOT_REQUIRED, 'pending reboot'],
+  [PENDING_UPDATES, 'pending updates'],
+]);
+
+/** A list for owners, who do not know the ids of findings that are not advisories. */
+export function formatFindingIds(ids: string | readonly string[]): string {
+  return [ids]
+    .flat()
+    .map((id) => FINDING_WORDS.get(id) ?? id)
+    .join(', ');
+}

@@ -163,7 +163,7 @@ function requiredAction(kinds: readonly FindingKind[]): PatchNoticeData['asks'] 
 }
 
 function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): ServerFacts['findings'][number] {
-  const { id, kind, since, shown } = finding;
+  const { id, kind, since, shown, worseAt = '', reopenedAt = '' } = finding;
   return {
     id: plainName(id),
     kind,
@@ -178,6 +178,7 @@ function findingFacts({ finding, askedBy, overdue, news }: NoticeFinding): Serve
     askedBy,
     news: news ?? '',
     exploited: finding.exploited === true,
+    sooner: news === 'worse' && worseAt >= reopenedAt,
   };
 }
 

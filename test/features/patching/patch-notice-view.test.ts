@@ -114,6 +114,27 @@ describe('a notice', () => {
     expect(contact!.text).toContain('you are the contact person of the project');
   });
 
+  it('says why a date is earlier than before, and does not call all servers overdue if one is', () => {
+    const rules = [
+      { match: { tags: ['EGI-Critical'] }, grace: '3d' },
+      { match: {}, grace: '30d' },
+    ];
+    const site = siteOf({ rules }, ['web', 'db']);
+    const mailOn = (day: number, found: typeof OPENSSL) => {
+      const one = poll(dayAfter(day), [host('web', [found]), host('db', ['CVE-2026-2'])]);
+      return templates.write('patch-notice', factsAt({ site, one })[0]!);
+    };
+
+    const mails = [mailOn(0, { ...OPENSSL, tags: ['High'] }), mailOn(3, OPENSSL), mailOn(7, OPENSSL)];
+
+    expect(mails.map(({ subject }) => subject)).toEqual([
+      '2 of your servers need security updates by Sun 20 Dec 2026',
+      'Urgent: 2 of your servers need security updates, the first by Thu 26 Nov 2026',
+      'Overdue: 2 of your servers need security updates, the first since Thu 26 Nov 2026',
+    ]);
+    expect(mails.map(({ text }) => text.match(/more urgent since/g)?.length ?? 0)).toEqual([0, 1, 0]);
+  });
+
   it('lists closed findings, and asks for nothing', () => {
     const site = siteOf();
     for (const [day, hosts] of [

@@ -56,10 +56,10 @@ const RULES: readonly Rule[] = [
     ({ mentioned }, count) => mentioned.length === Number(count),
   ],
   [
-    /^(\w+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: by (.+))?$/,
-    (reading, prefix, count, day) =>
+    /^(\w+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: (?:by|since) (.+))?$/,
+    (reading, prefix, count, day = '') =>
       reading.asked.length === Number(count) &&
-      reading.text.includes(prefix === 'Overdue: ' ? 'deadline was' : `steps below by ${day}`) &&
+      reading.text.includes(prefix === 'Overdue: ' ? `deadline was ${day}` : `steps below by ${day}`) &&
       (prefix !== 'Reminder: ' || reading.asked.some(({ id }) => reading.deadlines.has(id))),
   ],
   [

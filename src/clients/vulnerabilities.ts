@@ -4,7 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { decodeText } from '../common/decode-text.ts';
 import { codeOf, isRetryable, messageOf } from '../common/errors.ts';
+import { formatList } from '../common/format.ts';
+import { quoteValue } from '../common/validation-messages.ts';
 import { type Assessment, CVE_ID, type KevList } from '../features/patching/vulnerabilities.ts';
+import { dateReader } from './file-feed/dates.ts';
 import { inOneLine, readBody } from './http/body.ts';
 import { type HttpSettings, openHttpClient } from './http/client.ts';
 import { statusError } from './http/error.ts';
@@ -18,11 +21,16 @@ interface VulnerabilityReader {
 /** The catalog has less than 2 MB. */
 const MAX_LENGTH = 50_000_000;
 
+const readDate = dateReader('UTC');
+
 const Catalog = z.object({
-  dateReleased: z.iso.datetime({ offset: true }),
-  count: z.int().min(1),
+  dateReleased: z
+    .string()
+    .transform((text) => readDate(text, undefined))
+    .pipe(z.string()),
+  count: z.coerce.number().int().min(1),
   vulnerabilities: z.array(
-    z.object({ cveID: z.string().trim().regex(CVE_ID), dueDate: z.iso.date().nullable().catch(null) }),
+    z.object({ cveID: z.string().trim().toUpperCase(), dueDate: z.string().catch('') }),
   ),
 });
 const CveRecord = z.object({
@@ -85,10 +93,19 @@ function parseCatalog(text: string | undefined): KevList {
   );
   if (vulnerabilities.length < count)
     throw new Error(`it has only ${vulnerabilities.length} of its ${count} entries`);
-  return {
-    releasedAt: new Date(dateReleased).toISOString(),
-    cves: Object.fromEntries(vulnerabilities.map(({ cveID, dueDate }) => [cveID, dueDate])),
-  };
+  const cves: Record<string, string | null> = {};
+  const invalid: string[] = [];
+  for (const { cveID, dueDate } of vulnerabilities) {
+    if (!CVE_ID.test(cveID)) {
+      invalid.push(`cveID ${quoteValue(cveID)}`);
+      continue;
+    }
+    cves[cveID] = readDate(dueDate, undefined)?.slice(0, 10) ?? null;
+    if (cves[cveID] === null && dueDate !== '') invalid.push(`dueDate ${quoteValue(dueDate)} of ${cveID}`);
+  }
+  const leftOut = formatList(invalid, 3);
+  if (Object.keys(cves).length === 0) throw new Error(`it has no valid entry: ${leftOut}`);
+  return { releasedAt: dateReleased, cves, ...(invalid.length > 0 && { leftOut }) };
 }
 
 function parseAssessment(text: string | undefined): Assessment | undefined {
@@ -100,15 +117,15 @@ function parseAssessment(text: string | undefined): Assessment | undefined {
 }
 
 function parseJson<T>(text: string, schema: z.ZodType<T>, expected: string): T {
+  let why: string;
   try {
-    return schema.parse(JSON.parse(text));
-  } catch (cause) {
-    const why =
-      cause instanceof z.ZodError
-        ? `${cause.issues[0]?.path.join('.') || 'its content'} is missing or invalid`
-        : `it is cut off or not JSON (it begins with "${inOneLine(text.slice(0, 100), 30)}")`;
-    throw new Error(`expected ${expected}, but ${why}`, { cause });
+    const parsed = schema.safeParse(JSON.parse(text));
+    if (parsed.success) return parsed.data;
+    why = `${parsed.error.issues[0]?.path.join('.') || 'its content'} is missing or invalid`;
+  } catch (error) {
+    why = `it is cut off or not JSON (it begins with "${inOneLine(text.slice(0, 100), 30)}"): ${inOneLine(messageOf(error))}`;
   }
+  throw new Error(`expected ${expected}, but ${why}`);
 }
 
 function explain(key: string, place: string): (cause: unknown) => never {

@@ -9,6 +9,7 @@ import { formatCount, formatList } from '../../common/format.ts';
 import { quoteValue } from '../../common/validation-messages.ts';
 import type { Finding, ReportedHost } from '../../features/patching/patch-feed.ts';
 import { bounded } from '../parse-feed-values.ts';
+import { cleanCell } from './cells.ts';
 import { DropError } from './error.ts';
 import type { FeedLines } from './gather.ts';
 
@@ -79,12 +80,14 @@ async function readMachine(folder: string, name: string): Promise<MachineFile> {
 function parseMachine(text: string): ReportedHost | undefined {
   if (!text.endsWith('\n')) throw new Error('its last line has no newline, so the file may be cut off');
   const lines = text.split(/\r?\n/);
-  const marker = lines.findIndex((line) => line.trim() === MARKER);
+  const marker = lines.findIndex((line) => cleanCell(line) === MARKER);
   const head = pairsOf(marker === -1 ? lines : lines.slice(0, marker));
   const only = (key: string) => bounded(head.find(([name]) => name === key)?.[1]);
   const serverId = only('id');
   if (serverId === undefined) throw new Error('it has no line id:');
   if (!head.some(([key]) => key === LAST_OF_HEAD)) throw new Error(`it has no line ${LAST_OF_HEAD}:`);
+  if (marker === -1 && head.some(([key]) => ['kernel', 'package', 'CVE'].includes(key)))
+    throw new Error(`it has a report, but no line ${MARKER}`);
   if (marker === -1) return undefined;
 
   const [hostname, projectId] = [only('machine_name'), only('project_id')];

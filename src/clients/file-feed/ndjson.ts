@@ -74,17 +74,24 @@ function recordOf(line: unknown, ignore: (key: string) => void): HostRecord | { 
   return fault === undefined ? { host, findings } : { fault };
 }
 
+/** Python writes a missing number as `NaN`, which is not JSON. That loses the value, not the line. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined;
+    const repaired = text.replaceAll(
+      /("(?:[^"\\]|\\.)*"?)|NaN|-?Infinity/g,
+      (word, quoted?: string) => quoted ?? `"${word}"`,
+    );
+    return repaired === text ? undefined : parsed(repaired);
   }
 }
 
 function countIn(value: unknown): number | undefined {
   if (typeof value !== 'object' || value === null || !('hosts' in value)) return undefined;
-  return Object.keys(value).length === 1 && typeof value.hosts === 'number' ? value.hosts : undefined;
+  const { hosts } = value;
+  const isCount = typeof hosts === 'number' || (typeof hosts === 'string' && /^\d+$/.test(hosts));
+  return Object.keys(value).length === 1 && isCount ? Number(hosts) : undefined;
 }
 
 interface NumberedLine {

@@ -7,6 +7,8 @@ export type KevList = {
   readonly releasedAt: string;
   /** By CVE in upper case: CISA's due date, `2026-07-15`, or null. */
   readonly cves: Readonly<Record<string, string | null>>;
+  /** Names the invalid or ambiguous values, if there are any. */
+  readonly leftOut?: string;
 };
 
 /** The two decision points of SSVC that deadlines depend on. */

@@ -394,6 +394,17 @@ describe('an NDJSON file', () => {
     expect(warnings.join()).toContain(words);
   });
 
+  it('loses only the value where Python has written NaN', async () => {
+    const { hosts, complete } = await poll(
+      '{"host":"NaN \\" NaN","findings":[{"id":"CVE-2024-1001","score":NaN}]}\n{"hosts":"1"}\n',
+    );
+
+    expect({ hosts, complete }).toEqual({
+      hosts: [{ hostname: 'NaN " NaN', findings: [{ id: 'CVE-2024-1001', tags: [] }] }],
+      complete: true,
+    });
+  });
+
   it('that is a JSON array is refused with the right format', async () => {
     await expect(poll('[\n {"host":"a"}\n]\n')).rejects.toThrow("as jq -c '.[]' does");
   });
@@ -594,6 +605,11 @@ describe('a folder of machine files', () => {
     { what: 'cut off in the middle', text: 'id:x\nmachine_na', words: 'cut off' },
     { what: 'cut off in its first part', text: 'id:x\nmachine_name:b\n', words: 'it has no line email:' },
     { what: 'of no machine', text: 'hello\n', words: 'it has no line id:' },
+    {
+      what: 'garbled',
+      text: `${HEAD.join('\n')}\nPAKITI INFO\nCVE:2017-15906\n`,
+      words: 'has a report, but no line',
+    },
     { what: 'endless', text: 'id:x\n'.repeat(300_000), words: 'is larger than' },
   ])('with a file that is $what is not complete', async ({ text, words }) => {
     const { complete, warnings, hosts } = await pollFiles({ 'a.txt': [...HEAD, MARKER], 'b.txt': text });

@@ -53,6 +53,8 @@ async function readKev(ctx: Ctx, { table, signal, now, warn }: Scope): Promise<K
     if (JSON.stringify(list) !== JSON.stringify(stored)) table(PATCH_KEV).set(KEV_ROW, list);
     const stale = whyKevIsStale(list, now());
     if (stale !== undefined) warn(stale);
+    if (list.leftOut !== undefined)
+      warn(`vulnerabilities.kev: invalid or ambiguous values are left out: ${list.leftOut}`);
     return list;
   } catch (error) {
     if (signal.aborted || stored === undefined) throw error;

@@ -89,7 +89,7 @@ const RULES: readonly Rule[] = [
       asked.some(({ id }) => deadlines.get(id)?.some((given) => given <= Date.parse(time))),
   ],
   [
-    /^This server is less urgent: you have until (.+)\.$/,
+    /^This server has a later deadline: (.+)\.$/,
     (reading, time) => {
       noteDeadline(reading, Date.parse(time));
       return Date.parse(time) > (reading.deadline ?? reading.now);

@@ -120,6 +120,8 @@ function wrongType(expected: string, input: unknown): string {
   if (expected === 'boolean') return `${quoteValue(input)} is neither true nor false`;
   const noun = NOUNS[expected] ?? expected;
   if (expected === 'string' && typeof input !== 'object') return noText(input);
+  if (noun.endsWith('number') && typeof input === 'string' && /^-?\d+(?:\.\d+)?$/.test(input))
+    return `${quoteValue(input)} is not a ${noun}: remove the quotes`;
   // The value is not quoted: it may be a secret written one level too high.
   return noun.startsWith('mapping') ? `must be a ${noun}` : `${quoteValue(input)} is not a ${noun}`;
 }

@@ -13,3 +13,10 @@ it.each([
     { path: ['web'], message: 'unknown key; known: manager, agent' },
   ]);
 });
+
+it.each([
+  ['50', '"50" is not a number: remove the quotes'],
+  ['fifty', '"fifty" is not a number'],
+])('the text %j in place of a number gets advice only if that helps', (text, message) => {
+  expect(issuesOf(z.number().safeParse(text, { error: zodMessage }).error)).toEqual([{ path: [], message }]);
+});

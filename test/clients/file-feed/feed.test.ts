@@ -252,6 +252,8 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     ['N/A cells', CLEAN.replace(',,,', ',N/A,-,').replaceAll(/,$/gm, ',n/a')],
     ['an invalid cell', CLEAN.replace('High,', 'High,#VALUE!')],
     ['two CVEs in a cell', CLEAN.replace(/CVE-2024-1001.*CVE-2024-1002/s, '"CVE-2024-1001,\ncve-2024-1002"')],
+    ['words around a CVE', CLEAN.replace('CVE-2024-1001', 'openssl 3.0.11 (CVE 2024-1001)')],
+    ['a full stop after a CVE', CLEAN.replace('CVE-2024-1001', '$&.')],
     ['times a second apart', CLEAN.replace('06:00', '05:59:59')],
     ['German flags', CLEAN.replaceAll('yes', 'WAHR').replace('no', 'nein')],
     ['a separator after an address', CLEAN.replace('.7,', '.7; ,')],
@@ -390,6 +392,17 @@ describe('an NDJSON file', () => {
       names: ['a', 'c'],
     });
     expect(warnings.join()).toContain(words);
+  });
+
+  it('loses only the value where Python has written NaN', async () => {
+    const { hosts, complete } = await poll(
+      '{"host":"NaN \\" NaN","findings":[{"id":"CVE-2024-1001","score":NaN}]}\n{"hosts":"1"}\n',
+    );
+
+    expect({ hosts, complete }).toEqual({
+      hosts: [{ hostname: 'NaN " NaN', findings: [{ id: 'CVE-2024-1001', tags: [] }] }],
+      complete: true,
+    });
   });
 
   it('that is a JSON array is refused with the right format', async () => {
@@ -592,6 +605,11 @@ describe('a folder of machine files', () => {
     { what: 'cut off in the middle', text: 'id:x\nmachine_na', words: 'cut off' },
     { what: 'cut off in its first part', text: 'id:x\nmachine_name:b\n', words: 'it has no line email:' },
     { what: 'of no machine', text: 'hello\n', words: 'it has no line id:' },
+    {
+      what: 'garbled',
+      text: `${HEAD.join('\n')}\nPAKITI INFO\nCVE:2017-15906\n`,
+      words: 'has a report, but no line',
+    },
     { what: 'endless', text: 'id:x\n'.repeat(300_000), words: 'is larger than' },
   ])('with a file that is $what is not complete', async ({ text, words }) => {
     const { complete, warnings, hosts } = await pollFiles({ 'a.txt': [...HEAD, MARKER], 'b.txt': text });

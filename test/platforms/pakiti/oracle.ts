@@ -56,10 +56,10 @@ const RULES: readonly Rule[] = [
     ({ mentioned }, count) => mentioned.length === Number(count),
   ],
   [
-    /^(\w+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: by (.+))?$/,
-    (reading, prefix, count, day) =>
+    /^(\w+: |)(\d+) (?:of your servers|servers? in your project) needs? (?:security updates|attention)(?:, the first)?(?: (?:by|since) (.+))?$/,
+    (reading, prefix, count, day = '') =>
       reading.asked.length === Number(count) &&
-      reading.text.includes(prefix === 'Overdue: ' ? 'deadline was' : `steps below by ${day}`) &&
+      reading.text.includes(prefix === 'Overdue: ' ? `deadline was ${day}` : `steps below by ${day}`) &&
       (prefix !== 'Reminder: ' || reading.asked.some(({ id }) => reading.deadlines.has(id))),
   ],
   [
@@ -89,7 +89,7 @@ const RULES: readonly Rule[] = [
       asked.some(({ id }) => deadlines.get(id)?.some((given) => given <= Date.parse(time))),
   ],
   [
-    /^This server is less urgent: you have until (.+)\.$/,
+    /^This server has a later deadline: (.+)\.$/,
     (reading, time) => {
       noteDeadline(reading, Date.parse(time));
       return Date.parse(time) > (reading.deadline ?? reading.now);

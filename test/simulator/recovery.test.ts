@@ -7,7 +7,7 @@ import { claim } from '../../src/operator-actions/claims.ts';
 import { startAgent } from '../../src/simulator/power.ts';
 import type { SimulatedServer } from '../../src/simulator/state.ts';
 import { openScene } from '../support/on-demand.ts';
-import { guestsOn, hv, takeOut } from '../support/play-night.ts';
+import { guestsOn, hv, setRunning, takeOut } from '../support/play-night.ts';
 
 const UUID = '4c4c4544-0042-3510-8052-b4c04f4d4d32';
 const LEE = { by: 'lee', why: 'checked' };
@@ -137,6 +137,32 @@ describe('a hypervisor that hangs in its reboot', () => {
     await wait(10);
     expect([machine.resets, hv01.disabled]).toEqual([1, false]);
   });
+});
+
+it.each([
+  ['is empty', false, /^hv01: done/],
+  ['has a running server', true, /^hv01: given back, not rebooted: 1 domain active/],
+])('looks again when it is resumed after its cell was down: it %s', async (_, isRunning, headline) => {
+  const { world, start, goOn, control } = await openScene({ servers: 8 });
+  const [sleeper, ...others] = guestsOn(world, 'hv01');
+  setRunning(sleeper, false);
+  let frozen: Promise<void> | undefined;
+  world.watch(() => {
+    if (others.every(({ host }) => host !== 'hv01')) frozen ??= control.setMode('freeze', LEE);
+  });
+  const run = await start('reboot-hypervisor', { hypervisor: 'hv01', pollMs: 20_000 });
+  world.state.faults.cells.cell1 = 'refused';
+  await control.setMode('', LEE);
+  expect((await goOn(run)).report?.headline).toMatch(
+    /needs you, not rebooted: its records .* cannot be read/,
+  );
+
+  delete world.state.faults.cells.cell1;
+  setRunning(sleeper, isRunning);
+  await control.resume(run, LEE);
+
+  expect((await goOn(run)).report?.headline).toMatch(headline);
+  expect(hv(world, 'hv01').disabled).toBe(false);
 });
 
 describe('a server that migrates', () => {

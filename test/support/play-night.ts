@@ -125,6 +125,12 @@ export function takeOut(world: World, name: string): void {
   Object.assign(hv(world, name), { disabled: true, disabledReason: 'disk swap, ask Kim' });
 }
 
+/** Its owner has started or stopped it. */
+export function setRunning(server: SimulatedServer, running: boolean): void {
+  Object.assign(server, { vmState: running ? 'active' : 'stopped', power: running ? 1 : 4 });
+  server.domain!.running = running;
+}
+
 /** Once something has happened to a hypervisor, something else does. */
 export function once(
   world: World,

@@ -5,7 +5,7 @@ import type { Context, StepScope } from '../../../context.ts';
 import { noteState } from '../../drain/steps/ask-state.ts';
 import type { Check } from '../../hosts/post-reboot-checks.ts';
 import { bootTimeoutOf, type Deadlines } from '../boot-timeout.ts';
-import { reboot } from './reboot.ts';
+import { reboot, wasUnreadable } from './reboot.ts';
 import type { Before } from './recheck.ts';
 import { type RecoverySettings, recoverIfHung } from './recover-host.ts';
 import { recordEmptyReboot, recordUuid } from './reset-host.ts';
@@ -15,8 +15,8 @@ import { type ProveSettings, verifyHost } from './verify-host.ts';
 export type ThroughSettings = RecoverySettings & ProveSettings & HostUpdateSettings & Deadlines;
 
 export type Through =
-  /** It was not rebooted and can go back into service. */
-  | { readonly end: 'back'; readonly why: string }
+  /** It was not rebooted and can go back into service. If that fails, the run is resumed at the step of `error`. */
+  | { readonly end: 'back'; readonly why: string; readonly error?: Error }
   /** It is in an unknown state. */
   | { readonly end: 'failed'; readonly error: Error; readonly wasReset?: boolean }
   | {
@@ -50,7 +50,12 @@ export async function rebootEmptyHost(
 
   const known = withDeadline(ctx, noted.value.state.model);
   const rebooted = await tryStep(() => reboot(known, name, before.bootId, ready));
-  if (!rebooted.ok) return { end: 'failed', error: rebooted.error };
+  if (!rebooted.ok) {
+    const { error } = rebooted;
+    return wasUnreadable(error)
+      ? { end: 'back', why: `not rebooted: ${error.message}`, error }
+      : { end: 'failed', error };
+  }
   if (!rebooted.value.asked) return { end: 'back', why: `not rebooted: ${rebooted.value.why}` };
 
   const askedAt = ctx.now();

@@ -187,7 +187,10 @@ async function drainAndReboot(
       return late ?? keepHeldOff(scope);
     };
     const through = await rebootEmptyHost(ctx, name, before, { ready, keepHeldOff });
-    if (through.end === 'back') return await back(through.why);
+    if (through.end === 'back') {
+      const ended = await back(through.why);
+      return ended.error && through.error ? { ...ended, error: through.error } : ended;
+    }
     const tookMs = ctx.now().getTime() - drainedAt.getTime();
     const left = await letGo(ctx, name, held);
     if (through.end === 'failed') {

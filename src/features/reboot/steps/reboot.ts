@@ -41,6 +41,7 @@ const GUEST_RUNS = 76;
 /** Exit codes from here on mean a signal: the shell was killed because the host went down. */
 const KILLED = 128;
 const REQUEST_MS = 60_000;
+const UNREADABLE = 'its records in Nova and Placement cannot be read';
 
 /** Command line that reboots a host only if it is in the boot `bootId` and no guest runs on it. */
 export function rebootRequest(bootId: string, reboot: string): readonly string[] {
@@ -50,8 +51,8 @@ export function rebootRequest(bootId: string, reboot: string): readonly string[]
 /**
  * Verifies that nothing runs on the hypervisor, then requests the reboot. With `asked: false` the host was not
  * touched, and `why` says what was found. Resolves once the request has certainly arrived, not when the host is
- * back. Permanent error when the host refuses. `ready` establishes other preconditions first, and returns why it
- * could not.
+ * back. Permanent error when the host refuses, or see `wasUnreadable`. `ready` establishes other preconditions first,
+ * and returns why it could not.
  */
 export async function reboot(
   ctx: Context<RebootSettings>,
@@ -73,11 +74,18 @@ export async function reboot(
     async (scope) => {
       const why = (await ready(scope)) ?? (await whyNotEmpty(ctx, name, scope));
       if (why === undefined) return requestReboot(ctx, { name, bootId }, scope);
+      // A resumed run repeats a failed step, but not a skipped one.
+      if (why.startsWith(UNREADABLE)) throw new PermanentError(why);
       scope.skipped(`not rebooted: ${why}`);
-      return { asked: false, why: why };
+      return { asked: false, why };
     },
   );
   return rebooted ?? { asked: true };
+}
+
+/** Whether `reboot` failed before it touched the host. The journal keeps only the message of an error. */
+export function wasUnreadable({ message }: Error): boolean {
+  return message.startsWith(UNREADABLE);
 }
 
 /** Why it is not empty, or may not stay so. Checked immediately before acting, because an earlier result proves nothing. */
@@ -97,7 +105,7 @@ export async function whyNotEmpty(
     return verdict.empty ? notOurs : verdict.reasons.join('; ');
   } catch (error) {
     signal.throwIfAborted();
-    return `its records in Nova and Placement cannot be read: ${messageOf(error)}`;
+    return `${UNREADABLE}: ${messageOf(error)}`;
   }
 }
 

@@ -5,7 +5,7 @@ import type { Clients } from '../../src/context.ts';
 import { STOP_REQUESTS } from '../../src/features/reboot/stop-request.ts';
 import { seededCampaign } from '../support/campaigns/engine-campaign.ts';
 import { type NightlySettings, openNightlySite } from '../support/campaigns/nightly-site.ts';
-import { guestsOn, once } from '../support/play-night.ts';
+import { guestsOn, hv, once } from '../support/play-night.ts';
 
 const ID = 'reboot-hypervisors~20261124T223001Z';
 const KIM = { by: 'kim', why: 'storage is slow' };
@@ -135,6 +135,15 @@ describe('a deadline', () => {
     site.world.state.faults.rules.push({ what: 'fail', when: { nth: 1 } });
 
     expect((await site.run(deadline)).report?.headline).toBe(`1 needed a reboot: 1 ${verdict}.`);
+  });
+
+  it('does not disable a hypervisor again that somebody has enabled during its drain', async () => {
+    const site = await open({ hosts: ['hv01'] }, 18);
+    once(site.world, { what: 'cordoned', to: 'hv01' }, () => {
+      Object.assign(hv(site.world, 'hv01'), { disabled: false, disabledReason: null });
+    });
+
+    expect((await site.run({ by: '2d' })).report?.headline).toBe('1 needed a reboot: 1 given back.');
   });
 
   it('that is unusable stops a run by hand, but not a configured one', async () => {

@@ -30,6 +30,8 @@ export type UncordonResult =
   | { readonly to: 'service' }
   | { readonly to: 'somebody else'; readonly why: string };
 
+export const ENABLED_BY_OTHERS = 'it was enabled in the meantime, so new servers may be placed on it';
+
 /** How long to wait for migrations that are still running after the drain. */
 const SETTLE_MS = 15 * 60_000;
 
@@ -91,9 +93,7 @@ export async function giveBack(
 export async function whyNotOurs(ctx: Context<unknown>, name: string): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
   if (disabled === ownReason(ctx) || disabled === removalReason(ctx.runId)) return undefined;
-  return disabled === undefined
-    ? 'it was enabled in the meantime, so new servers may be placed on it'
-    : describeCordon(disabled);
+  return disabled === undefined ? ENABLED_BY_OTHERS : describeCordon(disabled);
 }
 
 /** Waits for running migrations. Then fails, naming every server that is broken. */

@@ -1,5 +1,6 @@
 /** A second try at the end of a run for drains that failed in it. Only under a deadline: the next run may be too late. */
 import { whyOutside } from '../../../common/steps/maintenance-window.ts';
+import { ENABLED_BY_OTHERS } from '../../hosts/steps/cordon.ts';
 import type { Baseline } from '../health-gate.ts';
 import { whyUnhealthy } from './await-health.ts';
 import {
@@ -13,7 +14,10 @@ import {
 import { type Campaign, childFor } from './campaign-options.ts';
 import { openDeadlines } from './watch-deadline.ts';
 
-/** One at a time, and none that had failed in an earlier run. Returns what stops the campaign, if anything. */
+/**
+ * One at a time, and none that had failed in an earlier run or that somebody has ended by enabling the hypervisor.
+ * Returns what stops the campaign, if anything.
+ */
 export async function retryDrains(
   ctx: Campaign,
   night: CampaignNight,
@@ -27,7 +31,7 @@ export async function retryDrains(
 
   for (const first of givenBack) {
     const { name, needSeconds, givenBackAt } = plan.order.find((one) => one.name === first.name)!;
-    if (givenBackAt !== undefined) continue;
+    if (givenBackAt !== undefined || first.why.includes(ENABLED_BY_OTHERS)) continue;
     const key = `${name} again`;
     const { red } = await whyUnhealthy(ctx, name, baseline, `gate before ${key}`);
     if (red !== null) return { stopped: red, red: true };

@@ -10,7 +10,7 @@ import { listMaintenances, undrain } from '../../src/operator-actions/maintenanc
 import type { World } from '../../src/simulator/world.ts';
 import { FakeAlertmanager, FakeSite } from '../support/fake-site.ts';
 import { openScene } from '../support/on-demand.ts';
-import { guestsOn, hv, takeOut, type Wish } from '../support/play-night.ts';
+import { guestsOn, hv, setRunning, takeOut, type Wish } from '../support/play-night.ts';
 
 const QUICK = { pollMs: 20_000, waitPollSeconds: 3600, backWithinMinutes: 5 };
 const LEE = { by: 'lee', why: 'as agreed' };
@@ -204,6 +204,73 @@ describe('a drain on demand', () => {
 
     expect((await goOn(run)).report?.lines?.join()).toContain('disabled by somebody else');
     expect(hv01.disabled).toBe(true);
+  });
+
+  it('starts no server while somebody else keeps it disabled', async () => {
+    const { drain, goOn, world, hv01, control, wait } = await open({ rules: { allow: { stop: true } } });
+    const [server] = guestsOn(world, 'hv01');
+    server.metadata['nightshift:drain'] = 'stop';
+    const run = await drain({ stopServers: true });
+
+    takeOut(world, 'hv01');
+    expect((await goOn(run)).error).toContain(`once hv01 is enabled, run: nightshift resume ${run}`);
+    expect(server.vmState).toBe('stopped');
+
+    Object.assign(hv01, { disabled: false, disabledReason: null });
+    await control.resume(run, LEE);
+    await wait(5);
+    expect(server.vmState).toBe('active');
+  });
+
+  it('does not test, and so never disables, a hypervisor that somebody has enabled', async () => {
+    const canary = { flavor: 'unknown', image: 'unknown' };
+    const { drain, goOn, hv01 } = await open({ rules: { canary } });
+    const run = await drain();
+
+    Object.assign(hv01, { disabled: false, disabledReason: null });
+
+    expect([(await goOn(run)).state, hv01.disabled]).toEqual(['succeeded', false]);
+  });
+
+  it('warns once if an owner starts a server on it, and still ends on time', async () => {
+    const { drain, world, hv01, wait, subjects, engine } = await open();
+    const [server] = guestsOn(world, 'hv01');
+    setRunning(server, false);
+    await drain();
+
+    setRunning(server, true);
+    await wait(60);
+    expect(await listMaintenances(engine)).toMatchObject([
+      { state: 'needs you', problem: expect.stringContaining(`has started ${server.name}`) },
+    ]);
+    await wait(125);
+
+    expect((await subjects()).filter((subject) => subject.includes('needs you'))).toHaveLength(1);
+    expect(hv01.disabled).toBe(false);
+  });
+
+  it('is given back without its commands if its end passes during the drain', async () => {
+    const { drain, hv01, show, world, control, wait, all } = await open({
+      rules: { migrateAtLeastSeconds: 7200 },
+    });
+    for (const { id } of guestsOn(world, 'hv01')) world.state.faults.migrations[id] = 1900;
+    const run = await drain({ commands: [{ run: ['systemctl', 'reboot'] }] });
+    await control.setMode('freeze', LEE);
+    await wait(240);
+    await control.setMode('', LEE);
+    await wait(90);
+
+    expect((await show(run)).error).toMatch(/^hv01 was not drained: .*was to end on Wed 25 Nov 2026 02:00/);
+    expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
+  });
+
+  it('delays the forecast of a campaign, but does not block it', async () => {
+    const { drain, start, show } = await open();
+    await drain({ until: 'Thu 12:00' });
+
+    const { report } = await show(await start('reboot-hypervisors', { by: '8d' }, false));
+
+    expect(report?.lines?.join()).toContain('is on track: 1 hypervisor should be done Thu 26 Nov');
   });
 
   it('is undone by undrain before all servers have moved', async () => {

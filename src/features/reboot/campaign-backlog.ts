@@ -1,12 +1,13 @@
 /** The work left for a campaign: hypervisors that it will reboot by itself, and those that need somebody to act. */
 
-import { shortName } from '../../common/names.ts';
 import { decideDrain } from '../drain/drain-policy.ts';
 import { earliestAfter, standingNotice } from '../drain/owner-notices.ts';
 import type { Fleet, Server } from '../fleet/cloud.ts';
-import { rebootRunOf } from '../hosts/disable-reason.ts';
+import { rebootRunOf, runOf } from '../hosts/disable-reason.ts';
 import type { Admission } from './admission-rules.ts';
+import { claimOn } from './claims.ts';
 import { type Exclusions, whyAllStopped } from './exclusions.ts';
+import type { Maintenance } from './maintenance.ts';
 import { planReboots } from './reboot-order.ts';
 import type { HeldHypervisor, PlannedReboot, RebootQuestion } from './reboot-plan.ts';
 
@@ -34,6 +35,26 @@ export function settledFleet({ fleet, ended = [] }: RebootQuestion): Fleet {
   return { ...fleet, hypervisors, servers };
 }
 
+/** A maintenance that ends by itself only delays its hypervisor, as a claim does. */
+export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
+  question: Question,
+  maintenances: ReadonlyMap<string, Maintenance>,
+): Question {
+  const { fleet, holds, ended = [] } = question;
+  const claims = { ...holds.claims };
+  const hypervisors = fleet.hypervisors.map((host) => {
+    const { disabled = '', ...enabled } = host;
+    const maintenance = maintenances.get(host.name);
+    if (!maintenance?.until || runOf(disabled) !== maintenance.run || ended.includes(maintenance.run))
+      return host;
+    const { by, reason, until } = maintenance;
+    if ((claimOn(claims, host.name)?.until ?? '') < until)
+      claims[host.name] = { by, reason, since: holds.now.toISOString(), until };
+    return enabled;
+  });
+  return { ...question, fleet: { ...fleet, hypervisors }, holds: { ...holds, claims } };
+}
+
 /** `nextRun`: when owners who have had no notice will get one. */
 export function backlogOf(question: CampaignQuestion, nextRun: number): Backlog {
   const { holds, admission, fleet } = question;
@@ -51,7 +72,7 @@ export function backlogOf(question: CampaignQuestion, nextRun: number): Backlog 
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   for (const planned of order) {
     const { name } = planned;
-    const claim = holds.claims[name] ?? holds.claims[shortName(name)];
+    const claim = claimOn(holds.claims, name);
     const notices = (byHost.get(name) ?? []).map((server) => endOfNotice(question, server, nextRun));
     if (broken !== undefined) blocked.push({ name, why: broken });
     else queue.push({ ...planned, notBefore: Math.max(claim ? Date.parse(claim.until) : 0, ...notices) });

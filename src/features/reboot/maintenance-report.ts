@@ -81,12 +81,14 @@ export function describeMaintenance(
     return { headline: `${hypervisor} is being checked before it is enabled.`, lines: [origin] };
   if (state === 'needs you')
     return {
-      headline: `${hypervisor} needs you and stays disabled.`,
+      headline: `${hypervisor} needs you and stays disabled${until === null ? '' : ` until ${formatEnd(until, zone)}`}.`,
       lines: [
         origin,
         `Problem: ${problem}`,
         `To check and enable it: ${undrain}`,
-        `If its devices or units were meant to change: ${undrain} --accept-changes`,
+        ...(until === null
+          ? [`If its devices or units were meant to change: ${undrain} --accept-changes`]
+          : []),
       ],
     };
   return {

@@ -15,7 +15,7 @@ export const MaintenanceSchema = z.object({
   by: z.string(),
   reason: z.string(),
   state: z.enum(['draining', 'running commands', 'empty', 'checking', 'needs you']),
-  until: Timestamp.nullable().describe('When it ends; null if it ends with its commands, or needs a person'),
+  until: Timestamp.nullable().describe('When it ends; null if its commands or a person end it'),
   problem: z.string().nullable().describe('Why it needs a person'),
 });
 export type Maintenance = RecordOf<typeof MaintenanceSchema>;

@@ -3,7 +3,10 @@
  * at the set time or on request. After a failed command or check, only a person's request starts them.
  */
 import { PermanentError } from '../../../common/errors.ts';
+import { formatList } from '../../../common/format.ts';
+import { serverName } from '../../../common/names.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
+import { enableCommand } from '../../hosts/disable-reason.ts';
 import { whyNotOurs } from '../../hosts/steps/cordon.ts';
 import {
   eventsOf,
@@ -18,14 +21,15 @@ import type { MaintenanceContext as Ctx } from './maintenance-options.ts';
 import { publish, tellOperators } from './maintenance-status.ts';
 import { type ExpectedHost, verifyHost } from './verify-host.ts';
 
-/** With `error`, the hypervisor must stay disabled. */
-type End = { readonly why: string } | { readonly error: Error };
+/** With `error`, the hypervisor must stay disabled. `takenOver`: see `Wakeup`. */
+type End = { readonly why: string } | { readonly error: Error } | { readonly takenOver: string };
 
 /** What ends a wait. `takenOver`: somebody has enabled the hypervisor in Nova, or changed its reason. */
 type Wakeup =
   | { readonly due: MaintenanceEvent['what'] }
   | { readonly change: MaintenanceChange }
   | { readonly takenOver: string }
+  | { readonly problem: string }
   | { readonly cancelledBy: string };
 
 interface Emptied {
@@ -75,7 +79,9 @@ class Hold {
     const wakeup = await this.#wait();
     if (wakeup === undefined) return undefined;
     if ('cancelledBy' in wakeup) return this.#cancel(`cancelled by ${wakeup.cancelledBy}`);
-    if ('takenOver' in wakeup) return { why: `not checked: ${wakeup.takenOver}` };
+    if ('takenOver' in wakeup) return wakeup;
+    if ('problem' in wakeup)
+      return this.#announce({ state: 'needs you', until: this.#maintenance.until, ...wakeup });
     if ('change' in wakeup) {
       const { by, until } = wakeup.change;
       this.#lastChange = wakeup.change;
@@ -113,16 +119,28 @@ class Hold {
         const change = await table(MAINTENANCE_CHANGES).get<MaintenanceChange>(this.#name);
         if (change?.run === ctx.runId && change.id !== this.#lastChange?.id) return { change };
         const due = this.#events.findLast(({ atMs }) => atMs <= now().getTime());
-        return due && { due: due.what };
+        return due ? { due: due.what } : this.#findStartedServers();
       }),
     );
     return waited.ok ? waited.value : undefined;
   }
 
+  /** Nova lets owners start their stopped servers on a disabled hypervisor. */
+  async #findStartedServers(): Promise<Wakeup | undefined> {
+    if (this.#maintenance.problem !== null) return undefined;
+    const occupancy = await this.#ctx.cloud.occupancy(this.#name).catch(() => undefined);
+    const names = occupancy?.servers.filter(({ status }) => status === 'ACTIVE').map(serverName) ?? [];
+    if (names.length === 0) return undefined;
+    return {
+      problem: `it is no longer empty, so do not switch it off: somebody has started ${formatList(names, 3)}`,
+    };
+  }
+
   async #cancel(cause: string): Promise<End> {
     const { problem } = this.#maintenance;
-    if (problem !== null) return { error: new PermanentError(`${problem}; ${cause}`) };
-    return this.#check(cause);
+    if (problem === null) return this.#check(cause);
+    const next = `once it is repaired, enable it with: ${enableCommand(this.#name)}`;
+    return { error: new PermanentError(`${problem}; ${cause}; ${next}`) };
   }
 
   async #tryToEnd(cause: string): Promise<End | undefined> {

@@ -3,14 +3,15 @@
  * once it has passed its checks. A drain that fails with all servers intact is undone.
  */
 import { PermanentError } from '../../../common/errors.ts';
+import { formatInstant } from '../../../common/format.ts';
 import { asTyped } from '../../../common/shell-quote.ts';
 import { whyTooLate } from '../../../common/steps/maintenance-window.ts';
 import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import { noteState } from '../../drain/steps/ask-state.ts';
 import { checkStaleRecords } from '../../drain/steps/check-stale-records.ts';
 import { drain } from '../../drain/steps/drain.ts';
-import { formatStopped } from '../../drain/steps/stop-guest.ts';
-import { cordon, type Moved } from '../../hosts/steps/cordon.ts';
+import { formatStopped, startAllAgain } from '../../drain/steps/stop-guest.ts';
+import { cordon, giveBack, type Moved } from '../../hosts/steps/cordon.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { describePreview, sheetOfEffects } from '../maintenance-report.ts';
 import { assertConfigured } from './assert-configured.ts';
@@ -130,10 +131,38 @@ async function drainAndHold(
     const left = [formatStopped(touched), stuck?.message].filter(Boolean).join('; ');
     return failed(name, end.error, left || undefined);
   }
-  if (stuck !== undefined) return restartServers(ctx, failed(name, stuck, end.why), moved);
   // Not the error of the step: resuming the run must not repeat a command on an enabled hypervisor.
-  const error = failure && new PermanentError(failure.message);
-  return { ...(error && { error }), ...(await returnToService(ctx, name, { why: end.why, moved })) };
+  const error = failure && { error: new PermanentError(failure.message) };
+  if ('takenOver' in end) {
+    const why = `not checked: ${end.takenOver}`;
+    const ended = await leaveToOthers(ctx, name, { why, touched });
+    return stuck === undefined ? { ...error, ...ended } : failed(name, stuck, ended.why);
+  }
+  if (stuck !== undefined) return restartServers(ctx, failed(name, stuck, end.why), moved);
+  return { ...error, ...(await returnToService(ctx, name, { why: end.why, moved })) };
+}
+
+/**
+ * Ends a maintenance that somebody has taken over in Nova. There is no canary, which could disable the hypervisor
+ * again, and no server starts while they keep it disabled: they may be about to switch it off.
+ */
+async function leaveToOthers(
+  ctx: Ctx,
+  name: string,
+  { why, touched }: Pick<Changes, 'touched'> & { readonly why: string },
+): Promise<HypervisorResult> {
+  const stopped = formatStopped(touched);
+  const ended = await tryStep(async () => {
+    if (stopped !== undefined)
+      await ctx.step('check that servers may start', { effect: 'read' }, async () => {
+        if ((await ctx.cloud.service(name)).disabled === undefined) return;
+        throw new PermanentError(`${stopped}; once ${name} is enabled, run: nightshift resume ${ctx.runId}`);
+      });
+    const error = await startAllAgain(ctx, name, [...touched.values()]);
+    if (error !== undefined) throw error;
+    await giveBack(ctx, name);
+  });
+  return ended.ok ? { name, verdict: 'done', why } : failed(name, ended.error, why);
 }
 
 /** Returns the state that the hypervisor must be in again at the end, or why it is not ready for maintenance. */
@@ -145,9 +174,13 @@ async function empty(
   const { options } = ctx;
   const allow = { ...options.allow, stop: options.allow.stop && options.stopServers };
   const draining = { ...ctx, options: { ...options, allow, ...(until && { heldUntil: until }) } };
+  const whyOver = (now: Date): string | undefined =>
+    until !== null && now >= new Date(until)
+      ? `the maintenance was to end on ${formatInstant(new Date(until), ctx.zone)}`
+      : undefined;
   const stuck = await drain(draining, name, {
     touched,
-    whyLate: () => whyTooLate(ctx, ctx.now(), 0),
+    whyLate: () => whyOver(ctx.now()) ?? whyTooLate(ctx, ctx.now(), 0),
     onProgress: (done, total) => ctx.progress(done, total, 'servers moved'),
   });
   if (stuck !== undefined) return stuck;
@@ -157,7 +190,7 @@ async function empty(
   const services = await ctx.step(CHECK_EMPTY, { effect: 'read' }, async (scope) => {
     const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
     const { id: serviceId } = await ctx.cloud.service(name);
-    return (await whyNotEmpty(ctx, name, scope)) ?? { serviceId, agents };
+    return whyOver(scope.now()) ?? (await whyNotEmpty(ctx, name, scope)) ?? { serviceId, agents };
   });
   return typeof services === 'string' ? services : { ...state, ...services };
 }

@@ -5,12 +5,13 @@ import type { StepScope } from '../../../context.ts';
 import type { Agreements } from '../../drain/drain-policy.ts';
 import { ownPreferenceOf } from '../../drain/drain-preference.ts';
 import { rebootRunOf } from '../../hosts/disable-reason.ts';
-import type { CampaignQuestion } from '../campaign-backlog.ts';
+import { type CampaignQuestion, withMaintenancesAsClaims } from '../campaign-backlog.ts';
 import { forecastCampaign } from '../campaign-forecast.ts';
 import { HORIZON_DAYS } from '../campaign-projection.ts';
 import { dailyStarts } from '../campaign-speedups.ts';
 import { describeCampaignForecast } from '../deadline-report.ts';
 import { CAMPAIGN_JOB, type ForecastRecord } from '../forecast-record.ts';
+import { MAINTENANCES, type Maintenance } from '../maintenance.ts';
 import { type Campaign, parallelRulesOf } from './campaign-options.ts';
 import { readQuestion } from './plan-campaign.ts';
 
@@ -25,7 +26,8 @@ export async function makeForecast(
   scope: StepScope,
   { needs, deadline }: { readonly needs: CampaignQuestion['needs']; readonly deadline: number | undefined },
 ): Promise<ForecastRecord> {
-  const read = await readQuestion(ctx, scope, needs);
+  const maintenances = await scope.table(MAINTENANCES).all<Maintenance>();
+  const read = withMaintenancesAsClaims(await readQuestion(ctx, scope, needs), maintenances);
   const busy = underWay(read);
   const booting = busy
     .filter((name) => needs[name]?.need === 'unclear')

@@ -72,7 +72,7 @@ async function execute<Context>(
   const input = (await action.resolve?.(command.args, given, context)) ?? given;
   const result = await action.run(input, context);
   for (const part of action.print(result, context, input)) {
-    if (typeof part === 'string') terminal.print(toSingleLine(part));
+    if (typeof part === 'string') terminal.print((part.startsWith('  ') ? '  ' : '') + toSingleLine(part));
     else terminal.print(...renderRows(inZone(part, view.zone), view.width));
   }
   const confirmed = await action.confirm?.(result, context, input);

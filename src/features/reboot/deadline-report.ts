@@ -35,7 +35,7 @@ export function describeCampaignForecast(
           `${formatList(
             all.map(({ name }) => name),
             SHOWN,
-          )}  ${why}`,
+          )}: ${why}`,
       ),
     ),
     ...ownerLines(forecast, facts),
@@ -85,19 +85,21 @@ function formatFinish(finish: number, { deadline, zone }: Pick<ReportFacts, 'dea
   return `${done}, ${formatDuration(Math.abs(finish - deadline))} ${finish > deadline ? 'late' : 'to spare'}`;
 }
 
-function ownerLines({ owners }: CampaignForecast, facts: ReportFacts): string[] {
+function ownerLines({ owners, beyondHelp }: CampaignForecast, facts: ReportFacts): string[] {
   if (owners === undefined) return [];
   const byOwner = Map.groupBy(
     owners.servers,
     ({ id, projectId }) => facts.owners[id]?.email ?? `project ${projectId}`,
   );
   const freed = formatCount(new Set(owners.servers.map(({ hypervisor }) => hypervisor)).size, 'hypervisor');
-  const then = Number.isFinite(owners.finish) ? ` (${formatFinish(owners.finish, facts)})` : '';
+  const then = Number.isFinite(owners.finish)
+    ? ` (${formatFinish(owners.finish, facts)}${exceptFor(beyondHelp)})`
+    : '';
   return section(
     `These owners can unblock ${freed} by shutting down their servers before the next run${then}`,
     [...byOwner].map(
       ([owner, servers]) =>
-        `${owner}  ${formatList(
+        `${owner}: ${formatList(
           servers.map((one) => `${serverName(one)} on ${one.hypervisor}`),
           SHOWN,
         )}`,
@@ -106,7 +108,7 @@ function ownerLines({ owners }: CampaignForecast, facts: ReportFacts): string[] 
 }
 
 function suggestionLines(
-  { suggestions, owners, ends, beyondHelp = 0 }: CampaignForecast,
+  { suggestions, owners, ends, beyondHelp }: CampaignForecast,
   facts: ReportFacts,
 ): string[] {
   const { deadline = Number.POSITIVE_INFINITY } = facts;
@@ -116,12 +118,15 @@ function suggestionLines(
       : [];
   const isEnough = suggestions.every(({ finish }) => finish <= deadline);
   const enough = suggestions.length === 1 ? 'This change is enough' : 'Any one of these changes is enough';
-  const except = beyondHelp > 0 ? `, except for ${formatCount(beyondHelp, 'blocked hypervisor')}` : '';
   const scope = owners ? ", with those owners' help" : '';
   return section(
-    `${isEnough ? enough : 'No change that was tried is enough; this comes closest'}${scope}${except}`,
+    `${isEnough ? enough : 'No change that was tried is enough; this comes closest'}${scope}${exceptFor(beyondHelp)}`,
     suggestions.map(({ changes, finish }) => `${formatList(changes)}: ${formatFinish(finish, facts)}`),
   );
+}
+
+function exceptFor(blocked = 0): string {
+  return blocked > 0 ? `, except for ${formatCount(blocked, 'blocked hypervisor')}` : '';
 }
 
 function basisOf({ pace }: CampaignForecast, { isScheduled }: ReportFacts): string[] {

@@ -107,14 +107,25 @@ describe('the forecast', () => {
       [
         "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 left: 1 hypervisor is blocked; 7 others should be done Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late.",
         "Blocked:",
-        "  hv0  1 server cannot move: gpu gpu… (virtual GPU)",
+        "  hv0: 1 server cannot move: gpu gpu… (virtual GPU)",
         "These owners can unblock 1 hypervisor by shutting down their servers before the next run (done Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late):",
-        "  alice@alpha.example  gpu gpu… on hv0",
+        "  alice@alpha.example: gpu gpu… on hv0",
         "This change is enough, with those owners' help:",
         "  allow more hypervisors per run (limit: 8) and extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done Tue 24 Nov 2026 23:20 UTC, 12 h 40 min to spare",
         "No reboot has been measured yet. Assumes 10 min for each, drains at mbPerSecond, and no failure.",
       ]
     `);
+  });
+
+  it('does not call the campaign done if owners can unblock only some hypervisors', () => {
+    const servers = [
+      server('gpu', 'hv0', { pinned: 'virtual GPU' }),
+      server('new', 'hv1', { status: 'ERROR' }),
+    ];
+
+    expect(forecast({ servers, by: '30T12:00' }).lines.join()).toContain(
+      'to spare, except for 1 blocked hypervisor)',
+    );
   });
 
   it('promises nothing if the deadline comes before the next run', () => {

@@ -179,7 +179,10 @@ describe('a drain on demand', () => {
     await undrain();
 
     expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
-    expect(await show(run)).toMatchObject({ state: 'failed', error: expect.stringContaining('exit 1') });
+    expect(await show(run)).toMatchObject({
+      state: 'failed',
+      error: '`false` on hv01 failed (exit 1): no output',
+    });
   });
 
   it.each([

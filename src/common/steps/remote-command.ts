@@ -188,6 +188,8 @@ async function follow(
     log.warn('it runs as a plain command: if this daemon dies, its outcome will be unknown', {
       why: end.why,
     });
+    // So far they are not the command's own.
+    lastLines.length = 0;
     const timeoutMs = untilMs - now().getTime();
     const { exit } = await ctx.host(host).run(command.argv, { timeoutMs, signal, onLine });
     return { state: 'ended', exit, lastLines, plainly: true };

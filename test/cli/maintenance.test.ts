@@ -71,6 +71,12 @@ it.each([
   expect([exit, out + err]).toEqual([code, expect.stringContaining(why)]);
 });
 
+it('checks the connection to a hypervisor that is given by its short name', async () => {
+  const { out } = await site.nightshift('check-config', '--connect', '--hypervisor', 'hv01');
+
+  expect(out).toMatch(/ok +SSH .*hv01\.site\.example/);
+});
+
 it('shows a requested reboot in the plan, until it is withdrawn', async () => {
   const { world } = cloud.simulator;
   world.hypervisor('hv03').boot = { ...world.hypervisor('hv03').boot, at: 1000 };

@@ -6,6 +6,7 @@ import { formatCount } from '../../common/format.ts';
 import { type Config, secretsIn } from '../../config/read-config.ts';
 import type { Secret } from '../../config/secret.ts';
 import type { Clients } from '../../context.ts';
+import { findHypervisor } from '../../features/hosts/find-hypervisor.ts';
 import { guestsProbe, LIST_DOMAINS, parseHostGuests } from '../../features/hosts/host-guests.ts';
 import { openClients, openMail } from '../clients.ts';
 import { redactor } from '../redact.ts';
@@ -27,12 +28,16 @@ export async function checkConnections(config: Config, hypervisor?: string): Pro
   try {
     const results = await Promise.all([
       checkRedis(config),
-      checkCloud(main, secrets).then(async (cloud) => [
-        ...cloud.connections,
-        ...(await checkHypervisor(config, clients, hypervisor ?? cloud.hypervisor)),
-        ...(await checkBmc(clients, hypervisor ?? cloud.hypervisor)),
-        ...checkAddresses(config, cloud.names),
-      ]),
+      checkCloud(main, secrets).then(async (cloud) => {
+        const found = hypervisor && findHypervisor(hypervisor, cloud.names ?? []);
+        const name = typeof found === 'string' ? found : (hypervisor ?? cloud.hypervisor);
+        return [
+          ...cloud.connections,
+          ...(await checkHypervisor(config, clients, name)),
+          ...(await checkBmc(clients, name)),
+          ...checkAddresses(config, cloud.names),
+        ];
+      }),
       ...others.map(async ([name, cloud]) => {
         const { connections } = await checkCloud(cloud, secrets);
         return connections.map((one) => ({ ...one, name: `${one.name} of ${name}` }));

@@ -14,6 +14,8 @@ export interface CommandConversion {
 }
 
 const WINDOWS = /^\S*(powershell|\.exe)\b|^cmd \//i;
+/** A command of PowerShell at the start of a line, such as `Get-Service`. */
+const CMDLET = /^\(?(Get|Set|New|Remove|Start|Stop|Restart|Write|Invoke|Test)-[A-Z]\w+(?![\w./-])/m;
 const SHELL = /\b(ba|da|k|z)?sh\b/;
 /** Syntax, assignments and built-in commands. */
 const NEEDS_SHELL =
@@ -63,6 +65,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
   const line = step.text('args') ?? '';
   step.ignore('fileExtension');
   refuseWindows(given ?? '');
+  if (given === undefined && code?.startsWith('#!') === false) refuseWindows(code);
   if (step.flag('interpreterArgsQuoted') && given)
     throw new NotConvertible(
       `"${given}" takes the script as a quoted command; use \`sudo\` and \`interpreter\``,
@@ -73,7 +76,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
   if (/^-|^su$/.test(program[0] ?? '') || given?.includes('$'))
     throw new NotConvertible(`write its interpreter "${given}" with \`sudo\` and \`interpreter\``);
   const interpreter = program.length === 0 && code?.startsWith('#!') === false ? LOGIN_SHELL : program;
-  const text = code === undefined ? undefined : withVariables(code, interpreter, variables);
+  const text = code === undefined ? undefined : withVariables(code, interpreter, to);
   if (file !== undefined) {
     const tokens = step.flag('expandTokenInScriptFile')
       ? ', and replace each @option.NAME@ in it with $RD_OPTION_NAME'
@@ -96,7 +99,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
   };
 }
 
-function withVariables(code: string, interpreter: readonly string[], variables: Variables): string {
+function withVariables(code: string, interpreter: readonly string[], to: CommandConversion): string {
   const [placeholder] = code.matchAll(IN_SCRIPT);
   if (placeholder && !SHELL.test(interpreter.join(' ') || code.split('\n', 1)[0]!))
     throw new NotConvertible(
@@ -104,9 +107,20 @@ function withVariables(code: string, interpreter: readonly string[], variables: 
     );
   return replaceInShell(code, IN_SCRIPT, (name) => {
     // Refuses what has no equivalent.
-    variables.templateOf(name);
+    to.variables.templateOf(name);
+    noteShellSyntax(name, to);
     return `\${${environmentName(name)}}`;
   });
+}
+
+/** Rundeck pasted the value into the script, where the shell removed its quotes and ran its commands. */
+function noteShellSyntax(name: string, { variables, notes }: CommandConversion): void {
+  const option = variables.optionOf(name);
+  const value = option?.presets.find((preset) => /["'`$;|&<>]|^~/.test(preset));
+  if (option !== undefined && value !== undefined)
+    notes.decisions.add(
+      `option ${option.original}: the shell no longer interprets its value ${value}; remove such syntax, and put "$${environmentName(name)}" in quotes if it is one word`,
+    );
 }
 
 function environmentOf(code: string, variables: Variables): object {
@@ -115,6 +129,6 @@ function environmentOf(code: string, variables: Variables): object {
 }
 
 function refuseWindows(command: string): void {
-  if (WINDOWS.test(command))
+  if (WINDOWS.test(command) || CMDLET.test(command))
     throw new NotConvertible('it is for Windows, and Nightshift needs a POSIX shell');
 }

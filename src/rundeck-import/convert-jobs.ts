@@ -88,7 +88,8 @@ function convertJob(
         .text('description')
         ?.trim()
         .split(/\n\s*\n/)[0]!
-        .replaceAll(/\s+/g, ' ') || original,
+        .replaceAll(/\s+/g, ' ')
+        .trim() || original,
     ...(timeout && { timeout }),
     ...(declared.length > 0 && { options: Object.fromEntries(declared) }),
     ...(!isLocal && {
@@ -145,7 +146,7 @@ function noteRest(job: Fields, notes: ImportNotes): void {
       notes.missing.add(
         `${path} has no equivalent, and may have decided where the job ran; check its \`targets\``,
       );
-    else notes.noEquivalent.add(path);
+    else notes.noEquivalent.add(`the setting ${path}`);
   }
 }
 

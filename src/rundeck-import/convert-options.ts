@@ -12,6 +12,8 @@ export interface ImportedOption {
   readonly declaration?: Readonly<Record<string, unknown>>;
   /** Whether scripts may read it. */
   readonly isExposed: boolean;
+  /** Its default and the values that it offers. */
+  readonly presets: readonly string[];
 }
 
 /** `secretName` gives the name of the secret for an option, or for its path in Rundeck's key storage. */
@@ -41,12 +43,17 @@ export function convertOptions(
           ? `the secure option ${original} is now the secret ${name}: supply its value${path ? ` from ${path}` : ''}`
           : `the secure option ${original} was for logging in to nodes: Nightshift needs an SSH key, and sudo without a password`,
       );
-      return { original, name, isExposed };
+      return { original, name, isExposed, presets: [] };
     }
     const name = claimName(camelCase(original, 'option'), taken);
     notes.converted.add(`option ${original}${name === original ? '' : ` as ${name}`}`);
-    return { original, name, isExposed: true, declaration: declarationOf(original, option, notes) };
+    const presets = [option.text('value') ?? [], valuesOf(option)].flat();
+    return { original, name, isExposed: true, presets, declaration: declarationOf(original, option, notes) };
   });
+}
+
+function valuesOf(option: Fields): string[] {
+  return option.texts('values', option.text('valuesListDelimiter'));
 }
 
 function declarationOf(name: string, option: Fields, notes: ImportNotes): Record<string, unknown> {
@@ -67,7 +74,7 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
     notes.decisions.add(
       `option ${name} took its allowed values from a URL and now accepts any: list them, or give it a pattern`,
     );
-  const values = option.texts('values', option.text('valuesListDelimiter'));
+  const values = valuesOf(option);
   const isEnforced = option.flag('enforced') === true && values.length > 0;
   const delimiter = option.flag('multivalued') ? (option.text('delimiter') ?? ',') : undefined;
   const all = option.flag('multivalueAllSelected') && values.length > 0 ? values.join(delimiter) : undefined;

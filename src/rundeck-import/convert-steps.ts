@@ -3,7 +3,7 @@ import { formatCount, formatList } from '../common/format.ts';
 import { type CommandConversion, convertCommand, convertScript } from './convert-commands.ts';
 import type { ImportedOption } from './convert-options.ts';
 import type { Fields } from './fields.ts';
-import { claimName, kebabCase } from './names.ts';
+import { claimName, stepName } from './names.ts';
 import { NotConvertible } from './notes.ts';
 import { splitArguments } from './shell-text.ts';
 
@@ -48,7 +48,7 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
       notes.noEquivalent.add(`${place} is disabled and was left out`);
       return [];
     }
-    const name = claimName(kebabCase(step.text('description') ?? place, 'step'), names);
+    const name = claimName(stepName(step.text('description') ?? place), names);
     const handler = step.child('errorhandler');
     const goesOn = handler.flag('keepgoingOnSuccess') === true || keepsGoing;
     const action = convertStep(step, { ...to, place });

@@ -28,8 +28,10 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
     notes.decisions.add(
       'hosts are now processed in the order of their names: split the job if its order matters',
     );
-  if (dispatch.flag('successOnEmptyNodeFilter')) notes.noEquivalent.add('successOnEmptyNodeFilter');
-  dispatch.ignore('rankAttribute', 'excludePrecedence');
+  dispatch.ignore('rankAttribute', 'successOnEmptyNodeFilter');
+  const inclusionsWin = [dispatch.flag('excludePrecedence'), filters.flag('excludeprecedence')].includes(
+    false,
+  );
   const keepsGoing = dispatch.flag('keepgoing');
 
   if (job.flag('nodesSelectedByDefault') === false)
@@ -42,7 +44,7 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   if (
     terms.length === 0 ||
     excluded.some(([key]) => key.startsWith('!')) ||
-    (exclusions.length > 0 && dispatch.flag('excludePrecedence') === false)
+    (exclusions.length > 0 && inclusionsWin)
   )
     throw new NotConvertible(
       'its combination of inclusions and exclusions has no equivalent; write `where` and `except`',
@@ -54,10 +56,11 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   const except = [...exclusions, excluded]
     .filter((some) => some.length > 0)
     .map((some) => filterOf(some, variables));
-  if ([...terms, ...excluded].some(([, values]) => values.includes('${')))
+  if (new Set(exclusions.flat().map(([key]) => key)).size > 1)
     notes.decisions.add(
-      'an option in the node filter now stands for one name or tag: give it `type: list` for several',
+      'Rundeck left out only nodes that matched all exclusions, and now one is enough: join the entries of `except` to keep that',
     );
+  noteOptions([...terms, ...excluded], variables, notes);
   notes.converted.add('node filter');
   notes.decisions.add('exports contain no nodes: list them under `inventories`');
   return {
@@ -67,6 +70,22 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
     ...(batch > 1 && { batch }),
     ...(keepsGoing && { maxFailed: ANY_NUMBER }),
   };
+}
+
+/** Rundeck reads the value of an option as part of the filter. Taken as one word, an exclusion would exclude nothing. */
+function noteOptions(terms: readonly Term[], variables: Variables, notes: ImportNotes): void {
+  for (const [, variable = ''] of terms.flatMap(([, values]) => [...values.matchAll(IN_COMMAND)])) {
+    const option = variables.optionOf(variable);
+    if (option === undefined) continue;
+    notes.decisions.add(
+      `option ${option.original} is now one name or tag, not a filter or a regular expression: give it \`type: list\` for several`,
+    );
+    const filter = option.presets.find((value) => /[^\w.-]/.test(value));
+    if (filter !== undefined)
+      notes.missing.add(
+        `node filter: the value "${filter}" of the option ${option.original} is not one name or tag; write * for .* in names, and a list for several`,
+      );
+  }
 }
 
 /** `web1 tags: a+b !name: web2`; words without a key are names. */

@@ -1,5 +1,9 @@
 /** Valid and unique names for imported jobs, steps and options. */
 
+const MAX_LENGTH = 80;
+/** People type the names of steps, and every line of a journal has one. */
+const MAX_STEP_LENGTH = 32;
+
 /** `Déployer WebApp` becomes `deployer-web-app`. `fallback` precedes what would not start with a letter. */
 export function kebabCase(text: string, fallback: string): string {
   const words =
@@ -11,8 +15,13 @@ export function kebabCase(text: string, fallback: string): string {
       .match(/[a-z\d]+/g) ?? [];
   return (/^[a-z]/.test(words[0] ?? '') ? words : [fallback, ...words])
     .join('-')
-    .slice(0, 80)
+    .slice(0, MAX_LENGTH)
     .replace(/-$/, '');
+}
+
+/** The first words of a description. */
+export function stepName(description: string): string {
+  return kebabCase(description, 'step').replace(RegExp(`^(.{1,${MAX_STEP_LENGTH}})(-.*|$)`), '$1');
 }
 
 export function camelCase(text: string, fallback: string): string {

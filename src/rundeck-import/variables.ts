@@ -38,7 +38,7 @@ export class Variables {
   templateOf(written: string): string {
     const name = written.replace(/^unquoted/, '');
     const known = this.#templates.get(name);
-    if (this.#options.some(({ original, isExposed }) => !isExposed && name === `option.${original}`))
+    if (this.optionOf(name)?.isExposed === false)
       throw new NotConvertible(
         `it uses ${name}, whose value Rundeck did not expose to steps; pass a secret in \`env\``,
       );
@@ -61,10 +61,13 @@ export class Variables {
     return this.templateOf(name).startsWith('{{ secrets.');
   }
 
+  /** The option that a name such as `option.version` refers to. */
+  optionOf(name: string): ImportedOption | undefined {
+    return this.#options.find(({ original }) => name === `option.${original}`);
+  }
+
   mayBeEmpty(name: string): boolean {
-    return this.#options.some(
-      ({ original, declaration }) => name === `option.${original}` && declaration?.default === '',
-    );
+    return this.optionOf(name)?.declaration?.default === '';
   }
 
   /** The text with templates in place of variables. Braces that it already has stay literal. */

@@ -31,7 +31,7 @@ it('writes the same files for YAML, XML and JSON, without passwords or tokens', 
   expect(filesOf(sample('xml').replaceAll('\n', '\r\n'))).toEqual(files);
   expect(filesOf(JSON.stringify(parse(sample('yaml'), { schema: 'failsafe' }), null, '\t'))).toEqual(files);
   expect([...files.values()].join()).not.toContain('not-to-be-copied');
-  expect(files.get('import/report.txt')).toContain('no equivalent  loglimit');
+  expect(files.get('import/report.txt')).toContain('no equivalent  the setting loglimit');
 });
 
 it.each([
@@ -88,6 +88,17 @@ it.each([
   [{ nodefilters: { filter: 'tags: a+b,c' } }, '"tags: a+b" cannot be expressed'],
   [{ nodefilters: { filter: '.*' }, nodesSelectedByDefault: false }, 'a person selected the nodes'],
   [{ nodefilters: 'web1' }, 'node filter'],
+  [
+    { nodefilters: { filter: '.* !name: ${option.x}' }, options: [{ name: 'x', value: 'db.*' }] },
+    'the value "db.*" of the option x is not one name',
+  ],
+  [
+    { nodefilters: { filter: '${option.x}' }, options: [{ name: 'x', values: ['web1', 'tags: db'] }] },
+    'the value "tags: db"',
+  ],
+  [{ nodefilters: { filter: 'tags: a !name: b', excludeprecedence: false } }, 'inclusions and exclusions'],
+  [steps({ exec: '(Get-Item C:).Name' }), 'it is for Windows'],
+  [steps({ script: '# check\nGet-Service spooler' }), 'it is for Windows'],
   [{ orchestrator: { type: 'subset' } }, 'orchestrator subset'],
   [steps({ type: 'jira' }), 'step 1: the plugin jira'],
   [steps({ exec: 'true', runner: 'edge' }), 'no equivalent for runner'],
@@ -103,6 +114,26 @@ it.each([
   const [job] = convert(given);
   expect(fileOf(job!)).toBe('a.yaml.draft');
   expect([...job!.notes.missing]).toEqual([expect.stringContaining(why)]);
+});
+
+it.each([
+  [{ nodefilters: { filter: '!tags: a !name: b' } }, 'only nodes that matched all exclusions'],
+  [{ nodefilters: { filter: '${option.x}', excludeprecedence: true } }, 'option x is now one name or tag'],
+  [
+    { options: [{ name: 'x', value: '"a b"' }], ...steps({ script: 'ls @option.x@' }) },
+    'option x: the shell no longer interprets its value "a b"',
+  ],
+])('converts %j, and asks for a decision: %s', (given, why) => {
+  const [job] = convert(given);
+  expect(job!.notes).toMatchObject({ missing: new Set(), noEquivalent: new Set() });
+  expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining(why));
+});
+
+it('names a step after the first words of its description', () => {
+  const step = { exec: 'true', description: 'Loop through the given users and add them to the project' };
+  expect(convert(steps(step, step))[0]!.definition).toMatchObject({
+    steps: [{ name: 'loop-through-the-given-users-and' }, { name: 'loop-through-the-given-users-and2' }],
+  });
 });
 
 it('makes the caller of a draft a draft', () => {

@@ -1,7 +1,8 @@
 /** The link to Ansible: reads its inventories with its own program, and describes Nightshift's hosts to it. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { codeOf, messageOf, PermanentError } from '../common/errors.ts';
+import { codeOf, PermanentError } from '../common/errors.ts';
+import { asTyped } from '../common/shell-quote.ts';
 import { hostsOfAnsible } from '../features/hosts/ansible-inventory.ts';
 import type { InventoryHost } from '../features/hosts/host-inventory.ts';
 import type { SshSettings } from './ssh.ts';
@@ -29,15 +30,20 @@ export async function readAnsibleInventory(
     const { stdout } = await promisify(execFile)('ansible-inventory', ['--list', '-i', source], options);
     return hostsOfAnsible(name, JSON.parse(stdout));
   } catch (error) {
-    throw new PermanentError(`the inventory ${name} (${source}) cannot be read: ${whyFailed(error)}`);
+    throw new PermanentError(`the inventory ${name} (${source}) cannot be read: ${whyFailed(error, source)}`);
   }
 }
 
-function whyFailed(error: unknown): string {
+/** Never repeats Ansible's message, which quotes lines of the inventory with their passwords. */
+function whyFailed(error: unknown, source: string): string {
   if (codeOf(error) === 'ENOENT') return 'ansible-inventory was not found; install ansible-core';
   const { killed, stderr } = error as { killed?: boolean; stderr?: string };
   if (killed) return `ansible-inventory did not end within ${TIMEOUT_MS / 1000} s`;
-  return stderr?.replaceAll(/\s+/g, ' ').trim() || messageOf(error);
+  const place = /(\/[^\s':]+)(?::(?=\d+:)|':\s+line\s+)(\d+)/.exec(stderr ?? '');
+  const fault = place
+    ? `Ansible finds a fault in line ${place[2]} of ${place[1]}`
+    : 'ansible-inventory failed';
+  return `${fault}; \`${asTyped(['ansible-inventory', '--list', '-i', source])}\` shows why`;
 }
 
 export function formatAnsibleInventory(hosts: readonly NamedHost[], settings: SshSettings): string {

@@ -81,6 +81,10 @@ export class Recorder {
     this.#onEffect(effect);
   }
 
+  wasUsed(stub: Stub): boolean {
+    return this.#uses.has(stub);
+  }
+
   /** The first stub whose conditions hold. `$host` in them stands for `host`. */
   choose<S extends Stub>(stubs: readonly S[], host = ''): S | undefined {
     const hasHappened = (pattern: string): boolean =>

@@ -32,6 +32,8 @@ export interface SimulatedRun {
   readonly mails: readonly OutgoingMail[];
   /** See `Recorder.assumed`. */
   readonly assumed: readonly string[];
+  /** Stubs and answers of the test that nothing matched, as after a typing error. */
+  readonly unused: readonly string[];
   readonly boundaries: readonly Boundary[];
   readonly killedAt: readonly Boundary[];
 }
@@ -105,6 +107,19 @@ function limitSteps(call: CallScript, limit: AbortController): CallScript {
       limit.abort(new UserError(`the job was stopped after ${MAX_STEPS} steps, at "${String(args.key)}"`));
     return call(script, args, blob);
   };
+}
+
+function unusedIn(
+  { commands, http, answers }: JobTest,
+  recorder: Recorder,
+  operator: SimulatedOperator,
+): string[] {
+  const stubs = [...commands, ...http].filter((stub) => !recorder.wasUsed(stub));
+  const keys = Object.keys(answers).filter((key) => !operator.usedAnswers.has(key));
+  return [
+    ...stubs.map((stub) => `the stub "${'command' in stub ? stub.command : stub.request}"`),
+    ...keys.map((key) => `the answer to "${key}"`),
+  ];
 }
 
 async function simulate(
@@ -183,6 +198,7 @@ async function simulate(
       effects: recorder.effects.filter(isTested),
       mails: (await environment.mails()).slice(earlierMails),
       assumed: [...recorder.assumed],
+      unused: unusedIn(test, recorder, operator),
       boundaries: [...killSwitch.reached.values()].filter(isTested),
       killedAt: killSwitch.killedAt,
     };

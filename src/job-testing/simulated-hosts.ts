@@ -8,7 +8,7 @@ import { currentCaller, type Recorder } from './recorder.ts';
 import { type RunningCommand, SimulatedDetached } from './simulated-detached.ts';
 import type { CommandStub } from './test-file.ts';
 
-/** Long enough for the next owner of a run to find a detached command still running. */
+/** Long enough for the next owner of a run to find a detached command still running, unless its timeout is shorter. */
 const DETACHED_MS = 5000;
 const SUCCESS: CommandResult = { exit: 0, stdout: '', stderr: '' };
 /** How the shell of a simulated hypervisor reports what it cannot do. */
@@ -58,7 +58,7 @@ export class SimulatedHosts {
       (one) => matchesWildcard(host, one.on) && matchesWildcard(command, one.command),
     );
     const stub = this.#recorder.choose(matching, host);
-    const endsAt = world.now + (stub?.takes ?? (detached ? DETACHED_MS : 0));
+    const endsAt = world.now + (stub?.takes ?? (detached ? Math.min(DETACHED_MS, timeoutMs / 2) : 0));
     const effect = stub?.effect ?? declared;
     let isRecorded = false;
     const record = (what = text, repeatable = effect === 'idempotent'): void => {

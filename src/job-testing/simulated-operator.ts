@@ -18,6 +18,8 @@ const APPROVAL = 'approval ';
 export class SimulatedOperator {
   /** The end of each step, in order; a step that a person had repeated appears again. */
   readonly steps: JournalledStep[] = [];
+  /** The patterns in `answers` that a question has matched. */
+  readonly usedAnswers = new Set<string>();
   readonly #asked = new Set<string>();
   readonly #tasks: ((control: RunControl) => Promise<unknown>)[] = [];
   readonly #undecided: JournalledStep[] = [];
@@ -65,9 +67,11 @@ export class SimulatedOperator {
   }
 
   #answer(run: string, key: string): void {
-    const [, given] = Object.entries(this.#answers).find(([pattern]) => matchesWildcard(key, pattern)) ?? [];
+    const [pattern = '', given] =
+      Object.entries(this.#answers).find(([one]) => matchesWildcard(key, one)) ?? [];
     if (given === undefined || this.#asked.has(`${run} ${key}`)) return;
     this.#asked.add(`${run} ${key}`);
+    this.usedAnswers.add(pattern);
     const answer = typeof given === 'string' ? { answer: given } : { answer: 'yes' as const, ...given };
     this.#tasks.push((control) => control.approve(run, { key, ...answer, ...ACTOR }));
   }

@@ -34,7 +34,11 @@ export function verdictOfTest({ expect }: JobTest, outcome: SimulatedRun, verbos
   return {
     summary: formatCounts({ steps: outcome.steps.length, effects: effects.length, mails: mails.length }),
     failures: unmetExpectations(expect, outcome),
-    notes: [...(verbose ? all : []), ...assumptions(outcome.assumed, verbose)],
+    notes: [
+      ...(verbose ? all : []),
+      ...assumptions(outcome.assumed, verbose),
+      ...outcome.unused.map((what) => `never used: ${what}`),
+    ],
     details: {
       state: outcome.run.state,
       headline: outcome.run.report?.headline,

@@ -93,6 +93,18 @@ describe('a test', () => {
     const test = JobTestSchema.parse({ name: 'posts', expect: expected });
     expect(unmetExpectations(test.expect, await sandbox.run('own', test))).toEqual(unmet);
   });
+
+  it('lists the stubs and answers that nothing matched', async () => {
+    const test = JobTestSchema.parse({
+      name: 'has typing errors',
+      commands: [{ command: '* lvs *' }, { command: '* lvxetend *', exit: 1 }],
+      answers: { 'sise-*': 'no', 'size-*': 'yes' },
+    });
+    expect((await sandbox.run('grow-volume', test)).unused).toEqual([
+      'the stub "* lvxetend *"',
+      'the answer to "sise-*"',
+    ]);
+  });
 });
 
 it('simulates detached commands as a real shell runs them', async () => {

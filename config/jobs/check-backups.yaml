@@ -26,6 +26,3 @@ steps:
     ssh: [gzip, --test, "{{ steps.newest.stdout }}"]
     effect: read
     timeout: 1h
-
-onError:
-  - mail: { to: operators, template: report }

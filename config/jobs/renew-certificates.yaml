@@ -32,6 +32,4 @@ steps:
           ssh: [cp, -p, "{{ options.folder }}/cert.old", "{{ options.folder }}/cert.pem"]
           sudo: true
           effect: idempotent
-
-finally:
-  - mail: { to: operators, template: report }
+  - mail: { to: operators, template: report }   # only after success: a failure has its own message

@@ -35,7 +35,7 @@ export function registerHostsCommand(program: Command): void {
     .command('hosts')
     .summary('list targets, test the connection to them, and confirm host keys')
     .description(
-      'Lists the machines on which jobs can run, and logs in to each. Exits with 1 if a login fails or a host key is unknown.',
+      'Lists the machines on which jobs can run, and logs in to each. Exits with 1 if a login fails, a host key is unknown, or the names match nothing.',
     )
     .argument('[names...]', "only these; * matches any text, and '!NAME' excludes")
     .addOption(
@@ -109,7 +109,8 @@ async function showHosts(names: readonly string[], options: HostsOptions): Promi
     }
     terminal.print(...renderHosts(found, hosts, terminal.width));
     terminal.json(hosts);
-    return hosts.some(({ connection }) => connection === 'failed' || connection === 'new key')
+    const isMissing = names.length > 0 && hosts.length === 0;
+    return isMissing || hosts.some(({ connection }) => connection === 'failed' || connection === 'new key')
       ? EXIT.failed
       : EXIT.done;
   } finally {

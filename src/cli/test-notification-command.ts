@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { checkConfig } from '../app/check-config.ts';
 import { mailHostOf, openClients } from '../app/clients.ts';
 import { recipientFor } from '../app/notification-routing.ts';
+import { messageOf } from '../common/errors.ts';
 import { UserError } from '../common/user-error.ts';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import { secretsIn } from '../config/read-config.ts';
@@ -32,7 +33,16 @@ async function send(name: string, common: GlobalOptions): Promise<void> {
     headers: { Date: new Date().toUTCString().replace('GMT', '+0000') },
     cause: { event: 'test', job: 'test' },
   };
-  await clients.deliver(mail, []).finally(() => clients.close());
+  try {
+    await clients.deliver(mail, []);
+  } catch (error) {
+    const key = config.notifications[name]?.mail === undefined ? `notifications.${name}` : 'mail';
+    throw new Error(`The test message to ${name} failed: ${messageOf(error)}. Check \`${key}\`.`, {
+      cause: error,
+    });
+  } finally {
+    clients.close();
+  }
   const isKept = config.notifications[name]?.mail !== undefined && !(config.mail && 'smtp' in config.mail);
   const terminal = terminalFor(common);
   terminal.print(

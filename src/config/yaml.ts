@@ -1,5 +1,15 @@
 /** Parses YAML files with the position of each key, and reports syntax errors in plain words. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseDocument,
+  visit,
+  type YAMLError,
+} from 'yaml';
 import { messageOf } from '../common/errors.ts';
 import type { Fault } from '../common/validation-messages.ts';
 
@@ -31,15 +41,21 @@ function parseText(text: string): YamlFile {
     const { line, col } = lines.linePos(offset);
     return { line, column: col };
   };
-  const faults = document.errors.map((error) => ({
+  const unquoted = unquotedTemplatesIn(document).map((offset) => ({
+    ...placeAt(offset),
+    path: [],
+    message: UNQUOTED,
+  }));
+  const errors = document.errors.map((error) => ({
     ...placeAt(error.pos[0]),
     path: [],
     message: syntaxFault(error, /^[^\s:]*/.exec(text.slice(error.pos[0]))?.[0] ?? ''),
   }));
+  const faults = [...unquoted, ...errors];
   // One mistake often causes several errors on its line; the first is the most helpful.
   const first = faults.filter(({ line }, i) => faults.findIndex((fault) => fault.line === line) === i);
 
-  if (document.errors.some(({ code }) => code !== 'DUPLICATE_KEY')) {
+  if (unquoted.length > 0 || document.errors.some(({ code }) => code !== 'DUPLICATE_KEY')) {
     return { data: undefined, faults: first, lineOf: () => undefined, placeOf: () => undefined };
   }
   function lineOf(path: readonly PropertyKey[]): number | undefined {
@@ -66,6 +82,17 @@ function parseText(text: string): YamlFile {
   }
 }
 
+/** YAML reads `{{ name }}` as a mapping whose key is a mapping, which would pass wherever any value is allowed. */
+function unquotedTemplatesIn(document: Document): number[] {
+  const offsets: number[] = [];
+  visit(document, {
+    Map(_, { items: [pair], range }) {
+      if (isMap(pair?.key) && range) offsets.push(range[0]);
+    },
+  });
+  return offsets;
+}
+
 function keyOf(key: unknown): string {
   return String(isScalar(key) ? key.value : key);
 }
@@ -75,6 +102,8 @@ function rangeOf(node: unknown): number | undefined {
     ? Number(node.range[0])
     : undefined;
 }
+
+const UNQUOTED = 'a value that starts with {{ needs quotes around it';
 
 /** Messages for the most common mistakes; the parser's own messages serve for the rest. */
 const SYNTAX_FAULTS: Readonly<Partial<Record<YAMLError['code'], string>>> = {

@@ -56,7 +56,7 @@ function contentOf(alert: Alert, at: FormatTime): MailContent {
 }
 
 function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
-  const { kind, job, run, state, since, failures, why = 'no reason was given' } = alert;
+  const { kind, job, run, state, since, failures, failedStep, why = 'no reason was given' } = alert;
   const outcome = state === 'quarantined' ? 'was quarantined after repeated crashes' : 'failed';
   const more =
     kind === 'failing' ? [] : [`${job} has failed ${formatCount(failures, 'time')} since ${at(since)}.`];
@@ -66,6 +66,7 @@ function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
       ...more,
       `${run} ${outcome} on ${at(alert.at)}: ${sentence(why)}`,
       '',
+      ...(failedStep === undefined ? [] : [`  step    ${failedStep}`]),
       `  details nightshift show ${run}`,
       `  log     nightshift log ${run}`,
       ...retryCommand(alert),

@@ -25,7 +25,7 @@ import { type CommandRequest, logOutput, runCommand } from './run-command.ts';
 /** How the command ended, as far as that can be known. */
 export type CommandOutcome =
   | Exclude<CommandEnd, { state: 'late' | 'unable' }>
-  /** `runs`: it could not be killed; `unseen`: the host does not respond; `plain`: the host has no `flock` to tell. */
+  /** `runs`: it could not be killed; `unseen`: the host does not respond; `plain`: the host keeps no record of it. */
   | { readonly state: 'runs' | 'unseen' | 'plain' };
 
 /** Pause before a host that did not respond is asked again. */
@@ -200,7 +200,7 @@ export class ActingCommand {
         };
       case 'plain':
         return {
-          what: `${what} has an unknown outcome, and ${host} cannot tell (it has no flock)`,
+          what: `${what} has an unknown outcome, and ${host} keeps no record of it (that takes flock, setsid and a writable home)`,
           how: `it may still be running: ${checkProcesses}`,
         };
     }

@@ -101,7 +101,7 @@ function listOf(title: string, steps: readonly YamlStep[], values: Values): stri
       when === undefined
         ? ''
         : `, if ${when.value} is ${when.is === undefined ? 'not ' : ''}${JSON.stringify(when.is ?? when.isNot)}`;
-    const effect = action.effect === undefined ? '' : `, ${action.effect}`;
+    const effect = action.effect === undefined ? '' : `, effect ${action.effect}`;
     return [
       `${title}  ${label}  ${where}${effect}: ${fillKnown(action.says + there + condition, values)}`,
       ...listOf(`if ${label} fails`, handler, values),

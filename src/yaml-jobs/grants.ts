@@ -9,17 +9,19 @@ import { namesUnder, type Values } from './template.ts';
 /** Fails a run, or a dry run, before its first change if a later step would lack something. */
 export async function checkGrants(
   ctx: Context<unknown>,
-  { name, secrets, runsLocally }: Definition,
+  { secrets, runsLocally }: Definition,
 ): Promise<void> {
   if (secrets.length === 0 && !runsLocally) return;
   await ctx.step<void>('check permissions', { effect: 'read' }, async () => {
-    if (runsLocally) localMachineOf({ ctx, job: name });
+    if (runsLocally) localMachineOf(ctx);
     await Promise.all(secrets.map((secret) => readSecret(ctx, secret)));
   });
 }
 
-export function localMachineOf({ ctx, job }: Pick<StepContext, 'ctx' | 'job'>): LocalMachine {
-  if (ctx.local !== undefined) return ctx.local;
+export function localMachineOf({ local, runId }: Context<unknown>): LocalMachine {
+  if (local !== undefined) return local;
+  // A run that another one started has the permissions of the first job, with whose name its id begins.
+  const [job] = runId.split('~');
   throw new YamlStepFailure(
     `${job} may not run commands on the daemon's machine; add it to \`localCommands.jobs\` in the configuration`,
   );

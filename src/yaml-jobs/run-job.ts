@@ -10,11 +10,11 @@ import type { Context } from '../context.ts';
 import type { Definition, YamlStep } from './definition.ts';
 import { dryRun } from './dry-run.ts';
 import { checkGrants } from './grants.ts';
-import { runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
+import { mayBeRolledBack, runCleanupSteps, runStep, type StepEnvironment } from './run-step.ts';
 import { runOnTarget, type TargetResult } from './run-target.ts';
 import { initialValues, outputsByTarget } from './run-values.ts';
 import { isFailure } from './step-type.ts';
-import { formatTargetReport, type TargetResults } from './target-results.ts';
+import { formatFailures, formatTargetReport, type TargetResults } from './target-results.ts';
 import { listCandidates } from './target-sources.ts';
 import {
   chooseTargets,
@@ -71,7 +71,7 @@ class JobExecution {
 
   async run(): Promise<void> {
     for (const end of this.#ends) this.#note(end);
-    const error = await this.#runSteps();
+    const error = this.#finalIfRolledBack(await this.#runSteps());
     this.#ctx.report(formatTargetReport(this.#board));
     const faults = await this.#cleanUp(error);
     this.#remarks.push(...faults);
@@ -186,8 +186,16 @@ class JobExecution {
 
   /** A permanent error with the failed targets: they cannot be resumed, because later targets are already done. */
   #failedOnes(): Error | undefined {
-    const failed = this.#ends.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
-    return failed.length === 0 ? undefined : new PermanentError(`failed: ${failed.join(', ')}`);
+    const failures = formatFailures(this.#ends);
+    return failures === undefined ? undefined : new PermanentError(failures);
+  }
+
+  /** A resumed run would retry only the failed step, and report success although the steps before it were undone. */
+  #finalIfRolledBack(error: unknown): unknown {
+    if (!isFailure(error)) return error;
+    const everywhere = [this.#around.values, ...this.#targetValues.values()];
+    if (!everywhere.some((values) => mayBeRolledBack(this.#definition.steps, values))) return error;
+    return this.#failedOnes() ?? new PermanentError(error.message);
   }
 
   async #cleanUp(error: unknown): Promise<string[]> {

@@ -9,6 +9,7 @@ import { PROBE_TIMEOUT_MS, runProbe } from './run-command.ts';
 import { placeOf } from './step-place.ts';
 import { isFailure, type StepContext, type StepEnd } from './step-type.ts';
 import type { Target } from './targets.ts';
+import type { Values } from './template.ts';
 
 /** Context shared by all steps of a target or run. Each step adds its outputs to `values`. */
 export type StepEnvironment = Omit<StepContext, 'key' | 'host' | 'wanted' | 'values'> & {
@@ -86,6 +87,19 @@ async function runHandler(
     remark(`the error handler of ${label} failed: ${messageOf(error)}`);
     return false;
   }
+}
+
+/** Whether the step may change something: waits and read-only steps do not. */
+export function changes({ action: { effect } }: YamlStep): boolean {
+  return effect !== undefined && effect !== 'read';
+}
+
+/** Whether the handler of a step that ended the work has changed something, and so may have undone earlier steps. */
+export function mayBeRolledBack(steps: readonly YamlStep[], values: Values): boolean {
+  const outcomeOf = ({ label }: YamlStep) => values.get(`steps.${label}.outcome`);
+  return steps
+    .flatMap(({ handler, continueOnError }) => (continueOnError ? [] : handler))
+    .some((step) => changes(step) && (outcomeOf(step) === 'done' || outcomeOf(step) === 'failed'));
 }
 
 /** The leases that a run holds while it works on a target. An inventory host may be a hypervisor, too. */

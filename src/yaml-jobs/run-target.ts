@@ -2,7 +2,14 @@
 import { messageOf } from '../common/errors.ts';
 import { isCancelled } from '../common/steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';
-import { releaseLease, runCleanupSteps, runStep, type StepEnvironment, takeLease } from './run-step.ts';
+import {
+  changes,
+  releaseLease,
+  runCleanupSteps,
+  runStep,
+  type StepEnvironment,
+  takeLease,
+} from './run-step.ts';
 import { isFailure } from './step-type.ts';
 import type { TargetEnd } from './target-results.ts';
 import type { Target } from './targets.ts';
@@ -67,9 +74,4 @@ async function runSteps(
 
 function ofTarget(steps: readonly YamlStep[]): YamlStep[] {
   return steps.filter(({ each }) => each);
-}
-
-/** Whether the step may change its target: waits and read-only steps do not. */
-function changes({ action: { effect } }: YamlStep): boolean {
-  return effect !== undefined && effect !== 'read';
 }

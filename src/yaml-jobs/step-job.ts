@@ -29,7 +29,9 @@ export const job = stepType({
         const { id, state, error } = await ctx.call(child, name, fill(options as Json, values));
         if (state === 'succeeded') return DONE;
         if (state !== 'failed' || retry === undefined || attempt >= retry.tries)
-          throw new YamlStepFailure(`${id} has ${state}${error === undefined ? '' : `: ${error}`}`);
+          throw new YamlStepFailure(
+            `${id} ${state === 'failed' ? 'has' : 'was'} ${state}${error === undefined ? '' : `: ${error}`}`,
+          );
         await ctx.sleep(`pause after ${child}`, retry.pause);
       }
     },

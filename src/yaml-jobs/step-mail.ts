@@ -51,11 +51,12 @@ export const mail = stepType({
 
 function mailOf({ template, subject, text = '' }: MailStep, at: StepContext): Omit<Mail, 'to'> {
   const { ctx, values, job } = at;
+  const { zone = 'UTC' } = ctx;
   const title = subject === undefined ? undefined : fillString(subject, values).replaceAll(/[\r\n]+/g, ' ');
   if (template === undefined) return { subject: title ?? '', text: fillString(text, values) };
   const { headline, lines = [] } = at.report();
   return {
-    subject: title ?? `[nightshift] ${formatDay(ctx.now(), 'UTC')}: ${job}: ${headline.replace(/\.$/, '')}`,
+    subject: title ?? `[nightshift] ${formatDay(ctx.now(), zone)}: ${job}: ${headline.replace(/\.$/, '')}`,
     text: `${[headline, ...lines, '', `Details: nightshift show ${ctx.runId}`].join('\n')}\n`,
   };
 }

@@ -9,11 +9,11 @@ import { fillString } from './template.ts';
 /** The name of the machine, and a context whose `host` reaches it under that name. */
 export function placeOf(
   { on, action }: YamlStep,
-  around: Pick<StepContext, 'ctx' | 'job' | 'target' | 'values'>,
+  around: Pick<StepContext, 'ctx' | 'target' | 'values'>,
 ): Pick<StepContext, 'ctx' | 'host'> {
   const { ctx, target, values } = around;
   const reached = (name: string, host: () => Host) => ({ host: name, ctx: { ...ctx, host } });
-  if (action.isLocal) return reached('localhost', () => localMachineOf(around).host);
+  if (action.isLocal) return reached('localhost', () => localMachineOf(ctx).host);
   if (on !== undefined && !/^\{\{\s*target\.(name|address)\s*\}\}$/.test(on)) {
     const name = fillString(on, values);
     return reached(name, () => namedHost(ctx, name));

@@ -1,6 +1,6 @@
 /** Filters for targets. In a list of words, one plain word must match, every `&word` must, and no `!word` may. */
 import { z } from 'zod';
-import { fillWords, type Values } from './template.ts';
+import { fillWords, type Values, withoutTemplates } from './template.ts';
 
 const Word = z
   .string()
@@ -8,11 +8,25 @@ const Word = z
 const Words = z.union([Word, z.array(Word).min(1)], { error: 'must be a string or a list of strings' });
 const ByKey = z.record(z.string(), Words);
 
+/** Refuses words that no host can match, such as a regular expression: as an exclusion, it would exclude nothing. */
+function wordsWithout(signs: RegExp, advice: string) {
+  return Words.superRefine((given, ctx) => {
+    for (const word of [given].flat())
+      if (signs.test(withoutTemplates(word).replace(/^[!&]/, '')))
+        ctx.addIssue({ code: 'custom', message: `${JSON.stringify(word)} can match no host: ${advice}` });
+  });
+}
+
+const HostNames = wordsWithout(/[^\w.:*-]/, 'write several names as a list; the only wildcard is *');
+const Labels = wordsWithout(/[\s,*|]/, 'write several as a list; wildcards work only in `name`');
+
 export const FILTERS = {
   hypervisors: z
     .strictObject({ aggregate: Words, zone: Words, name: Words, up: z.boolean(), enabled: z.boolean() })
     .partial(),
-  hosts: z.strictObject({ inventory: Words, group: Words, tag: Words, name: Words, vars: ByKey }).partial(),
+  hosts: z
+    .strictObject({ inventory: Words, group: Labels, tag: Labels, name: HostNames, vars: ByKey })
+    .partial(),
   servers: z.strictObject({ project: Words, tag: Words, name: Words, metadata: ByKey }).partial(),
 };
 

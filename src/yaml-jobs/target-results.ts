@@ -25,6 +25,7 @@ export interface TargetResults {
 }
 
 const MAX_NAMES = 12;
+const MAX_REASONS = 3;
 const VERDICTS = [
   ['done', 'done'],
   ['skipped', 'already so'],
@@ -57,6 +58,18 @@ export function formatTargetReport({ ends, noun, total, where, remarks }: Target
       ...grouped(of('held')),
     ],
   };
+}
+
+/** For the error of the run, which is all that a notification says. Undefined if no target has failed. */
+export function formatFailures(ends: readonly TargetEnd[]): string | undefined {
+  const failed = ends.filter(({ verdict }) => verdict === 'failed');
+  const reasons = [...Map.groupBy(failed, ({ why }) => why)].map(([why, same]) => {
+    const names = same.map(({ name }) => name);
+    return `${formatList(names, MAX_NAMES)} (${why})`;
+  });
+  if (reasons.length === 0) return undefined;
+  const others = reasons.length > MAX_REASONS ? `; ${failed.length} in all` : '';
+  return `failed: ${reasons.slice(0, MAX_REASONS).join('; ')}${others}`;
 }
 
 /** One line per reason. */

@@ -35,7 +35,11 @@ export class UnusableValue extends PermanentError {
 
 /** Whether the text contains opening braces that do not form a template. */
 export function isBroken(text: string): boolean {
-  return text.replaceAll(TEMPLATE, '').includes('{{');
+  return withoutTemplates(text).includes('{{');
+}
+
+export function withoutTemplates(text: string): string {
+  return text.replaceAll(TEMPLATE, '');
 }
 
 /** Fills in all templates in a value. A string that consists of a single template becomes its value, with its type. */

@@ -68,7 +68,7 @@ it('shows what it would do, and does it with --go', async () => {
   expect(dry.out.split('\n').slice(0, 3)).toEqual([
     'Dry run: nothing is changed (to act: --go).',
     'The job has no targets; its steps run once.',
-    `steps  say  once, once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'rings')} (on here)`,
+    `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'rings')} (on here)`,
   ]);
   expect(real.out).toContain('All steps succeeded.');
   expect([dry.exit, real.exit]).toEqual([0, 0]);

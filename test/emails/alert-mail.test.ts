@@ -31,6 +31,7 @@ describe('the mail about a failing job', () => {
       lines: [
         `${RUN} failed on Tue 24 Nov 2026 22:41 GMT: hv07 did not come back within 20 min.`,
         '',
+        `  step    ${FAILING.failedStep}`,
         `  details nightshift show ${RUN}`,
         `  log     nightshift log ${RUN}`,
         `  resume  nightshift resume ${RUN} --reason '…'    once it is repaired`,

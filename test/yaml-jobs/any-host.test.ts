@@ -182,7 +182,18 @@ finally:
   });
 });
 
+it('names the job that began the run when the job that it calls lacks a permission', async () => {
+  site.write('jobs/job.yaml', 'summary: x\nsteps: [local: [id]]');
+  expect((await run('steps: [job: { name: job }]', 'other')).error).toContain('other may not run commands');
+});
+
 describe('Ansible', () => {
+  const readInventory = (file: string) =>
+    readAnsibleInventory('lab', file, {
+      cwd: site.dir,
+      env: { PATH: process.env.PATH, HOME: site.dir, LANG: 'C.UTF-8' },
+    });
+
   it("runs a playbook on the target with the site's login, and evaluates no Jinja in values", async () => {
     site.write(
       'play.yml',
@@ -199,12 +210,18 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
       'hosts.ini',
       `[web]\nweb[01:02] nightshift_tags=eu,new\nwin ansible_connection=winrm\n[prod:children]\nweb\n[prod:vars]\nansible_port=2222\nansible_ssh_common_args='-o ProxyJump=gate'`,
     );
-    const env = { PATH: process.env.PATH, HOME: site.dir, LANG: 'C.UTF-8' };
-    expect(await readAnsibleInventory('lab', 'hosts.ini', { cwd: site.dir, env })).toMatchObject([
+    expect(await readInventory('hosts.ini')).toMatchObject([
       { name: 'web01', groups: ['prod', 'web'], tags: ['eu', 'new'], access: { port: 2222, jump: 'gate' } },
       { name: 'web02' },
       { name: 'win', unusable: 'its ansible_connection is winrm, not SSH' },
     ]);
+  });
+
+  it('inventories with a fault are reported by line, without its password', async () => {
+    site.write('bad.ini', '[db]\ndb1 ansible_password="Zq7x');
+    await expect(readInventory('bad.ini')).rejects.toThrow(
+      /^(?!.*Zq7x).*line 2 of \S+bad\.ini; `ansible-inventory --list -i bad\.ini` shows why$/,
+    );
   });
 });
 
@@ -229,6 +246,10 @@ describe('host keys', () => {
     });
     expect(await hosts('web1', '--fingerprint', fingerprint())).toMatchObject([{ connection: 'ok' }]);
     expect(read('known_hosts')).toContain('confirmed by kim');
+  });
+
+  it('are not reported as confirmed for a name that no host has', async () => {
+    expect(await site.nightshift('hosts', 'web9', '--fingerprint', fingerprint())).toMatchObject({ exit: 1 });
   });
 
   it('are never replaced', async () => {

@@ -56,6 +56,19 @@ describe('a YAML job is refused', () => {
       ],
     ],
     [
+      'with a template without quotes, which would be passed on as a mapping',
+      jobWith('  - job: { name: a, options: { by: {{ run.by }} } }'),
+      ['5:36 a value that starts with {{ needs quotes around it'],
+    ],
+    [
+      'with filters that can match no host',
+      'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { group: "web, db" }, except: { name: ["!a*", "db[12]"] } }',
+      [
+        '3:34 targets.where.group "web, db" can match no host: write several as a list; wildcards work only in `name`',
+        '3:54 targets.except.0.name "db[12]" can match no host: write several names as a list; the only wildcard is *',
+      ],
+    ],
+    [
       'with a number as an argument',
       jobWith('  - ssh: [sleep, 3]'),
       ['5:18 steps.0.ssh.1 3 is not a text: put quotes around the value'],

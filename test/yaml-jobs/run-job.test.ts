@@ -64,7 +64,7 @@ finally:
         ],
       },
       lines: [
-        `steps  say  on each, once: sh -c 'echo "$1" >> "$2"' sh '{{ target.name }} a b; $(c) 'd' ${world.dir}/dry`,
+        `steps  say  on each, effect once: sh -c 'echo "$1" >> "$2"' sh '{{ target.name }} a b; $(c) 'd' ${world.dir}/dry`,
         `steps  wait-2  on each: wait until "grep -q x ${world.dir}/dry" answers as expected, at most 1 min`,
         'finally  finally-mail-1  once: mail the report to operators',
       ],
@@ -191,7 +191,7 @@ finally:
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: 'failed: hv1',
+      error: 'failed: hv1 (exit 1: no output)',
       report: { headline: '3 hypervisors: 2 done, 1 failed.' },
     });
   });
@@ -644,6 +644,21 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       state: 'succeeded',
       report: { headline: '3 hypervisors: 3 done.' },
     });
+  });
+
+  it.each([
+    ['idempotent', { error: 'failed: hv1 (exit 1: no output)', failedStep: undefined }],
+    ['read', { error: 'exit 1: no output', failedStep: 'check hv1' }],
+  ])('can be resumed only if no error handler may have undone a step: %s', async (effect, expected) => {
+    const handler = `{ steps: [{ ssh: ["true"], effect: ${effect} }] }`;
+    const { error, failedStep } = await world.run(
+      job(`  - { name: check, ssh: ["false"], onError: ${handler} }`),
+      {
+        place: place(),
+      },
+    );
+
+    expect({ error, failedStep }).toEqual(expected);
   });
 
   it('waits for a hypervisor that another run is working on', async () => {

@@ -8,4 +8,4 @@ tests:
     expect:
       state: failed
       effects: []
-      mails: [{ to: operators@*, text: "*db02*no backup*" }]
+      error: "*db02*no backup*"

@@ -71,8 +71,9 @@ export function inputProgram({
   const writes = Object.entries(files).map(
     ([file, text]) => `(umask 077; printf %s ${shellQuote(text)} >${quote({ file })}) || exit 125`,
   );
-  const masked = secrets
-    .flatMap((secret) => secret.split(/\r?\n/))
+  const lines = secrets.flatMap((secret) => secret.split(/\r?\n/));
+  // Ansible prints values as JSON.
+  const masked = [...new Set(lines.flatMap((line) => [line, JSON.stringify(line).slice(1, -1)]))]
     .filter((line) => line.length >= MIN_MASKED)
     .toSorted((a, b) => b.length - a.length);
   return [

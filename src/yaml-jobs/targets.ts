@@ -8,12 +8,14 @@ import { Duration } from './schemas.ts';
 import { compileFilter, FILTERS, type TargetFacts, type TargetFilter } from './target-filter.ts';
 import type { Values } from './template.ts';
 
+const Source = z.enum(['hypervisors', 'hosts', 'servers']);
 const NOUNS = { hypervisors: 'hypervisor', hosts: 'host', servers: 'server' } as const;
 
 /** The schema of `targets` whose `from` is given: it decides which filters exist. */
 export function targetsSchema(from: unknown) {
-  const filter: z.ZodType<TargetFilter> =
-    FILTERS[from === 'hosts' || from === 'servers' ? from : 'hypervisors'];
+  const source = Source.safeParse(from).data;
+  // Without a valid source, nothing can be said about the keys of a filter.
+  const filter: z.ZodType<TargetFilter> = source === undefined ? z.looseObject({}) : FILTERS[source];
   const exclusion = filter.refine((given) => Object.keys(given).length > 0, {
     error: 'is empty, so it would exclude every target',
     when: ({ issues }) => issues.length === 0,
@@ -24,7 +26,7 @@ export function targetsSchema(from: unknown) {
     .refine(() => from === 'servers', { error: 'is used only with `from: servers`' })
     .optional();
   return z.strictObject({
-    from: z.enum(['hypervisors', 'hosts', 'servers']),
+    from: Source,
     where: filter.default({}),
     except: z.preprocess((given) => [given].flat(), z.array(exclusion)).default([]),
     user: forServers,

@@ -148,6 +148,7 @@ steps:
       cd "$1"
       { printf '%s\\n' "$A"; cat; } | tee received
       printf %s "$A" | base64
+      printf '%s\\n' "$A" | sed 's/["\\\\]/\\\\&/g'
       pid=$$
       until [ "$pid" = ${sshd.pid} ] || [ "$pid" -le 1 ]; do
         cat /proc/$pid/cmdline >>processes

@@ -61,6 +61,11 @@ describe('a YAML job is refused', () => {
       ['5:36 a value that starts with {{ needs quotes around it'],
     ],
     [
+      'without the source of its targets, whose filter is then not judged',
+      'summary: x\nsteps: [ssh: [a]]\ntargets: { where: { group: web } }',
+      ['3:1 targets.from is missing'],
+    ],
+    [
       'with filters that can match no host',
       'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { group: "web, db" }, except: { name: ["!a*", "db[12]"] } }',
       [

@@ -105,11 +105,12 @@ function withVariables(code: string, interpreter: readonly string[], to: Command
     throw new NotConvertible(
       `${placeholder[0]} is in a script that is not for a shell; read the environment variable ${environmentName(placeholder[1]!)} instead`,
     );
-  return replaceInShell(code, IN_SCRIPT, (name) => {
+  return replaceInShell(code, IN_SCRIPT, (name, isQuoted) => {
     // Refuses what has no equivalent.
     to.variables.templateOf(name);
     noteShellSyntax(name, to);
-    return `\${${environmentName(name)}}`;
+    const variable = `\${${environmentName(name)}}`;
+    return !isQuoted && to.variables.optionOf(name)?.wasQuoted ? `"${variable}"` : variable;
   });
 }
 

@@ -14,7 +14,11 @@ export interface ImportedOption {
   readonly isExposed: boolean;
   /** Its default and the values that it offers. */
   readonly presets: readonly string[];
+  /** Whether its default had quotes, which kept it one word when Rundeck pasted it into a script. */
+  readonly wasQuoted?: boolean;
 }
+
+const QUOTED = /^"([^"$`\\]+)"$/;
 
 /** `secretName` gives the name of the secret for an option, or for its path in Rundeck's key storage. */
 export function convertOptions(
@@ -47,13 +51,23 @@ export function convertOptions(
     }
     const name = claimName(camelCase(original, 'option'), taken);
     notes.converted.add(`option ${original}${name === original ? '' : ` as ${name}`}`);
-    const presets = [option.text('value') ?? [], valuesOf(option)].flat();
-    return { original, name, isExposed: true, presets, declaration: declarationOf(original, option, notes) };
+    const wasQuoted = QUOTED.test(option.text('value') ?? '');
+    if (wasQuoted) notes.decisions.add(`option ${original} is now one word, and is given without quotes`);
+    const presets = [defaultOf(option) ?? [], valuesOf(option)].flat();
+    const declaration = declarationOf(original, option, notes);
+    return { original, name, isExposed: true, presets, wasQuoted, declaration };
   });
 }
 
+function defaultOf(option: Fields): string | undefined {
+  return option.text('value')?.replace(QUOTED, '$1');
+}
+
 function valuesOf(option: Fields): string[] {
-  return option.texts('values', option.text('valuesListDelimiter'));
+  const values = option.texts('values', option.text('valuesListDelimiter'));
+  return QUOTED.test(option.text('value') ?? '')
+    ? values.map((value) => value.replace(QUOTED, '$1'))
+    : values;
 }
 
 function declarationOf(name: string, option: Fields, notes: ImportNotes): Record<string, unknown> {
@@ -78,7 +92,7 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
   const isEnforced = option.flag('enforced') === true && values.length > 0;
   const delimiter = option.flag('multivalued') ? (option.text('delimiter') ?? ',') : undefined;
   const all = option.flag('multivalueAllSelected') && values.length > 0 ? values.join(delimiter) : undefined;
-  const given = option.text('value') ?? all;
+  const given = defaultOf(option) ?? all;
   const hasVariables = /\$[{(A-Z]/.test(given ?? '');
   if (hasVariables)
     notes.decisions.add(`option ${name} is now required, because its default ${given} would not be expanded`);

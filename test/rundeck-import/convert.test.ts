@@ -120,13 +120,23 @@ it.each([
   [{ nodefilters: { filter: '!tags: a !name: b' } }, 'only nodes that matched all exclusions'],
   [{ nodefilters: { filter: '${option.x}', excludeprecedence: true } }, 'option x is now one name or tag'],
   [
-    { options: [{ name: 'x', value: '"a b"' }], ...steps({ script: 'ls @option.x@' }) },
-    'option x: the shell no longer interprets its value "a b"',
+    { options: [{ name: 'x', value: '~/a' }], ...steps({ script: 'ls @option.x@' }) },
+    'option x: the shell no longer interprets its value ~/a',
   ],
 ])('converts %j, and asks for a decision: %s', (given, why) => {
   const [job] = convert(given);
   expect(job!.notes).toMatchObject({ missing: new Set(), noEquivalent: new Set() });
   expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining(why));
+});
+
+it('keeps a default one word if it had quotes for the shell', () => {
+  const script = 'ls @option.x@ "@option.x@"';
+  expect(
+    convert({ options: [{ name: 'x', value: '"a b"' }], ...steps({ script }) })[0]!.definition,
+  ).toMatchObject({
+    options: { x: { default: 'a b' } },
+    steps: [{ script: { text: 'ls "${RD_OPTION_X}" "${RD_OPTION_X}"' } }],
+  });
 });
 
 it('names a step after the first words of its description', () => {

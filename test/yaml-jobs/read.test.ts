@@ -61,9 +61,9 @@ describe('a YAML job is refused', () => {
       ['5:36 a value that starts with {{ needs quotes around it'],
     ],
     [
-      'without the source of its targets, whose filter is then not judged',
-      'summary: x\nsteps: [ssh: [a]]\ntargets: { where: { group: web } }',
-      ['3:1 targets.from is missing'],
+      'with an unknown key in a filter',
+      'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { tags: web } }',
+      ['3:34 targets.where.tags unknown key, did you mean `tag`?'],
     ],
     [
       'with filters that can match no host',
@@ -190,11 +190,10 @@ describe('a YAML job is refused', () => {
       ['5:13 steps.0.mail.to must be a mail address or `operators`'],
     ],
     [
-      'with invalid targets',
+      'with invalid targets, whose filter cannot be judged without a source',
       'summary: x\ntargets: { from: routers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
       [
         '2:12 targets.from "routers" is not one of hypervisors, hosts, servers',
-        '2:36 targets.where.aggregat unknown key, did you mean `aggregate`?',
         '2:51 targets.batch 0 is too small: at least 1',
       ],
     ],

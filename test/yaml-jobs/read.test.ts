@@ -56,6 +56,24 @@ describe('a YAML job is refused', () => {
       ],
     ],
     [
+      'with a template without quotes, which would be passed on as a mapping',
+      jobWith('  - job: { name: a, options: { by: {{ run.by }} } }'),
+      ['5:36 a value that starts with {{ needs quotes around it'],
+    ],
+    [
+      'with an unknown key in a filter',
+      'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { tags: web } }',
+      ['3:34 targets.where.tags unknown key, did you mean `tag`?'],
+    ],
+    [
+      'with filters that can match no host',
+      'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { group: "web, db" }, except: { name: ["!a*", "db[12]"] } }',
+      [
+        '3:34 targets.where.group "web, db" can match no host: write several as a list; wildcards work only in `name`',
+        '3:54 targets.except.0.name "db[12]" can match no host: write several names as a list; the only wildcard is *',
+      ],
+    ],
+    [
       'with a number as an argument',
       jobWith('  - ssh: [sleep, 3]'),
       ['5:18 steps.0.ssh.1 3 is not a text: put quotes around the value'],
@@ -172,11 +190,10 @@ describe('a YAML job is refused', () => {
       ['5:13 steps.0.mail.to must be a mail address or `operators`'],
     ],
     [
-      'with invalid targets',
+      'with invalid targets, whose filter cannot be judged without a source',
       'summary: x\ntargets: { from: routers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
       [
         '2:12 targets.from "routers" is not one of hypervisors, hosts, servers',
-        '2:36 targets.where.aggregat unknown key, did you mean `aggregate`?',
         '2:51 targets.batch 0 is too small: at least 1',
       ],
     ],

@@ -4,11 +4,14 @@ groups:
   - name: nightshift
     rules:
       - alert: NightshiftDown
-        expr: absent(nightshift_redis_up)
+        # The first part names the installation, and fires even while another one is up.
+        expr: >-
+          (max by (job) (up) == 0 and on (job) last_over_time(nightshift_redis_up[7d]))
+          or on () absent(nightshift_redis_up)
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'No Nightshift daemon can be scraped'
+          summary: 'No Nightshift daemon{{ with $labels.job }} of {{ . }}{{ end }} can be scraped'
           description: 'Check the service, and the token that Prometheus uses: nightshift health'
       - alert: NightshiftRedisDown
         expr: max without (instance) (nightshift_redis_up) == 0

@@ -128,9 +128,37 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
         },
       ],
     }));
+
+    expect(testRules(tests)).toContain('SUCCESS');
+  });
+
+  it('names an installation that is down while another is up, and ignores other targets', () => {
+    const series = {
+      'up{job="prod",instance="a"}': '1 0x20',
+      'nightshift_redis_up{job="prod",instance="a"}': '1 stale',
+      'up{job="test",instance="b"}': '1 0x20',
+      'up{job="test",instance="c"}': '1x20',
+      'nightshift_redis_up{job="test",instance="c"}': '1x20',
+      'up{job="node",instance="d"}': '0x20',
+    };
+    const test = {
+      interval: '1m',
+      input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
+      promql_expr_test: [
+        {
+          expr: 'count by (job) (ALERTS{alertname="NightshiftDown",alertstate="firing"})',
+          eval_time: '15m',
+          exp_samples: [{ labels: '{job="prod"}', value: 1 }],
+        },
+      ],
+    };
+
+    expect(testRules([test])).toContain('SUCCESS');
+  });
+
+  function testRules(tests: readonly object[]): string {
     const file = join(server.testBed.stateDir, 'rule-tests.json');
     writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));
-
-    expect(execFileSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })).toContain('SUCCESS');
-  });
+    return execFileSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  }
 });

@@ -89,7 +89,6 @@ const PHRASES = Object.entries({
   kill: 'killed a run',
   resume: 'resumed a run',
   decide: 'decided on a step',
-  'sign-in': 'signed in',
   'sign-out': 'ended a session',
   freeze: 'froze all jobs',
   halt: 'halted all jobs',
@@ -123,6 +122,7 @@ function describeEntry({ act, why, ...entry }: AuditEntry): Activity {
       why: reasonIn(given.why, entry.by),
     };
   }
+  if (act === 'sign-in') return { ...entry, what: `signed in ${why}`, why: '' };
   const [stored = '', phrase = ''] = PHRASES.find(([start]) => `${act} `.startsWith(`${start} `)) ?? [];
   return { ...entry, what: phrase + act.slice(stored.length), why: reasonIn(why, entry.by) };
 }

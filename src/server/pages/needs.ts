@@ -1,13 +1,15 @@
 /** Everything that waits for a person: what it is, since when, what happens if nobody acts, and the ways to continue. */
 
-import { formatCount } from '../../common/format.ts';
+import { formatCount, formatList } from '../../common/format.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { RunBrief } from '../../engine/runs.ts';
 import { needsDecision, type OwnerReply } from '../../features/owners/replies.ts';
 import { OWNER_REPLIES } from '../../features/owners/tables.ts';
+import { claimOn } from '../../features/reboot/claims.ts';
 import type { HypervisorStatus } from '../../features/reboot/hypervisor-status.ts';
 import { DRAIN_JOB } from '../../features/reboot/maintenance.ts';
 import { listBreakers } from '../../operator-actions/breakers.ts';
+import { listClaims } from '../../operator-actions/claims.ts';
 import { listMaintenances } from '../../operator-actions/maintenance.ts';
 import type { FormLink } from './parts/actions.ts';
 import { pathTo } from './parts/links.ts';
@@ -105,26 +107,32 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
 }
 
 async function hypervisorNeeds(
-  { runs }: Engine,
+  { runs, control }: Engine,
   failed: readonly HypervisorStatus[],
 ): Promise<OperatorNeed[]> {
   const briefs = new Map(
     (await runs.briefs(failed.flatMap(({ run }) => run ?? []))).map((run) => [run.id, run]),
   );
-  return failed.map(({ name, why, run = '' }) => ({
-    tone: 'failed',
-    headline: `${name} was left out of service`,
-    lines: [why],
-    cause: why.replaceAll(name, '').replaceAll(/\d+/g, ''),
-    otherwise: `${name} stays disabled and takes no new servers.`,
-    since: briefs.get(run)?.endedAt,
-    run,
-    source: [name, pathTo('hypervisors', name)],
-    forms: [
-      ...resumeLinks(briefs.get(run)),
-      { form: 'claim', label: 'Claim', subject: { hypervisor: name } },
-    ],
-  }));
+  const claims = Object.fromEntries(
+    (await listClaims(control, new Date())).map((one) => [one.hypervisor, one]),
+  );
+  return failed.map(({ name, why, run = '' }) => {
+    const claim = claimOn(claims, name);
+    return {
+      tone: 'failed',
+      headline: `${name} was left out of service`,
+      lines: [why, ...(claim ? [`Claimed by ${claim.by}: ${claim.reason}`] : [])],
+      cause: `${claim?.by} ${why.replaceAll(name, '').replaceAll(/\d+/g, '')}`,
+      otherwise: `${name} stays disabled and takes no new servers.`,
+      since: briefs.get(run)?.endedAt,
+      run,
+      source: [name, pathTo('hypervisors', name)],
+      forms: [
+        ...resumeLinks(briefs.get(run)),
+        ...(claim ? [] : [{ form: 'claim', label: 'Claim', subject: { hypervisor: name } }]),
+      ],
+    };
+  });
 }
 
 async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
@@ -146,12 +154,13 @@ async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
     needsDecision(reply, now),
   );
   if (open.length === 0) return [];
-  const headline = `${formatCount(open.length, 'reply of an owner needs', 'replies of owners need')} a decision`;
+  const headline = `${formatCount(open.length, 'reply from an owner needs', 'replies from owners need')} a decision`;
   return [
     {
       tone: 'needs',
       headline,
-      lines: [],
+      lines: [`About ${formatList([...new Set(open.map(({ server }) => server.name))], 5)}.`],
+      since: open.map(({ at }) => at).toSorted()[0],
       otherwise: 'no extra time is granted, and no server is stopped.',
       source: ['the replies', '/compliance/replies'],
       forms: [],

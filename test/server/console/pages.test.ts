@@ -8,6 +8,7 @@ import { OWNER_REPLIES } from '../../../src/features/owners/tables.ts';
 import { ADDRESSES } from '../../../src/features/patching/undeliverable-addresses.ts';
 import { BREAKERS } from '../../../src/features/reboot/breakers.ts';
 import { MAINTENANCES } from '../../../src/features/reboot/maintenance.ts';
+import { REBOOTS } from '../../../src/features/reboot/reboot-record.ts';
 import { STOP_REQUESTS } from '../../../src/features/reboot/stop-request.ts';
 import { FORMS, PAGES } from '../../../src/server/pages/routes.ts';
 import { openServer } from '../../../src/server/server.ts';
@@ -154,6 +155,15 @@ describe('the pages', () => {
       /2 things need you.*May db-1 stop\?.*If nobody acts by .*: the answer is no.*Only kim may act.*Nova is down/,
     );
     expect(html).not.toContain('/do/');
+  });
+
+  it.each([
+    ['/runs', true],
+    ['/jobs/campaign', true],
+    ['/hypervisors/hv07', true],
+    ['/jobs/plans', false],
+  ])('put a question first on %s: %s', async (path, isShown) => {
+    expect((await kim.open(path)).text.includes('If nobody acts by')).toBe(isShown);
   });
 
   it('fold child runs under their parent, failures first, and filter runs', async () => {
@@ -336,6 +346,13 @@ describe('the forms', () => {
     const done = await confirm(path, link, button);
     expect(done.text).toMatch(shown);
     expect((await done.press('Undo')).text).not.toMatch(shown);
+  });
+
+  it('name who has claimed a failed hypervisor on its card', async () => {
+    await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
+    await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
+    const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
+    expect(text).toMatch(/It did not come back\s*Claimed by kim: on my way/);
   });
 
   it('manage breakers, exemptions, replies, addresses, releases and personal data, all in the audit trail', async () => {

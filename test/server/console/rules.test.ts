@@ -4,6 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { personOf } from '../../../src/server/pages/access/oidc-sign-in.ts';
 import { html } from '../../../src/server/pages/parts/html.ts';
 import { localPath, withoutBasePath } from '../../../src/server/pages/parts/links.ts';
+import { progressParts } from '../../../src/server/pages/parts/progress.ts';
+import { reportLines, richText } from '../../../src/server/pages/parts/report-lines.ts';
+import { runBadge } from '../../../src/server/pages/parts/run-words.ts';
 import { whenWithDistance } from '../../../src/server/pages/parts/times.ts';
 import { changesBetween } from '../../../src/server/pages/preview.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/server/permissions.ts';
@@ -50,6 +53,67 @@ it.each([
   ['2027-01-04T10:00:00Z', 'Mon 4 Jan 2027 11:00'],
 ])('shows %s in Berlin as "%s"', (at, shown) => {
   expect(whenWithDistance(at, { now: new Date('2026-11-24T23:30:00Z'), zone: 'Europe/Berlin' })).toBe(shown);
+});
+
+describe('runs', () => {
+  const run = {
+    id: 'reboot-hypervisors~1',
+    job: 'reboot-hypervisors',
+    state: 'succeeded',
+    acting: true,
+    trigger: { kind: 'cron' },
+    createdAt: '2026-11-24T23:00:00.000Z',
+  } as const;
+
+  it.each([
+    ['hv07: done, rebooted in 2 min.', 'done', 'done'],
+    ['hv07: given back, db-1 did not move.', 'held', 'given back'],
+    ['hv07: held, it is claimed.', 'held', 'held'],
+    ['3 needed a reboot: 1 held, 2 done.', 'done', 'done'],
+  ])('with the headline "%s" look %s', (headline, tone, word) => {
+    expect(runBadge({ ...run, headline })).toEqual({ tone, word });
+  });
+
+  it.each([
+    [3, '1 rebooted, 1 failed, 1 not rebooted, 1 in progress, 2 to go'],
+    [1, '1 rebooted, 1 failed, 1 in progress, 3 to go'],
+  ])('of a campaign that has counted %i of 6 hypervisors show %s', (done, shown) => {
+    const fleet = [
+      { run: `${run.id}~hv01`, state: 'failed', tone: 'failed', word: 'failed' },
+      { run: `${run.id}~hv02`, state: 'in-progress', tone: 'running', word: 'in progress' },
+      { run: `${run.id}~hv03`, state: 'up-to-date', tone: 'done', word: 'rebooted' },
+      { run: `${run.id}0~hv04`, state: 'up-to-date', tone: 'done', word: 'rebooted' },
+    ] as const;
+    const parts = progressParts({ ...run, progress: { done, total: 6, unit: 'hypervisors' } }, fleet);
+    expect(parts.flatMap(({ count, word }) => (count > 0 ? `${count} ${word}` : [])).join(', ')).toBe(shown);
+  });
+});
+
+describe('reports', () => {
+  const id = 'reboot-hypervisors~20261124T230000Z-af47~hv05.example.org';
+
+  it.each([
+    [`left by ${id}.`, `left by <a href="/runs/${id}">reboot-hypervisors: hv05.example.org</a>.`],
+    [`details: nightshift show ${id}`, `details: <code class="copy">nightshift show ${id}</code>`],
+    [`in /var/handback/${id}`, `in /var/handback/${id}`],
+    ['disabled by nightshift today', 'disabled by nightshift today'],
+  ])('mark up "%s"', (text, markup) => {
+    expect(html`${richText(text)}`.markup).toBe(markup);
+  });
+
+  it('fold the commands under an item, and nothing else', () => {
+    const { markup } = reportLines([
+      '  hv05  it failed',
+      '    details: nightshift show x',
+      '    or: openstack server list',
+      '    it has 2 servers',
+      'To act: nightshift run x --go',
+    ]);
+    const folded = DomUtils.getElementsByTagName('details', parseDocument(markup));
+    expect(folded.map((one) => DomUtils.textContent(one))).toEqual([
+      'Commandsdetails: nightshift show xor: openstack server list',
+    ]);
+  });
 });
 
 describe('permissions', () => {

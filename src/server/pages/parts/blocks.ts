@@ -19,6 +19,11 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** Capitalises only words that cannot be the name of a host or a program. */
+export function asSentence(text: string): string {
+  return text.replace(/^(?:an?|disabled|in|its?|left|no|not|nothing|rebooted|the) /, capitalised);
+}
+
 /** Cuts before a suggested command rather than within it, where it would become another command. */
 export function shortened(text: string, most = 240): string {
   if (text.length <= most) return text;
@@ -83,8 +88,13 @@ export function definitions(style: 'pairs' | 'facts', values: Readonly<Record<st
   return html`<dl class="${style}">${known.map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
-/** On a phone each row becomes a block. The first cell names the row; a column titled `Actions` holds buttons. */
+/** On a phone each row becomes a block. The first cell names the row; a last column titled `Actions` holds buttons, if there are any. */
 export function table(titles: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html {
+  if (titles.at(-1) === 'Actions' && !rows.some((row) => row.at(-1)))
+    return table(
+      titles.slice(0, -1),
+      rows.map((row) => row.slice(0, -1)),
+    );
   const cell = (content: HtmlContent, i: number): Html => {
     if (i === 0) return html`<th scope="row">${content}</th>`;
     const isShort = typeof content === 'string' && content.length <= UNBROKEN_LENGTH;

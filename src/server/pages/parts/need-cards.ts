@@ -2,9 +2,10 @@
 import type { OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
-import { buttons, capitalised, link, shortened } from './blocks.ts';
+import { asSentence, buttons, link, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon } from './icons.ts';
+import { richText } from './report-lines.ts';
 import { whenWithDistance } from './times.ts';
 
 const MAX_CARDS = 5;
@@ -30,9 +31,9 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
     .slice(0, MAX_NAMES)
     .map(({ source: other }, i) => other && [i > 0 && ', ', link(other[1], other[0])]);
   return html`<article class="need${tone === 'failed' && ' bad'}">${icon(tone)}<div>
-    ${since && html`<span class="since">${until && source && `${source[0]}, `}since ${whenWithDistance(since, visit)}</span>`}
+    ${since && html`<span class="since">${until && source ? `${source[0]}, since` : 'Since'} ${whenWithDistance(since, visit)}</span>`}
     <h3>${shortened(headline)}</h3>
-    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${shortened(line, 400).replace(/^(?:its?|the) /, capitalised)}</p>`)}
+    ${lines.slice(0, MAX_LINES).map((line) => html`<p>${richText(asSentence(shortened(line, 400)))}</p>`)}
     ${lines.length > MAX_LINES && html`<p>and ${lines.length - MAX_LINES} more</p>`}
     <p class="otherwise"><strong>If nobody acts${until && ` by ${whenWithDistance(until, visit)}`}:</strong> ${otherwise}</p>
     ${alike.length > 0 && html`<p><strong>${alike.length} more like this:</strong> ${others}${alike.length > MAX_NAMES && ' …'}</p>`}

@@ -3,32 +3,14 @@ import type { Note, Report, Sheet } from '../../../engine/job.ts';
 import type { RunBrief } from '../../../engine/runs.ts';
 import { STOP_REQUESTS, type StopRequest } from '../../../features/reboot/stop-request.ts';
 import type { Visit } from '../visit.ts';
-import { type Badge, badge, capitalised, itemList, link, notice, shortened, table } from './blocks.ts';
+import { badge, capitalised, itemList, link, notice, shortened, table } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
-import { byUrgency, type Tone } from './icons.ts';
+import { byUrgency } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
 import { paged } from './lists.ts';
-import { runBadge, runLine, runTitle } from './run-words.ts';
+import { reportLines, richText, verdictBadge } from './report-lines.ts';
+import { runBadge, runLine, runTitle, withShortUuids } from './run-words.ts';
 import { when } from './times.ts';
-
-const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
-
-const VERDICT_TONES = new Map<string, Tone>([
-  ['failed', 'failed'],
-  ['red', 'failed'],
-  ['needs you', 'needs'],
-  ['under way', 'running'],
-  ['waits', 'waits'],
-  ['held', 'held'],
-  ['claimed', 'held'],
-  ['given back', 'held'],
-  ['done', 'done'],
-  ['verified', 'done'],
-]);
-
-export function verdictBadge(verdict: string): Badge {
-  return { tone: VERDICT_TONES.get(verdict) ?? 'fine', word: verdict };
-}
 
 /** Failures first; otherwise the order stays. */
 export function urgentFirst(runs: Iterable<RunBrief>): RunBrief[] {
@@ -37,16 +19,22 @@ export function urgentFirst(runs: Iterable<RunBrief>): RunBrief[] {
     .map(({ run }) => run);
 }
 
-export function runList(visit: Visit, runs: readonly RunBrief[]): Html {
-  return itemList(
-    runs.map((run) => ({
-      name: runTitle(visit.engine, run),
+/** `namedBy`: runs of a single job are told apart by their time, not by their title. */
+export function runList(visit: Visit, runs: readonly RunBrief[], namedBy: 'title' | 'time' = 'title'): Html {
+  const items = runs.map((run) => {
+    const { tone, word } = runBadge(run);
+    const state = `${run.acting ? '' : 'dry run, '}${word}`;
+    const time = when(run.endedAt ?? run.createdAt, visit);
+    return {
+      ...(namedBy === 'time'
+        ? { name: capitalised(time), aside: state }
+        : { name: runTitle(visit.engine, run), aside: `${state}, ${time}` }),
       href: pathTo('runs', run.id),
-      tone: runBadge(run).tone,
-      aside: `${run.acting ? '' : 'dry run '}${runBadge(run).word}, ${when(run.endedAt ?? run.createdAt, visit)}`,
+      tone,
       detail: runLine(run),
-    })),
-  );
+    };
+  });
+  return itemList(items);
 }
 
 /** The steps that each running run is executing, by its id. */
@@ -57,7 +45,7 @@ export async function currentSteps(
   const running = runs.filter(({ state }) => state === 'running');
   const steps = running.map(
     async ({ id }) =>
-      [id, shortened((await engine.runs.stepsUnderWay(id)).join(', ').replace(UUID, '$1…'))] as const,
+      [id, shortened(withShortUuids((await engine.runs.stepsUnderWay(id)).join(', ')))] as const,
   );
   return new Map(await Promise.all(steps));
 }
@@ -75,17 +63,7 @@ export async function stopNotice(
 
 /** The table and the lines of a report or a note. */
 export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 'headline'>): HtmlContent {
-  const text = (some: readonly string[]): Html => html`<ul class="body report">${some.map(reportLine)}</ul>`;
-  return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, text)];
-}
-
-/** Jobs write lines for a terminal: indented, with two spaces after a label, and a command at the end. */
-function reportLine(line: string): Html {
-  const [, indent = '', label, text = ''] =
-    /^( *)(?:(\S.{0,24}?) {2,})?(.*)$/s.exec(shortened(line, 1000)) ?? [];
-  const start = text.search(/(?<=^|: )(?:nightshift|openstack) /);
-  const content = start < 0 ? text : html`${text.slice(0, start)}<code>${text.slice(start)}</code>`;
-  return html`<li class="indent-${Math.min(2, Math.ceil(indent.length / 2))}">${label && html`<b>${label}</b> `}${content}</li>`;
+  return [sheet && sheetTable(visit, sheet), lines.length > 0 && paged(visit, 'lines', lines, reportLines)];
 }
 
 /** `parameter`: the name of its offset in the query string. */
@@ -94,15 +72,18 @@ export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = '
     typeof value === 'object' && value !== null
       ? when(value.at, visit)
       : shortened(String(value ?? '–'), 400);
+  // The first cell names a row, which a number alone does not.
+  const isNumbered = columns[0] === '#' && columns.length > 1;
+  const titles = columns.slice(Number(isNumbered)).map(capitalised);
+  const cells = (row: Sheet['rows'][number]): HtmlContent[] => {
+    const [first, second, ...others] = row.map(cell);
+    return isNumbered ? [html`<span class="rank">${first}</span> ${second}`, ...others] : row.map(cell);
+  };
   return paged(
     visit,
     parameter,
     rows,
-    (some) =>
-      html`<div class="sheet" tabindex="0">${table(
-        columns.map(capitalised),
-        some.map((row) => row.map(cell)),
-      )}</div>`,
+    (some) => html`<div class="sheet" tabindex="0">${table(titles, some.map(cells))}</div>`,
   );
 }
 
@@ -111,7 +92,7 @@ export function notesTable(visit: Visit, notes: readonly Note[]): Html {
   const row = ({ note: { subject, why }, ...verdict }: (typeof sorted)[number]): HtmlContent[] => [
     link(subjectPath(subject), subject),
     badge(verdict),
-    shortened(why, 400),
+    richText(shortened(why, 400)),
   ];
   return paged(visit, 'notes', sorted, (some) => table(['About', 'State', 'Why'], some.map(row)));
 }

@@ -3,7 +3,7 @@ import type { Engine } from '../../../engine/engine.ts';
 import type { RunQuestion } from '../../../engine/records.ts';
 import type { RunBrief, RunState } from '../../../engine/runs.ts';
 import { formatProgress } from '../../../operator-actions/describe-runs.ts';
-import { type Badge, capitalised, shortened } from './blocks.ts';
+import { asSentence, type Badge, capitalised, shortened } from './blocks.ts';
 
 export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   failed: { tone: 'failed', word: 'failed' },
@@ -15,6 +15,14 @@ export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   cancelled: { tone: 'held', word: 'cancelled' },
   succeeded: { tone: 'done', word: 'done' },
 };
+
+const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
+/** The headline of a run that ended without a fault, but also without doing its work, such as `hv07: given back, …`. */
+const LEFT_UNDONE = /^\S+: (given back|held), /;
+
+export function withShortUuids(text: string): string {
+  return text.replace(UUID, '$1…');
+}
 
 export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
   return jobs.get(name)?.job.title ?? capitalised(name.replaceAll('-', ' '));
@@ -36,13 +44,18 @@ export function isInTree(id: string | undefined, root: string): boolean {
 
 export function runBadge(run: RunBrief): Badge {
   if (openQuestions(run).length > 0) return { tone: 'needs', word: 'needs an answer' };
+  const [, verdict] = (run.state === 'succeeded' && run.acting && LEFT_UNDONE.exec(run.headline ?? '')) || [];
+  if (verdict !== undefined) return { tone: 'held', word: verdict };
   return waitsForChild(run) ? RUN_BADGES.running : RUN_BADGES[run.state];
 }
 
 /** The error, what the run waits for, or its result. */
 export function runLine(run: RunBrief): string {
   const { error, failedStep, waiting, headline, progress } = run;
-  if (error !== undefined) return shortened(failedStep === undefined ? error : `${failedStep}: ${error}`);
+  if (error !== undefined)
+    return shortened(
+      failedStep === undefined ? asSentence(error) : `${withShortUuids(failedStep)}: ${error}`,
+    );
   if (waiting !== undefined && !waitsForChild(run)) return shortened(`Waits for ${waiting.for}`);
   return progress && run.endedAt === undefined ? formatProgress(progress) : shortened(headline ?? '');
 }

@@ -31,16 +31,16 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
   const { engine, query } = visit;
   const { entries, next } = await matchingEntries(visit, PAGE_SIZE, query.cursor);
   const rows = entries.map(({ at, by, via, what, run, why }) => [
-    withDetail(by || 'Nightshift', FRONT_ENDS[via] ?? via),
-    when(at, visit),
     withDetail(
-      shortened(what),
+      `${by || 'Nightshift'} ${shortened(what)}`,
       run &&
         link(
           pathTo('runs', run),
           [jobTitle(engine, jobOfRun(run) ?? run), ...run.split('~').slice(2)].join(': '),
         ),
     ),
+    when(at, visit),
+    FRONT_ENDS[via] ?? via,
     shortened(why, 1000),
   ]);
   const body = [
@@ -55,7 +55,7 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
     ]),
     rows.length === 0
       ? empty('No matching entries on this page.')
-      : card('Newest first', table(['Who', 'When', 'What', 'Why'], rows)),
+      : card('Newest first', table(['Who did what', 'When', 'Via', 'Why'], rows)),
     next && buttons(linkButton(hereWith(visit, { cursor: next }), 'Older entries')),
   ];
   return { title: 'Activity', body };

@@ -1,5 +1,6 @@
 /** The page of one hypervisor: its state with the reason, the owners it waits for, and what has happened to it. */
 import { didYouMean } from '../../../common/did-you-mean.ts';
+import type { Note } from '../../../engine/job.ts';
 import { type ConsentRequest, OWNER_QUESTIONS } from '../../../features/drain/consent.ts';
 import { claimOn } from '../../../features/reboot/claims.ts';
 import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
@@ -10,6 +11,7 @@ import { listClaims } from '../../../operator-actions/claims.ts';
 import { Problem } from '../../problem.ts';
 import { confirmButton, jobButton, whoMay } from '../parts/actions.ts';
 import {
+  asSentence,
   badge,
   buttons,
   card,
@@ -26,7 +28,8 @@ import { fleetTiles } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { needsSection } from '../parts/need-cards.ts';
-import { runList, verdictBadge } from '../parts/run-lists.ts';
+import { richText, verdictBadge } from '../parts/report-lines.ts';
+import { runList } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { noteCard } from './why.ts';
@@ -49,6 +52,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   const claims = await listClaims(control, now);
   const claim = claims.find((one) => claimOn({ [one.hypervisor]: one }, name));
   const run = overview.open.get(tile.run ?? '');
+  const needs = overview.needs.filter((need) => need.run !== undefined && need.run === tile.run);
   const actions = buttons(
     claim
       ? confirmButton(visit, {
@@ -86,23 +90,24 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
         runList(visit, [run]),
         confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
       ),
-    note && (await noteCard(visit, note)),
+    note && addsTo(note.note, tile.why) && (await noteCard(visit, note)),
     run && (await consentCard(visit, run.id)),
     await historyCard(visit, name),
   ];
   const body = [
     heading(name, {
       trail: link('/hypervisors', 'Hypervisors'),
-      lead: html`${badge(tile)} ${tile.why}`,
+      lead: html`${badge(tile)} ${needs.length === 0 && richText(asSentence(tile.why))}`,
       aside: actions,
     }),
-    needsSection(
-      visit,
-      overview.needs.filter((need) => need.run !== undefined && need.run === tile.run),
-    ),
+    needsSection(visit, needs),
     columns(main, card('About this hypervisor', facts)),
   ];
   return { title: name, body };
+}
+
+function addsTo({ why, until, sheet, lines = [], evidence }: Note, known: string): boolean {
+  return !why.includes(known) || [until, sheet, lines[0], evidence].some((part) => part !== undefined);
 }
 
 async function consentCard(visit: Visit, run: string): Promise<HtmlContent> {

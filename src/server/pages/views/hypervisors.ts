@@ -5,6 +5,7 @@ import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { latestForecast } from '../../../operator-actions/campaigns.ts';
 import { jobButton } from '../parts/actions.ts';
 import {
+  asSentence,
   badge,
   buttons,
   capitalised,
@@ -25,6 +26,7 @@ import { icon } from '../parts/icons.ts';
 import { pathTo } from '../parts/links.ts';
 import { chips, hereWith, paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
+import { richText } from '../parts/report-lines.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 
@@ -110,7 +112,7 @@ function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
     tile.zone,
     tile.servers ?? 'not known',
     tile.kernel ?? 'not known',
-    shortened(tile.why),
+    richText(asSentence(shortened(tile.why))),
   ];
   const sorted = tiles.toSorted(ORDERS.get(sort) ?? ORDERS.get('state'));
   const list = paged(visit, 'from', sorted, (some) =>

@@ -3,6 +3,7 @@ import { formatArmed } from '../../../common/dry-run.ts';
 import type { RunBrief, RunDetails } from '../../../engine/runs.ts';
 import { pausedSchedules } from '../../../operator-actions/schedules.ts';
 import { findJob } from '../../../operator-actions/start-run.ts';
+import { jobOfRun } from '../../permissions.ts';
 import { findPreview } from '../forms/start-form.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
 import {
@@ -21,6 +22,7 @@ import { formField } from '../parts/fields.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
+import { needsSection } from '../parts/need-cards.ts';
 import { OPTION_PREFIX, optionFields, optionTexts, settableFields } from '../parts/option-fields.ts';
 import { runList } from '../parts/run-lists.ts';
 import { jobTitle, runBadge } from '../parts/run-words.ts';
@@ -35,19 +37,21 @@ const OPTIONS_SHOWN = 3;
 export async function jobsPage(visit: Visit): Promise<ConsolePage> {
   const { engine, config } = visit;
   const scheduleOf = await readSchedules(visit);
-  const list = async (title: string, names: readonly string[] = []): Promise<HtmlContent> => {
-    const rows = names.map(async (name) => [
-      withDetail(link(pathTo('jobs', name), jobTitle(engine, name)), engine.jobs.get(name)?.job.summary),
-      latestResults(await engine.runs.latest(name, LATEST_RUNS)),
-      scheduleOf(name).text,
-      scopeOf(visit, name),
-    ]);
+  const list = async (
+    title: string,
+    titles: readonly string[],
+    names: readonly string[] = [],
+  ): Promise<HtmlContent> => {
+    const rows = names.map(async (name) =>
+      [
+        withDetail(link(pathTo('jobs', name), jobTitle(engine, name)), engine.jobs.get(name)?.job.summary),
+        latestResults(await engine.runs.latest(name, LATEST_RUNS)),
+        scheduleOf(name).text,
+        scopeOf(visit, name),
+      ].slice(0, titles.length),
+    );
     return (
-      rows.length > 0 &&
-      card(
-        title,
-        html`<div class="jobs">${table(['Job', 'Latest runs', 'Schedule', 'May change'], await Promise.all(rows))}</div>`,
-      )
+      rows.length > 0 && card(title, html`<div class="jobs">${table(titles, await Promise.all(rows))}</div>`)
     );
   };
   const { used, others } = Object.groupBy([...engine.jobs.keys()].toSorted(), (name) =>
@@ -58,8 +62,8 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
     title: 'Jobs',
     body: [
       heading('Jobs', { lead }),
-      await list('Armed or scheduled', used),
-      await list('Other jobs', others),
+      await list('Armed or scheduled', ['Job', 'Latest runs', 'Schedule', 'May change'], used),
+      await list('Neither armed nor scheduled', ['Job', 'Latest runs'], others),
     ],
   };
 }
@@ -77,12 +81,15 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     Window: config.jobs[name]?.window,
     'May change': scopeOf(visit, name),
   });
+  const needs = visit.overview.needs.filter(
+    ({ run, source }) => jobOfRun(run ?? '') === name || source?.[1] === visit.path,
+  );
   const main = [preview && (await previewCard(visit, preview)), await optionsCard(visit, name, preview)];
   const side = [
     card('About this job', facts),
     card(
       'Latest runs',
-      latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest),
+      latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest, 'time'),
       link(withQuery('/runs', { job: name }), 'All runs'),
     ),
   ];
@@ -90,6 +97,7 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     title,
     body: [
       heading(title, { trail: link('/jobs', 'Jobs'), lead: job.summary, aside: buttons(schedule.button) }),
+      !preview && needsSection(visit, needs),
       columns(main, side),
     ],
   };

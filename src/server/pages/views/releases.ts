@@ -19,6 +19,7 @@ import {
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import type { Tone } from '../parts/icons.ts';
 import { paged } from '../parts/lists.ts';
+import { richText } from '../parts/report-lines.ts';
 import { subjectPath } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
@@ -43,7 +44,7 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
     withDetail(link(pathOf(release), releaseKey(release)), kindOf(release)),
     stateOf(release),
     when(release.announcedAt, visit),
-    release.toDo,
+    richText(release.toDo),
     buttons(pending.includes(release) && updateButton(visit, release), checksumButton(visit, release)),
   ];
   const list =
@@ -71,7 +72,7 @@ function releaseCard(visit: Visit, release: ReleaseView): Html {
     Downtime: plan?.said ?? 'not known yet',
     Approval: plan && (plan.needsApproval ? 'an operator has to agree to the update' : 'not needed'),
     Fixes: cves.length > 0 && formatList(cves, 8),
-    'To do': toDo,
+    'To do': richText(toDo),
   });
   const actions = buttons(
     updateButton(visit, release),

@@ -8,6 +8,7 @@ import { card, link, remark, shortened } from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
+import { withShortUuids } from '../parts/run-words.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
 
@@ -27,7 +28,9 @@ export async function logCard(visit: Visit, id: string): Promise<Html> {
     ${from + some.length < children.length && html`${link(`${hereWith(visit, { logs: from + CHILD_RUNS })}#log`, 'Continue with earlier ones')}.`}`;
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
-    return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}${shortened(formatLogMessage(line), 400)}</span></li>`;
+    const message = formatLogMessage(line);
+    const step = line.step !== undefined && message.startsWith(line.step) ? line.step : '';
+    return html`<li class="${line.level}"><time>${clockTime(line.time, visit.zone)}</time><span>${child && html`<b>${child}</b> `}<i>${shortened(withShortUuids(step))}</i>${shortened(message.slice(step.length), 400)}</span></li>`;
   });
   const path = pathTo('runs', id);
   const onlyErrors = html`<label class="tick"><input type="checkbox" name="errors"${errors && ' checked'}>Only warnings and errors</label>`;

@@ -1,5 +1,5 @@
 /** The page of one run: what failed or waits, then its report, child runs, steps and log. */
-import { formatCount } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { isOver, type RunBrief, type RunDetails, type StepView } from '../../../engine/runs.ts';
 import { LIST_ACTIVITY } from '../../../operator-actions/activity.ts';
 import { formatProgress, formatRuntime } from '../../../operator-actions/describe-runs.ts';
@@ -7,6 +7,7 @@ import { nonDefaultOptions } from '../../../operator-actions/job-options.ts';
 import { findRunDetails } from '../../find-run.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
+  asSentence,
   type Badge,
   badge,
   buttons,
@@ -17,16 +18,20 @@ import {
   itemList,
   link,
   notice,
+  shareBar,
   shortened,
   table,
   withDetail,
 } from '../parts/blocks.ts';
+import { fleetTiles } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { byUrgency } from '../parts/icons.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
 import { optionTexts } from '../parts/option-fields.ts';
+import { progressParts } from '../parts/progress.ts';
+import { richText } from '../parts/report-lines.ts';
 import { currentSteps, notesTable, reportDetails, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import {
   canResume,
@@ -56,17 +61,22 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
   const { id, report, notes, error, failedStep } = run;
   const title = `${runTitle(engine, run)}, ${when(run.createdAt, visit)}`;
   const needs = overview.needs.filter((need) => isInTree(need.run, id));
+  const [parent] = await engine.runs.briefs(run.parent === undefined ? [] : [run.parent]);
   const trail = [
     link('/runs', 'Runs'),
-    run.parent && [' / ', link(pathTo('runs', run.parent), 'Parent run')],
+    run.parent && [' / ', link(pathTo('runs', run.parent), parent ? runTitle(engine, parent) : 'Parent run')],
   ];
   const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>Dry run: nothing is changed.</strong> `}${error ? report?.headline : runLine(run)}`;
+  // A campaign that failed because of its hypervisors already has a card for each.
+  const isOnCards = needs.some(({ tone, lines, run: of }) =>
+    of === id ? lines.some((line) => line === error && line.length < 400) : tone === 'failed' && !failedStep,
+  );
   const failure =
     error &&
-    !needs.some(({ lines }) => lines.includes(error) && error.length < 400) &&
+    !isOnCards &&
     notice(
       runBadge(run).tone,
-      html`${failedStep && html`<strong>The step "${failedStep}" failed:</strong> `}${shortened(error, 4000)}`,
+      html`${failedStep && html`<strong>The step "${failedStep}" failed:</strong> `}${richText(asSentence(shortened(error, 4000)))}`,
     );
   const main = [
     await childrenCard(visit, id),
@@ -76,7 +86,11 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     run.steps.length > 0 && stepsCard(visit, run),
     await logCard(visit, id),
   ];
-  const side = [aboutCard(visit, run), optionsCard(visit, run), await activityCard(visit, id)];
+  const side = [
+    aboutCard(visit, run, isOnCards && !needs.some((need) => need.run === id)),
+    optionsCard(visit, run),
+    await activityCard(visit, id),
+  ];
   return {
     title,
     body: [
@@ -84,6 +98,9 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
       needsSection(visit, needs),
       failure,
       await stopNotice(visit, run),
+      run.progress &&
+        !isOver(run.state) &&
+        html`<div class="section">${shareBar(progressParts(run, fleetTiles(overview)))}</div>`,
       columns(main, side),
     ],
   };
@@ -110,8 +127,8 @@ async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> 
   const { open } = visit.overview;
   const ended = await visit.engine.runs.briefs(ids.filter((id) => !open.has(id)));
   const all = urgentFirst([...ids.flatMap((id) => open.get(id) ?? []), ...ended]);
-  const { done = [], others = [] } = Object.groupBy(all, ({ state }) =>
-    state === 'succeeded' ? 'done' : 'others',
+  const { done = [], others = [] } = Object.groupBy(all, (child) =>
+    runBadge(child).tone === 'done' ? 'done' : 'others',
   );
   const steps = await currentSteps(visit, others);
   const row = (child: RunBrief): HtmlContent[] => [
@@ -127,7 +144,7 @@ async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> 
       folded(
         visit,
         'done',
-        badge({ tone: 'done', word: `${done.length} done` }),
+        html`${badge({ tone: 'done', word: `${done.length} done` })} <small>${formatList(done.map(childName), 8)}</small>`,
         paged(visit, 'done', done, list),
       ),
   ]);
@@ -152,7 +169,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunDetails): Html {
   );
 }
 
-function aboutCard(visit: Visit, run: RunDetails): Html {
+function aboutCard(visit: Visit, run: RunDetails, withError: boolean): Html {
   const { engine, now } = visit;
   const facts = definitions('pairs', {
     Job: engine.jobs.has(run.job) ? link(pathTo('jobs', run.job), jobTitle(engine, run.job)) : run.job,
@@ -161,6 +178,7 @@ function aboutCard(visit: Visit, run: RunDetails): Html {
     Progress: run.progress && formatProgress(run.progress),
     'Waits until': run.waiting?.until && when(run.waiting.until, visit),
     'Cancelled by': run.cancel,
+    Error: withError && run.error,
     Ended: run.endedAt && when(run.endedAt, visit),
     Took: formatRuntime(run, now),
     Resumed: run.resumes > 0 && formatCount(run.resumes, 'time'),

@@ -1,7 +1,7 @@
 /** The list of runs: open ones first, then the newest, each with its child runs folded under it. */
 import { formatCount } from '../../../common/format.ts';
 import { DAY_MS } from '../../../common/local-time.ts';
-import { isOver, RUN_STATES, type RunBrief, type RunPage, type RunPlace } from '../../../engine/runs.ts';
+import { RUN_STATES, type RunBrief, type RunPage, type RunPlace } from '../../../engine/runs.ts';
 import { formatRuntime } from '../../../operator-actions/describe-runs.ts';
 import { readCursor, writeCursor } from '../../cursor.ts';
 import { confirmButton } from '../parts/actions.ts';
@@ -21,6 +21,7 @@ import { csvDownload } from '../parts/csv-download.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, filterSelect, hereWith } from '../parts/lists.ts';
+import { needsSection } from '../parts/need-cards.ts';
 import { currentSteps, urgentFirst } from '../parts/run-lists.ts';
 import {
   canResume,
@@ -59,6 +60,12 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
     heading('Runs', {
       aside: buttons(linkButton(withQuery('/runs.csv', { ...query, cursor: '' }), 'Export CSV')),
     }),
+    !isFiltered &&
+      !query.cursor &&
+      needsSection(
+        visit,
+        overview.needs.filter(({ run }) => run !== undefined),
+      ),
     filters(visit),
     open.length > 0 &&
       card(
@@ -136,7 +143,7 @@ async function runTable(visit: Visit, runs: readonly RunBrief[]): Promise<Html> 
     ),
     badge(runBadge(run)),
     [withDetail(runLine(run), steps.get(run.id)), await foldedChildren(visit, run.id)],
-    isOver(run.state) && formatRuntime(run, visit.now),
+    formatRuntime(run, visit.now),
     canResume(run) && confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
   ]);
   return html`<div class="runs">${table(['Run', 'State', 'Result', 'Took', 'Actions'], await Promise.all(rows))}</div>`;

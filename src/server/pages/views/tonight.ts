@@ -4,6 +4,7 @@ import { MINUTE_MS } from '../../../common/local-time.ts';
 import { type WindowState, windowAt } from '../../../common/window.ts';
 import { isOver, type RunBrief } from '../../../engine/runs.ts';
 import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
+import { formatProgress } from '../../../operator-actions/describe-runs.ts';
 import { pausedSchedules } from '../../../operator-actions/schedules.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
@@ -19,11 +20,12 @@ import {
   remark,
   shareBar,
 } from '../parts/blocks.ts';
-import { fleetTiles, MAX_LARGE_TILES, tileGrid } from '../parts/fleet-map.ts';
+import { type FleetTile, fleetTiles, MAX_LARGE_TILES, tileGrid } from '../parts/fleet-map.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { paged } from '../parts/lists.ts';
 import { needCard, needsSection } from '../parts/need-cards.ts';
+import { progressParts } from '../parts/progress.ts';
 import { currentSteps, runList, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import { childName, jobTitle, runBadge, runLine, runTitle } from '../parts/run-words.ts';
 import { type TimeAxis, timeline } from '../parts/timeline.ts';
@@ -39,25 +41,22 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const { open, needs } = visit.overview;
   const roots = [...open.values()].filter(({ parent = '' }) => !open.has(parent));
   const { running = [], waits = [] } = Object.groupBy(roots, (run) => runBadge(run).tone);
+  const fleet = fleetTiles(visit.overview);
   const recent = await recentRuns(visit);
   const window = maintenanceWindow(visit);
   const needed =
     needs.length === 0
       ? 'Nothing needs you.'
       : `${formatCount(needs.length, 'thing needs', 'things need')} you.`;
-  const busy =
-    running.length === 0
-      ? 'Nothing is running'
-      : `${formatCount(running.length, 'run is', 'runs are')} in progress`;
-  const lead = html`<strong>${needed}</strong> ${busy}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
+  const lead = html`<strong>${needed}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const main = [
-    await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
+    await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run, fleet))),
     recent.length === 0 && open.size === 0 && firstDay(visit),
-    timelineCard(visit, recent, window),
+    await timelineCard(visit, recent, window),
     resultsCard(visit, recent),
   ];
   const side = [
-    fleetSection(visit),
+    fleetSection(fleet),
     waits.length > 0 &&
       card(
         'Waiting, nothing to do',
@@ -74,6 +73,13 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
       columns(main, side),
     ],
   };
+}
+
+function describeRunning({ engine }: Visit, [run, ...others]: readonly RunBrief[]): string {
+  if (run === undefined) return 'Nothing is running';
+  if (others.length > 0) return `${others.length + 1} runs are in progress`;
+  const progress = run.progress ? ` (${formatProgress(run.progress)})` : '';
+  return `${run.acting ? '' : 'A dry run of '}"${runTitle(engine, run)}" is running${progress}`;
 }
 
 export async function needsPage(visit: Visit): Promise<ConsolePage> {
@@ -114,18 +120,12 @@ function windowFacts({ engine, zone }: Visit, { current, next }: WindowState): H
   });
 }
 
-async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
+async function runningCard(visit: Visit, run: RunBrief, fleet: readonly FleetTile[]): Promise<Html> {
   const children = urgentFirst(
     [...visit.overview.open.values()].filter(({ parent }) => parent === run.id),
   ).slice(0, SHOWN);
   const steps = await currentSteps(visit, [run, ...children]);
-  const { progress } = run;
-  const bar =
-    progress &&
-    shareBar([
-      { tone: 'running', word: `of ${progress.total} ${progress.unit}`, count: progress.done },
-      { tone: 'next', word: 'to go', count: progress.total - progress.done },
-    ]);
+  const bar = run.progress && shareBar(progressParts(run, fleet));
   const items = children.map((child) => ({
     name: childName(child),
     href: pathTo('runs', child.id),
@@ -147,11 +147,11 @@ function firstDay({ engine }: Visit): Html {
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);
 }
 
-function timelineCard(
+async function timelineCard(
   visit: Visit,
   recent: readonly RunBrief[],
   window: WindowState | undefined,
-): HtmlContent {
+): Promise<HtmlContent> {
   const now = visit.now.getTime();
   // Runs have real times, so the window of a simulated clock does not fit them.
   const opening = visit.engine.clock.isReal && window?.current;
@@ -167,7 +167,7 @@ function timelineCard(
     : { from: new Date(from), to: new Date(from + Math.max(4 * MINUTE_MS, 1.1 * (now - from))) };
   return card(
     'Timeline',
-    timeline(visit, runs, axis),
+    await timeline(visit, runs, axis),
     opening && html`<small>Grey: nothing new starts</small>`,
   );
 }
@@ -185,8 +185,7 @@ function resultsCard(visit: Visit, recent: readonly RunBrief[]): HtmlContent {
   );
 }
 
-function fleetSection({ overview }: Visit): HtmlContent {
-  const tiles = fleetTiles(overview);
+function fleetSection(tiles: readonly FleetTile[]): HtmlContent {
   if (tiles.length === 0) return undefined;
   return html`<section class="section">
     <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>

@@ -6,6 +6,7 @@ import { explainSubject } from '../../../operator-actions/explain.ts';
 import { Problem } from '../../problem.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
+  asSentence,
   badge,
   buttons,
   capitalised,
@@ -18,9 +19,16 @@ import {
 } from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { reportDetails, verdictBadge } from '../parts/run-lists.ts';
+import { richText, verdictBadge } from '../parts/report-lines.ts';
+import { reportDetails } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { PageHandler, Visit } from '../visit.ts';
+
+const TRAILS = new Map<string | undefined, Html>([
+  ['owner', link('/compliance/owners', 'Owners')],
+  ['server', link('/compliance', 'Findings')],
+  ['release', link('/releases', 'Releases')],
+]);
 
 export const whyPage: PageHandler = async (visit) => {
   const { engine, overview } = visit;
@@ -40,7 +48,7 @@ export const whyPage: PageHandler = async (visit) => {
   return {
     title,
     body: [
-      heading(title, { aside }),
+      heading(title, { aside, trail: TRAILS.get(noun) }),
       await noteCard(visit, known),
       noun === 'server' && !name.includes(' ') && ownerCard(name),
     ],
@@ -50,7 +58,7 @@ export const whyPage: PageHandler = async (visit) => {
 export async function noteCard(visit: Visit, { note, run, at }: SubjectNote): Promise<Html> {
   const { verdict, why, until, evidence } = note;
   const content = [
-    html`<p class="body">${badge(verdictBadge(verdict))} ${why}${until && `; until ${when(until, visit)}`}</p>`,
+    html`<p class="body">${badge(verdictBadge(verdict))} ${richText(asSentence(why))}${until && `; until ${when(until, visit)}`}</p>`,
     reportDetails(visit, note),
     evidence && html`<p class="body lines">${shortened(evidence, 8000)}</p>`,
   ];

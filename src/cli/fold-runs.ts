@@ -11,7 +11,10 @@ export async function withChildren(runs: Runs, parents: readonly RunSummary[]): 
     const counts = [...Map.groupBy(children, ({ state }) => state)].map(
       ([state, { length }]) => `${length} ${state}`,
     );
-    return [{ ...parent, folded: `its runs: ${counts.join(', ')}` }, ...children.filter(needsAttention)];
+    return [
+      { ...parent, folded: `its runs: ${counts.join(', ')}` },
+      ...children.filter((child) => needsAttention(child) || child.questions !== undefined),
+    ];
   });
   return (await Promise.all(families)).flat();
 }

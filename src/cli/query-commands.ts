@@ -34,7 +34,7 @@ export function registerQueryCommands(program: Command): void {
     .command('runs')
     .summary('list runs, newest first')
     .description(
-      'Lists runs, newest first. Runs that another run started are counted in its line, unless they failed or need a decision.',
+      'Lists runs, newest first. Runs that another run started are counted in its line, unless they failed or need a person.',
     )
     .option('--job <job>', 'only runs of this job')
     .addOption(new Option('--state <state>', 'only runs in this state').choices(RUN_STATES))

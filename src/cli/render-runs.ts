@@ -95,12 +95,12 @@ export function renderFacts(facts: readonly (readonly [label: string, text: stri
   );
 }
 
-/** Progress and outcome of a run in one line. */
-function formatWhere({ acting, progress, waiting, cancel, error, headline, folded }: ListedRun): string {
+/** Progress and outcome of a run in one line. Its children are named by their keys. */
+function formatWhere({ id, acting, progress, waiting, cancel, error, headline, folded }: ListedRun): string {
   const words = [
     acting ? '' : 'dry run',
     progress === undefined ? '' : formatProgress(progress),
-    waiting === undefined ? '' : `waits for ${waiting.for}`,
+    waiting === undefined ? '' : `waits for ${waiting.for.replaceAll(`${id}~`, '')}`,
     cancel === undefined || error?.includes(cancel) ? '' : `cancelled by ${cancel}`,
     error ?? headline?.replace(/\.$/, '') ?? '',
     folded ?? '',

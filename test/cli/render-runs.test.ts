@@ -69,6 +69,13 @@ describe('a report', () => {
 });
 
 describe('a list of runs', () => {
+  it('names the child that a run waits for by its key', () => {
+    const waiting = { for: `${run.id}~hv07 to end`, since: '2026-11-24T22:50:00Z' };
+    expect(renderRuns([{ ...run, state: 'waiting', waiting }], { ...view, width: 200 })[1]).toContain(
+      'waits for hv07 to end',
+    );
+  });
+
   it('has a line for each: requester, time, duration and result', () => {
     const runs: RunRecord[] = [
       {

@@ -12,11 +12,13 @@ beforeAll(async () => {
     jobs: {
       parent: jobOf(async (ctx) => {
         ctx.log.info('Checking "disks"');
-        for (const key of ['hv01', 'hv02']) await ctx.start(key, 'child', {});
-        ctx.report({ headline: 'Two checks started.' });
+        for (const key of ['hv01', 'hv02', 'hv03']) await ctx.start(key, 'child', {});
+        ctx.report({ headline: 'Three checks started.' });
       }),
       child: jobOf(async (ctx) => {
         if (ctx.runId.endsWith('hv01')) return;
+        if (ctx.runId.endsWith('hv03'))
+          await ctx.approval('check', { question: 'Check?', withinMs: 3_600_000, otherwise: 'no' });
         ctx.log.warn('a fault', { part: 'disks' });
         throw new Error('broken');
       }),
@@ -72,12 +74,13 @@ it.each([
   expect(json).toMatchObject({ lines: messages.map((message) => ({ message })), complete });
 });
 
-it('folds child runs into their parent, except those that failed', async () => {
+it('folds child runs into their parent, except those that failed or ask a question', async () => {
   const { runs } = server.engine;
 
   expect(await withChildren(runs, await runs.list({ topLevel: true }))).toMatchObject([
-    { id, headline: 'Two checks started.', folded: 'its runs: 1 succeeded, 1 failed' },
+    { id, headline: 'Three checks started.', folded: 'its runs: 1 succeeded, 1 failed, 1 waiting' },
     { id: `${id}~hv02`, state: 'failed' },
+    { id: `${id}~hv03`, state: 'waiting' },
   ]);
 });
 

@@ -6,7 +6,7 @@ import { html } from '../../../src/server/pages/parts/html.ts';
 import { localPath, withoutBasePath } from '../../../src/server/pages/parts/links.ts';
 import { progressParts } from '../../../src/server/pages/parts/progress.ts';
 import { reportLines, richText } from '../../../src/server/pages/parts/report-lines.ts';
-import { runBadge } from '../../../src/server/pages/parts/run-words.ts';
+import { runBadge, runLine } from '../../../src/server/pages/parts/run-words.ts';
 import { whenWithDistance } from '../../../src/server/pages/parts/times.ts';
 import { changesBetween } from '../../../src/server/pages/preview.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/server/permissions.ts';
@@ -72,6 +72,13 @@ describe('runs', () => {
     ['3 needed a reboot: 1 held, 2 done.', 'done', 'done'],
   ])('with the headline "%s" look %s', (headline, tone, word) => {
     expect(runBadge({ ...run, headline })).toEqual({ tone, word });
+  });
+
+  it('are named by their job, except in a command', () => {
+    const id = 'drain-hypervisor~20261124T230000Z-af47';
+    expect(runLine({ ...run, error: `${id} has it: nightshift cancel ${id}` })).toBe(
+      `drain-hypervisor has it: nightshift cancel ${id}`,
+    );
   });
 
   it.each([

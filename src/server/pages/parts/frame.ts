@@ -38,7 +38,8 @@ export const MORE_SECTIONS: readonly Section[] = [
 
 /** Elements with `data-live` are replaced by live updates. */
 export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome | undefined): Html {
-  const { config, now, zone, overview } = visit;
+  const { config, engine, now, zone, overview } = visit;
+  const simulated = visit.demoToken && ` · simulated time ${hourAndMinute(engine.clock.now(), zone)}`;
   const cloud = (config.clouds.main ?? Object.values(config.clouds)[0])?.cloud;
   const current = `/${visit.path.split('/')[1]}`;
   const currentTab = MORE_SECTIONS.some(([path]) => path === current) ? '/more' : current;
@@ -54,7 +55,7 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
       <form class="find" role="search" action="/search">
         ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="Hypervisor, job, run, server or owner"><kbd>/</kbd>
       </form>
-      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long">${zone}</span></span>
+      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long">${zone}${simulated}</span></span>
       ${mayChange(visit) && html`<a class="button" href="${formPath(visit, { form: 'freeze' })}" data-ask>${icon('pause')}Freeze</a>`}
     </header>
     <main id="main">

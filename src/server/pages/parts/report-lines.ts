@@ -3,6 +3,7 @@ import { type Badge, badge, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import type { Tone } from './icons.ts';
 import { pathTo } from './links.ts';
+import { COMMAND, RUN_ID, withoutIds } from './run-words.ts';
 
 const VERDICT_TONES = new Map<string, Tone>([
   ['failed', 'failed'],
@@ -17,9 +18,6 @@ const VERDICT_TONES = new Map<string, Tone>([
   ['done', 'done'],
   ['verified', 'done'],
 ]);
-
-const COMMAND = /(?<=^|: )(?:nightshift|openstack) (?=[a-z-])/;
-const RUN_ID = /(?<![\w~/-])([a-z][\w-]*~\d{8}T\d{6}Z(?:[\w~.-]*\w)?)/;
 
 interface ReportLine {
   readonly depth: number;
@@ -52,13 +50,8 @@ export function richText(text: string): HtmlContent {
   const start = text.search(COMMAND);
   const words = (start < 0 ? text : text.slice(0, start))
     .split(RUN_ID)
-    .map((part, i) => (i % 2 === 0 ? part : html`<a href="${pathTo('runs', part)}">${shortId(part)}</a>`));
+    .map((part, i) => (i % 2 === 0 ? part : html`<a href="${pathTo('runs', part)}">${withoutIds(part)}</a>`));
   return [words, start >= 0 && html`<code class="copy">${text.slice(start)}</code>`];
-}
-
-function shortId(id: string): string {
-  const [job, , ...children] = id.split('~');
-  return [job, ...children].join(': ');
 }
 
 function parseLine(line: string): ReportLine {

@@ -16,12 +16,23 @@ export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   succeeded: { tone: 'done', word: 'done' },
 };
 
+/** The start of a suggested command, which lasts until the end of its text. */
+export const COMMAND = /(?<=^|: )(?:nightshift|openstack) (?=[a-z-])/;
+export const RUN_ID = /(?<![\w~/-])([a-z][\w-]*~\d{8}T\d{6}Z(?:[\w~.-]*\w)?)/g;
 const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
 /** The headline of a run that ended without a fault, but also without doing its work, such as `hv07: given back, …`. */
 const LEFT_UNDONE = /^\S+: (given back|held), /;
 
 export function withShortUuids(text: string): string {
   return text.replace(UUID, '$1…');
+}
+
+/** Names each run by its job, as in `reboot-hypervisors: hv07`. A suggested command keeps its ids. */
+export function withoutIds(text: string): string {
+  const end = COMMAND.exec(text)?.index ?? text.length;
+  return (
+    text.slice(0, end).replace(RUN_ID, (id) => id.split('~').toSpliced(1, 1).join(': ')) + text.slice(end)
+  );
 }
 
 export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
@@ -51,13 +62,15 @@ export function runBadge(run: RunBrief): Badge {
 
 /** The error, what the run waits for, or its result. */
 export function runLine(run: RunBrief): string {
-  const { error, failedStep, waiting, headline, progress } = run;
+  return shortened(withoutIds(fullLine(run)));
+}
+
+function fullLine(run: RunBrief): string {
+  const { error, failedStep, waiting, headline = '', progress } = run;
   if (error !== undefined)
-    return shortened(
-      failedStep === undefined ? asSentence(error) : `${withShortUuids(failedStep)}: ${error}`,
-    );
-  if (waiting !== undefined && !waitsForChild(run)) return shortened(`Waits for ${waiting.for}`);
-  return progress && run.endedAt === undefined ? formatProgress(progress) : shortened(headline ?? '');
+    return failedStep === undefined ? asSentence(error) : `${withShortUuids(failedStep)}: ${error}`;
+  if (waiting !== undefined && !waitsForChild(run)) return `Waits for ${waiting.for}`;
+  return progress && run.endedAt === undefined ? formatProgress(progress) : headline;
 }
 
 export function startedBy({ trigger: { kind, by } }: RunBrief): string {

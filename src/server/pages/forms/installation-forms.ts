@@ -27,7 +27,7 @@ export const INSTALLATION_FORMS: ConsoleForms = {
     open: (visit) => ({
       title: 'Stop new work?',
       details: [
-        'Every job pauses at its next safe point, until somebody thaws.',
+        'No job starts anything disruptive until somebody thaws.',
         ...workInProgress(visit),
       ].map((line) => html`<p>${line}</p>`),
       fields: [

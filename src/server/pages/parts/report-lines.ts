@@ -67,7 +67,9 @@ function isListedCommand({ depth, text }: ReportLine): boolean {
 function item({ depth, label, text }: ReportLine): Html {
   if (VERDICT_TONES.has(text.toLowerCase()) && label === undefined)
     return html`<li>${badge(verdictBadge(text.toLowerCase()))}</li>`;
-  if (label !== undefined && VERDICT_TONES.has(label))
-    return html`<li class="verdict">${badge(verdictBadge(label))}<span>${richText(text)}</span></li>`;
-  return html`<li class="indent-${depth}">${label && html`<b>${label}</b> `}${richText(text)}</li>`;
+  if (label === undefined || depth > 0)
+    return html`<li class="indent-${depth}">${label && html`<b>${label}</b> `}${richText(text)}</li>`;
+  const name = VERDICT_TONES.has(label) ? badge(verdictBadge(label)) : html`<b>${label}</b>`;
+  const [, subject, rest = text] = /^(\S+) {2}(.*)$/s.exec(text) ?? [];
+  return html`<li class="labelled">${name} <span>${subject && html`<b>${subject}</b> `}${richText(rest)}</span></li>`;
 }

@@ -26,9 +26,11 @@ import { icon } from '../parts/icons.ts';
 import { pathTo } from '../parts/links.ts';
 import { chips, hereWith, paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
-import { richText } from '../parts/report-lines.ts';
+import { reportLines, richText } from '../parts/report-lines.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
+
+const FORECAST_LINES = 8;
 
 /** The tiles are already sorted by state. */
 const ORDERS = new Map<string, (a: FleetTile, b: FleetTile) => number>([
@@ -90,8 +92,11 @@ async function forecastCard(visit: Visit): Promise<Html> {
   const forecast = await latestForecast(visit.control);
   if (forecast === undefined)
     return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
-  const lines = forecast.lines.slice(0, 6).map((line) => html`<p class="quiet">${shortened(line)}</p>`);
-  const content = html`<div class="body section"><p><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>${lines}</div>`;
+  const content = [
+    html`<p class="body"><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>`,
+    forecast.lines.length > 0 && reportLines(forecast.lines.slice(0, FORECAST_LINES)),
+    forecast.lines.length > FORECAST_LINES && remark(html`All of it: <code>nightshift forecast</code>`),
+  ];
   return card('Forecast', content, link(pathTo('runs', forecast.run), when(forecast.at, visit)));
 }
 

@@ -18,6 +18,7 @@ import {
   itemList,
   link,
   notice,
+  remark,
   shareBar,
   shortened,
   table,
@@ -183,9 +184,8 @@ function aboutCard(visit: Visit, run: RunDetails, withError: boolean): Html {
     Took: formatRuntime(run, now),
     Resumed: run.resumes > 0 && formatCount(run.resumes, 'time'),
     Daemon: run.owner,
-    Id: html`<code class="copy">${run.id}</code>`,
   });
-  return card('About this run', facts);
+  return card('About this run', [facts, remark(html`<code class="copy">${run.id}</code>`)]);
 }
 
 function optionsCard({ engine }: Visit, { job, options }: RunDetails): HtmlContent {

@@ -26,10 +26,9 @@ export const INSTALLATION_FORMS: ConsoleForms = {
   freeze: {
     open: (visit) => ({
       title: 'Stop new work?',
-      details: [
-        'No job starts anything disruptive until somebody thaws.',
-        ...workInProgress(visit),
-      ].map((line) => html`<p>${line}</p>`),
+      details: ['No job starts anything disruptive until somebody thaws.', ...workInProgress(visit)].map(
+        (line) => html`<p>${line}</p>`,
+      ),
       fields: [
         { ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' },
         { ...WHY_FIELD, help: 'Optional, shown on every page.' },

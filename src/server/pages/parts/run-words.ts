@@ -3,7 +3,7 @@ import type { Engine } from '../../../engine/engine.ts';
 import type { RunQuestion } from '../../../engine/records.ts';
 import type { RunBrief, RunState } from '../../../engine/runs.ts';
 import { formatProgress } from '../../../operator-actions/describe-runs.ts';
-import { type Badge, capitalised, shortened } from './blocks.ts';
+import { asSentence, type Badge, capitalised, shortened } from './blocks.ts';
 
 export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   failed: { tone: 'failed', word: 'failed' },
@@ -15,6 +15,25 @@ export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {
   cancelled: { tone: 'held', word: 'cancelled' },
   succeeded: { tone: 'done', word: 'done' },
 };
+
+/** The start of a suggested command, which lasts until the end of its text. */
+export const COMMAND = /(?<=^|: )(?:nightshift|openstack) (?=[a-z-])/;
+export const RUN_ID = /(?<![\w~/-])([a-z][\w-]*~\d{8}T\d{6}Z(?:[\w~.-]*\w)?)/g;
+const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){4}[\da-f]{8}\b/g;
+/** The headline of a run that ended without a fault, but also without doing its work, such as `hv07: given back, …`. */
+const LEFT_UNDONE = /^\S+: (given back|held), /;
+
+export function withShortUuids(text: string): string {
+  return text.replace(UUID, '$1…');
+}
+
+/** Names each run by its job, as in `reboot-hypervisors: hv07`. A suggested command keeps its ids. */
+export function withoutIds(text: string): string {
+  const end = COMMAND.exec(text)?.index ?? text.length;
+  return (
+    text.slice(0, end).replace(RUN_ID, (id) => id.split('~').toSpliced(1, 1).join(': ')) + text.slice(end)
+  );
+}
 
 export function jobTitle({ jobs }: Pick<Engine, 'jobs'>, name: string): string {
   return jobs.get(name)?.job.title ?? capitalised(name.replaceAll('-', ' '));
@@ -36,15 +55,22 @@ export function isInTree(id: string | undefined, root: string): boolean {
 
 export function runBadge(run: RunBrief): Badge {
   if (openQuestions(run).length > 0) return { tone: 'needs', word: 'needs an answer' };
+  const [, verdict] = (run.state === 'succeeded' && run.acting && LEFT_UNDONE.exec(run.headline ?? '')) || [];
+  if (verdict !== undefined) return { tone: 'held', word: verdict };
   return waitsForChild(run) ? RUN_BADGES.running : RUN_BADGES[run.state];
 }
 
 /** The error, what the run waits for, or its result. */
 export function runLine(run: RunBrief): string {
-  const { error, failedStep, waiting, headline, progress } = run;
-  if (error !== undefined) return shortened(failedStep === undefined ? error : `${failedStep}: ${error}`);
-  if (waiting !== undefined && !waitsForChild(run)) return shortened(`Waits for ${waiting.for}`);
-  return progress && run.endedAt === undefined ? formatProgress(progress) : shortened(headline ?? '');
+  return shortened(withoutIds(fullLine(run)));
+}
+
+function fullLine(run: RunBrief): string {
+  const { error, failedStep, waiting, headline = '', progress } = run;
+  if (error !== undefined)
+    return failedStep === undefined ? asSentence(error) : `${withShortUuids(failedStep)}: ${error}`;
+  if (waiting !== undefined && !waitsForChild(run)) return `Waits for ${waiting.for}`;
+  return progress && run.endedAt === undefined ? formatProgress(progress) : headline;
 }
 
 export function startedBy({ trigger: { kind, by } }: RunBrief): string {

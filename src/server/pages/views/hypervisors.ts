@@ -5,6 +5,7 @@ import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { latestForecast } from '../../../operator-actions/campaigns.ts';
 import { jobButton } from '../parts/actions.ts';
 import {
+  asSentence,
   badge,
   buttons,
   capitalised,
@@ -25,8 +26,11 @@ import { icon } from '../parts/icons.ts';
 import { pathTo } from '../parts/links.ts';
 import { chips, hereWith, paged } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
+import { reportLines, richText } from '../parts/report-lines.ts';
 import { when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
+
+const FORECAST_LINES = 8;
 
 /** The tiles are already sorted by state. */
 const ORDERS = new Map<string, (a: FleetTile, b: FleetTile) => number>([
@@ -88,8 +92,11 @@ async function forecastCard(visit: Visit): Promise<Html> {
   const forecast = await latestForecast(visit.control);
   if (forecast === undefined)
     return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
-  const lines = forecast.lines.slice(0, 6).map((line) => html`<p class="quiet">${shortened(line)}</p>`);
-  const content = html`<div class="body section"><p><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>${lines}</div>`;
+  const content = [
+    html`<p class="body"><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>`,
+    forecast.lines.length > 0 && reportLines(forecast.lines.slice(0, FORECAST_LINES)),
+    forecast.lines.length > FORECAST_LINES && remark(html`All of it: <code>nightshift forecast</code>`),
+  ];
   return card('Forecast', content, link(pathTo('runs', forecast.run), when(forecast.at, visit)));
 }
 
@@ -110,7 +117,7 @@ function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
     tile.zone,
     tile.servers ?? 'not known',
     tile.kernel ?? 'not known',
-    shortened(tile.why),
+    richText(asSentence(shortened(tile.why))),
   ];
   const sorted = tiles.toSorted(ORDERS.get(sort) ?? ORDERS.get('state'));
   const list = paged(visit, 'from', sorted, (some) =>

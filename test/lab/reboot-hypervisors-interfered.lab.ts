@@ -154,8 +154,7 @@ it('refuses to reboot a hypervisor that only looks empty because its cell is dow
   const { result } = await site.reached(runOf(run, HV05), 'succeeded');
   expect(result).toMatchObject({
     verdict: 'given back',
-    // The earlier result: a resumed run does not repeat the check that prevented the reboot.
-    why: expect.stringMatching(/^not rebooted: .*Nova gets no response from a cell/),
+    why: expect.stringMatching(/^not rebooted: 1 domain active on the host: .*asleep .* is ACTIVE/),
   });
   expect(await disabled()).toEqual({});
   expect(kernelOf(HV05)).toBe(OLD_KERNEL);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { Json } from '../../src/engine/job.ts';
 import { isOver } from '../../src/engine/runs.ts';
+import { STOP_REQUESTS } from '../../src/features/reboot/stop-request.ts';
 import { hypervisor, server } from '../support/builders.ts';
 import { eventually, openTestBed, type TestBed, type TestEngine } from '../support/engine.ts';
 import { FakeCloud } from '../support/fake-cloud.ts';
@@ -177,6 +178,18 @@ describe('servers that cannot be moved', () => {
 
     expect(await mails()).toEqual([]);
   });
+});
+
+it('reports no wait for owners if the campaign stops before it starts one', async () => {
+  cloud.hosts.get('hv2')!.kernel = cloud.hosts.get('hv1')!.kernel;
+  const value = { by: 'kim', why: 'not tonight', at: new Date().toISOString() };
+  await process.engine.control.setRow({ table: STOP_REQUESTS, key: CAMPAIGN, value }, KIM);
+
+  const run = await campaign({ owners: { ask: true } });
+
+  expect(run.report?.headline).toBe('2 needed a reboot: 1 held, 1 not tonight.');
+  expect(noteOf(run, 'hypervisor hv1')).toMatch(/^held.*; no wait was started: stopped by kim: not tonight$/);
+  expect(run.children).toEqual([]);
 });
 
 describe('an operator who records a reply', () => {

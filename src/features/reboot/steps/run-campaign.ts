@@ -6,6 +6,7 @@ import { isCancelled, tryStep } from '../../../common/steps/try-step.ts';
 import { whyNoMoreDrains } from '../failed-drains.ts';
 import { type Baseline, NOTHING_WRONG } from '../health-gate.ts';
 import { batchesOf } from '../parallel-batches.ts';
+import type { HeldHypervisor, RebootPlan } from '../reboot-plan.ts';
 import { type CampaignResult, describeNight, nightMail, type RebootOutcome } from '../reboot-report.ts';
 import { type ApprovalRefusal, askBefore } from './ask-before.ts';
 import { takeBaseline, whyUnhealthy } from './await-health.ts';
@@ -36,7 +37,8 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<vo
     ctx.report(describeNight(night));
     return night;
   };
-  const { error, ...how } = await runBatches(ctx, plan, outcomes, report);
+  const { error, ...stop } = await runBatches(ctx, plan, outcomes, report);
+  const how = { ...stop, plan: stop.plan ?? holdNewWaits(ctx, plan, stop.stopped) };
 
   const forecast = await forecastAfterRun(ctx, plan, outcomes);
   const mail = nightMail(report({ ...how, forecast }));
@@ -98,9 +100,21 @@ async function startWaits(ctx: Campaign, plan: CampaignPlan): Promise<CampaignSt
       held.push({ name, why: stopped });
     }
   }
+  return { plan: holdWaits(ctx, plan, held), ...(stopped !== null && { stopped }) };
+}
+
+/** A campaign that stops early starts no waits. */
+function holdNewWaits(ctx: Campaign, plan: CampaignPlan, stopped = 'not started'): RebootPlan {
+  const held = plan.waits.flatMap(({ name, why, run }) =>
+    run === undefined ? [{ name, why: `${why}; no wait was started: ${stopped}` }] : [],
+  );
+  return holdWaits(ctx, plan, held);
+}
+
+function holdWaits(ctx: Campaign, plan: CampaignPlan, held: readonly HeldHypervisor[]): RebootPlan {
   for (const { name, why } of held) ctx.note({ subject: `hypervisor ${name}`, verdict: 'held', why });
   const waits = plan.waits.filter(({ name }) => held.every((one) => one.name !== name));
-  return { plan: { ...plan, waits, held: [...plan.held, ...held] }, ...(stopped !== null && { stopped }) };
+  return { ...plan, waits, held: [...plan.held, ...held] };
 }
 
 /** Runs a batch if operators, the window and the gate allow it. Returns what stops the campaign, if anything. */

@@ -120,7 +120,12 @@ export class Housekeeping {
     await listen();
     if (this.#options.scheduled) {
       const tick = (): Promise<void> => this.#tasks.turn(this.#schedules);
-      this.#tenSeconds = schedule(EVERY_TEN_SECONDS, tick, { timezone: 'UTC' });
+      // By default, node-cron skips a tick that is a second late, and prints a warning of its own.
+      this.#tenSeconds = schedule(EVERY_TEN_SECONDS, tick, {
+        timezone: 'UTC',
+        missedExecutionTolerance: 10_000,
+        suppressMissedWarning: true,
+      });
       await tick();
     }
     this.#companions.start();

@@ -24,5 +24,6 @@ export function plainName(text: string, longest = 80): string {
 
 /** `hv11` for `hv11.example.org`, as people write it. */
 export function shortName(hypervisor: string): string {
-  return hypervisor.split('.')[0]!;
+  const dot = hypervisor.indexOf('.');
+  return dot === -1 ? hypervisor : hypervisor.slice(0, dot);
 }

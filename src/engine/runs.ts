@@ -1,5 +1,6 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
+import { isoTime } from '../common/iso-time.ts';
 import type { StepConflict } from './errors.ts';
 import type { Json, Note, Report, Trigger } from './job.ts';
 import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
@@ -345,7 +346,7 @@ function withNext(runs: RunSummary[], next: RunPlace | undefined): RunPage {
 }
 
 function iso(ms: string | number): string {
-  return new Date(Number(ms)).toISOString();
+  return isoTime(Number(ms));
 }
 
 function waitingOf({

@@ -69,7 +69,10 @@ export async function listHypervisors(
   { control, runs }: Pick<Engine, 'control' | 'runs'>,
   now: Date,
 ): Promise<HypervisorStatus[]> {
-  const rows = [...(await control.rows<SeenHypervisor>(LAST_SEEN))];
+  // Sorting by code units first spares most of the slow comparisons of the natural order.
+  const rows = [...(await control.rows<SeenHypervisor>(LAST_SEEN))].toSorted((a, b) =>
+    a[0] < b[0] ? -1 : 1,
+  );
   const reboots = await control.rows<RebootRecord>(REBOOTS);
   const claims = Object.fromEntries(
     (await listClaims(control, now)).map((claim) => [claim.hypervisor, claim]),

@@ -1,0 +1,12 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { isoTime } from '../../src/common/iso-time.ts';
+
+it('equals toISOString for any date', () => {
+  fc.assert(
+    fc.property(fc.date({ noInvalidDate: true }), (date) => {
+      expect(isoTime(date.getTime())).toBe(date.toISOString());
+    }),
+    { numRuns: 3000 },
+  );
+});

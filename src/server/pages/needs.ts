@@ -11,7 +11,7 @@ import { DRAIN_JOB } from '../../features/reboot/maintenance.ts';
 import { listBreakers } from '../../operator-actions/breakers.ts';
 import { listClaims } from '../../operator-actions/claims.ts';
 import { listMaintenances } from '../../operator-actions/maintenance.ts';
-import type { FormLink } from './parts/actions.ts';
+import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
 import { canResume, isInTree, jobTitle, openQuestions, runTitle } from './parts/run-words.ts';
 
@@ -38,13 +38,15 @@ export async function readNeeds(
   hypervisors: readonly HypervisorStatus[],
 ): Promise<OperatorNeed[]> {
   const failed = hypervisors.filter(({ state }) => state === 'failed');
+  const maintenances = await maintenanceNeeds(engine);
+  const others = failed.filter(({ run }) => maintenances.every((need) => need.run !== run));
   const expiry = ({ until }: OperatorNeed): number =>
     until === undefined ? Number.MAX_VALUE : Date.parse(until);
   return [
     ...redisNeeds(engine),
     ...open.flatMap((run) => runNeeds(engine, run)).toSorted((a, b) => expiry(a) - expiry(b)),
-    ...(await hypervisorNeeds(engine, failed)),
-    ...(await maintenanceNeeds(engine)),
+    ...(await hypervisorNeeds(engine, others)),
+    ...maintenances,
     ...(await breakerNeeds(engine)),
     ...(await jobNeeds(engine, failed)),
     ...scheduleNeeds(engine),
@@ -139,7 +141,7 @@ async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
   const stuck = (await listMaintenances(engine)).filter(({ state }) => state === 'needs you');
   return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
     tone: 'needs',
-    headline: `The maintenance of ${hypervisor} cannot end by itself`,
+    headline: `The maintenance of ${hypervisor} needs you`,
     lines: [problem ?? '', `Drained by ${by}: ${reason}`],
     otherwise: `${hypervisor} stays disabled and takes no new servers.`,
     run,

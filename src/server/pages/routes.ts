@@ -20,7 +20,7 @@ import { RUN_FORMS } from './forms/run-forms.ts';
 import { SETTINGS_FORMS } from './forms/settings-forms.ts';
 import { addEventRoute } from './live.ts';
 import { overviewReader } from './overview.ts';
-import { formValuesOf } from './parts/fields.ts';
+import { formValuesOf } from './parts/form-values.ts';
 import { PAGE, redirect, sendPage } from './respond.ts';
 import { activityCsv, activityPage } from './views/activity.ts';
 import { findingsPage } from './views/compliance.ts';

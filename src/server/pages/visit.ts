@@ -3,7 +3,7 @@ import type { FastifyRequest } from 'fastify';
 import { type ActionContext, actionContext, type OperatorAction } from '../../operator-actions/action.ts';
 import type { ServerContext, Visitor } from '../context.ts';
 import type { Overview } from './overview.ts';
-import { type FormValues, formValuesOf } from './parts/fields.ts';
+import { type FormValues, formValuesOf } from './parts/form-values.ts';
 import type { HtmlContent } from './parts/html.ts';
 
 export interface ConsoleContext extends ServerContext {

@@ -366,6 +366,7 @@ describe('the forms', () => {
       until: null,
       problem: 'a unit failed',
     });
+    expect((await kim.open('/needs')).text.match(/a unit failed/gi)).toHaveLength(1);
     await put(ADDRESSES, 'gone@alpha.example', BOUNCE);
     for (const id of ['a', 'b']) await put(OWNER_REPLIES, id, ownerReply(id));
     for (const [path, link, button, fields] of [

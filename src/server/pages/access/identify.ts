@@ -13,7 +13,7 @@ import type { ServerContext, Visitor } from '../../context.ts';
 import { permissionOfGroups } from '../../permissions.ts';
 import { Problem } from '../../problem.ts';
 import { basicToBearer, findToken } from '../../tokens.ts';
-import { formValuesOf } from '../parts/fields.ts';
+import { formValuesOf } from '../parts/form-values.ts';
 import { csrfToken, readCookie } from './cookies.ts';
 
 /** A token in a header only allows reading, because browsers add Basic credentials to requests from any site. */

@@ -6,7 +6,7 @@ import { messageOf } from '../../../common/errors.ts';
 import { plainName } from '../../../common/names.ts';
 import type { OidcConfig } from '../../../config/access.ts';
 import type { App, ServerContext } from '../../context.ts';
-import { formValuesOf } from '../parts/fields.ts';
+import { formValuesOf } from '../parts/form-values.ts';
 import { localPath } from '../parts/links.ts';
 import { PUBLIC_PAGE, redirect } from '../respond.ts';
 import { derive, readCookie, writeCookie } from './cookies.ts';

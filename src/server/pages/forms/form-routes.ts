@@ -7,7 +7,7 @@ import type { App } from '../../context.ts';
 import { applyProblem } from '../../error-handler.ts';
 import { faulty, Problem } from '../../problem.ts';
 import { mayChange } from '../parts/actions.ts';
-import { type FormValues, formValuesOf } from '../parts/fields.ts';
+import { type FormValues, formValuesOf } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { localPath, withQuery } from '../parts/links.ts';
 import { PAGE, redirect, sendPage } from '../respond.ts';

@@ -5,17 +5,11 @@ import { jobOfRun, mayOperate } from '../../permissions.ts';
 import { csrfToken } from '../access/cookies.ts';
 import type { Visit } from '../visit.ts';
 import { link, linkButton } from './blocks.ts';
-import { type FormValues, hiddenFields } from './fields.ts';
+import { hiddenFields } from './fields.ts';
+import type { FormLink, FormValues } from './form-values.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { pathTo, withQuery } from './links.ts';
 import { OPTION_PREFIX } from './option-fields.ts';
-
-/** A form below `/do/`, and what it is about. */
-export interface FormLink {
-  readonly form: string;
-  readonly label: string;
-  readonly subject?: FormValues;
-}
 
 export function mayChange({ visitor }: Pick<Visit, 'visitor'>, subject: FormValues = {}): boolean {
   return visitor.session !== undefined && mayOperate(visitor.may, jobOfSubject(subject));

@@ -1,10 +1,9 @@
 /** Form fields, each with its label, help text and fault. */
 
 import { DEADLINE_FORMATS } from '../../../common/parse-deadline.ts';
+import type { FormValues } from './form-values.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { selectOptions } from './lists.ts';
-
-export type FormValues = Readonly<Record<string, string | undefined>>;
 
 export interface FormField {
   readonly name: string;
@@ -65,15 +64,5 @@ export function formField(
 export function hiddenFields(values: FormValues): HtmlContent {
   return Object.entries(values).map(
     ([name, value]) => value !== undefined && html`<input type="hidden" name="${name}" value="${value}">`,
-  );
-}
-
-/** The fields of a parsed query string or form that have exactly one value, which is not blank. */
-export function formValuesOf(parsed: unknown): FormValues {
-  const entries = Object.entries(parsed ?? {});
-  return Object.fromEntries(
-    entries.filter(
-      (entry): entry is [string, string] => typeof entry[1] === 'string' && entry[1].trim() !== '',
-    ),
   );
 }

@@ -2,8 +2,9 @@
 import { formatPermission } from '../../permissions.ts';
 import { assetPath } from '../assets.ts';
 import type { Visit } from '../visit.ts';
-import { confirmButton, type FormLink, formPath, instantButton, mayChange, postForm } from './actions.ts';
+import { confirmButton, formPath, instantButton, mayChange, postForm } from './actions.ts';
 import { link, linkButton, notice } from './blocks.ts';
+import type { FormLink } from './form-values.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { type IconName, icon, type Tone } from './icons.ts';
 import { hourAndMinute, when } from './times.ts';

@@ -6,7 +6,8 @@ import { findJob } from '../../../operator-actions/start-run.ts';
 import { settableOptions } from '../../option-permissions.ts';
 import type { Visit } from '../visit.ts';
 import { capitalised } from './blocks.ts';
-import type { FormField, FormValues } from './fields.ts';
+import type { FormField } from './fields.ts';
+import type { FormValues } from './form-values.ts';
 
 /** Field names equal the paths of the faults that the API reports. */
 export const OPTION_PREFIX = 'options.';

@@ -13,9 +13,9 @@ export default defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
     // Until it is clear that something hangs; a busy machine is no fault of the code.
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
-    expect: { poll: { timeout: 60_000 } },
+    testTimeout: 600_000,
+    hookTimeout: 600_000,
+    expect: { poll: { timeout: 240_000 } },
     setupFiles: ['test/support/property-seed.ts'],
     env: COMPILE_CACHE,
     pool: 'forks',

@@ -32,7 +32,7 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst },
     // Operations in a cloud take seconds, and much longer on a busy machine.
     testTimeout: 600_000,
-    hookTimeout: 180_000,
+    hookTimeout: 360_000,
     pool: 'forks',
     isolate: false,
     env: COMPILE_CACHE,

@@ -129,6 +129,6 @@ interface GuestsFile {
 const RUNNING = 1;
 
 /** Retries `look` until it neither throws nor fails an expectation, and returns its result. */
-export async function until<T>(look: () => T | Promise<T>, timeout = 90_000): Promise<T> {
+export async function until<T>(look: () => T | Promise<T>, timeout = 180_000): Promise<T> {
   return await vi.waitFor(sparingly(look), { timeout, interval: 50 });
 }

@@ -90,7 +90,7 @@ it('signs in again when a token was revoked', async () => {
 it('can be interrupted with Ctrl-C while Nova does not respond, and resumed', async () => {
   cloud.instead('GET /os-hypervisors/detail', 'silence');
   const running = site.start('run', 'count-hypervisors');
-  await expect.poll(() => cloud.log, { timeout: 10_000 }).toContain('GET /os-hypervisors/detail');
+  await expect.poll(() => cloud.log).toContain('GET /os-hypervisors/detail');
 
   running.child.kill('SIGINT');
   const { exit, out } = await running.ended;

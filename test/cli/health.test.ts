@@ -28,7 +28,7 @@ http: { listen: '${listen}', tls: { cert: cert, key: 'file:key' } }
   site.write('nightshift.yaml', config);
   const expectHealth = async (exit: number, says: string): Promise<void> => {
     await expect
-      .poll(() => site.nightshift('health'), { timeout: 60_000, interval: 1500 })
+      .poll(() => site.nightshift('health'), { interval: 1500 })
       .toMatchObject({ exit, out: expect.stringContaining(says) });
   };
   await expectHealth(1, 'is not ready: connect ECONNREFUSED');

@@ -59,7 +59,7 @@ jobs:
   });
 });
 
-describe('a daemon with its API', { timeout: 120_000 }, () => {
+describe('a daemon with its API', () => {
   let site: Site;
   let service: Running;
   let url: string;

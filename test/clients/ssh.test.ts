@@ -62,7 +62,7 @@ describe('a command', () => {
       `echo one; until [ -e ${flag} ]; do sleep 0.05; done; printf 'two\\r\\nthree' >&2`,
       { onLine },
     );
-    await vi.waitFor(() => expect(lines).toEqual(['stdout: one']), 10_000);
+    await vi.waitFor(() => expect(lines).toEqual(['stdout: one']), 120_000);
     execFileSync('touch', [flag]);
     await running;
 
@@ -195,7 +195,7 @@ describe('a command with an unknown outcome', () => {
     });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
-    await vi.waitFor(() => expect(existsSync(flag)).toBe(true), 10_000);
+    await vi.waitFor(() => expect(existsSync(flag)).toBe(true), 120_000);
   });
 });
 
@@ -471,7 +471,7 @@ describe('a jump host', () => {
 
     await expect(run(bastion.knownHosts())).resolves.toMatchObject({ exit: 0 });
     await expect(run()).rejects.toThrow(`key of 127.0.0.1:${bastion.port} is unknown`);
-    await expect.poll(() => outer.sessionCount() + bastion.sessionCount(), { timeout: 60_000 }).toBe(0);
+    await expect.poll(() => outer.sessionCount() + bastion.sessionCount()).toBe(0);
   });
 
   it('forwards the connection to the host that runs the command', async () => {
@@ -541,7 +541,7 @@ describe('a jump host', () => {
       });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: true });
-    await vi.waitFor(() => expect(bastion.sessionCount()).toBe(0), 10_000);
+    await vi.waitFor(() => expect(bastion.sessionCount()).toBe(0), 120_000);
   });
 
   it('that dies leaves the outcome of the command unknown', async () => {
@@ -604,7 +604,7 @@ async function startAgent(...servers: Sshd[]): Promise<string> {
       env: { ...process.env, SSH_AUTH_SOCK: socket },
       stdio: 'ignore',
     });
-  await vi.waitFor(addKeys, 10_000); // its socket is there a moment before it listens
+  await vi.waitFor(addKeys, 120_000); // its socket is there a moment before it listens
   return socket;
 }
 

@@ -14,7 +14,7 @@ const MOST_LOSSES = 2;
  * The job `poison` completes one step, then kills every process that executes it until its world contains
  * `cured`.
  */
-describe('a run that kills its owners', { timeout: 90_000 }, () => {
+describe('a run that kills its owners', () => {
   let server: RedisServer;
   let testBed: TestBed;
   let control: Engine;

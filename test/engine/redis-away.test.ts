@@ -60,7 +60,7 @@ async function workThrough(
     await eventually('Redis to go', async () => back.length > 0);
     await Promise.all(back);
     const { runs } = engines[0].engine;
-    await eventually('the end', async () => (await runs.get(id))?.state === 'succeeded', 30_000);
+    await eventually('the end', async () => (await runs.get(id))?.state === 'succeeded');
     return did;
   } finally {
     await testBed.close();
@@ -102,7 +102,6 @@ describe.concurrent('a run whose Redis goes away', () => {
     { how: 'restarted', at: 'at the end', awayMs: 45_000 },
   ])(
     '$how $at for $awayMs ms, with the timings of a real daemon: repeats nothing but a step that outlasts its lease',
-    { timeout: 100_000 },
     async (trouble) => {
       const server = await redisServer();
       try {

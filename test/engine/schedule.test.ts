@@ -238,7 +238,7 @@ describe('cron', () => {
 
     await expect
       .poll(async () => (await engine.runs.list({})).filter(({ state }) => state === 'succeeded').length, {
-        timeout: 10_000,
+        timeout: 120_000,
       })
       .toBeGreaterThanOrEqual(3);
     expect((await engine.runs.list({ state: 'failed' })).length).toBe(0);

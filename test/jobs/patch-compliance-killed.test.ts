@@ -47,7 +47,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(wrong).toEqual([]);
       expect((await noticesAt('whole')).map((ids) => ids.size)).toEqual([1, 1, 1]);
       expect(boundaries).toBeGreaterThan(20);
-    }, 400_000);
+    });
 
     async function lived(place: string, dieAt?: number): Promise<{ said: string; signal: string | null }> {
       const url = testBed.redis.name.replace(/^private, on /, '');

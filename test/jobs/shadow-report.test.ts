@@ -129,7 +129,7 @@ it('records a night once, even if its process dies afterwards', async () => {
   await Promise.race([first.died, first.engine.workRunTree(id)]);
 
   const second = await openProcess(testBed, JOBS, world, options);
-  await expect.poll(async () => (await work(second, id)).run.state, { timeout: 15_000 }).toBe('succeeded');
+  await expect.poll(async () => (await work(second, id)).run.state).toBe('succeeded');
 
   expect((await report(1)).result).toMatchObject({ nights: 1 });
 });

@@ -10,7 +10,7 @@ import { openTestSimulator, type TestSimulator } from '../support/simulator.ts';
 const HV = 'hv01.site.example';
 const OPTIONS = `{ hypervisor: ${HV}, pollMs: 20, silences: [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }] }`;
 
-describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification', { timeout: 120_000 }, () => {
+describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification', () => {
   let world: TestSimulator;
   let monitor: Awaited<ReturnType<typeof startAlertmanager>>;
   let site: Site;

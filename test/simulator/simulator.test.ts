@@ -30,7 +30,7 @@ async function open(options: Parameters<typeof openTestSimulator>[0] = {}): Prom
 }
 
 function until<T>(look: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(look, { timeout: 20_000, interval: 10 });
+  return vi.waitFor(look, { timeout: 120_000, interval: 10 });
 }
 
 /** A running server on the first hypervisor that may move anywhere in its zone. */

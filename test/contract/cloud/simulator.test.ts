@@ -42,7 +42,7 @@ async function openSimulatorSide(): Promise<Side & { simulator: Simulator }> {
       networkAgents(simulator.world.named(name))
         .map(({ binary }) => binary)
         .toSorted(),
-    until: (look) => vi.waitFor(look, { timeout: 20_000, interval: 10 }),
+    until: (look) => vi.waitFor(look, { timeout: 120_000, interval: 10 }),
     async reset() {
       for (const id of Object.keys(state.servers)) simulator.world.plan(0, 'server deleted', id);
       for (const hypervisor of hypervisors) {

@@ -194,7 +194,7 @@ describe('a large mail', () => {
       'verdicts of servers',
       () => mail({ fields: { 'Authentication-Results': `mx.bastion.example${long('; dkim=pass (')}` } }),
     ],
-  ])('of %s is read to its end within the patience of a test', { timeout: 60_000 }, async (_, raw) => {
+  ])('of %s is read to its end within the patience of a test', { timeout: 15_000 }, async (_, raw) => {
     const told = await read(raw());
 
     expect(['release', 'digest', 'ignore', 'reject', 'withdrawal']).toContain(told.kind);

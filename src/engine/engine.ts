@@ -173,6 +173,7 @@ export class Engine<Clients extends object = object> {
       redis: this.#redis,
       prefix: this.#prefix,
       timings: this.#timings,
+      sinceReconciledMs: () => this.#housekeeping.sinceReconciledMs,
       logs: this.logs,
       redact,
       log: options.log,

@@ -154,6 +154,11 @@ export class Housekeeping {
     return this.#clockGuard.objection;
   }
 
+  /** Time since this process last began a reconciliation that succeeded, by the steady clock. */
+  get sinceReconciledMs(): number | undefined {
+    return this.#reconciledAt === undefined ? undefined : Math.ceil(performance.now() - this.#reconciledAt);
+  }
+
   /** Turns pending alerts into mails. */
   postAlerts(): Promise<void> {
     const { redis, prefix, call, mailHost, alertMail } = this.#options;
@@ -184,9 +189,8 @@ export class Housekeeping {
     await redis.zremrangebyscore(`${prefix}:nodes`, '-inf', now);
     await redis.zadd(`${prefix}:nodes`, now + 3 * reconcileMs + leaseMs, node);
     const startedAt = performance.now();
-    const since =
-      this.#reconciledAt === undefined ? {} : { sinceMs: Math.round(startedAt - this.#reconciledAt) };
-    await call('reap-stale-runs', { node, graceMs, leaseMs, longWaitMs, mostMs: NOTEWORTHY_MS, ...since });
+    const sinceMs = this.sinceReconciledMs;
+    await call('reap-stale-runs', { node, graceMs, leaseMs, longWaitMs, mostMs: NOTEWORTHY_MS, sinceMs });
     this.#reconciledAt = startedAt;
     await notifyDue();
     this.#liveness.reconciled(await this.#longestDue(now));

@@ -20,6 +20,8 @@ export interface WorkerOptions<Clients extends object> {
   readonly redis: Redis;
   readonly prefix: string;
   readonly timings: { readonly leaseMs: number; readonly renewMs: number; readonly declineMs: number };
+  /** Lets scripts tell time that has passed from a jump of Redis's clock. */
+  readonly sinceReconciledMs: () => number | undefined;
   readonly logs: RunLogs;
   /** Removes secrets from a text. */
   readonly redact: (text: string) => string;
@@ -93,6 +95,7 @@ export class Worker<Clients extends object> {
         node,
         leaseMs: timings.leaseMs,
         patienceMs,
+        sinceMs: this.#options.sinceReconciledMs(),
         mostLosses: this.#options.mostLosses,
         ...(this.#cutOff.delete(id) ? { cutOff: true } : {}),
       });
@@ -235,11 +238,16 @@ export class Worker<Clients extends object> {
 
   /** Creates the lease of a run. Each renewal also reports cancel, halt, deadline and loss of the run. */
   #leaseOf(run: AcquiredRun, acquiredAt: ClockReading, executionOf: () => Execution<Clients>): Lease {
-    const { call, timings, log } = this.#options;
+    const { call, timings, log, sinceReconciledMs } = this.#options;
     const renew = async (): Promise<boolean> => {
       const execution = executionOf();
       try {
-        const { rest } = await call('renew-run', { run: run.id, fence: run.fence, leaseMs: timings.leaseMs });
+        const { rest } = await call('renew-run', {
+          run: run.id,
+          fence: run.fence,
+          leaseMs: timings.leaseMs,
+          sinceMs: sinceReconciledMs(),
+        });
         const [cancel, mode, modeWhy, expired] = rest as [string, string, string, string];
         if (cancel !== '') execution.cancel(cancel);
         if (mode === 'halt') execution.halt(modeWhy);

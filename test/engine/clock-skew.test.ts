@@ -225,7 +225,8 @@ describe("Redis's clock", () => {
       for _, step in ipairs(redis.call('ZRANGE', hash .. ':steps', 0, -1)) do redis.call('ZINCRBY', hash .. ':steps', by, step) end
     end
     for _, mail in ipairs(redis.call('ZRANGE', prefix .. 'outbox:due', 0, -1)) do redis.call('ZINCRBY', prefix .. 'outbox:due', by, mail) end`;
-  const HOURS_MS = 5 * 3_600_000;
+  const HOUR_MS = 3_600_000;
+  const HOURS_MS = 5 * HOUR_MS;
 
   async function set(byMs: number): Promise<void> {
     const redis = testBed.redis.connect();
@@ -233,37 +234,57 @@ describe("Redis's clock", () => {
     redis.disconnect();
   }
 
-  it('may jump forward by hours: no living owner loses its run or its current step', async () => {
+  /** A daemon whose run, with a time limit of an hour, is in a step that must not be repeated. */
+  async function runInStep(timings: { renewMs: number; reconcileMs: number }) {
     const [under, go] = [gate(), gate()];
-    const works = jobOf(
-      (ctx) =>
-        ctx.step('reboot', { effect: 'once' }, async () => {
-          under.open();
-          await go.passed;
-        }),
-      3_600_000,
-    );
-    const [owner, other] = [await testBed.engine({ try: works }), await testBed.engine({ try: works })];
-    for (const { engine } of [owner, other]) await engine.start();
-    const id = await other.engine.create({ job: 'try', ...CLI });
+    const works = jobOf(async (ctx) => {
+      await ctx.step('reboot', { effect: 'once' }, async () => {
+        under.open();
+        await go.passed;
+      });
+      await ctx.step('next', { effect: 'idempotent', disruptive: true }, async () => {});
+    }, HOUR_MS);
+    const { engine } = await testBed.engine({ try: works }, { timings });
+    await engine.start();
+    const id = await engine.create({ job: 'try', ...CLI });
     await under.passed;
+    const finish = () => {
+      go.open();
+      return eventually('the end', async () => {
+        const run = await engine.runs.get(id);
+        return run?.endedAt !== undefined && run;
+      });
+    };
+    return { works, id, finish };
+  }
+
+  it.each([
+    { first: 'a reconciliation', timings: { renewMs: 75, reconcileMs: 10 } },
+    { first: 'a renewal of the lease', timings: { renewMs: 10, reconcileMs: HOUR_MS } },
+  ])('may jump forward by hours without ending a run, if $first follows', async ({ timings }) => {
+    const { id, finish } = await runInStep(timings);
 
     await set(HOURS_MS);
     const redis = testBed.redis.connect();
     const leases = new Set<string | null>();
-    // Eight renewals are two leases: time enough for both to look at it several times.
     await eventually('eight renewals', async () => {
       leases.add(await redis.hget(`{nightshift}:run:${id}`, 'leaseUntil'));
       return leases.size > 8 || leases.has(null);
     });
     redis.disconnect();
-    go.open();
 
-    const run = await eventually('the end', async () => {
-      const now = await other.engine.runs.get(id);
-      return now?.endedAt !== undefined && now;
-    });
-    expect(run).toMatchObject({ state: 'succeeded', claims: 1 });
+    expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
+  });
+
+  it('may jump forward by hours without another daemon taking the run of a living owner', async () => {
+    const { works, id, finish } = await runInStep({ renewMs: HOUR_MS, reconcileMs: HOUR_MS });
+    const other = await testBed.engine({ try: works }, { timings: { reconcileMs: HOUR_MS } });
+    await other.engine.start();
+
+    await set(HOURS_MS);
+
+    expect(await other.engine.work(id)).toBe('refused');
+    expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
   });
 
   it('may jump back by hours: waiting runs and mails still wake up on time', async () => {

@@ -11,7 +11,7 @@ local due = tonumber(redis.call('ZSCORE', key('open'), args.run) or '+inf')
 if state == 'waiting' and due > now_ms then return { 'NOT_DUE', 0, state } end
 if state == 'running' and owner ~= args.node then
   -- While Redis was down a live owner could not renew, so it gets `patienceMs` to return first.
-  local left = math.max(due - now_ms, args.patienceMs)
+  local left = math.max(due - confirmed_now(), args.patienceMs)
   if left > 0 then return { 'BUSY', 0, text(left) } end
 end
 if not contains(was[3] or '', args.node) then

@@ -331,10 +331,17 @@ function cancel(run, by, why)
   end
 end
 
+-- The time against which deadlines and leases are checked. If Redis's clock was set forward, the next
+-- reconciliation shifts them. Until then, only the time counts that has passed by the caller's steady clock.
+local function confirmed_now()
+  local looked_at = args.sinceMs and redis.call('HGET', key('meta'), 'lookedAt')
+  return looked_at and math.min(now_ms, looked_at + args.sinceMs) or now_ms
+end
+
 -- When the run exceeded its time limit; nil if it has not. Recorded once, so that there is time for cleanup.
 local function expire(run)
   local deadline = redis.call('HGET', run_key(run), 'deadline')
-  if not deadline or tonumber(deadline) > now_ms then return nil end
+  if not deadline or tonumber(deadline) > confirmed_now() then return nil end
   if redis.call('HSETNX', run_key(run), 'expiredAt', now_ms) == 1 then
     cancel_called(run, 'the clock', run .. ' exceeded its time limit')
   end

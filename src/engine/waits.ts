@@ -144,6 +144,11 @@ export class Waits {
       if (otherwise !== undefined) return otherwise();
       throw new PermanentError(`timed out waiting for ${why}, since ${since.toISOString()}`);
     }
+    // The jobs of a site run without a type check.
+    if (Number.isNaN(Math.min(everyMs, leftMs)))
+      throw new MisuseError(
+        `the wait for ${why} has no valid duration (withinMs: ${withinMs}, everyMs: ${everyMs}); give numbers of milliseconds`,
+      );
     const until =
       Number.isFinite(leftMs) && asked ? { until: new Date(since.getTime() + withinMs).toISOString() } : {};
     throw new Blocked({

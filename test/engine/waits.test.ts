@@ -527,3 +527,24 @@ it('quarantines a run whose owners are lost one after the other with nothing don
 
   expect((await engine.runs.get(id))?.error).toContain('4 owners were lost');
 });
+
+it.each([
+  {
+    call: 'approval',
+    run: (ctx: Context) => ctx.approval('go', { question: 'Go?', otherwise: 'no' } as never),
+    said: 'an answer to "Go?" has no valid duration (withinMs: undefined',
+  },
+  { call: 'sleep', run: (ctx: Context) => ctx.sleep('pause', '5m' as never), said: 'withinMs: 5m' },
+  {
+    call: 'waitUntil',
+    run: (ctx: Context) =>
+      ctx.waitUntil('up', { why: 'hv1', withinMs: 60_000, everyMs: '1m' as never }, async () => undefined),
+    said: 'everyMs: 1m',
+  },
+])('$call without a valid duration fails the run and says why', async ({ run, said }) => {
+  const { engine } = await testBed.engine({ try: jobOf(run) });
+  const id = await engine.create({ job: 'try', ...CLI });
+
+  expect(await engine.work(id)).toBe('failed');
+  expect((await engine.runs.get(id))?.error).toContain(said);
+});

@@ -14,6 +14,7 @@ export function byName(a: string, b: string): number {
 
 /** A name from outside as a single line, without control and formatting characters, truncated. */
 export function plainName(text: string, longest = 80): string {
+  if (text.length <= longest && /^[!-~]*$/.test(text)) return text;
   const line = text
     .slice(0, 4 * longest)
     .toWellFormed()

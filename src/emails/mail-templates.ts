@@ -191,11 +191,11 @@ function memoize(format: (at: Date) => string): (iso: string) => string {
 
 /** The first line is the subject; a blank one follows. */
 function splitSubject(rendered: string): Pick<RenderedMail, 'subject' | 'text'> {
-  const [first = '', blank = '', ...lines] = rendered.split('\n');
+  const [first = '', blank = ''] = rendered.split('\n', 2);
   const subject = /^Subject:\s*(.+)$/.exec(first)?.[1]?.trim();
   if (subject === undefined || blank.trim() !== '')
     throw new PermanentError('its first line must be `Subject: …`, and its second one empty');
-  return { subject, text: `${lines.join('\n').trimEnd()}\n` };
+  return { subject, text: `${rendered.slice(first.length + blank.length + 2).trimEnd()}\n` };
 }
 
 /** Printable ASCII without spaces at either end, as nearly all texts are. */
@@ -211,7 +211,10 @@ function plain<T>(value: T): T {
   if (Array.isArray(value)) return value.map(plain) as T;
   if (typeof value !== 'object' || value === null) return value;
   const copy = { ...value };
-  for (const key of Object.keys(copy) as (keyof typeof copy)[]) copy[key] = plain(copy[key]);
+  for (const key in copy) {
+    const [given, cleaned] = [copy[key], plain(copy[key])];
+    if (cleaned !== given) copy[key] = cleaned;
+  }
   return copy;
 }
 

@@ -1,7 +1,6 @@
 /** Times of patch notices: when mail may be sent, and when reminders and escalations of a finding are due. */
 
 import { formatInstant } from '../../common/format.ts';
-import { interner } from '../../common/intern.ts';
 import { DAY_MS, instantOf, MINUTE_MS, wallClockAt } from '../../common/local-time.ts';
 import {
   endOfWork,
@@ -53,18 +52,21 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
     due > told ? due : toIsoSeconds(endOfWork(new Date(told), NEXT_WORKING_DAY, time)),
   );
   const at = toIsoSeconds(now);
-  const toldNow = interner<ToldTimes>();
-  const momentOf = memoize((offset, due) => offsetFrom(due, offset, time));
+  const toldNow = memoize(
+    (first, since): ToldTimes => ({ first, at, ...(since !== first && { again: since }) }),
+  );
+  const momentOf = memoize((offset, from) =>
+    offset === 'first' ? Date.parse(from) : offsetFrom(from, offset, time),
+  );
   return {
     now,
     at,
-    notifiedNow: (first = at, since = first) =>
-      toldNow({ first, at, ...(since !== first && { again: since }) }),
+    notifiedNow: (first = at, since = first) => toldNow(first, since),
     period: dayIn(now.getTime(), zone).replaceAll('-', ''),
     zone,
     askedBy,
     stepAt: (at, due, told) => {
-      if (at === 'first') return Date.parse(told);
+      if (at === 'first') return momentOf(at, told);
       return momentOf(at, at.startsWith('-') ? due : askedBy(due, told));
     },
     remindAt: memoize((remind, told) => {
@@ -123,8 +125,9 @@ function memoize<T>(answer: (first: string, second: string) => T): (first: strin
   return (first, second) => {
     const results = known.get(first) ?? new Map<string, T>();
     if (results.size === 0) known.set(first, results);
-    if (!results.has(second)) results.set(second, answer(first, second));
-    return results.get(second)!;
+    const result = results.get(second);
+    if (result !== undefined || results.has(second)) return result!;
+    return results.set(second, answer(first, second)).get(second)!;
   };
 }
 

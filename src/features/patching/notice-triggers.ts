@@ -39,11 +39,15 @@ export function triggerOf(
   const own = steps.filter(({ to }) => to.includes('owner'));
   const now = clock.now.getTime();
   if (answeredUntil > now)
-    return quiet('answered', Number.isFinite(answeredUntil) ? [{ at: answeredUntil, what: 'reminder' }] : []);
+    return quiet(
+      'answered',
+      now,
+      Number.isFinite(answeredUntil) ? [{ at: answeredUntil, what: 'reminder' }] : [],
+    );
   if (told === undefined) {
     const moments = own.map(({ at }) => clock.stepAt(at, due, clock.at));
     if (moments.some((at) => at <= now)) return { news: 'first', why: 'was not told before' };
-    return quiet('grace', [{ at: Math.min(...moments), what: 'reminder' }]);
+    return quiet('grace', now, [{ at: Math.min(...moments), what: 'reminder' }]);
   }
   const reached = own.filter((step) => isNew(step, finding, { told, clock }));
   if (reached.some(isEscalation)) return { news: 'escalated', why: 'is escalated' };
@@ -56,18 +60,19 @@ export function triggerOf(
     return { news: 'reminder', why: 'is still listed after a reply' };
   const remindAt = clock.remindAt(rule!.remind, told.at);
   if (remindAt !== undefined && remindAt <= now) return { news: 'reminder', why: 'was told long enough ago' };
-  return quiet('grace', [
+  return quiet('grace', now, [
     ...(remindAt === undefined ? [] : [{ at: remindAt, what: 'reminder' } as const]),
     ...own.map((step) => ({
       at: clock.stepAt(step.at, due, askedSince(told, finding, clock.at)),
       what: isEscalation(step) ? ('escalated' as const) : ('reminder' as const),
     })),
   ]);
+}
 
-  function quiet(why: 'grace' | 'answered', moments: readonly NextEvent[]): NoticeTrigger {
-    const [next] = moments.filter(({ at }) => at > now).toSorted((a, b) => a.at - b.at);
-    return { quiet: why, ...(next && { next }) };
-  }
+function quiet(why: 'grace' | 'answered', now: number, moments: readonly NextEvent[]): NoticeTrigger {
+  let next: NextEvent | undefined;
+  for (const moment of moments) if (moment.at > now && moment.at < (next?.at ?? Infinity)) next = moment;
+  return next ? { quiet: why, next } : { quiet: why };
 }
 
 /** The step took effect after the owner was last told. */

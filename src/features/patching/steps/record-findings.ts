@@ -108,7 +108,9 @@ function* changedServers(
   for (const [n, id] of [...new Set([...current.keys(), ...stored.keys()])].entries()) {
     if (n % BATCH_SIZE === 0) yield;
     const wanted = hasOpenFindings((next.has(id) ? next : before).get(id)) ? current.get(id) : undefined;
-    if (JSON.stringify(wanted) !== JSON.stringify(stored.get(id))) changed.set(id, wanted ?? null);
+    const known = stored.get(id);
+    if (known === undefined ? wanted !== undefined : JSON.stringify(wanted) !== JSON.stringify(known))
+      changed.set(id, wanted ?? null);
   }
   return changed;
 }

@@ -4,6 +4,7 @@ import { type Armed, formatArmed } from '../common/dry-run.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 import type { JobHealth } from '../engine/alerts.ts';
 import { formatFailing } from '../operator-actions/describe-runs.ts';
+import { jsonSchemaOf } from '../operator-actions/job-options.ts';
 import { renderFacts, type View } from './render-runs.ts';
 import { renderRows, truncate } from './table.ts';
 
@@ -85,7 +86,7 @@ export function renderJob(
 
 /** The options in a job's schema, as people type them. */
 export function optionsOf(schema: z.ZodType): JobOption[] {
-  const { properties = {}, required = [] } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  const { properties = {}, required = [] } = jsonSchemaOf(schema);
   return Object.entries(properties).map(([name, property]) => {
     const about = typeof property === 'object' ? property : {};
     return {

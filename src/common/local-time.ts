@@ -11,6 +11,8 @@ export const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
 
 const formats = new Map<string, Intl.DateTimeFormat>();
+const cachedOffsets = new Map<string, number>();
+const MAX_CACHED_OFFSETS = 10_000;
 
 /** The local time in `zone` at `instant` (ms). Throws a RangeError for an unknown zone. */
 export function wallClockAt(instant: number, zone: string): WallClock {
@@ -61,7 +63,16 @@ export function isZone(zone: string): boolean {
   }
 }
 
+/** Cached, because Intl is slow and the times of a list lie close together. Offsets change only at full minutes. */
 function offsetAt(instant: number, zone: string): number {
+  const key = `${zone} ${Math.floor(instant / MINUTE_MS)}`;
+  const offset = cachedOffsets.get(key) ?? askOffsetAt(instant, zone);
+  if (cachedOffsets.size >= MAX_CACHED_OFFSETS) cachedOffsets.clear();
+  cachedOffsets.set(key, offset);
+  return offset;
+}
+
+function askOffsetAt(instant: number, zone: string): number {
   const parts = Object.fromEntries(
     formatOf(zone)
       .formatToParts(instant)

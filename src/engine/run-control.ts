@@ -17,7 +17,7 @@ import type { RedisTrust } from './redis-trust.ts';
 import { settleConflict } from './replay-check.ts';
 import { isOver, type RunRecord, type Runs } from './runs.ts';
 import type { CallScript } from './scripts.ts';
-import { tableIn } from './tables.ts';
+import { repeatedReader, tableIn } from './tables.ts';
 
 export type { Mode } from './records.ts';
 
@@ -53,6 +53,7 @@ export interface RunControlOptions {
 
 export class RunControl {
   readonly #options: RunControlOptions;
+  readonly #readers = new Map<string, () => Promise<Map<string, Json>>>();
 
   constructor(options: RunControlOptions) {
     this.#options = options;
@@ -261,6 +262,14 @@ export class RunControl {
   async rows<T extends Json>(table: string): Promise<ReadonlyMap<string, T>> {
     const { redis, prefix } = this.#options;
     return tableIn(redis, prefix, table, []).all<T>();
+  }
+
+  /** Like `rows`, for a table that is read often and small enough to be kept in memory. Always current. */
+  async frequentRows<T extends Json>(table: string): Promise<ReadonlyMap<string, T>> {
+    const { redis, prefix } = this.#options;
+    const read = this.#readers.get(table) ?? repeatedReader(redis, prefix, table);
+    this.#readers.set(table, read);
+    return (await read()) as Map<string, T>;
   }
 
   /** Makes a waiting run check again now; does nothing to other runs. */

@@ -1,10 +1,11 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
 import { isoTime } from '../common/iso-time.ts';
+import { readHash, readHashes, readList } from './bulk-reads.ts';
 import type { StepConflict } from './errors.ts';
 import type { Json, Note, Report, Trigger } from './job.ts';
 import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
-import { readHashes } from './read-hashes.ts';
+import { openRunsReader } from './open-runs.ts';
 import {
   type ChildView,
   type LeaseTurn,
@@ -43,6 +44,8 @@ const CHILD_FIELDS = [
   'waitingSince',
   'waitingUntil',
 ];
+/** `job~time~key`: the id of a child run continues that of its parent. */
+const CHILD_ID = /~.*~/;
 const FILTER_FIELDS = ['state', 'parent', 'acting'];
 const BRIEF_FIELDS = [
   ...CHILD_FIELDS,
@@ -78,12 +81,15 @@ const BATCH = 100;
 const MAX_READS = 2000;
 
 export class Runs {
+  /** The runs that have not ended. Unchanged runs are the same objects as in the last call. */
+  readonly open: () => Promise<RunBrief[]>;
   readonly #redis: Redis;
   readonly #prefix: string;
 
   constructor(redis: Redis, prefix: string) {
     this.#redis = redis;
     this.#prefix = prefix;
+    this.open = openRunsReader(redis, prefix, (ids) => this.briefs(ids));
   }
 
   /**
@@ -111,18 +117,20 @@ export class Runs {
     const [fields, journal, notes, children] = await Promise.all([
       this.#redis.hgetall(key),
       this.#redis.hgetall(`${key}:journal`),
-      this.#redis.hgetall(`${key}:notes`),
+      readHash(this.#redis, `${key}:notes`),
       withChildren ? this.childIds(id) : [],
     ]);
     if (fields.state === undefined) return undefined;
     const started = await this.#fields(children, CHILD_FIELDS);
     const steps = [...parseJournal(Object.entries(journal).flat())].toSorted(([, a], [, b]) => a.n - b.n);
+    const { report: reportText, ...others } = fields;
+    const report = reportText === undefined ? undefined : (JSON.parse(reportText) as Report);
     return {
-      ...summaryOf(id, fields),
+      ...summaryOf(id, others),
+      ...(report && { headline: report.headline, report }),
       ...(fields.result === undefined ? {} : { result: JSON.parse(fields.result) as Json }),
-      ...(fields.report === undefined ? {} : { report: JSON.parse(fields.report) as Report }),
       children: started.flatMap((child, i) => childOf(children[i]!, child)),
-      notes: Object.values(notes).map((note) => JSON.parse(note) as Note),
+      notes: Array.from(notes.values(), (note) => JSON.parse(note) as Note),
       steps: withConflict(
         steps.map(([key, record]) => viewOf(key, record)),
         fields,
@@ -162,11 +170,6 @@ export class Runs {
     return state === null ? undefined : knownState(state);
   }
 
-  /** Ids of the runs that have not ended. */
-  async open(): Promise<string[]> {
-    return this.#redis.zrange(`${this.#prefix}:open`, '0', '-1');
-  }
-
   /** The leases that a run holds, such as `hypervisor hv19`. */
   async leasesOf(id: string): Promise<string[]> {
     return this.#redis.smembers(`${this.#prefix}:run:${id}:leases`);
@@ -197,11 +200,12 @@ export class Runs {
     const batch = state === undefined && acting === undefined && !topLevel ? Math.min(limit, BATCH) : BATCH;
     for (let reads = 0; reads < MAX_READS; reads += batch) {
       const places = await this.#after(index, place, batch);
+      const possible = topLevel ? places.filter(({ id }) => !CHILD_ID.test(id)) : places;
       const filterFields = await this.#fields(
-        places.map(({ id }) => id),
+        possible.map(({ id }) => id),
         FILTER_FIELDS,
       );
-      const candidates = places.filter((_, i) => matches(filterFields[i]));
+      const candidates = possible.filter((_, i) => matches(filterFields[i]));
       const rows = await Promise.all(
         candidates.map(({ id }) => this.#redis.hgetall(`${this.#prefix}:run:${id}`)),
       );
@@ -269,7 +273,7 @@ export class Runs {
 
   /** Ids of the runs that this one started, in order. */
   async childIds(id: string): Promise<string[]> {
-    return this.#redis.lrange(`${this.#prefix}:run:${id}:children`, '0', '-1');
+    return readList(this.#redis, `${this.#prefix}:run:${id}:children`);
   }
 
   /** The runs that this one started, each followed by its own. */

@@ -70,13 +70,12 @@ export async function listHypervisors(
   now: Date,
 ): Promise<HypervisorStatus[]> {
   // Sorting by code units first spares most of the slow comparisons of the natural order.
-  const rows = [...(await control.rows<SeenHypervisor>(LAST_SEEN))].toSorted((a, b) =>
+  const rows = [...(await control.frequentRows<SeenHypervisor>(LAST_SEEN))].toSorted((a, b) =>
     a[0] < b[0] ? -1 : 1,
   );
-  const reboots = await control.rows<RebootRecord>(REBOOTS);
-  const claims = Object.fromEntries(
-    (await listClaims(control, now)).map((claim) => [claim.hypervisor, claim]),
-  );
+  const reboots = await control.frequentRows<RebootRecord>(REBOOTS);
+  const claimed = await listClaims(control, now);
+  const claims = Object.fromEntries(claimed.map((claim) => [claim.hypervisor, claim]));
   const maintenances = await listMaintenances({ control, runs });
   const holders = await runs.holders(rows.map(([name]) => `hypervisor ${name}`));
   const rank = ({ state }: HypervisorStatus): number => HYPERVISOR_STATES.indexOf(state);
@@ -85,7 +84,7 @@ export async function listHypervisors(
       hypervisorStatus(name, {
         seen,
         reboot: reboots.get(name),
-        claim: claimOn(claims, name),
+        claim: claimed.length === 0 ? undefined : claimOn(claims, name),
         maintenance: maintenances.find(({ hypervisor }) => hypervisor === name),
         holder: holders[i],
       }),

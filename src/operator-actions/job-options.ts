@@ -10,7 +10,7 @@ export type RawOptions = Readonly<Record<string, readonly string[]>>;
 
 /** Values with the types that the job expects. A string option keeps its raw text; repeated options become a list. */
 export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, Json> {
-  const { properties = {} } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  const { properties = {} } = jsonSchemaOf(schema);
   const entries = Object.entries(typed).map(([name, texts]): [string, Json] => {
     const schemas = schemasOf(properties[name]);
     if (texts.length === 1) return [name, valueOf(texts[0]!, schemas)];
@@ -18,6 +18,16 @@ export function valuesOf(typed: RawOptions, schema: z.ZodType): Record<string, J
     return [name, texts.map((text) => valueOf(text, items.length === 0 ? schemas : items))];
   });
   return Object.fromEntries(entries);
+}
+
+const jsonSchemas = new WeakMap<z.ZodType, z.core.JSONSchema.BaseSchema>();
+
+/** The JSON Schema of a job's options. Cached, because converting a large schema takes milliseconds. */
+export function jsonSchemaOf(schema: z.ZodType): Readonly<z.core.JSONSchema.BaseSchema> {
+  const converted =
+    jsonSchemas.get(schema) ?? z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  jsonSchemas.set(schema, converted);
+  return converted;
 }
 
 type OptionSchema = Exclude<z.core.JSONSchema._JSONSchema, boolean>;

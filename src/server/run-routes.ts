@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { didYouMeanMessage } from '../common/validation-messages.ts';
 import type { IdempotentRequest } from '../engine/idempotency-key.ts';
 import { RunSchema } from '../engine/records.ts';
+import { jsonSchemaOf } from '../operator-actions/job-options.ts';
 import { startRun } from '../operator-actions/start-run.ts';
 import { type App, ERROR_RESPONSES, type ServerContext, userOf } from './context.ts';
 import { readCursor, writeCursor } from './cursor.ts';
@@ -35,7 +36,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       const health = await resultIfAvailable(ask(() => engine.health()));
       const jobs = [...engine.jobs.values()].map(({ name, job, definition }) => {
         const { options: configured = {}, armed = false, ...when } = config.jobs[name] ?? {};
-        const options = z.toJSONSchema(job.options, { io: 'input', unrepresentable: 'any' });
+        const options = jsonSchemaOf(job.options);
         const withHealth = health === undefined ? {} : { health: health.get(name) };
         return { name, summary: job.summary, armed, ...when, configured, options, definition, ...withHealth };
       });

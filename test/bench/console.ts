@@ -2,15 +2,15 @@
  * `npm run bench:console`: processor time and size of every page of the console, with 1,000 hypervisors and 1,000 waiting
  * runs. The runs are the children of one campaign; each holds a hypervisor, and every second one asks a question.
  *
- * The time is that of Redis plus this process, which is both server and client. A write before each request keeps pages
- * from sharing their reading.
+ * The time is that of Redis plus this process, which is both server and client. Before each request, one run and the
+ * record of one hypervisor change, as they do during a campaign.
  */
 import { z } from 'zod';
 import { ownJobs } from '../../src/app/jobs.ts';
 import { DAY_MS } from '../../src/common/local-time.ts';
 import type { Job, Json } from '../../src/engine/job.ts';
 import { LAST_SEEN } from '../../src/features/hosts/last-seen.ts';
-import { REBOOTS } from '../../src/features/reboot/reboot-record.ts';
+import { REBOOTS, type RebootRecord } from '../../src/features/reboot/reboot-record.ts';
 import { PAGES } from '../../src/server/pages/routes.ts';
 import { CLI, KIM } from '../engine/support/jobs.ts';
 import { ConsoleClient } from '../server/console/support/client.ts';
@@ -68,6 +68,8 @@ const redis = server.testBed.redis.connect();
 const put = (table: string, key: string, value: Json): Promise<void> =>
   engine.control.setRow({ table, key, value }, KIM);
 
+let advanced = 0;
+
 /** Returns the paths to measure, by label. */
 async function fill(): Promise<Record<string, string>> {
   const at = new Date().toISOString();
@@ -119,6 +121,15 @@ async function fill(): Promise<Record<string, string>> {
   };
 }
 
+/** Lets the next run check what it waits for, and rewrites the record of its hypervisor. */
+async function advance(): Promise<void> {
+  const name = NAMES[(advanced += 1)]!;
+  const [holder = ''] = await engine.runs.holders([`hypervisor ${name}`]);
+  await engine.control.wake(holder);
+  if ((await engine.work(holder)) !== 'waiting') throw new Error(`${holder} does not wait again`);
+  await put(REBOOTS, name, { ...(await engine.control.row<RebootRecord>(REBOOTS, name)), errors: 1 });
+}
+
 async function processorMs(): Promise<number> {
   const ofRedis = [...(await redis.info('cpu')).matchAll(/used_cpu_(?:sys|user):([\d.]+)/g)];
   const { user, system } = process.cpuUsage();
@@ -129,7 +140,7 @@ async function measure(what: string, path: string, cookie: string): Promise<Figu
   const times: number[] = [];
   let kilobytes = 0;
   for (let i = 0; i < REQUESTS; i += 1) {
-    await put('bench', path, i);
+    await advance();
     const before = await processorMs();
     const response = await fetch(server.url + path, { headers: { cookie }, redirect: 'error' });
     kilobytes = (await response.arrayBuffer()).byteLength / 1000;

@@ -79,7 +79,7 @@ describe('a paused schedule', () => {
     return (await testServer.engine.cron.history()).find(({ job }) => job === 'often');
   };
   const endRuns = async () => {
-    for (const id of await testServer.engine.runs.open()) await testServer.engine.work(id);
+    for (const { id } of await testServer.engine.runs.open()) await testServer.engine.work(id);
   };
 
   it('starts no run until it is resumed, and says who paused it', async () => {

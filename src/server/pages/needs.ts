@@ -40,11 +40,9 @@ export async function readNeeds(
   const failed = hypervisors.filter(({ state }) => state === 'failed');
   const maintenances = await maintenanceNeeds(engine);
   const others = failed.filter(({ run }) => maintenances.every((need) => need.run !== run));
-  const expiry = ({ until }: OperatorNeed): number =>
-    until === undefined ? Number.MAX_VALUE : Date.parse(until);
   return [
     ...redisNeeds(engine),
-    ...open.flatMap((run) => runNeeds(engine, run)).toSorted((a, b) => expiry(a) - expiry(b)),
+    ...open.flatMap((run) => cachedRunNeeds(engine, run)).toSorted(byExpiry),
     ...(await hypervisorNeeds(engine, others)),
     ...maintenances,
     ...(await breakerNeeds(engine)),
@@ -52,6 +50,11 @@ export async function readNeeds(
     ...scheduleNeeds(engine),
     ...(await replyNeeds(engine)),
   ];
+}
+
+/** Times in ISO 8601 sort as texts. */
+function byExpiry({ until: a = 'never' }: OperatorNeed, { until: b = 'never' }: OperatorNeed): number {
+  return a < b ? -1 : Number(a > b);
 }
 
 function redisNeeds({ doubt, newerFormat }: Engine): OperatorNeed[] {
@@ -66,6 +69,15 @@ function redisNeeds({ doubt, newerFormat }: Engine): OperatorNeed[] {
       forms,
     },
   ];
+}
+
+/** A run that has not changed is the same object. */
+const needsByRun = new WeakMap<RunBrief, readonly OperatorNeed[]>();
+
+function cachedRunNeeds(engine: Engine, run: RunBrief): readonly OperatorNeed[] {
+  const needs = needsByRun.get(run) ?? runNeeds(engine, run);
+  needsByRun.set(run, needs);
+  return needs;
 }
 
 function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {

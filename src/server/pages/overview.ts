@@ -30,7 +30,7 @@ export function overviewReader(engine: Engine): () => Promise<Overview> {
 async function read(engine: Engine): Promise<Overview> {
   const [mode, open, hypervisors] = await Promise.all([
     engine.control.mode(),
-    engine.runs.open().then((ids) => engine.runs.briefs(ids)),
+    engine.runs.open(),
     listHypervisors(engine, new Date()),
   ]);
   const needs = await readNeeds(engine, open, hypervisors);

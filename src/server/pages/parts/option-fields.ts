@@ -1,7 +1,7 @@
 /** Form fields for the options of a job, from their JSON Schema. Values are written as after `--option` on the command line. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import type { Json } from '../../../engine/job.ts';
-import { valuesOf } from '../../../operator-actions/job-options.ts';
+import { jsonSchemaOf, valuesOf } from '../../../operator-actions/job-options.ts';
 import { findJob } from '../../../operator-actions/start-run.ts';
 import { settableOptions } from '../../option-permissions.ts';
 import type { Visit } from '../visit.ts';
@@ -17,7 +17,7 @@ export function optionFields(
   schema: z.ZodType,
   configured: Readonly<Record<string, Json>> = {},
 ): FormField[] {
-  const { properties = {}, required = [] } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  const { properties = {}, required = [] } = jsonSchemaOf(schema);
   const fields = Object.entries(properties).map(([name, property]): FormField => {
     const {
       title,

@@ -86,8 +86,8 @@ function mails(): string[] {
 
 describe('a job that fails', () => {
   it('is reported by mail and webhook, and listed, until it works again', async () => {
-    const failed = await site.ring({ trouble: 'for good' });
-    await site.ring({ trouble: 'for good' });
+    const failed = await site.ping({ trouble: 'for good' });
+    await site.ping({ trouble: 'for good' });
     await eventually('the mail', async () => mails().length > 0);
     // The webhook was down at first: its own outbox item is retried after half a minute, without sending the mail
     // again.
@@ -98,28 +98,28 @@ describe('a job that fails', () => {
     });
 
     expect(mails()).toEqual([
-      expect.stringMatching(/^\[nightshift\] ring-bell fails since \w{3} \d/) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping fails since \w{3} \d/) as string,
     ]);
     expect(posts).toMatchObject([{ isSigned: true, post: { run: failed } }]);
     expect(posts[0]?.key).toBe(posts[0]?.post.id);
     expect(posts[0]?.post.text).toContain(`${failed} failed on`);
-    expect(posts[0]?.post.text).toContain('the rope tore');
+    expect(posts[0]?.post.text).toContain('no route to it');
     const { out } = await site.nightshift('jobs');
     expect(out).toMatch(
-      /\nFailing\n {2}ring-bell {2}since .*, 2 runs; the last is ring-bell~.*: .*the rope tore\n/,
+      /\nFailing\n {2}send-ping {2}since .*, 2 runs; the last is send-ping~.*: .*no route to it\n/,
     );
-    expect((await site.nightshift('jobs', 'ring-bell')).out).toMatch(/ {2}fails {2,}since /);
+    expect((await site.nightshift('jobs', 'send-ping')).out).toMatch(/ {2}fails {2,}since /);
 
-    await site.ring();
+    await site.ping();
     await eventually('the other mail', async () => mails().length > 1 && posts.length > 1);
 
     expect(mails().toSorted()).toEqual([
-      expect.stringMatching(/^\[nightshift\] ring-bell fails since /) as string,
-      expect.stringMatching(/^\[nightshift\] ring-bell works again, after /) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping fails since /) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping works again, after /) as string,
     ]);
     expect(await site.json('jobs')).toContainEqual(
       expect.objectContaining({
-        name: 'ring-bell',
+        name: 'send-ping',
         health: expect.objectContaining({ state: 'ok' }) as object,
       }),
     );
@@ -132,7 +132,7 @@ it('prints commands that work in a shell with another directory and without NIGH
 
   expect(commands).toHaveLength(4);
   for (const command of commands)
-    expect((await promisify(exec)(command, { cwd: join(site.dir, 'mail'), env })).stdout).toMatch(/ring/);
+    expect((await promisify(exec)(command, { cwd: join(site.dir, 'mail'), env })).stdout).toMatch(/ping/);
 });
 
 describe('the daemon', () => {

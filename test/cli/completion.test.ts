@@ -5,7 +5,7 @@ let site: Site;
 
 beforeAll(async () => {
   site = await openSite();
-  await site.ring();
+  await site.ping();
 });
 
 afterAll(() => site.close());
@@ -16,14 +16,14 @@ it.each([
   ['_', []],
   ['fleet ex', ['export']],
   ['--json run --g', ['--go']],
-  ['run --go ring-b', ['ring-bell']],
-  ['run ring-bell ', []],
-  ['run ring-bell -o ti', ['times=']],
+  ['run --go send-p', ['send-ping']],
+  ['run send-ping ', []],
+  ['run send-ping -o ti', ['times=']],
   ['runs --state f', ['failed']],
   ['runs --state=f', ['--state=failed']],
   ['completion ', ['bash', 'zsh', 'fish']],
   ['-c ', [':files']],
-  ['show ', [expect.stringMatching(/^ring-bell~/)]],
+  ['show ', [expect.stringMatching(/^send-ping~/)]],
   ['-c missing.yaml show ', []],
 ])('completes "%s"', async (line, values) => {
   const { exit, out, err } = await site.nightshift('__complete', '--', ...line.split(' '));

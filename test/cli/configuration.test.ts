@@ -20,7 +20,7 @@ it('is reported as valid', async () => {
 it('is reported with all errors and lines by every command, and nothing is started', async () => {
   site.write(
     'faulty.yaml',
-    'dryRun: maybe\nstateDir: elsewhere\njobs:\n  ring-bel: {}\n  reboot-hypervisors: { armed: 3 }\n',
+    'dryRun: maybe\nstateDir: elsewhere\njobs:\n  send-pin: {}\n  reboot-hypervisors: { armed: 3 }\n',
   );
 
   const [checked, run] = await Promise.all([
@@ -32,7 +32,7 @@ it('is reported with all errors and lines by every command, and nothing is start
     'faulty.yaml',
     '  line 1  dryRun: "maybe" is neither true nor false',
     expect.stringMatching(
-      /^ {2}line 4 {2}jobs\.ring-bel: unknown job; known: audit-cloud, .*reboot-hypervisors, /,
+      /^ {2}line 4 {2}jobs\.send-pin: unknown job; known: audit-cloud, .*reboot-hypervisors, /,
     ),
     '  line 5  jobs.reboot-hypervisors.armed: 3 is not one of true, false, { aggregates: [name, …] }, { projects: [name, …] }',
     '3 faults; nothing was started.',

@@ -59,7 +59,7 @@ describe('a running daemon whose configuration was broken after its start', () =
     site = await openSite({ settings: 'engine: { reconcileMs: 200, leaseMs: 2000, renewMs: 200 }' });
     service = site.start('daemon');
     await service.says('nightshift is ready');
-    id = await site.ring({ restMs: 600_000 });
+    id = await site.ping({ restMs: 600_000 });
     mkdirSync(join(site.dir, 'jobs'));
     site.write('jobs/slip.yaml', 'steps: [{ wiat: 1m }]\n');
     site.write('jobs/broken.ts', "import './nowhere.ts';\n");
@@ -143,7 +143,7 @@ it('a daemon that does not respond is not reported as notified', async () => {
 it('a run that no daemon can execute is queued, and the reason is shown', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
-  const id = await site.ring({ trouble: 'for good' });
+  const id = await site.ping({ trouble: 'for good' });
   appendFileSync(join(site.dir, 'nightshift.yaml'), '\nalertmanager: { urll: x }\n');
 
   const { exit, err } = await site.nightshift('resume', id);

@@ -52,7 +52,7 @@ it('leaves no data in the state directory that other users may read', async () =
   const site = await openSite();
   onTestFinished(() => site.close());
 
-  const run = await site.ring();
+  const run = await site.ping();
 
   const files = globSync('state/**', { cwd: site.dir });
   const readable = files.filter((file) => {

@@ -4,7 +4,7 @@ import { ownJobs } from '../../src/app/jobs.ts';
 import { commandLine } from '../../src/cli/command-line.ts';
 import { openSite, type Site } from '../support/nightshift.ts';
 import countHypervisors from './jobs/count-hypervisors.ts';
-import ringBell from './jobs/ring-bell.ts';
+import sendPing from './jobs/send-ping.ts';
 
 let site: Site;
 beforeAll(async () => {
@@ -24,23 +24,23 @@ describe('invalid input', () => {
       "option '--state <state>' argument 'done' is invalid",
     ],
     ['a limit that is no number', ['runs', '--limit', 'x'], 'Must be an integer >= 1.'],
-    ['an option without a value', ['run', 'ring-bell', '-o', 'times'], 'Expected name=value.'],
+    ['an option without a value', ['run', 'send-ping', '-o', 'times'], 'Expected name=value.'],
     [
       'a decision without a verdict',
       ['decide', 'x', '--step', 's'],
       "required option '--happened <what>' not specified",
     ],
-    ['an unknown job', ['run', 'ring-bel'], 'ring-bel: unknown job, did you mean `ring-bell`?'],
+    ['an unknown job', ['run', 'send-pin'], 'send-pin: unknown job, did you mean `send-ping`?'],
     ['a job unlike any', ['jobs', 'x'], 'x: unknown job; known: audit-cloud, '],
     [
       'runs of an unknown job',
-      ['runs', '--job', 'ringbell'],
-      'ringbell: unknown job, did you mean `ring-bell`?',
+      ['runs', '--job', 'sendping'],
+      'sendping: unknown job, did you mean `send-ping`?',
     ],
     [
       'an unknown run',
-      ['show', 'ring-bell~1999'],
-      'there is no run ring-bell~1999; to list all runs: nightshift runs',
+      ['show', 'send-ping~1999'],
+      'there is no run send-ping~1999; to list all runs: nightshift runs',
     ],
     ['an unknown subject', ['why', 'hv19'], 'no run has recorded anything about "hv19"'],
   ])('%s is reported on standard error, with exit code 2', async (_, args, words) => {
@@ -52,10 +52,10 @@ describe('invalid input', () => {
   });
 
   it('all errors in options are reported together, and no run is created', async () => {
-    const { exit, err } = await site.nightshift('run', 'ring-bell', '-o', 'tmies=2', '-o', 'restMs=long');
+    const { exit, err } = await site.nightshift('run', 'send-ping', '-o', 'tmies=2', '-o', 'restMs=long');
 
     expect(err.split('\n')).toEqual([
-      'ring-bell cannot be started with these options:',
+      'send-ping cannot be started with these options:',
       '  options.restMs: "long" is not a number',
       '  options.tmies: unknown option, did you mean `times`?',
       '',
@@ -65,7 +65,7 @@ describe('invalid input', () => {
   });
 
   it('with --json, errors are JSON, too', async () => {
-    const { exit, out } = await site.nightshift('run', 'ring-bell', '-o', 'tmies=2', '--json');
+    const { exit, out } = await site.nightshift('run', 'send-ping', '-o', 'tmies=2', '--json');
 
     expect(JSON.parse(out)).toMatchObject({
       error: expect.stringContaining('did you mean `times`'),
@@ -125,23 +125,23 @@ describe('jobs', () => {
       'job                     armed       schedule  window  description',
       ...ours,
       `count-hypervisors       nowhere     –         –       ${countHypervisors.summary}`,
-      `ring-bell               everywhere  –         –       ${ringBell.summary}`,
+      `send-ping               everywhere  –         –       ${sendPing.summary}`,
     ]);
     expect(exit).toBe(0);
   });
 
   it('lists the options of a job', async () => {
-    const { out } = await site.nightshift('jobs', 'ring-bell');
+    const { out } = await site.nightshift('jobs', 'send-ping');
 
     expect(out.split('\n')).toEqual([
-      'ring-bell: Ring the bell',
+      'send-ping: Send some pings',
       '  armed  everywhere',
       '',
       'option   default         description',
-      'times    2               How often it is rung',
-      'file     text, required  Where each ring leaves a line',
-      'restMs   0               Pause before each ring',
-      'trouble  none            What befalls the last ring',
+      'times    2               Number of pings',
+      'file     text, required  Where each ping leaves a line',
+      'restMs   0               Pause before each ping',
+      'trouble  none            What happens to the last ping',
       '',
     ]);
   });

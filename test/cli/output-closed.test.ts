@@ -18,15 +18,15 @@ it.each([
   ['its output is closed', (child: ReturnType<Site['start']>['child']) => void child.stdout?.destroy()],
   ['its terminal is closed', (child: ReturnType<Site['start']>['child']) => void child.kill('SIGHUP')],
 ])('a run continues when %s, and its log says so', async (_, leave) => {
-  const { start, rings, dir } = await site();
-  const running = start('run', 'ring-bell', '--go', '--follow', '-o', 'restMs=1000', '-o', 'times=4');
-  await running.says('ring 1 {2}done');
+  const { start, pings, dir } = await site();
+  const running = start('run', 'send-ping', '--go', '--follow', '-o', 'restMs=1000', '-o', 'times=4');
+  await running.says('ping 1 {2}done');
 
   leave(running.child);
   const { exit, out, err } = await running.ended;
 
   const [id = ''] = out.split(':');
-  expect(rings()).toEqual(['ring 1', 'ring 2', 'ring 3', 'ring 4']);
+  expect(pings()).toEqual(['ping 1', 'ping 2', 'ping 3', 'ping 4']);
   expect(exit).toBe(0);
   expect(err).toContain(`${id}: output closed; the run continues without it.`);
   expect(readFileSync(join(dir, 'state/logs', `${id}.ndjson`), 'utf8')).toContain('output closed');

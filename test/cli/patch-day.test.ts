@@ -25,7 +25,7 @@ beforeEach(async () => {
   site = await openSite({ env: simulator.env, settings: JOB + SETTINGS });
   // The shipped jobs, without those of tests.
   const config = readFileSync(join(site.dir, 'nightshift.yaml'), 'utf8');
-  const without = config.replace(/^jobsDir: .*\n/m, '').replace(/^ {2}ring-bell: .*\n/m, '');
+  const without = config.replace(/^jobsDir: .*\n/m, '').replace(/^ {2}send-ping: .*\n/m, '');
   site.write('nightshift.yaml', without);
 });
 afterEach(async () => {

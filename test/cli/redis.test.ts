@@ -24,11 +24,11 @@ describe('an unreachable Redis', () => {
 
 describe('a Redis whose settings have become unsafe', () => {
   it('starts no run, but takes a freeze with a warning', async () => {
-    const { nightshift, ring, redis } = await site();
-    await ring();
+    const { nightshift, ping, redis } = await site();
+    await ping();
     await redis.config('SET', 'maxmemory-policy', 'allkeys-lru');
 
-    const started = await nightshift('run', 'ring-bell', '--go');
+    const started = await nightshift('run', 'send-ping', '--go');
     const frozen = await nightshift('freeze', '--reason', 'Redis may drop data');
 
     expect(started.exit).toBe(69);
@@ -41,12 +41,12 @@ describe('a Redis whose settings have become unsafe', () => {
 
 describe('a Redis that lost data', () => {
   it('is not trusted: reads show a warning, and nothing is started until a person accepts it', async () => {
-    const { nightshift, json, ring, redis } = await site();
-    const id = await ring();
+    const { nightshift, json, ping, redis } = await site();
+    const id = await ping();
     await redis.flushall();
 
     const read = await nightshift('runs');
-    const started = await nightshift('run', 'ring-bell', '--go', '--json');
+    const started = await nightshift('run', 'send-ping', '--go', '--json');
 
     expect(read.out).toBe('No runs.\n');
     expect(read.err).toBe(
@@ -61,7 +61,7 @@ describe('a Redis that lost data', () => {
 
     expect(accepted.out).toContain('Accepted: Redis has lost all data');
     expect(accepted.exit).toBe(0);
-    expect((await nightshift('run', 'ring-bell', '--go')).exit).toBe(0);
+    expect((await nightshift('run', 'send-ping', '--go')).exit).toBe(0);
     expect((await nightshift('show', id)).exit).toBe(2);
     expect(await json('accept-redis')).toEqual({
       error: 'Redis is already trusted; nothing was changed',
@@ -69,8 +69,8 @@ describe('a Redis that lost data', () => {
   });
 
   it('makes unfinished runs wait for a decision', async () => {
-    const { nightshift, json, ring, redis } = await site();
-    const id = await ring({ trouble: 'unclear' });
+    const { nightshift, json, ping, redis } = await site();
+    const id = await ping({ trouble: 'unclear' });
     await redis.hincrby('{nightshift}:meta', 'seq', -3);
 
     const doubted = await nightshift('resume', id);

@@ -41,7 +41,7 @@ afterAll(async () => {
 });
 
 function settingsWith(folder: string, ssh: string): string {
-  const job = `leave-word: { armed: true, options: { file: ${join(site.dir, 'rings')} } }`;
+  const job = `leave-word: { armed: true, options: { file: ${join(site.dir, 'pings')} } }`;
   return `dryRun: false\nstateDir: state\nhttp: { listen: '127.0.0.1:0' }\njobsDir: ${folder}\njobs: { ${job} }\n${ssh}\n`;
 }
 
@@ -68,11 +68,11 @@ it('shows what it would do, and does it with --go', async () => {
   expect(dry.out.split('\n').slice(0, 3)).toEqual([
     'Dry run: nothing is changed (to act: --go).',
     'The job has no targets; its steps run once.',
-    `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'rings')} (on here)`,
+    `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
   ]);
   expect(real.out).toContain('All steps succeeded.');
   expect([dry.exit, real.exit]).toEqual([0, 0]);
-  expect(site.rings()).toEqual(['9.10']);
+  expect(site.pings()).toEqual(['9.10']);
 });
 
 it('reports invalid options like any job', async () => {

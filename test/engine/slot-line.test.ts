@@ -17,8 +17,8 @@ describe('the queue for a slot', () => {
       await done.passed;
     }),
     asks: jobOf(async (ctx) => {
-      const unclear = () => Promise.reject(new Error('the bell was not heard'));
-      await Promise.all([ctx.step('ring', { effect: 'once' }, unclear), ctx.slot('drain', places, 'drains')]);
+      const unclear = () => Promise.reject(new Error('the ping got no reply'));
+      await Promise.all([ctx.step('ping', { effect: 'once' }, unclear), ctx.slot('drain', places, 'drains')]);
     }),
     leases: jobOf(async (ctx) => {
       await ctx.lease('hv07', 'looks at it');

@@ -26,8 +26,8 @@ export interface Site {
   readonly dir: string;
   /** The private Redis that all commands of the site share; it does not stop between them. */
   readonly redis: Redis;
-  /** File that the job `bell` of the site appends to. */
-  readonly rings: () => string[];
+  /** File that the job `send-ping` of the site appends to. */
+  readonly pings: () => string[];
   /** Starts a command in a process of its own and leaves it to the test. */
   readonly start: (...args: readonly string[]) => Running;
   /** Runs a command to its end. */
@@ -36,8 +36,8 @@ export interface Site {
   readonly json: <T>(...args: readonly string[]) => Promise<T>;
   /** Runs a command on a terminal of 80 columns; what it shows, without control sequences. */
   readonly onTerminal: (...args: readonly string[]) => Promise<string>;
-  /** Starts a run of the job `bell`; returns its id. */
-  readonly ring: (options?: Readonly<Record<string, string | number>>) => Promise<string>;
+  /** Starts a run of the job `send-ping`; returns its id. */
+  readonly ping: (options?: Readonly<Record<string, string | number>>) => Promise<string>;
   readonly write: (file: string, text: string) => void;
   close(): Promise<void>;
 }
@@ -59,7 +59,7 @@ stateDir: state
 http: { listen: '127.0.0.1:0' }
 jobsDir: ${JOBS}
 jobs:
-  ring-bell: { armed: true, options: { file: ${join(dir, 'rings')} } }
+  send-ping: { armed: true, options: { file: ${join(dir, 'pings')} } }
 ${settings}`,
   );
   const access = await openRedis({ stateDir: join(dir, 'state'), onError: () => {} });
@@ -105,7 +105,7 @@ ${settings}`,
     redis,
     write,
     start,
-    rings: () => readFileSync(join(dir, 'rings'), 'utf8').trim().split('\n'),
+    pings: () => readFileSync(join(dir, 'pings'), 'utf8').trim().split('\n'),
     nightshift,
     async json<T>(...args: readonly string[]) {
       return JSON.parse((await nightshift('--json', ...args)).out) as T;
@@ -115,9 +115,9 @@ ${settings}`,
       const { out } = await run('/usr/bin/script', ['-qec', command, '/dev/null']).ended;
       return out.replaceAll('\r\n', '\n');
     },
-    async ring(options = {}) {
+    async ping(options = {}) {
       const given = Object.entries(options).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-      const { out } = await nightshift('--json', 'run', 'ring-bell', '--go', ...given);
+      const { out } = await nightshift('--json', 'run', 'send-ping', '--go', ...given);
       return (JSON.parse(out) as { id: string }).id;
     },
     async close() {

@@ -56,7 +56,7 @@ ${settings}
   });
   // The jobs that there are, and no test's.
   const config = readFileSync(join(site.dir, 'nightshift.yaml'), 'utf8');
-  site.write('nightshift.yaml', config.replace(/^jobsDir: .*\n/m, '').replace(/^ {2}ring-bell: .*\n/m, ''));
+  site.write('nightshift.yaml', config.replace(/^jobsDir: .*\n/m, '').replace(/^ {2}send-ping: .*\n/m, ''));
   const { pgp, minisign } = signers.pinned;
   site.write('release.asc', pgp.keys);
   site.write(

@@ -55,7 +55,7 @@ const jobs: Record<string, Job> = {
     ),
   ),
   unsure: jobOf((ctx) =>
-    ctx.step('ring', { effect: 'once', timeoutMs: 1 }, () => new Promise<number>(() => {})),
+    ctx.step('ping', { effect: 'once', timeoutMs: 1 }, () => new Promise<number>(() => {})),
   ),
   plans: {
     title: 'Plan the night',

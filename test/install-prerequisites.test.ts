@@ -1,3 +1,4 @@
+/** The prerequisites script tells a user who is not root how to install the missing programs. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { installPrograms } from '../src/setup/install-prerequisites.js';
 

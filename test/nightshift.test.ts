@@ -1,3 +1,4 @@
+/** The launcher passes on arguments, streams, signals and the exit code, and leaves no process behind. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

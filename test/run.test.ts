@@ -1,3 +1,4 @@
+/** The test runner's summary line and exit status, and its cleanup of only its own leftover processes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

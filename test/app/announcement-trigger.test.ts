@@ -1,3 +1,4 @@
+/** New mail in a watched mailbox starts a run that reads it, even if it arrived while no daemon was running. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { startOnNewMail } from '../../src/app/announcement-trigger.ts';

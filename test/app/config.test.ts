@@ -1,3 +1,4 @@
+/** Loading the configuration: file lookup, defaults, secrets, and all errors reported together with their lines. */
 import { generateKeyPairSync } from 'node:crypto';
 import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Reading and writing data files, plain or compressed, without replacing a file by accident. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

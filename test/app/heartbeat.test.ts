@@ -1,3 +1,4 @@
+/** A daemon sends its heartbeat only while it can do its work, and logs each interruption once. */
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';

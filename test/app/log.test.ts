@@ -1,3 +1,4 @@
+/** The daemon's log: one JSON line per message, filtered by level, never with a secret. */
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

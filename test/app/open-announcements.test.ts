@@ -1,3 +1,4 @@
+/** Announcement sources, channel and inventory as they are built from the configuration. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';

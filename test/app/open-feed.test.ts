@@ -1,3 +1,4 @@
+/** Patch feeds as they are built from the configuration, with their time zones and certificates. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** The id of the server that Nightshift runs on, taken from the first file that has one. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

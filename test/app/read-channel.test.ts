@@ -1,3 +1,4 @@
+/** Channel files: trusted senders, hosts and pinned keys, with every error and its location. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** The shipped downtime matrix and example inventory are valid, and inconsistent ones are rejected. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

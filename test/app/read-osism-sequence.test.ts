@@ -1,3 +1,4 @@
+/** The shipped OSISM upgrade sequences list their commands in the required order. */
 import { describe, expect, it } from 'vitest';
 import { readOsismSequence } from '../../src/app/read-osism-sequence.ts';
 import { commandsOf } from '../../src/features/updates/osism.ts';

@@ -1,3 +1,4 @@
+/** Redaction of registered secrets and sensitive fields at any depth, leaving JSON lines valid. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { redactor } from '../../src/app/redact.ts';

@@ -1,3 +1,4 @@
+/** Permissions of the state directory and its folders, and the error when a file is in the way. */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** Generated benchmark fleets are reproducible by seed, valid, and shaped like a real cloud. */
 import { describe, expect, it } from 'vitest';
 import type { FleetHypervisor } from '../../src/features/fleet/fleet-file.ts';
 import { fleetWarnings } from '../../src/features/fleet/fleet-warnings.ts';

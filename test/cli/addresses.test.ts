@@ -1,3 +1,4 @@
+/** The commands that list undeliverable addresses and resume mail to one. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 

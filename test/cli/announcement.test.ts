@@ -1,3 +1,4 @@
+/** `nightshift announcement read`: what it finds in a mail, what it prints, and its exit code for bad input. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** The commands that list open breakers and reset one, which requires a reason. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 

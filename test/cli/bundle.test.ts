@@ -1,3 +1,4 @@
+/** `nightshift bundle`: verifying, unpacking and fetching bundles, without printing the secrets in URLs. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {

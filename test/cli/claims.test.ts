@@ -1,3 +1,4 @@
+/** The commands that claim a hypervisor, list claims and end one. Invalid input writes nothing. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 

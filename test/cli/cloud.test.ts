@@ -1,3 +1,4 @@
+/** The command line against a fake OpenStack API: credentials, failures, Ctrl-C, and resuming afterwards. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { type FakeOpenStack, type Reply, startFakeOpenStack } from '../clients/openstack/fake-openstack.ts';

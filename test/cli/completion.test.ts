@@ -1,3 +1,4 @@
+/** Shell completion: the words offered for a partly typed command line. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 

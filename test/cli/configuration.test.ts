@@ -1,3 +1,4 @@
+/** Commands report an invalid configuration with all errors and their lines, and start nothing. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

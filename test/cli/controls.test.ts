@@ -1,3 +1,4 @@
+/** Control commands reach the right daemon and Redis, even with a broken configuration or another environment. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {

@@ -1,3 +1,4 @@
+/** Fleet export: anonymised by default, readable again, and replacing a file only with --force. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

@@ -1,3 +1,4 @@
+/** A daemon's health as seen from the command line over TLS, and the privacy of its state directory. */
 import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';

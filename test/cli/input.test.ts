@@ -1,3 +1,4 @@
+/** Help texts, the list of jobs, and invalid input, which ends with a message and exit code 2. */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ownJobs } from '../../src/app/jobs.ts';

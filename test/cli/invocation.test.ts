@@ -1,3 +1,4 @@
+/** Suggested commands are adapted to how Nightshift was invoked, so that they can be pasted into a shell. */
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** Job options on the command line: parsed by their type, and formatted so that a run can be repeated. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { z } from 'zod';

@@ -1,3 +1,4 @@
+/** Closing a command's output neither stops its run nor leaves a private Redis running. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** Runs that wait for other runs or for an approval continue, both with and without a daemon. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

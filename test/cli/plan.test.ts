@@ -1,3 +1,4 @@
+/** `nightshift plan defragment` writes plans within the given limits, and `nightshift plan check` validates them. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

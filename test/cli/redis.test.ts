@@ -1,3 +1,4 @@
+/** Commands fail quickly or warn when Redis is unreachable, has unsafe settings, or has lost data. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { freePort } from '../support/sshd.ts';

@@ -1,3 +1,4 @@
+/** `nightshift rehearse`: its forecast, progress display and JSON output, reproducible by seed. */
 import { existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

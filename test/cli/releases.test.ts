@@ -1,3 +1,4 @@
+/** The commands that list releases, explain one and confirm a checksum, without showing secrets in links. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openSite, type Site } from '../support/nightshift.ts';
 import { releaseRows } from '../support/release-rows.ts';

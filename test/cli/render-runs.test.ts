@@ -1,3 +1,4 @@
+/** Terminal output for reports, lists of runs, the details of a run, and `why`. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { renderRun } from '../../src/cli/render-run.ts';

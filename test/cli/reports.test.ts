@@ -1,3 +1,4 @@
+/** The audit and shadow report commands against the simulator, including hypervisors that cannot be reached. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { openSite, type Site } from '../support/nightshift.ts';

@@ -1,3 +1,4 @@
+/** Starting, deciding, resuming and freezing runs from the command line, with their messages and exit codes. */
 import { existsSync, mkdirSync, rmdirSync, utimesSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** `nightshift schedule` names a daemon that has paused its schedules, and gives the reason. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Engine } from '../../src/engine/engine.ts';

@@ -1,3 +1,4 @@
+/** Terminal tables stay aligned with wide characters and fit the terminal without truncating numbers. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderRows, renderTable, truncate, widthOf } from '../../src/cli/table.ts';

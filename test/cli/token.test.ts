@@ -1,3 +1,4 @@
+/** `nightshift token` creates a token, read-only by default, with the configuration line that accepts it. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';

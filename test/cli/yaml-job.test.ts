@@ -1,3 +1,4 @@
+/** YAML jobs are listed, validated and run from the command line like any other job. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

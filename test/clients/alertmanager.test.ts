@@ -1,3 +1,4 @@
+/** Silences and alerts against a real Alertmanager: repeated calls neither duplicate nor shorten a silence. */
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openAlertmanager } from '../../src/clients/alertmanager.ts';

@@ -1,3 +1,4 @@
+/** Host key checks against known_hosts files, including hashed and revoked entries, compared with ssh-keygen. */
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

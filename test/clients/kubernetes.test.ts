@@ -1,3 +1,4 @@
+/** The Kubernetes client against a fake API: listing, creating and patching resources, and error messages. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openKubernetes } from '../../src/clients/kubernetes.ts';
 import { isForbidden } from '../../src/common/kubernetes.ts';

@@ -1,3 +1,4 @@
+/** The SMTP client against a local relay: delivery, connection reuse, and retries for deferred recipients only. */
 import { createHash, createVerify, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

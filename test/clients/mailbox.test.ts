@@ -1,3 +1,4 @@
+/** The IMAP client against a real Dovecot: reads in order from a cursor, and never changes the mailbox. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { imapMailbox, type MailboxSettings } from '../../src/clients/mailbox.ts';
 import type { Mailbox, MailboxCursor, PageLimits } from '../../src/common/mailbox.ts';

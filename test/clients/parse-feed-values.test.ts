@@ -1,3 +1,4 @@
+/** Parsing of times, texts and links in patch feeds, with time zones and length limits. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+/** Pending security updates read from Prometheus metrics. A machine without data never counts as clean. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,3 +1,4 @@
+/** Queries to a real Prometheus, with authentication and TLS, and which errors are retryable. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';

@@ -1,3 +1,4 @@
+/** Command output is collected the same way however it is chunked, with bounded size and no colour codes. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Output } from '../../src/clients/ssh-output.ts';

@@ -1,3 +1,4 @@
+/** The SSH route to a host: its address, user, port and jump hosts. */
 import { expect, it } from 'vitest';
 import { routeTo, unusedAddresses } from '../../src/clients/ssh-route.ts';
 

@@ -1,3 +1,4 @@
+/** The SSH client against a real sshd: quoting, host keys, and whether a failed command may have run. */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';

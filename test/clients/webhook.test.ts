@@ -1,3 +1,4 @@
+/** Webhook and heartbeat requests to a local server: signatures, retries and unknown outcomes. */
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';

@@ -1,3 +1,4 @@
+/** Cron expressions are read as Debian's cron reads them, and invalid ones are explained. */
 import { describe, expect, it } from 'vitest';
 import { type CronTimes, cronFault, parseCron } from '../../src/common/cron.ts';
 

@@ -1,3 +1,4 @@
+/** Configuration text is decoded from several encodings, with stray no-break spaces read as spaces. */
 import { expect, it } from 'vitest';
 import { decodeText } from '../../src/common/decode-text.ts';
 import { parseYaml } from '../../src/config/yaml.ts';

@@ -1,3 +1,4 @@
+/** Suggestions for mistyped words: the nearest match, or none if nothing is close. */
 import { describe, expect, it } from 'vitest';
 import { didYouMean } from '../../src/common/did-you-mean.ts';
 

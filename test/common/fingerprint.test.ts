@@ -1,3 +1,4 @@
+/** Fingerprints match the FNV-1a test vectors. */
 import { expect, it } from 'vitest';
 import { fingerprint } from '../../src/common/fingerprint.ts';
 

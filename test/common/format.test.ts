@@ -1,3 +1,4 @@
+/** Human-readable formats of times, durations, counts and lists. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

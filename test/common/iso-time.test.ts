@@ -1,3 +1,4 @@
+/** The ISO time formatter agrees with `toISOString` for any date. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isoTime } from '../../src/common/iso-time.ts';

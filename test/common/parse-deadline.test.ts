@@ -1,3 +1,4 @@
+/** Deadlines as people type them, read in the local time zone and across clock changes. */
 import { expect, it } from 'vitest';
 import { deadlineFrom, parseDeadline } from '../../src/common/parse-deadline.ts';
 

@@ -1,3 +1,4 @@
+/** Quoted words survive a real shell unchanged, and are quoted for display only where necessary. */
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';

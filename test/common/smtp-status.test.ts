@@ -1,3 +1,4 @@
+/** Classification of SMTP replies about an address, and how they are quoted safely. */
 import { describe, expect, it } from 'vitest';
 import { classifyStatus, quoteReply } from '../../src/common/smtp-status.ts';
 

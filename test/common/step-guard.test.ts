@@ -1,3 +1,4 @@
+/** A step that may no longer act sends no HTTP request, OpenStack change or SSH command. */
 import { existsSync } from 'node:fs';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,3 +1,4 @@
+/** Untrusted text is reduced to one line, with control and text direction characters escaped. */
 import { expect, it } from 'vitest';
 import { toSingleLine } from '../../src/common/strip-control-chars.ts';
 

@@ -1,3 +1,4 @@
+/** Time zone names that are accepted, and the explanations for those that are not. */
 import { describe, expect, it } from 'vitest';
 import { zoneFault } from '../../src/common/time-forms.ts';
 

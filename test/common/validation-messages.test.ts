@@ -1,3 +1,4 @@
+/** Validation errors suggest the intended key, and give advice only where it helps. */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { issuesOf, zodMessage } from '../../src/common/validation-messages.ts';

@@ -1,3 +1,4 @@
+/** VERP envelope senders encode a recipient that can be decoded again from a bounce. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bounceAddress, readerIn } from '../../src/common/verp.ts';

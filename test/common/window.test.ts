@@ -1,3 +1,4 @@
+/** Maintenance windows follow the wall clock, including on nights when the clocks change. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WEEKDAYS, type Window, whyNotNow, windowAt, windowFault } from '../../src/common/window.ts';

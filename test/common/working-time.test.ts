@@ -1,3 +1,4 @@
+/** Deadlines counted in working days, and the validation of day counts in a policy. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

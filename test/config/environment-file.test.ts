@@ -1,3 +1,4 @@
+/** Parsing of systemd environment files: comments, quotes, escapes and continuation lines. */
 import { expect, it } from 'vitest';
 import { parseEnvironment } from '../../src/config/environment-file.ts';
 

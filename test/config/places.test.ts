@@ -1,3 +1,4 @@
+/** Resolution of relative paths: a daemon's state directory is the same from every working directory. */
 import { describe, expect, it } from 'vitest';
 import { type Bases, basesOf, choosePath, chooseState, type StateFound } from '../../src/config/places.ts';
 

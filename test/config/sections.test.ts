@@ -1,3 +1,4 @@
+/** Single sections are recovered from a configuration with broken YAML, but only where they are unambiguous. */
 import { expect, it } from 'vitest';
 import { readSections } from '../../src/config/sections.ts';
 

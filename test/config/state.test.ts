@@ -1,3 +1,4 @@
+/** A command uses the daemon's Redis, and says so if its own shell names a different one. */
 import { describe, expect, it } from 'vitest';
 import { formatIgnoredVariables, withDaemonRedis } from '../../src/config/state.ts';
 

@@ -1,3 +1,4 @@
+/** The demo's clock runs at the given pace and never jumps. */
 import { expect, it } from 'vitest';
 import { demoClock } from '../../src/demo/clock.ts';
 

@@ -1,3 +1,4 @@
+/** The demo's cloud is reproducible by seed, and the changes of a night are counted correctly. */
 import { describe, expect, it } from 'vitest';
 import { countChanges, seedFleet } from '../../src/demo/fleet.ts';
 import type { SimulatorState } from '../../src/simulator/state.ts';

@@ -1,3 +1,4 @@
+/** Suggested commands fit the terminal's width and still mean the same to a shell. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { layOutSuggestions } from '../../src/demo/lay-out.ts';

@@ -1,3 +1,4 @@
+/** The demo's status lines appear only on a terminal, and are redrawn only when they change. */
 import { describe, expect, it } from 'vitest';
 import { screenOn } from '../../src/demo/screen.ts';
 

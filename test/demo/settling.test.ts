@@ -1,3 +1,4 @@
+/** Detection of the end of a demo night: all root runs have ended or nothing changes, and nothing is frozen. */
 import { expect, it } from 'vitest';
 import { createEndDetector } from '../../src/demo/settling.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';

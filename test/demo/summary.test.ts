@@ -1,3 +1,4 @@
+/** The demo's closing summary: the night's outcome, its error count, and the commands to try next. */
 import { describe, expect, it } from 'vitest';
 import { type DemoOutcome, errorsIn, formatOutcome, suggestionsFor } from '../../src/demo/summary.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';

@@ -1,3 +1,4 @@
+/** Alert mails about failing jobs, outages and stopped runs say what happened and what to do. */
 import { describe, expect, it } from 'vitest';
 import { alertMail } from '../../src/emails/alert-mail.ts';
 import type { Alert, FailureAlert } from '../../src/engine/alerts.ts';

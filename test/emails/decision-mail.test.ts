@@ -1,3 +1,4 @@
+/** A mail that asks for a decision has the question in its subject and the explanation in its body. */
 import { expect, it } from 'vitest';
 import { questionMail } from '../../src/emails/decision-mail.ts';
 

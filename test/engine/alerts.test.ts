@@ -1,3 +1,4 @@
+/** A failing job raises one alert and one recovery notice. Dry runs started by a person raise none. */
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Alert } from '../../src/engine/alerts.ts';

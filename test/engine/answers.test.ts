@@ -1,3 +1,4 @@
+/** Questions to people: valid and invalid answers, who may give them, and the default if nobody does. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { parseValue, type Scalar, type ValueSpec } from '../../src/common/value-spec.ts';

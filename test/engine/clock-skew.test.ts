@@ -1,3 +1,4 @@
+/** Skewed or jumping clocks neither duplicate scheduled runs nor let daemons take over each other's runs. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Clock } from '../../src/engine/clock.ts';
 import { ClockGuard } from '../../src/engine/clock-guard.ts';

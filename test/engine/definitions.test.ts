@@ -1,3 +1,4 @@
+/** A run finishes with the job definition that it started with, while new runs use the current one. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Job } from '../../src/engine/job.ts';
 import type { RegisteredJob } from '../../src/engine/registry.ts';

@@ -1,3 +1,4 @@
+/** Requests with the same idempotency key create one run, and are refused if their content differs. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { KEPT_MS } from '../../src/engine/idempotency-key.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';

@@ -1,3 +1,4 @@
+/** Lease expiry as its holder computes it, counted from when the last renewal was sent. */
 import { describe, expect, it } from 'vitest';
 import { momentNow, passedMs } from '../../src/engine/elapsed.ts';
 import { Lease } from '../../src/engine/lease.ts';

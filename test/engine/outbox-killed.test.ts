@@ -1,3 +1,4 @@
+/** A mail still arrives, with one Message-ID, when a real daemon process is killed while sending it. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { type Smtp, startSmtp } from '../support/smtp.ts';

@@ -1,3 +1,4 @@
+/** The outbox delivers mails despite dead senders and deferrals, and a failing relay blocks no other channel. */
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { composeMail, MailError } from '../../src/clients/mail-message.ts';

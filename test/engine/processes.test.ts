@@ -1,3 +1,4 @@
+/** Real daemon processes that are killed, suspended or shut down complete every run and repeat no finished step. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

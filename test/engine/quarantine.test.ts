@@ -1,3 +1,4 @@
+/** A run that keeps killing its daemons is quarantined, and continues where it stopped when resumed. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

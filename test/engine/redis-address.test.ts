@@ -1,3 +1,4 @@
+/** Parsing and display of Redis addresses, including Sentinels, credentials and TLS. */
 import { expect, it } from 'vitest';
 import { addressOptions, formatAddress } from '../../src/engine/redis-address.ts';
 

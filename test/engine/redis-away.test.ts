@@ -1,3 +1,4 @@
+/** Runs survive an outage of a real Redis, and repeat at most the step that was in flight. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openRedis } from '../../src/engine/redis.ts';

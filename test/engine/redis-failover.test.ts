@@ -1,3 +1,4 @@
+/** The engine leaves a demoted Redis primary even if its connections stay open, as behind a proxy. */
 import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

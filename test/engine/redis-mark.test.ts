@@ -1,3 +1,4 @@
+/** The mark that reveals data loss in Redis stays correct with concurrent and dying writers. */
 import { spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';

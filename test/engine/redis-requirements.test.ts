@@ -1,3 +1,4 @@
+/** Which Redis servers are accepted or rejected, and how their persistence is described. */
 import { expect, it } from 'vitest';
 import { storageProblems, unmetRequirements } from '../../src/engine/redis-requirements.ts';
 

@@ -1,3 +1,4 @@
+/** Data loss and unsafe settings in a real Redis are noticed, and a private Redis restarts after a kill. */
 import { spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

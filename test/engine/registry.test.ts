@@ -1,3 +1,4 @@
+/** A job file that cannot be loaded is named in the error. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** Expired runs, logs, mails and schedule history are deleted, but nothing that an open run tree needs. */
 import { existsSync, readdirSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';

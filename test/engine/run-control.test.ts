@@ -1,3 +1,4 @@
+/** Leases, freeze, halt, cancel, kill and deadlines across engines. A repeated write counts only once. */
 import type { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Engine } from '../../src/engine/engine.ts';

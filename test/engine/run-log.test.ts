@@ -1,3 +1,4 @@
+/** A run's log file: redacted JSON lines, readable while it grows, and never a reason for the run to fail. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

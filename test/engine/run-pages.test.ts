@@ -1,3 +1,4 @@
+/** Paging through runs returns each run once and in order, even while runs are created or deleted. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Engine } from '../../src/engine/engine.ts';
 import type { RunFilter, RunPlace } from '../../src/engine/runs.ts';

@@ -1,3 +1,4 @@
+/** A run is never shown as waiting for a child that has ended, even if the child ends during the read. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Runs } from '../../src/engine/runs.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';

@@ -1,3 +1,4 @@
+/** Schedules agree with Debian's cron, and each instant becomes exactly one run even when daemons race. */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { cronFault, parseCron } from '../../src/common/cron.ts';

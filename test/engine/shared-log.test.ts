@@ -1,3 +1,4 @@
+/** Run logs shared through Redis read the same on every machine, within a size limit. */
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';

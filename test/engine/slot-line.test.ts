@@ -1,3 +1,4 @@
+/** The queue for a slot keeps its order, and advances when a run ahead is cancelled or waits for a person. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Engine } from '../../src/engine/engine.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';

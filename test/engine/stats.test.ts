@@ -1,3 +1,4 @@
+/** Every engine reports the same counts of running, waiting and finished runs. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';
 import { CLI, gate, jobOf, KIM } from './support/jobs.ts';

@@ -1,3 +1,4 @@
+/** Steps are journalled and replayed: results, retries, errors and unknown outcomes when the owner dies. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { Outcome } from '../../src/engine/execution.ts';

@@ -1,3 +1,4 @@
+/** The engine in virtual time: waits and schedules follow its own clock, which stops where it is told to. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { CronJob } from '../../src/engine/cron.ts';
 import type { Json } from '../../src/engine/job.ts';

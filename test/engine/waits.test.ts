@@ -1,3 +1,4 @@
+/** Waiting runs hold no worker and miss no wake-up, whether they wait for time, approval, a child or a lease. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Engine } from '../../src/engine/engine.ts';
 import type { Json } from '../../src/engine/job.ts';

@@ -1,3 +1,4 @@
+/** Drills find the faults of incorrect jobs and none in correct ones, and the shipped job tests pass. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** The audit job on a fake cloud changes nothing, and tracks each finding until it is resolved. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import auditCloud from '../../jobs/audit-cloud.ts';
 import type { Clients } from '../../src/context.ts';

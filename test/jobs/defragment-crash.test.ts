@@ -1,3 +1,4 @@
+/** Defragmentation has the same result wherever its process dies, between steps or within one. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../src/engine/runs.ts';

@@ -1,3 +1,4 @@
+/** The defragmentation job on a fake cloud empties and reserves hypervisors, and yields to operators. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { Json } from '../../src/engine/job.ts';

@@ -1,3 +1,4 @@
+/** The bounce job marks undeliverable addresses and reports them once, also through a real Postfix and Dovecot. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import readBounces from '../../jobs/read-bounces.ts';

@@ -1,3 +1,4 @@
+/** A reboot campaign has the same result wherever its process dies, and never reboots under a guest. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../src/engine/runs.ts';

@@ -1,3 +1,4 @@
+/** A reboot campaign on a fake cloud: drain, reboot, verify and enable, and what each failure leaves behind. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { Json } from '../../src/engine/job.ts';

@@ -1,3 +1,4 @@
+/** Parallel reboots of empty hypervisors have the same result wherever their process dies. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../src/engine/runs.ts';
 import { hypervisor, server } from '../support/builders.ts';

@@ -1,3 +1,4 @@
+/** A reserved hypervisor stays disabled until the campaign reboots it or the reservation ends. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import returnReserved from '../../jobs/return-reserved.ts';

@@ -1,3 +1,4 @@
+/** Clustered services are updated one machine at a time, the leader last, on fake machines and a real etcd. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import rollServices from '../../jobs/roll-services.ts';

@@ -1,3 +1,4 @@
+/** Adding and removing OSISM nodes affects only the given node, and stops no service under a server. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { server } from '../support/builders.ts';
 import { eventually, openTestBed, type TestBed } from '../support/engine.ts';

@@ -1,3 +1,4 @@
+/** The shadow report job compares an unarmed campaign's nights with the reboots that operators did later. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import shadowReport from '../../jobs/shadow-report.ts';
 import type { Clients } from '../../src/context.ts';

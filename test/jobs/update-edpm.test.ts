@@ -1,3 +1,4 @@
+/** EDPM updates against fake OpenStack operators: stages in order, failures, and no other job acting meanwhile. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import updateEdpm from '../../jobs/update-edpm.ts';

@@ -1,3 +1,4 @@
+/** Upgrades of a fake Backend.AI cluster over SSH: approval, sessions, migrations, and recovery from failures. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sshHosts } from '../../src/clients/ssh.ts';
 import type { SiteWindow } from '../../src/common/window.ts';

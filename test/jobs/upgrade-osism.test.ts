@@ -1,3 +1,4 @@
+/** An OSISM upgrade runs the site's commands in order on a fake manager, and resumes where it failed. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { Clients } from '../../src/context.ts';
 import type { RunRecord } from '../../src/engine/runs.ts';

@@ -1,3 +1,4 @@
+/** From announcement to verified bundle and update plan, with operators notified once of each outcome. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import watchAnnouncements from '../../jobs/watch-announcements.ts';
 import { PermanentError } from '../../src/common/errors.ts';

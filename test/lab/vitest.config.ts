@@ -1,3 +1,4 @@
+/** Vitest configuration for the tests against real OpenStack labs, with one worker per lab. */
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { COMPILE_CACHE } from '../support/compile-cache.ts';

@@ -1,3 +1,4 @@
+/** Run logs formatted for people: local times, a heading per day, and foreign lines unchanged. */
 import { expect, it } from 'vitest';
 import { logRenderer, renderLogLine } from '../../src/operator-actions/format-log.ts';
 

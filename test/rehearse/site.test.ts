@@ -1,3 +1,4 @@
+/** A rehearsal takes its jobs from the site's configuration or the example, without reading secrets. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

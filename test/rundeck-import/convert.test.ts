@@ -1,3 +1,4 @@
+/** Rundeck jobs convert to the same YAML jobs from every export format, without passwords or tokens. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** The audit trail and log search over HTTP: who did what and why, with filters and gapless paging. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withChildren } from '../../src/cli/fold-runs.ts';
 import { findRun, findRunToRead } from '../../src/operator-actions/resolve-name.ts';

@@ -1,3 +1,4 @@
+/** Undeliverable addresses in the API: any token may list them, and only an operator may clear one. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openTestServer, READ, type TestServer } from './support/server.ts';
 

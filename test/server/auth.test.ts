@@ -1,3 +1,4 @@
+/** API authentication, rate limits and TLS. Every route except the health checks needs a token. */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { createServer } from 'node:net';

@@ -1,3 +1,4 @@
+/** Breakers in the API: any token may list them, and only an operator with a reason may close one. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openTestServer, READ, type TestServer } from './support/server.ts';
 

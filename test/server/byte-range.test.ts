@@ -1,3 +1,4 @@
+/** Parsing of Range headers yields only non-empty ranges within the size. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../src/server/byte-range.ts';

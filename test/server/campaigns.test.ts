@@ -1,3 +1,4 @@
+/** Stopping a campaign through the API: the first request counts, and other runs are refused. */
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { STOP_REQUESTS } from '../../src/features/reboot/stop-request.ts';

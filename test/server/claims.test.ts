@@ -1,3 +1,4 @@
+/** Claims on hypervisors in the API: each change needs an operator and is audited. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openTestServer, READ, type TestServer } from './support/server.ts';
 

@@ -1,3 +1,4 @@
+/** A daemon with a wrong clock still executes requested runs, and reports why its schedules are paused. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { jobOf } from '../engine/support/jobs.ts';
 import { openTestServer, type TestServer } from './support/server.ts';

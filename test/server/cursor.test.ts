@@ -1,3 +1,4 @@
+/** Paging cursors survive a round trip, and invalid ones are rejected without throwing. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readCursor, writeCursor } from '../../src/server/cursor.ts';

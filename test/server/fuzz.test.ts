@@ -1,3 +1,4 @@
+/** Random requests to the API never cause an internal error. */
 import { Agent, METHODS, request } from 'node:http';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** Limits on JSON request bodies, such as their nesting depth. */
 import { describe, expect, it } from 'vitest';
 import { findJsonFault } from '../../src/server/json-body.ts';
 

@@ -1,3 +1,4 @@
+/** Run logs over HTTP, whole, in ranges or followed live, with no byte lost or repeated after a disconnect. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

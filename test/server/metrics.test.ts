@@ -1,3 +1,4 @@
+/** Prometheus metrics start at zero, follow the engine's state, and have labels that clients cannot multiply. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { gate, jobOf } from '../engine/support/jobs.ts';
 import { eventually } from '../support/engine.ts';

@@ -1,3 +1,4 @@
+/** The OpenAPI document is valid, and complete enough for a generated client to start a run. */
 import SwaggerParser from '@apidevtools/swagger-parser';
 import { OpenAPIClientAxios } from 'openapi-client-axios';
 import type { OpenAPIV3_1 } from 'openapi-types';

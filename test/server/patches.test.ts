@@ -1,3 +1,4 @@
+/** Patch compliance in the API: lists, explanations, exemptions, and export and erasure of personal data. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ALICES_ROWS } from '../support/patch-rows.ts';
 import { openTestServer, READ, type TestServer } from './support/server.ts';

@@ -1,3 +1,4 @@
+/** Mail previews over HTTP: sandboxed pages, an owner's next notice, and template errors with their lines. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

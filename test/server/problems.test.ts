@@ -1,3 +1,4 @@
+/** Invalid requests get problem documents, and internal errors reveal no details to the client. */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PROBLEM_TYPE, ProblemBody } from '../../src/server/problem.ts';

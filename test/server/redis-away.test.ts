@@ -1,3 +1,4 @@
+/** The API and console while a real Redis is down, and after it returns with or without its data. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { CLI, type Gate, gate, jobOf } from '../engine/support/jobs.ts';
 import { privatePid } from '../engine/support/redis-server.ts';

@@ -1,3 +1,4 @@
+/** Queries fail promptly while Redis is unresponsive, but may take long while it answers probes. */
 import { describe, expect, it } from 'vitest';
 import { withRedisTimeout } from '../../src/server/redis-timeout.ts';
 

@@ -1,3 +1,4 @@
+/** Releases in the API: lists without secrets in links, explanations, and confirmed checksums. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { releaseRows } from '../support/release-rows.ts';
 import { openTestServer, READ, type TestServer } from './support/server.ts';

@@ -1,3 +1,4 @@
+/** Cancel, kill, approve, freeze and thaw through the API, and the refusals for runs that have ended. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { Json } from '../../src/engine/job.ts';

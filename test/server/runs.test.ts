@@ -1,3 +1,4 @@
+/** Starting and reading runs through the API, with dry runs, idempotency keys and invalid requests. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { Job } from '../../src/engine/job.ts';

@@ -1,3 +1,4 @@
+/** An invalid schedule is reported everywhere and delays no other job. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { CronJob } from '../../src/engine/cron.ts';
 import { jobOf } from '../engine/support/jobs.ts';

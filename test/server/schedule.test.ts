@@ -1,3 +1,4 @@
+/** Schedules in the API: upcoming and past runs, and pausing and resuming a schedule. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CronJob } from '../../src/engine/cron.ts';
 import { jobOf } from '../engine/support/jobs.ts';

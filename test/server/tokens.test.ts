@@ -1,3 +1,4 @@
+/** Lookup of the configured token that a request's credentials match. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { findToken } from '../../src/server/tokens.ts';

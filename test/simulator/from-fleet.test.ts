@@ -1,3 +1,4 @@
+/** A cloud simulated from a fleet file has the file's servers and kernels, and is reproducible by seed. */
 import { describe, expect, it } from 'vitest';
 import type { FleetFile } from '../../src/features/fleet/fleet-file.ts';
 import { HANDLERS } from '../../src/simulator/event-handlers.ts';

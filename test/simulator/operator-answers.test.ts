@@ -1,3 +1,4 @@
+/** The simulated operator decides steps with unknown outcomes from the hypervisor's actual state. */
 import { expect, it } from 'vitest';
 import { seedFleet } from '../../src/demo/fleet.ts';
 import { decideAsOperator } from '../../src/simulator/operator-answers.ts';

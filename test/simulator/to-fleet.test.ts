@@ -1,3 +1,4 @@
+/** Conversions between fleet files and simulated clouds survive a round trip in both directions. */
 import { expect, it } from 'vitest';
 import { HANDLERS } from '../../src/simulator/event-handlers.ts';
 import { worldOf } from '../../src/simulator/from-fleet.ts';

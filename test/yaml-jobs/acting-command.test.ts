@@ -1,3 +1,4 @@
+/** A YAML job's command outlives its daemon, is never started twice, and is killed on cancel. */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** A YAML job ends the same way wherever its process dies, even if its file changes meanwhile. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { localHost } from '../../src/clients/local-host.ts';

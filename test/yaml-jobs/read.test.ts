@@ -1,3 +1,4 @@
+/** Validation of YAML jobs: faults with line and column, and no command that would execute a value as code. */
 import { describe, expect, it } from 'vitest';
 import { readYamlJob, restoreYamlJob } from '../../src/yaml-jobs/yaml-job.ts';
 

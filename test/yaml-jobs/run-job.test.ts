@@ -1,3 +1,4 @@
+/** Execution of YAML jobs: dry runs, skipped targets, waits, child jobs and HTTP steps. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,3 +1,4 @@
+/** Every sample job in config/jobs is valid. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

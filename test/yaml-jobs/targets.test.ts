@@ -1,3 +1,4 @@
+/** Target selection from servers, hypervisors and inventories: filters, addresses and held targets. */
 import { describe, expect, it } from 'vitest';
 import type { Armed } from '../../src/common/dry-run.ts';
 import type { Json } from '../../src/engine/job.ts';

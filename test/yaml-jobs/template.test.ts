@@ -1,3 +1,4 @@
+/** Templates insert any text unchanged, even text that looks like a template. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fill, fillString } from '../../src/yaml-jobs/template.ts';

@@ -1,3 +1,4 @@
+/** Archive bombs are rejected with bounded memory, without killing the process or leaving files behind. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Downloading, verifying and storing bundles from a local mirror, including interrupted downloads. */
 import { randomBytes } from 'node:crypto';
 import {
   existsSync,

@@ -1,3 +1,4 @@
+/** Public and private IP addresses: a host that resolves to any private one is refused. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allowedAddresses } from '../../../src/clients/bundles/mirror.ts';

@@ -1,3 +1,4 @@
+/** Bundle delivery to a real sshd: files arrive complete or not at all, and never replace another. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** File signatures are good only for the pinned key and the signed file. Damaged ones never throw. */
 import { createReadStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';

@@ -1,3 +1,4 @@
+/** Unpacking gives the same files as tar, and rejects hostile archives with a reason. */
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,

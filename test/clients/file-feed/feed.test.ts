@@ -1,3 +1,4 @@
+/** Patch feeds from CSV and NDJSON files or URLs. Invalid cells and rows are skipped and reported. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';

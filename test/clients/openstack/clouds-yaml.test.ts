@@ -1,3 +1,4 @@
+/** Each variant of clouds.yaml leads to the same requests as with the openstack client. */
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { openSession } from '../../../src/clients/openstack/session.ts';

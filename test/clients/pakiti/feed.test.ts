@@ -1,3 +1,4 @@
+/** Polls of a fake Pakiti: a broken or incomplete response never makes a finding look resolved. */
 import type { RequestListener, ServerResponse } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
 import { openPakiti, type PakitiSettings } from '../../../src/clients/pakiti/feed.ts';

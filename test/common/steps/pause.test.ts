@@ -1,3 +1,4 @@
+/** `pause` and `poll` stop at once when aborted, and `poll` checks one last time at its deadline. */
 import { describe, expect, it } from 'vitest';
 import { poll } from '../../../src/common/steps/pause.ts';
 import { REAL_TIMERS } from '../../../src/engine/clock.ts';

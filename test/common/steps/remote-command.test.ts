@@ -1,3 +1,4 @@
+/** Remote commands outlast daemons and connections, and are never silently repeated. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

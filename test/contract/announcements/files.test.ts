@@ -1,3 +1,4 @@
+/** The announcement source contract for mail folders and mbox files, including rotated ones. */
 import {
   appendFileSync,
   mkdirSync,

@@ -1,3 +1,4 @@
+/** The announcement source contract for an IMAP mailbox on a real Dovecot. */
 import { afterAll, beforeAll, describe } from 'vitest';
 import { mailboxSource } from '../../../src/clients/announcements/mailbox-source.ts';
 import { imapMailbox } from '../../../src/clients/mailbox.ts';

@@ -1,3 +1,4 @@
+/** The announcement source contract for web archives and feeds, which are refetched only when changed. */
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';

@@ -1,3 +1,4 @@
+/** The patch feed contract for files in a drop folder. */
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';

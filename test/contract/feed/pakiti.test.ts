@@ -1,3 +1,4 @@
+/** The patch feed contract for the Pakiti client, against a fake Pakiti server. */
 import { openPakiti } from '../../../src/clients/pakiti/feed.ts';
 import { type Access, startPakiti } from '../../support/pakiti.ts';
 import { describeFeed, type Side } from './contract.ts';

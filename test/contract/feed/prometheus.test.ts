@@ -1,3 +1,4 @@
+/** The patch feed contract for the Prometheus feed, against a real Prometheus. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

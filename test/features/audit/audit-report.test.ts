@@ -1,3 +1,4 @@
+/** The audit report shows new, old and resolved findings, and never counts an unchecked one as resolved. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { AuditFinding, AuditKind } from '../../../src/features/audit/audit.ts';

@@ -1,3 +1,4 @@
+/** What the cloud audit reports and what it ignores, and the repair that it suggests for each finding. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

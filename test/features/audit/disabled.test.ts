@@ -1,3 +1,4 @@
+/** The audit suggests enabling a disabled hypervisor only if a run left it behind and it needs no repair. */
 import { describe, expect, it } from 'vitest';
 import { adviseOnDisabled } from '../../../src/features/audit/disabled.ts';
 import { enableCommand, rebootReason } from '../../../src/features/hosts/disable-reason.ts';

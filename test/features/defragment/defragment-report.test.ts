@@ -1,3 +1,4 @@
+/** Reports and mails of the defragmentation job: gain, cost, and why nothing was done. */
 import { describe, expect, it } from 'vitest';
 import {
   describeEmptied,

@@ -1,3 +1,4 @@
+/** The defragmentation planner empties the cheapest hypervisors and keeps the rules, on any fleet. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pick, randomFrom } from '../../../src/common/random.ts';

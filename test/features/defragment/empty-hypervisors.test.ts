@@ -1,3 +1,4 @@
+/** When hypervisors are disabled during defragmentation, and which empty ones stay reserved. */
 import { describe, expect, it } from 'vitest';
 import { chooseReserved, hypervisorsToDisable } from '../../../src/features/defragment/empty-hypervisors.ts';
 import { hypervisor, server, size } from '../../support/builders.ts';

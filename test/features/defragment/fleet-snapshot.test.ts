@@ -1,3 +1,4 @@
+/** Conversion of a live cloud into the planner's snapshot: capacities, zones and omitted servers. */
 import { describe, expect, it } from 'vitest';
 import {
   type SnapshotRules,

@@ -1,3 +1,4 @@
+/** Forecasts from several rehearsals: median, 90th percentile, predicted end, and unfinished hypervisors. */
 import { describe, expect, it } from 'vitest';
 import {
   finishedAt,

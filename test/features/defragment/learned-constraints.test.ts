@@ -1,3 +1,4 @@
+/** Constraints learnt from refused moves prevent a repeat, and never permit anything new. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { snapshotOf } from '../../../src/features/defragment/fleet-snapshot.ts';

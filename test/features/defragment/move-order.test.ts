@@ -1,3 +1,4 @@
+/** Moves start as soon as their dependencies allow, and a failed move blocks only its dependants. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planDefragmentation } from '../../../src/features/defragment/defragment.ts';

@@ -1,3 +1,4 @@
+/** The plan checker accepts legal plans with correct totals, and finds each violation that a plan causes. */
 import { describe, expect, it } from 'vitest';
 import type { DefragmentPlan, PlannedMove } from '../../../src/features/defragment/defragment-plan.ts';
 import { checkPlan, type PlanLimits } from '../../../src/features/defragment/plan-check.ts';

@@ -1,3 +1,4 @@
+/** The estimated duration of a plan and of each move, including waits for affinity groups. */
 import { describe, expect, it } from 'vitest';
 import { boundServers, endsOf, makespanOf } from '../../../src/features/defragment/plan-clock.ts';
 

@@ -1,3 +1,4 @@
+/** Plan files are read back as written, and invalid ones are rejected with all their faults. */
 import { describe, expect, it } from 'vitest';
 import type { DefragmentPlan } from '../../../src/features/defragment/defragment-plan.ts';
 import { parsePlan } from '../../../src/features/defragment/plan-file.ts';

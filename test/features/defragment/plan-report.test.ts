@@ -1,3 +1,4 @@
+/** The report of a plan: gain, cost, the order of emptied hypervisors, and grouped reasons. */
 import { describe, expect, it } from 'vitest';
 import type { DefragmentPlan } from '../../../src/features/defragment/defragment-plan.ts';
 import { describeDefragmentation, headlineOf } from '../../../src/features/defragment/plan-report.ts';

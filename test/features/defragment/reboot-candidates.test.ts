@@ -1,3 +1,4 @@
+/** Selection of the hypervisors that are worth emptying ahead of a reboot campaign. */
 import { expect, it } from 'vitest';
 import {
   type RebootCandidatesInput,

@@ -1,3 +1,4 @@
+/** A wave is rechecked against the current fleet: stale moves are dropped and valid ones kept. */
 import { describe, expect, it } from 'vitest';
 import type { PlannedMove } from '../../../src/features/defragment/defragment-plan.ts';
 import { snapshotOf } from '../../../src/features/defragment/fleet-snapshot.ts';

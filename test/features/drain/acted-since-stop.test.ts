@@ -1,3 +1,4 @@
+/** A server's action log shows who, if anybody, has acted on it since Nightshift stopped it. */
 import { expect, it } from 'vitest';
 import { actionSinceStop } from '../../../src/features/drain/acted-since-stop.ts';
 import type { ServerAction } from '../../../src/features/fleet/cloud.ts';

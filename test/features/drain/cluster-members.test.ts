@@ -1,3 +1,4 @@
+/** Recognition of servers that belong to one cluster, and when a member has to wait for its turn. */
 import { describe, expect, it } from 'vitest';
 import { clusterOf, USUAL_CLASSES, whyMustWait } from '../../../src/features/drain/cluster-members.ts';
 import { server } from '../../support/builders.ts';

@@ -1,3 +1,4 @@
+/** The drain decision for each kind of server, with a reason wherever one holds up the drain. */
 import { describe, expect, it } from 'vitest';
 import {
   type DrainDecision,

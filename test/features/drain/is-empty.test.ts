@@ -1,3 +1,4 @@
+/** A hypervisor counts as empty only if none of the independent checks finds anything on it. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkEmpty } from '../../../src/features/drain/is-empty.ts';

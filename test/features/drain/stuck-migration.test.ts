@@ -1,3 +1,4 @@
+/** Decisions about running live migrations, and exactly when one counts as stalled. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { watched, watchSince, whyGetsNowhere } from '../../../src/features/drain/migration-progress.ts';

@@ -1,3 +1,4 @@
+/** An anonymised fleet has none of the site's names, keeps its structure, and is independent of input order. */
 import { expect, it } from 'vitest';
 import { snapshotOf } from '../../../src/features/defragment/fleet-snapshot.ts';
 import { anonymise } from '../../../src/features/fleet/anonymise.ts';

@@ -1,3 +1,4 @@
+/** Migration throughput estimated from past measurements, and the time limit that follows from it. */
 import { describe, expect, it } from 'vitest';
 import { allowedMs, measure, usualSpeed } from '../../../src/features/fleet/bandwidth.ts';
 

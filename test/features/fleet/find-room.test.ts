@@ -1,3 +1,4 @@
+/** The search for room for a hypervisor's guests, and the explanation when there is none. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fleet, Hypervisor, Resources, Server, ServerGroup } from '../../../src/features/fleet/cloud.ts';

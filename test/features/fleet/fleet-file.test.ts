@@ -1,3 +1,4 @@
+/** Fleet files are read with defaults, and invalid ones are rejected with a bounded list of faults. */
 import { describe, expect, it } from 'vitest';
 import { DataFileError } from '../../../src/common/data-file.ts';
 import { parseFleet } from '../../../src/features/fleet/fleet-file.ts';

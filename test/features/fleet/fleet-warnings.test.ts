@@ -1,3 +1,4 @@
+/** Warnings about rules that a fleet already breaks, and none for a valid fleet. */
 import { expect, it } from 'vitest';
 import { parseFleet } from '../../../src/features/fleet/fleet-file.ts';
 import { fleetWarnings } from '../../../src/features/fleet/fleet-warnings.ts';

@@ -1,3 +1,4 @@
+/** Spare capacity for hypervisor failures, checked for each pool. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hypervisor, Server } from '../../../src/features/fleet/cloud.ts';

@@ -1,3 +1,4 @@
+/** Whether a guest can migrate between two hypervisors, and the reason if it cannot. */
 import { expect, it } from 'vitest';
 import type { Hypervisor, Server } from '../../../src/features/fleet/cloud.ts';
 import { findRoom } from '../../../src/features/fleet/find-room.ts';

@@ -1,3 +1,4 @@
+/** Which Placement allocations count as orphaned, and how much of each may be deleted. */
 import { describe, expect, it } from 'vitest';
 import type { Fleet, Migration, Occupancy, Server } from '../../../src/features/fleet/cloud.ts';
 import { classifyOrphan, possibleOrphans } from '../../../src/features/fleet/orphaned-allocations.ts';

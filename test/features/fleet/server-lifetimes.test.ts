@@ -1,3 +1,4 @@
+/** Observed server lifetimes, and the estimates of when a running server will end. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+/** Stale records on a hypervisor: telling new ones from old, and their effect on the emptiness check. */
 import { describe, expect, it } from 'vitest';
 import { checkEmpty } from '../../../src/features/drain/is-empty.ts';
 import type { Migration, Occupancy, Server } from '../../../src/features/fleet/cloud.ts';

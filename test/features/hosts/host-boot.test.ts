@@ -1,3 +1,4 @@
+/** The probe for a host's boot id and boot time, on sample output and on a real host. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';

@@ -1,3 +1,4 @@
+/** The guest probe and its parser, in a real shell. A failing libvirt never looks like an empty host. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+/** The host state probe, in a real shell, and the comparison that finds what is missing after a reboot. */
 import { execFile } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** A rebooted hypervisor passes only with a new boot, the right kernel, and a live service and agents. */
 import { describe, expect, it } from 'vitest';
 import {
   type BootObservation,

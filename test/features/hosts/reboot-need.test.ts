@@ -1,3 +1,4 @@
+/** Whether a host needs a reboot and which kernel boots next, with the probe run in a real shell. */
 import { execFile } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** Reservations of empty hypervisors: their disable reason, their expiry, and the fleet without them. */
 import { expect, it } from 'vitest';
 import { describeCordon } from '../../../src/features/hosts/disable-reason.ts';
 import { isReserved, reservedReason, withoutReservations } from '../../../src/features/hosts/reservations.ts';

@@ -1,3 +1,4 @@
+/** Detection of a survey in which no hypervisor could be checked, and the message that explains it. */
 import { describe, expect, it } from 'vitest';
 import type { RebootNeed } from '../../../src/features/hosts/reboot-need.ts';
 import { formatNoneChecked, noneChecked } from '../../../src/features/hosts/unchecked.ts';

@@ -1,3 +1,4 @@
+/** Comparison of the name that a host reports with the name under which it was contacted. */
 import { expect, it } from 'vitest';
 import { whyWrongHost } from '../../../src/features/hosts/verify-host-name.ts';
 

@@ -1,3 +1,4 @@
+/** IP addresses are found in free text and normalised to the form that Neutron uses. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { addressesIn, canonicalAddress } from '../../../src/features/patching/addresses.ts';

@@ -1,3 +1,4 @@
+/** Bounces and complaints mark the right address, and hostile mails can mark only a limited number. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+/** Invariants of findings over any history of polls: resolution, reopening and repeated polls. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TrackedFinding } from '../../../src/features/patching/finding-history.ts';

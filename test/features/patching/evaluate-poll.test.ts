@@ -1,3 +1,4 @@
+/** Evaluation of one poll: due dates, server states, and when findings must not be resolved. */
 import { describe, expect, it } from 'vitest';
 import type { EvaluatedFinding, PollEvaluation } from '../../../src/features/patching/finding-history.ts';
 import type { Poll } from '../../../src/features/patching/patch-feed.ts';

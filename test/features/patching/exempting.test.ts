@@ -1,3 +1,4 @@
+/** Exemptions granted by operators: parsing their subject, a stable key, and their end. */
 import { describe, expect, it } from 'vitest';
 import { exemptionKey, exemptSubjectFrom, isEnded } from '../../../src/features/patching/exempting.ts';
 

@@ -1,3 +1,4 @@
+/** Which findings an exemption covers, and when it ends in the site's time zone. */
 import { describe, expect, it } from 'vitest';
 import { type Exemption, endingSoon, grantsBy } from '../../../src/features/patching/exemptions.ts';
 import { server } from '../../support/builders.ts';

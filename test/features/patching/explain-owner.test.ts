@@ -1,3 +1,4 @@
+/** Explanations of what an owner was told about a server, what comes next, or why nothing was sent. */
 import { describe, expect, it } from 'vitest';
 import {
   explainOwner,

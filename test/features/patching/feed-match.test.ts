@@ -1,3 +1,4 @@
+/** Matching a feed's hosts to servers: ambiguous matches are reported, and 100,000 hosts stay fast. */
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../../../src/features/fleet/cloud.ts';
 import { createHostMatcher, hostName } from '../../../src/features/patching/feed-match.ts';

@@ -1,3 +1,4 @@
+/** Text for findings and server states: dates, exemptions, resolution, and why a server is skipped. */
 import { describe, expect, it } from 'vitest';
 import { formatFinding, formatStatus } from '../../../src/features/patching/format-finding.ts';
 import { rowEvaluator } from '../../../src/features/patching/server-status.ts';

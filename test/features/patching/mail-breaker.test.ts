@@ -1,3 +1,4 @@
+/** The breaker for mails to owners: when it opens, and that earlier bounces are ignored after a reset. */
 import { describe, expect, it } from 'vitest';
 import { type MailsSeen, openMailBreaker } from '../../../src/features/patching/mail-breaker.ts';
 import type { DeliveryProblem } from '../../../src/features/patching/undeliverable-addresses.ts';

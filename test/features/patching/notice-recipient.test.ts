@@ -1,3 +1,4 @@
+/** The recipient of a patch notice, or the reason why there is none. */
 import { describe, expect, it } from 'vitest';
 import type { Owner } from '../../../src/features/fleet/cloud.ts';
 import { type RecipientData, recipientFor } from '../../../src/features/patching/notice-recipient.ts';

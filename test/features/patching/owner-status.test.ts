@@ -1,3 +1,4 @@
+/** An owner's status row is written only when it changes, and deleted with the last finding. */
 import { expect, it } from 'vitest';
 import { changedOwnerStatuses, type OwnerStatus } from '../../../src/features/patching/owner-status.ts';
 

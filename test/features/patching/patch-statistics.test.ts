@@ -1,3 +1,4 @@
+/** Patch statistics by period: time to patch, carried-over findings, and nothing counted twice. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { FindingSpan } from '../../../src/features/patching/finding-records.ts';

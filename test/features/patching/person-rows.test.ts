@@ -1,3 +1,4 @@
+/** Finding the stored rows about one person, and removing only that person's address from a row. */
 import { expect, it } from 'vitest';
 import { rowsAbout, withoutAddress } from '../../../src/features/patching/person-rows.ts';
 

@@ -1,3 +1,4 @@
+/** Policy rules match findings in order, and the first match decides. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Finding } from '../../../src/features/patching/patch-feed.ts';

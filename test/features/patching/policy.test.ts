@@ -1,3 +1,4 @@
+/** The patch policy's schema: defaults, stable reparsing, and all errors of an invalid policy. */
 import { describe, expect, it } from 'vitest';
 import { formatPath, issuesOf, zodMessage } from '../../../src/common/validation-messages.ts';
 import { PolicySchema, rulesOf, workingTimeOf } from '../../../src/features/patching/policy.ts';

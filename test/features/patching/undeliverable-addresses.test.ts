@@ -1,3 +1,4 @@
+/** Bounced addresses get no mail until a person clears them, regardless of letter case. */
 import { describe, expect, it } from 'vitest';
 import {
   type AddressProblem,

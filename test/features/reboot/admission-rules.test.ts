@@ -1,3 +1,4 @@
+/** Reboots are admitted only if they end within the window and fit its budget. */
 import { describe, expect, it } from 'vitest';
 import type { SiteWindow } from '../../../src/common/window.ts';
 import { admit } from '../../../src/features/reboot/admission.ts';

@@ -1,3 +1,4 @@
+/** Breakers for all reboots and for single kernels open after failures, and stay open until a person resets them. */
 import { describe, expect, it } from 'vitest';
 import { type Breaker, openBreakers, whyBroken } from '../../../src/features/reboot/breakers.ts';
 import type { RebootRecord } from '../../../src/features/reboot/reboot-record.ts';

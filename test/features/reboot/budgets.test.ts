@@ -1,3 +1,4 @@
+/** Reboot budgets limit each window, and are spent only by hypervisors that are admitted. */
 import { expect, it } from 'vitest';
 import type { FailureDomain } from '../../../src/features/fleet/failure-domains.ts';
 import { admit } from '../../../src/features/reboot/admission.ts';

@@ -1,3 +1,4 @@
+/** A campaign's forecast: its end date, by how much it misses a deadline, and what would meet it. */
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { WEEKDAYS } from '../../../src/common/window.ts';

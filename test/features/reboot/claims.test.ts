@@ -1,3 +1,4 @@
+/** A claim holds its hypervisor until it expires, and claims that match no hypervisor are reported. */
 import { describe, expect, it } from 'vitest';
 import { type Claim, idleClaims, whyClaimed } from '../../../src/features/reboot/claims.ts';
 

@@ -1,3 +1,4 @@
+/** When failed drains stop a campaign. */
 import { expect, it } from 'vitest';
 import { whyNoMoreDrains } from '../../../src/features/reboot/failed-drains.ts';
 import type { RebootOutcome } from '../../../src/features/reboot/reboot-report.ts';

@@ -1,3 +1,4 @@
+/** The health gate's verdict from API latency, queries and alerts, with what each signal showed. */
 import { describe, expect, it } from 'vitest';
 import type { CloudHealth } from '../../../src/features/fleet/cloud.ts';
 import {

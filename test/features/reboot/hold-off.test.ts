@@ -1,3 +1,4 @@
+/** Hold-off commands: their placeholders, and the quoted undo commands in the hand-back file. */
 import { describe, expect, it } from 'vitest';
 import {
   actFor,

@@ -1,3 +1,4 @@
+/** A hypervisor's displayed status, derived from its last survey and its last reboot. */
 import { expect, it } from 'vitest';
 import { rebootReason } from '../../../src/features/hosts/disable-reason.ts';
 import { hypervisorStatus } from '../../../src/features/reboot/hypervisor-status.ts';

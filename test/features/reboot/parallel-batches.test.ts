@@ -1,3 +1,4 @@
+/** Reboot batches include each hypervisor once, stay within the limits, and keep drained ones alone. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { FailureDomain } from '../../../src/features/fleet/failure-domains.ts';

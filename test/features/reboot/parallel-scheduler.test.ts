@@ -1,3 +1,4 @@
+/** When a second drain may overlap the first, enforced separately by the scheduler and its checker. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';

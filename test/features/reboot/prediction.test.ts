@@ -1,3 +1,4 @@
+/** A hypervisor's predicted maintenance time, based on its last ten durations. */
 import { expect, it } from 'vitest';
 import { predictSeconds } from '../../../src/features/reboot/prediction.ts';
 import { recordOf, type Took } from '../../../src/features/reboot/reboot-record.ts';

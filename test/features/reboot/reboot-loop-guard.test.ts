@@ -1,3 +1,4 @@
+/** A hypervisor whose reboot did not help is held, unless it now needs a newer kernel. */
 import { expect, it } from 'vitest';
 import { isFutile, whyFutile } from '../../../src/features/reboot/reboot-loop-guard.ts';
 

@@ -1,3 +1,4 @@
+/** The reboot order: empty hypervisors first, then the cheapest drains, with a reason for each one held. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fleet, Hypervisor, Server } from '../../../src/features/fleet/cloud.ts';

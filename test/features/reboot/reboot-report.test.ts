@@ -1,3 +1,4 @@
+/** Reports and mails about a reboot plan and a night's work, with what needs a person first. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RebootPlan } from '../../../src/features/reboot/reboot-plan.ts';

@@ -1,3 +1,4 @@
+/** A kernel rolls out ring by ring, and trouble in one ring holds all later ones. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hypervisor, Server } from '../../../src/features/fleet/cloud.ts';

@@ -1,3 +1,4 @@
+/** Shadow mode's comparison of planned and actual reboots accounts for each reboot exactly once. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

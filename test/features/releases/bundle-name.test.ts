@@ -1,3 +1,4 @@
+/** Bundle file names: the version that they state, and that they never contain a path. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bundleName, fileNameOf, versionInName } from '../../../src/features/releases/bundle-name.ts';

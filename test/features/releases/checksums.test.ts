@@ -1,3 +1,4 @@
+/** Finding a file's checksum in free text. Two different ones count as disputed. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checksumIn } from '../../../src/features/releases/checksums.ts';

@@ -1,3 +1,4 @@
+/** Interpretation of Retry-After headers and of responses to range requests. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseRetryAfter } from '../../../src/common/retry-after.ts';

@@ -1,3 +1,4 @@
+/** Links in announcements: extraction, allowed hosts, unwrapping of rewritten links, and safe display. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkLink, linksIn, redactLink, unwrapLink } from '../../../src/features/releases/links.ts';

@@ -1,3 +1,4 @@
+/** Accepted archive member paths never lead out of the target folder, on any system. */
 import { posix, win32 } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

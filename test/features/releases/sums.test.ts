@@ -1,3 +1,4 @@
+/** Checksum files are parsed in every supported format, and no content makes the parser throw. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseSums, sumOf } from '../../../src/features/releases/sums.ts';

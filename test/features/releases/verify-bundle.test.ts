@@ -1,3 +1,4 @@
+/** A bundle is verified only by a pinned key, a signed mail or a person, and refused on any contradiction. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

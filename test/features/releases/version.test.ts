@@ -1,3 +1,4 @@
+/** Parsing, normalisation and consistent ordering of release versions. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+/** Backend.AI's database history compared with a release's revisions, to find a safe migration. */
 import { describe, expect, it } from 'vitest';
 import {
   forkOf,

@@ -1,3 +1,4 @@
+/** Migration plans over Backend.AI's real release history miss no database revision. */
 import { describe, expect, it } from 'vitest';
 import {
   likelyDumps,

@@ -1,3 +1,4 @@
+/** Which Backend.AI upgrades need another Python version or the watcher's token. */
 import { expect, it } from 'vitest';
 import { changedPython, mayNeedWatcherToken } from '../../../src/features/updates/backend-ai-forecast.ts';
 

@@ -1,3 +1,4 @@
+/** The health of a Backend.AI component, derived from curl's exit code and output. */
 import { expect, it } from 'vitest';
 import { healthFaultOf } from '../../../src/features/updates/backend-ai-health.ts';
 

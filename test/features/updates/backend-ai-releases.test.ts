@@ -1,3 +1,4 @@
+/** Backend.AI releases from the package index: their names, packages and required Python versions. */
 import { expect, it } from 'vitest';
 import {
   otherPythonFor,

@@ -1,3 +1,4 @@
+/** Which proxy each Backend.AI release runs, and when the successors of wsproxy need hosts. */
 import { expect, it } from 'vitest';
 import { componentsAt, whyNoSuccessor } from '../../../src/features/updates/backend-ai-replacements.ts';
 

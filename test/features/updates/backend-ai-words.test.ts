@@ -1,3 +1,4 @@
+/** Plans, questions and manual steps of a Backend.AI upgrade as operators read them. */
 import { expect, it } from 'vitest';
 import {
   askToBegin,

@@ -1,3 +1,4 @@
+/** A Backend.AI cluster's components, installed release and compute sessions, each counted once. */
 import { expect, it } from 'vitest';
 import {
   environmentsOf,

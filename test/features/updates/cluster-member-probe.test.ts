@@ -1,3 +1,4 @@
+/** Health probes for members of Galera, RabbitMQ, etcd and other clustered services. */
 import { describe, expect, it } from 'vitest';
 import type { KindName } from '../../../src/features/updates/cluster-kinds.ts';
 import { parseMember } from '../../../src/features/updates/cluster-member-probe.ts';

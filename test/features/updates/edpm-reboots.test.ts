@@ -1,3 +1,4 @@
+/** The report of which EDPM nodes need a reboot, with unknown nodes counted separately. */
 import { expect, it } from 'vitest';
 import { describeReboots, rebootNeedIn } from '../../../src/features/updates/edpm-reboots.ts';
 

@@ -1,3 +1,4 @@
+/** The next action at each stage of an EDPM update: what it waits for, and which nodes failed. */
 import { describe, expect, it } from 'vitest';
 import { type EdpmState, edpmStateOf } from '../../../src/features/updates/edpm.ts';
 import { previewMinorUpdate } from '../../../src/features/updates/edpm-preview.ts';

@@ -1,3 +1,4 @@
+/** Which machines are offered new packages, and that a downgrade happens only if it is allowed. */
 import { describe, expect, it } from 'vitest';
 import type { Unit } from '../../../src/features/updates/cluster-member-probe.ts';
 import {

@@ -1,3 +1,4 @@
+/** Checks before an OSISM upgrade: commands against the manager, and advisories against image tags. */
 import { expect, it } from 'vitest';
 import { commandOf } from '../../../src/features/updates/osism.ts';
 import { compare, prepare } from '../../../src/features/updates/osism-checks.ts';

@@ -1,3 +1,4 @@
+/** Parsing of `osism` output: started plays, running plays and the lock status. */
 import { describe, expect, it } from 'vitest';
 import {
   faultsIn,

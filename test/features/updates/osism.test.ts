@@ -1,3 +1,4 @@
+/** Entries of an OSISM sequence become correctly quoted commands, or are rejected. */
 import { describe, expect, it } from 'vitest';
 import { issuesOf, zodMessage } from '../../../src/common/validation-messages.ts';
 import { commandsOf, commandsOfFix, OsismSequenceSchema } from '../../../src/features/updates/osism.ts';

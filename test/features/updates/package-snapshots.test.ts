@@ -1,3 +1,4 @@
+/** Package snapshots: parsing the probe, ordering by date, and detecting downgrades and mismatches. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {

@@ -1,3 +1,4 @@
+/** Debian's package scripts cannot stop or restart a guarded unit, and the guard leaves nothing behind. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { lockProbe } from '../../../src/features/updates/package-lock.ts';

@@ -1,3 +1,4 @@
+/** The order of machines in a rolling update, and which ones are left out. */
 import { describe, expect, it } from 'vitest';
 import { type Cluster, rollingOrder } from '../../../src/features/updates/rolling-order.ts';
 

@@ -1,3 +1,4 @@
+/** Rolling update decisions: what each machine needs, and that no action costs a cluster its quorum. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberState, Unit } from '../../../src/features/updates/cluster-member-probe.ts';

@@ -1,3 +1,4 @@
+/** Backend.AI upgrade paths follow the manual, use only published releases, and skip no release line. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planUpgradePath } from '../../../src/features/updates/upgrade-path.ts';

@@ -1,3 +1,4 @@
+/** Console sign-in, sessions and form protection. Every page needs a session, which the API does not accept. */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** The console's pages and forms over HTTP: working links, escaped names, starting jobs and answering. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';

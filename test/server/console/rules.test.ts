@@ -1,3 +1,4 @@
+/** The console's pure rules: escaping, times, run summaries, permissions, and comparison of previews. */
 import * as fc from 'fast-check';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { describe, expect, it } from 'vitest';

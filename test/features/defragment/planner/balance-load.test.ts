@@ -1,3 +1,4 @@
+/** Load balancing never raises the peak, and keeps a plan's gain, move count and cost. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { balanceLoad, loadOf } from '../../../../src/features/defragment/planner/balance-load.ts';

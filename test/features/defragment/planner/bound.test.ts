@@ -1,3 +1,4 @@
+/** The upper bound on emptied hypervisors is never below the result of an exhaustive search. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { boundOf, withEmptyAsCandidates } from '../../../../src/features/defragment/planner/bound.ts';

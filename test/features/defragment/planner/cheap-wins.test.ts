@@ -1,3 +1,4 @@
+/** The cheapest hypervisors are emptied first, within the limits on their number and cost. */
 import { describe, expect, it } from 'vitest';
 import { planDefragmentation } from '../../../../src/features/defragment/defragment.ts';
 import { emptyCheapest, emptyFirst } from '../../../../src/features/defragment/planner/cheap-wins.ts';

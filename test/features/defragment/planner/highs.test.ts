@@ -1,3 +1,4 @@
+/** The HiGHS solver finds the same optimum as brute force, and stops cleanly at a limit or on request. */
 import { describe, expect, it } from 'vitest';
 import { randomFrom } from '../../../../src/common/random.ts';
 import { loadSolver } from '../../../../src/features/defragment/planner/highs.ts';

@@ -1,3 +1,4 @@
+/** The planner's placement state: where servers fit, the choice of NUMA cells, and exact undo. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { modelOf } from '../../../../src/features/defragment/planner/model.ts';

@@ -1,3 +1,4 @@
+/** Moves are ordered so that each has room and respects server groups, or else are dropped with a reason. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ConcurrencyLimits } from '../../../../src/features/defragment/move-order.ts';

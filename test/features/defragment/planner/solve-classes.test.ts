@@ -1,3 +1,4 @@
+/** The integer program over server classes finds and proves optimal placements, deterministically. */
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { classBound } from '../../../../src/features/defragment/planner/class-bound.ts';

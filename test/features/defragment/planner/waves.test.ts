@@ -1,3 +1,4 @@
+/** Moves are grouped into waves whose total duration comes close to the lower bound. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomFrom } from '../../../../src/common/random.ts';

@@ -1,3 +1,4 @@
+/** Planning in a worker thread reports its progress, and returns the best plan so far when stopped. */
 import { describe, expect, it } from 'vitest';
 import { openComputeThread } from '../../../../src/engine/worker-thread.ts';
 import { planUntil } from '../../../../src/features/defragment/planner/worker-entry.ts';

@@ -1,3 +1,4 @@
+/** The reboot request, in a real shell, never reboots a host twice or under a running guest. */
 import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

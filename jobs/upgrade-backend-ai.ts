@@ -13,7 +13,7 @@ import {
 } from '../src/features/updates/backend-ai.ts';
 import type { MigrationPlan } from '../src/features/updates/backend-ai-entries.ts';
 import type { PathForecast } from '../src/features/updates/backend-ai-forecast.ts';
-import { describeUpgrades } from '../src/features/updates/backend-ai-words.ts';
+import { describeUpgrades } from '../src/features/updates/backend-ai-messages.ts';
 import { isFrozen, listSessions } from '../src/features/updates/steps/await-sessions.ts';
 import { forecastUpgrades } from '../src/features/updates/steps/forecast-backend-ai.ts';
 import {

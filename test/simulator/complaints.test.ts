@@ -15,7 +15,7 @@
  *  5  none: guests are not probed; the result of a migration is what Nova reports
  *  8  local disks         failures.test.ts, complaint 7; clients/openstack/cloud: root disks on volumes do not count
  * 10  none before the reboot: Neutron’s ports are not checked; a rejection by Nova is failure mode 11. After the
- *     reboot              simulator/proof-night: a hypervisor without its virtual functions stays disabled
+ *     reboot              simulator/verification-night: a hypervisor without its virtual functions stays disabled
  * 13  held like any device, because Nova does not report which are live_migratable
  * 14  held like any device  clients/openstack/flavor: pinned by a virtual GPU
  * 15  host lost devices   failures.test.ts, complaint 5; features/hosts/host-state: finds every missing device

@@ -13,7 +13,7 @@ import { listClaims } from '../../operator-actions/claims.ts';
 import { listMaintenances } from '../../operator-actions/maintenance.ts';
 import type { FormLink } from './parts/form-values.ts';
 import { pathTo } from './parts/links.ts';
-import { canResume, isInTree, jobTitle, openQuestions, runTitle } from './parts/run-words.ts';
+import { canResume, isInTree, jobTitle, openQuestions, runTitle } from './parts/run-labels.ts';
 
 export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';

@@ -7,7 +7,7 @@ import { html } from '../../../src/server/pages/parts/html.ts';
 import { localPath, withoutBasePath } from '../../../src/server/pages/parts/links.ts';
 import { progressParts } from '../../../src/server/pages/parts/progress.ts';
 import { reportLines, richText } from '../../../src/server/pages/parts/report-lines.ts';
-import { runBadge, runLine } from '../../../src/server/pages/parts/run-words.ts';
+import { runBadge, runLine } from '../../../src/server/pages/parts/run-labels.ts';
 import { whenWithDistance } from '../../../src/server/pages/parts/times.ts';
 import { changesBetween } from '../../../src/server/pages/preview.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/server/permissions.ts';

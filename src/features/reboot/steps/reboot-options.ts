@@ -10,8 +10,8 @@ import { NEXT_KERNEL } from '../../hosts/reboot-need.ts';
 import { needSettings } from '../../hosts/steps/need-options.ts';
 import { gateSettings } from './await-health.ts';
 import { holdOffSettings } from './hold-off.ts';
-import { proofSettings } from './proof-options.ts';
 import { REBOOT } from './reboot.ts';
+import { proofSettings } from './verification-options.ts';
 
 export const rebootSettings = {
   nextKernel: z

@@ -9,8 +9,8 @@ import type { CommandResult } from '../../fleet/cloud.ts';
 import { lastWords } from '../../reboot/health-gate.ts';
 import { COMPONENTS, type ComponentHosts, type InstalledComponent, partsOf } from '../backend-ai.ts';
 import type { HealthUrls } from '../backend-ai-health.ts';
+import type { UpgradeDurations } from '../backend-ai-messages.ts';
 import { componentsAt } from '../backend-ai-replacements.ts';
-import type { UpgradeDurations } from '../backend-ai-words.ts';
 
 interface BackendAiSettings extends WindowSettings, UpgradeDurations {
   readonly components: ComponentHosts;

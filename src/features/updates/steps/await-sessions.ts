@@ -5,7 +5,7 @@ import { waitForWindow, whyOutside, whyTooLate } from '../../../common/steps/mai
 import type { StepScope } from '../../../context.ts';
 import { asRoot } from '../as-root.ts';
 import { type ComputeSession, formatSessions, LIST_SESSIONS, readSessions } from '../backend-ai.ts';
-import { downMs } from '../backend-ai-words.ts';
+import { downMs } from '../backend-ai-messages.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asManager, type Ctx, managerOf, onEach, outputOf, partsIn, SUBJECT } from './ask-backend-ai.ts';
 

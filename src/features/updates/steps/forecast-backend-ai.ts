@@ -12,13 +12,13 @@ import {
   mayNeedWatcherToken,
   type PathForecast,
 } from '../backend-ai-forecast.ts';
+import { SET_WATCHER_TOKEN } from '../backend-ai-messages.ts';
 import {
   describeReplacement,
   environmentsAt,
   replacesWsproxy,
   whyNoSuccessor,
 } from '../backend-ai-replacements.ts';
-import { SET_WATCHER_TOKEN } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asManager, atRelease, type Ctx, managerOf, onEach, partsIn, runShort } from './ask-backend-ai.ts';
 import { findUnreachable } from './check-backend-ai-health.ts';

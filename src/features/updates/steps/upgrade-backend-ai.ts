@@ -14,8 +14,8 @@ import {
 } from '../backend-ai.ts';
 import type { PathForecast } from '../backend-ai-forecast.ts';
 import { formatHealthFault } from '../backend-ai-health.ts';
+import { askWhetherDone, downMs } from '../backend-ai-messages.ts';
 import { environmentsAt, replacesWsproxy } from '../backend-ai-replacements.ts';
-import { askWhetherDone, downMs } from '../backend-ai-words.ts';
 import type { Hop } from '../upgrade-path.ts';
 import {
   atRelease,

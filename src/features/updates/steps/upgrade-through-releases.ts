@@ -3,7 +3,7 @@ import { isPermanent } from '../../../common/errors.ts';
 import { tryStep } from '../../../common/steps/try-step.ts';
 import { sendServiceNotice } from '../../owners/steps/owner-mail.ts';
 import { formatParts, type InstalledComponent } from '../backend-ai.ts';
-import { askToBegin, backMail, byHandFor, downtimeMail } from '../backend-ai-words.ts';
+import { askToBegin, backMail, byHandFor, downtimeMail } from '../backend-ai-messages.ts';
 import type { Hop } from '../upgrade-path.ts';
 import type { Ctx } from './ask-backend-ai.ts';
 import { acceptSessions } from './await-sessions.ts';

@@ -8,7 +8,7 @@ import { findRunDetails } from '../../find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormValues } from '../parts/form-values.ts';
 import type { FormOutcome } from '../parts/frame.ts';
-import { openQuestions, runTitle } from '../parts/run-words.ts';
+import { openQuestions, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
 

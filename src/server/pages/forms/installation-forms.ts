@@ -4,7 +4,7 @@ import { NO_REASON } from '../../../operator-actions/action.ts';
 import { listBreakers } from '../../../operator-actions/breakers.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import { html } from '../parts/html.ts';
-import { jobTitle } from '../parts/run-words.ts';
+import { jobTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import { type ConsoleForms, nothingChanged, perform, subjectOf } from './form.ts';
 

@@ -4,7 +4,7 @@ import { assertMaySetOptions } from '../../option-permissions.ts';
 import { untilField, WHY_FIELD } from '../parts/fields.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { optionsFrom, settableFields } from '../parts/option-fields.ts';
-import { jobTitle } from '../parts/run-words.ts';
+import { jobTitle } from '../parts/run-labels.ts';
 import { type ConsoleForms, perform, subjectOf } from './form.ts';
 import { dryRun, START_FORM } from './start-form.ts';
 

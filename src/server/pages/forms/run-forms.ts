@@ -6,7 +6,7 @@ import { parseValue } from '../../../operator-actions/parse-value.ts';
 import { findRunDetails } from '../../find-run.ts';
 import { type FormField, WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
-import { canResume, childName, isInTree, runBadge, runTitle } from '../parts/run-words.ts';
+import { canResume, childName, isInTree, runBadge, runTitle } from '../parts/run-labels.ts';
 import type { Visit } from '../visit.ts';
 import {
   type ConsoleForm,

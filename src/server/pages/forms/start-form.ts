@@ -12,7 +12,7 @@ import { Problem } from '../../problem.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
 import type { FormOutcome } from '../parts/frame.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
-import { jobTitle } from '../parts/run-words.ts';
+import { jobTitle } from '../parts/run-labels.ts';
 import { changesBetween, PREVIEW_VALID_MS } from '../preview.ts';
 import type { Visit } from '../visit.ts';
 import { type ConsoleForm, nothingChanged, subjectOf } from './form.ts';

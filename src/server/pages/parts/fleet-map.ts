@@ -7,7 +7,7 @@ import type { Badge } from './blocks.ts';
 import { type Html, html } from './html.ts';
 import { byUrgency, icon } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
-import { runBadge, runLine } from './run-words.ts';
+import { runBadge, runLine } from './run-labels.ts';
 
 export const MAX_LARGE_TILES = 60;
 const MAX_TILES = 400;

@@ -3,7 +3,7 @@ import type { RunBrief } from '../../../engine/runs.ts';
 import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import { type BadgeCount, countBadges } from './blocks.ts';
 import type { FleetTile } from './fleet-map.ts';
-import { isInTree } from './run-words.ts';
+import { isInTree } from './run-labels.ts';
 
 /** Empty if the run has reported no progress. */
 export function progressParts(

@@ -3,7 +3,7 @@ import { type Badge, badge, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import type { Tone } from './icons.ts';
 import { pathTo } from './links.ts';
-import { COMMAND, RUN_ID, withoutIds } from './run-words.ts';
+import { COMMAND, RUN_ID, withoutIds } from './run-labels.ts';
 
 const VERDICT_TONES = new Map<string, Tone>([
   ['failed', 'failed'],

@@ -9,7 +9,7 @@ import { byUrgency } from './icons.ts';
 import { pathTo, withQuery } from './links.ts';
 import { paged } from './lists.ts';
 import { reportLines, richText, verdictBadge } from './report-lines.ts';
-import { runBadge, runLine, runTitle, withShortUuids } from './run-words.ts';
+import { runBadge, runLine, runTitle, withShortUuids } from './run-labels.ts';
 import { when } from './times.ts';
 
 /** Failures first; otherwise the order stays. */

@@ -4,7 +4,7 @@ import { CAMPAIGN_JOB } from '../../../features/reboot/forecast-record.ts';
 import type { Visit } from '../visit.ts';
 import { type Html, html } from './html.ts';
 import { pathTo } from './links.ts';
-import { jobTitle, runBadge } from './run-words.ts';
+import { jobTitle, runBadge } from './run-labels.ts';
 import { hourAndMinute } from './times.ts';
 
 /** In percent of the axis, so that a run of a second is still visible. */

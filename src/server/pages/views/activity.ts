@@ -17,7 +17,7 @@ import { csvDownload } from '../parts/csv-download.ts';
 import { hiddenFields } from '../parts/fields.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, filterSelect, hereWith, PAGE_SIZE, searchBox } from '../parts/lists.ts';
-import { jobTitle } from '../parts/run-words.ts';
+import { jobTitle } from '../parts/run-labels.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 

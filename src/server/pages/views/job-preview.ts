@@ -6,8 +6,8 @@ import { badge, buttons, card, link, linkButton, shortened } from '../parts/bloc
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { hereWith } from '../parts/lists.ts';
+import { runBadge, runLine } from '../parts/run-labels.ts';
 import { notesTable, reportDetails } from '../parts/run-lists.ts';
-import { runBadge, runLine } from '../parts/run-words.ts';
 import { whenWithDistance } from '../parts/times.ts';
 import { changesBetween } from '../preview.ts';
 import type { Visit } from '../visit.ts';

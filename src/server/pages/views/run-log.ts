@@ -8,7 +8,7 @@ import { card, link, remark, shortened } from '../parts/blocks.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { filterForm, hereWith, offsetOf, searchBox } from '../parts/lists.ts';
-import { withShortUuids } from '../parts/run-words.ts';
+import { withShortUuids } from '../parts/run-labels.ts';
 import { clockTime } from '../parts/times.ts';
 import type { ConsoleDownload, Visit } from '../visit.ts';
 

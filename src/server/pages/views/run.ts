@@ -33,7 +33,6 @@ import { needsSection } from '../parts/need-cards.ts';
 import { optionTexts } from '../parts/option-fields.ts';
 import { progressParts } from '../parts/progress.ts';
 import { richText } from '../parts/report-lines.ts';
-import { currentSteps, notesTable, reportDetails, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import {
   canResume,
   childName,
@@ -43,7 +42,8 @@ import {
   runLine,
   runTitle,
   startedBy,
-} from '../parts/run-words.ts';
+} from '../parts/run-labels.ts';
+import { currentSteps, notesTable, reportDetails, stopNotice, urgentFirst } from '../parts/run-lists.ts';
 import { clockTime, when } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 import { logCard } from './run-log.ts';

@@ -22,7 +22,6 @@ import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { pathTo, withQuery } from '../parts/links.ts';
 import { filterForm, filterSelect, hereWith } from '../parts/lists.ts';
 import { needsSection } from '../parts/need-cards.ts';
-import { currentSteps, urgentFirst } from '../parts/run-lists.ts';
 import {
   canResume,
   childName,
@@ -32,7 +31,8 @@ import {
   runLine,
   runTitle,
   startedBy,
-} from '../parts/run-words.ts';
+} from '../parts/run-labels.ts';
+import { currentSteps, urgentFirst } from '../parts/run-lists.ts';
 import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 

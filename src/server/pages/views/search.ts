@@ -8,8 +8,8 @@ import { fleetTiles } from '../parts/fleet-map.ts';
 import { type HtmlContent, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';
 import { filterForm, searchBox } from '../parts/lists.ts';
+import { jobTitle } from '../parts/run-labels.ts';
 import { runList, subjectPath } from '../parts/run-lists.ts';
-import { jobTitle } from '../parts/run-words.ts';
 import type { PageHandler, Visit } from '../visit.ts';
 
 const SHOWN = 10;

@@ -5,7 +5,7 @@ import {
   askWhetherDone,
   byHandFor,
   describeUpgrades,
-} from '../../../src/features/updates/backend-ai-words.ts';
+} from '../../../src/features/updates/backend-ai-messages.ts';
 
 const MINOR = { from: '24.03.10', to: '24.03.11', major: false };
 const MAJOR = { from: '24.03.11', to: '24.09.0', major: true };

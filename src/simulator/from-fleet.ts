@@ -8,6 +8,7 @@ import type { FleetFile, FleetHypervisor, FleetServer } from '../features/fleet/
 import { dedicated, PCPU } from '../features/fleet/resources.ts';
 import { noFaults } from './faults.ts';
 import { drawLifeMs, lifetimesOf, scheduleEnd } from './lifetimes.ts';
+import { SIMULATOR_PASSWORD } from './password.ts';
 import { drawHex, drawInt, drawUuid } from './random.ts';
 import { hasDevice, sizesOf } from './scheduler.ts';
 import type {
@@ -276,7 +277,7 @@ function peopleOf(dice: RandomState, { servers }: FleetFile): { projects: Projec
   const user = (name: string, projectId: string, email: string | null): User => ({
     id: drawHex(dice),
     name,
-    password: 'twin',
+    password: SIMULATOR_PASSWORD,
     email,
     projectId,
     role: email === null ? 'admin' : 'member',

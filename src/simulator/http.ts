@@ -73,7 +73,7 @@ interface Request {
 /** Handles a request: a response, no response at all, or a connection reset. */
 export type RequestHandler = (request: Request) => Promise<ServiceResponse | 'silence' | 'reset'>;
 
-/** Serves each service below its own name, and the event log at `/twin/log`. */
+/** Serves each service below its own name, and the event log at `/simulator/log`. */
 export function createRequestHandler(
   world: World,
   services: Readonly<Record<SimulatedService, ServiceHandler>>,
@@ -84,7 +84,7 @@ export function createRequestHandler(
       /^\/(identity|compute|placement|network|image|volume)(\/.*)?$/.exec(url.pathname) ?? [];
     const requestId = { 'x-openstack-request-id': `req-${randomUUID()}` };
     before();
-    if (url.pathname === '/twin/log') return logFrom(world, url.searchParams);
+    if (url.pathname === '/simulator/log') return logFrom(world, url.searchParams);
     try {
       const { apiMs } = world.state.pace;
       if (apiMs > 0) await world.sleep(apiMs);

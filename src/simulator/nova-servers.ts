@@ -18,6 +18,7 @@ import {
   wholeServer,
   wholeUnknownServer,
 } from './nova-rows.ts';
+import { SIMULATOR_PASSWORD } from './password.ts';
 import { createServer, deleteServer } from './servers.ts';
 import type { SimulatedServer } from './state.ts';
 import { byNewest, type World } from './world.ts';
@@ -154,7 +155,7 @@ function create(world: World, { body, token, url }: NovaRequest): ServiceRespons
   const links = [{ rel: 'self', href: `${url}/v2.1/servers/${server.id}` }];
   return {
     status: 202,
-    body: { server: { id: server.id, links, 'OS-DCF:diskConfig': 'MANUAL', adminPass: 'twin' } },
+    body: { server: { id: server.id, links, 'OS-DCF:diskConfig': 'MANUAL', adminPass: SIMULATOR_PASSWORD } },
   };
 }
 

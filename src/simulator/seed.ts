@@ -3,6 +3,7 @@
 import { draw, type RandomState } from '../common/random.ts';
 import { noFaults } from './faults.ts';
 import { agentsOf } from './network-agents.ts';
+import { SIMULATOR_PASSWORD } from './password.ts';
 import { drawHex, drawInt, drawUuid, pick } from './random.ts';
 import { chooseHost, hasDevice } from './scheduler.ts';
 import { newServer, settleOn } from './servers.ts';
@@ -179,7 +180,7 @@ function people(dice: RandomState): { projects: Project[]; users: User[] } {
   const root: User = {
     id: drawHex(dice),
     name: 'admin',
-    password: 'twin',
+    password: SIMULATOR_PASSWORD,
     email: null,
     projectId: admin.id,
     role: 'admin',
@@ -190,7 +191,7 @@ function people(dice: RandomState): { projects: Project[]; users: User[] } {
     const user: User = {
       id: drawHex(dice),
       name: owner,
-      password: 'twin',
+      password: SIMULATOR_PASSWORD,
       email,
       projectId: project.id,
       role: 'member',

@@ -10,6 +10,7 @@ import { type InProcess, openInProcess } from './in-process.ts';
 import { openKeystone } from './keystone.ts';
 import { openNeutron } from './neutron.ts';
 import { openNova } from './nova.ts';
+import { SIMULATOR_PASSWORD } from './password.ts';
 import { loadState, type SavedSimulation, saveState } from './persistence.ts';
 import { openPlacement } from './placement.ts';
 import { type Seed, seedWorld } from './seed.ts';
@@ -126,7 +127,7 @@ function environment(authUrl: string): Readonly<Record<string, string>> {
   return {
     OS_AUTH_URL: authUrl,
     OS_USERNAME: 'admin',
-    OS_PASSWORD: 'twin',
+    OS_PASSWORD: SIMULATOR_PASSWORD,
     OS_PROJECT_NAME: 'admin',
     OS_USER_DOMAIN_ID: 'default',
     OS_PROJECT_DOMAIN_ID: 'default',

@@ -5,6 +5,7 @@ import { readOpenStackSettings } from '../../src/clients/openstack/settings.ts';
 import type { Cloud } from '../../src/features/fleet/cloud.ts';
 import { machineOf } from '../../src/simulator/machine.ts';
 import { networkAgents } from '../../src/simulator/network-agents.ts';
+import { SIMULATOR_PASSWORD } from '../../src/simulator/password.ts';
 import { type InProcessSimulator, openInProcessSimulator } from '../../src/simulator/simulator.ts';
 
 const START = Date.UTC(2026, 10, 24, 22);
@@ -115,6 +116,9 @@ describe('network agents', () => {
 
 function signIn(name: string, project: string): object {
   const domain = { id: 'default' };
-  const identity = { methods: ['password'], password: { user: { name, password: 'twin', domain } } };
+  const identity = {
+    methods: ['password'],
+    password: { user: { name, password: SIMULATOR_PASSWORD, domain } },
+  };
   return { auth: { identity, scope: { project: { name: project, domain } } } };
 }

@@ -61,7 +61,7 @@ describe('the log over HTTP', () => {
     world = await openTestSimulator();
     const { cloud, simulator } = world;
     const read = async (after: number) => {
-      const response = await fetch(new URL(`/twin/log?after=${after}`, simulator.authUrl));
+      const response = await fetch(new URL(`/simulator/log?after=${after}`, simulator.authUrl));
       return (await response.json()) as { happenings: LoggedEvent[]; next: number };
     };
     await cloud.cordon('hv01.site.example', 'a test');

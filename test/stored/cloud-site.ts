@@ -84,7 +84,7 @@ interface Kept {
 /** Anew, or as it was kept. */
 export async function openCloudSite(kept?: string): Promise<CloudSite> {
   const dir = mkdtempSync(join(tmpdir(), 'ns-stored-'));
-  const keepIn = join(dir, 'twin.json');
+  const keepIn = join(dir, 'simulator.json');
   const known: Partial<Kept> = kept === undefined ? {} : loadObject(kept);
   const { acts = [], findings = { ...FINDINGS }, bounces = 1, before = [], ...state } = known;
   if (kept !== undefined) writeFileSync(keepIn, JSON.stringify({ state }));

@@ -17,8 +17,8 @@ const HOSTS = hostsOfFile('site', {
 });
 const SERVERS = [
   { id: 'a', name: 'app', metadata: { role: 'web' }, addresses: ['10.0.0.5', '192.0.2.5', '2001:db8::5'] },
-  { id: 'b', name: 'twin' },
-  { id: 'c', name: 'twin', projectId: 'p2' },
+  { id: 'b', name: 'same-name' },
+  { id: 'c', name: 'same-name', projectId: 'p2' },
   { id: 'd', name: '-rf', projectId: 'p2' },
   { id: 'e', name: 'off', status: 'SHUTOFF' },
 ].map((own) => ({ ...server(own.id, 'hv03'), projectId: 'p1', addresses: ['10.0.0.9'], ...own }));

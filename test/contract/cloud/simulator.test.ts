@@ -4,6 +4,7 @@ import { vi } from 'vitest';
 import { machineOf } from '../../../src/simulator/machine.ts';
 import { networkAgents } from '../../../src/simulator/network-agents.ts';
 import { NEWEST_MINOR } from '../../../src/simulator/nova-call.ts';
+import { SIMULATOR_PASSWORD } from '../../../src/simulator/password.ts';
 import type { Simulator } from '../../../src/simulator/simulator.ts';
 import { openTestSimulator } from '../../support/simulator.ts';
 import { cloudContract } from './contract.ts';
@@ -33,8 +34,8 @@ async function openSimulatorSide(): Promise<Side & { simulator: Simulator }> {
     settings,
     ssh,
     hypervisors: hypervisors.map(({ name }) => name) as [string, string, string, string, string],
-    admin: { name: 'admin', password: 'twin', project: 'admin' },
-    tenant: { name: 'alice', password: 'twin', project: 'alpha' },
+    admin: { name: 'admin', password: SIMULATOR_PASSWORD, project: 'admin' },
+    tenant: { name: 'alice', password: SIMULATOR_PASSWORD, project: 'alpha' },
     image: state.image,
     newestMinor: NEWEST_MINOR,
     kernels: KERNELS,

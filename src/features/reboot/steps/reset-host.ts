@@ -95,13 +95,13 @@ export async function checkReset(
     const { power, uuid } = await bmc.status(scope.signal);
     const own = await scope.table(MACHINE_UUIDS).get<string>(name);
     const { hypervisors } = await ctx.cloud.fleet();
-    const twin = hypervisors.find(
+    const sameBmc = hypervisors.find(
       (one) => one.name !== name && bmc.address !== undefined && ctx.bmc?.(one.name)?.address === bmc.address,
     );
     const { aggregates = [] } = hypervisors.find((one) => one.name === name) ?? {};
     const why =
       whyNotArmed(ctx.armed, aggregates) ??
-      whyWrongBmc(name, { ofHost: own, ofBmc: uuid, sharedWith: twin?.name }) ??
+      whyWrongBmc(name, { ofHost: own, ofBmc: uuid, sharedWith: sameBmc?.name }) ??
       (await whyUnsafe(ctx, name, scope));
     return why ?? { bmc, power, isIdentified: isSameMachine(own, uuid) === true };
   } catch (error) {

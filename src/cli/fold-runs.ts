@@ -5,7 +5,7 @@ import { needsAttention } from '../operator-actions/describe-runs.ts';
 export type ListedRun = RunSummary & { readonly folded?: string };
 
 export async function withChildren(runs: Runs, parents: readonly RunSummary[]): Promise<ListedRun[]> {
-  const families = parents.map(async (parent) => {
+  const trees = parents.map(async (parent) => {
     const children = await runs.descendants(parent.id);
     if (children.length === 0) return [parent];
     const counts = [...Map.groupBy(children, ({ state }) => state)].map(
@@ -16,5 +16,5 @@ export async function withChildren(runs: Runs, parents: readonly RunSummary[]): 
       ...children.filter((child) => needsAttention(child) || child.questions !== undefined),
     ];
   });
-  return (await Promise.all(families)).flat();
+  return (await Promise.all(trees)).flat();
 }

@@ -3,18 +3,18 @@ import { accessSync, existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ResolveContext } from './secret.ts';
 
-type Surroundings = Pick<ResolveContext, 'env' | 'cwd'>;
+type SearchContext = Pick<ResolveContext, 'env' | 'cwd'>;
 
 export const SYSTEM_CONFIG = '/etc/nightshift/nightshift.yaml';
 
 /** The location for one user's own installation; undefined without a home directory. */
-export function userConfig({ XDG_CONFIG_HOME, HOME }: Surroundings['env']): string | undefined {
+export function userConfig({ XDG_CONFIG_HOME, HOME }: SearchContext['env']): string | undefined {
   const folder = XDG_CONFIG_HOME || (HOME && join(HOME, '.config'));
   return folder ? join(folder, 'nightshift/nightshift.yaml') : undefined;
 }
 
 /** The absolute path of the file that is named, or else of the first one that exists. */
-export function findConfigFile(path: string | undefined, { env, cwd }: Surroundings): string | undefined {
+export function findConfigFile(path: string | undefined, { env, cwd }: SearchContext): string | undefined {
   const named = path ?? env.NIGHTSHIFT_CONFIG;
   if (named) return resolve(cwd, named);
   const [local, personal] = [resolve(cwd, 'config/nightshift.yaml'), userConfig(env)];

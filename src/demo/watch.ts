@@ -43,13 +43,13 @@ export class DemoWatcher {
     for (;;) {
       const runs = await this.#update(() => this.#next());
       if (stop.aborted) return { how: 'interrupted' };
-      const ledger = await engine.cron.history();
-      const allDue = due.every((job) => ledger.some((row) => row.job === job));
+      const history = await engine.cron.history();
+      const allDue = due.every((job) => history.some((row) => row.job === job));
       const isFrozen = (await engine.control.mode()).mode !== '';
       if (allDue && this.#isOver(runs, { isFrozen, atMs: performance.now() })) {
         await sendAllMails(engine);
         this.#screen.show([]);
-        const leftOut = ledger.flatMap(({ job, at, leftOut: why }) =>
+        const leftOut = history.flatMap(({ job, at, leftOut: why }) =>
           why === undefined ? [] : [`${job} of ${at.slice(11, 16)}: ${why}`],
         );
         const asks = runs.some(({ state }) => state === 'needs-decision');

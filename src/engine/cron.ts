@@ -1,6 +1,6 @@
 /**
- * Creates runs from schedules. Every daemon checks the schedules; a ledger in Redis ensures that each instant
- * of each job becomes exactly one run, or one entry that says why there is no run.
+ * Creates runs from schedules. Every daemon checks the schedules; the schedule history in Redis ensures that
+ * each instant of each job becomes exactly one run, or one entry that says why there is no run.
  */
 import type { Redis } from 'ioredis';
 import { messageOf } from '../common/errors.ts';
@@ -110,9 +110,9 @@ export class Cron {
     const { redis, prefix, jobs } = this.#options;
     const rows = await Promise.all(
       jobs.map(async ({ job }) => {
-        const ledger = `${prefix}:ledger:${job}`;
-        const latest = await redis.zrange(`${ledger}:order`, '0', String(limit - 1), 'REV');
-        const entries = latest.length === 0 ? [] : await redis.hmget(ledger, ...latest);
+        const historyKey = `${prefix}:ledger:${job}`;
+        const latest = await redis.zrange(`${historyKey}:order`, '0', String(limit - 1), 'REV');
+        const entries = latest.length === 0 ? [] : await redis.hmget(historyKey, ...latest);
         return latest.map((at, i): Instant => {
           const entry = entries[i] ?? '';
           return entry.startsWith(`${job}~`) ? { job, at, run: entry } : { job, at, leftOut: entry };

@@ -1,4 +1,4 @@
-/** Current summaries of all open runs, for callers that ask again and again. Only runs that may have changed are read anew. */
+/** Current summaries of all open runs, for frequent callers. Only runs that may have changed are read again. */
 import type { Redis } from 'ioredis';
 import type { RunBrief } from './runs.ts';
 

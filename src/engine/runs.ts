@@ -278,11 +278,11 @@ export class Runs {
 
   /** The runs that this one started, each followed by its own. */
   async descendants(id: string): Promise<RunSummary[]> {
-    const families = (await this.childIds(id)).map(async (child) => {
+    const trees = (await this.childIds(id)).map(async (child) => {
       const fields = await this.#redis.hgetall(`${this.#prefix}:run:${child}`);
       return fields.state === undefined ? [] : [summaryOf(child, fields), ...(await this.descendants(child))];
     });
-    return (await Promise.all(families)).flat();
+    return (await Promise.all(trees)).flat();
   }
 
   /** Every subject with a note. */

@@ -23,7 +23,7 @@ export async function dryRun(
   { definition, chosen, values }: { definition: Definition; chosen: TargetSelection; values: Values },
 ): Promise<void> {
   const noun = nounOf(definition.targets);
-  const around = {
+  const environment = {
     ctx,
     job: definition.name,
     values: new Map(values),
@@ -34,7 +34,7 @@ export async function dryRun(
   const planned: Planned[] = [];
   for (let i = 0; i < chosen.order.length; i += AT_ONCE) {
     const some = chosen.order.slice(i, i + AT_ONCE);
-    planned.push(...(await Promise.all(some.map((target) => plan(definition.steps, around, target)))));
+    planned.push(...(await Promise.all(some.map((target) => plan(definition.steps, environment, target)))));
     ctx.progress(planned.length, chosen.order.length, `${noun}s`);
   }
   for (const { name, why } of chosen.held) ctx.note({ subject: `${noun} ${name}`, verdict: 'held', why });
@@ -56,8 +56,12 @@ export async function dryRun(
 }
 
 /** The steps that a target needs. Steps that cannot be checked count as skipped, with the reason. */
-async function plan(steps: readonly YamlStep[], around: StepEnvironment, target: Target): Promise<Planned> {
-  const values = withTargetValues(around.values, target);
+async function plan(
+  steps: readonly YamlStep[],
+  environment: StepEnvironment,
+  target: Target,
+): Promise<Planned> {
+  const values = withTargetValues(environment.values, target);
   const needed: string[] = [];
   const skipped: string[] = [];
   for (const step of steps.filter(({ each }) => each)) {
@@ -67,7 +71,7 @@ async function plan(steps: readonly YamlStep[], around: StepEnvironment, target:
       needed.push(`${step.label} (depends on ${unknown})`);
       continue;
     }
-    const check = await tryStep(() => whyNotNeeded(step, { ...around, values, target }));
+    const check = await tryStep(() => whyNotNeeded(step, { ...environment, values, target }));
     if (!check.ok) skipped.push(`${step.label}: cannot tell (${check.error.message})`);
     else if (check.value === undefined) needed.push(step.label);
     else skipped.push(`${step.label}: ${check.value}`);

@@ -13,7 +13,7 @@ const Handled = z.object({
   onError: z.strictObject({ steps: z.array(z.unknown()).min(1), continue: z.boolean().default(false) }),
 });
 
-interface Surroundings {
+interface ReadContext {
   readonly all: readonly RawStep[];
   readonly hasTargets: boolean;
   readonly parent?: Pick<YamlStep, 'label' | 'each'>;
@@ -29,12 +29,12 @@ export function readSteps(all: readonly RawStep[], hasTargets: boolean): ParsedS
   return readChildren(undefined, { all, hasTargets });
 }
 
-function readChildren(of: RawStep | undefined, around: Surroundings): ParsedSteps {
-  const parsed = around.all.filter(({ parent }) => parent === of).map((raw) => readStep(raw, around));
+function readChildren(of: RawStep | undefined, context: ReadContext): ParsedSteps {
+  const parsed = context.all.filter(({ parent }) => parent === of).map((raw) => readStep(raw, context));
   return { placed: parsed.flatMap(({ placed }) => placed), faults: parsed.flatMap(({ faults }) => faults) };
 }
 
-function readStep(raw: RawStep, { all, hasTargets, parent }: Surroundings): ParsedSteps {
+function readStep(raw: RawStep, { all, hasTargets, parent }: ReadContext): ParsedSteps {
   const { keys, list, index } = raw;
   const invalid = (faults: readonly Fault[]) => ({
     placed: [],

@@ -42,7 +42,7 @@ class JobExecution {
   readonly #ctx: Ctx;
   readonly #definition: Definition;
   readonly #chosen: TargetSelection;
-  readonly #around: StepEnvironment;
+  readonly #environment: StepEnvironment;
   readonly #ends: TargetResult[];
   /** The values of each target that has started, by its name. */
   readonly #targetValues = new Map<string, Values>();
@@ -59,7 +59,7 @@ class JobExecution {
     this.#where = definition.targets === undefined ? undefined : formatWhere(definition.targets, values);
     this.#ends = chosen.held.map(({ name, why }) => ({ name, verdict: 'held', why }));
     const report = () => formatTargetReport(this.#board);
-    this.#around = {
+    this.#environment = {
       ctx,
       job: definition.name,
       values: new Map(values),
@@ -106,7 +106,7 @@ class JobExecution {
       }
       const error = await this.#targets();
       for (const [name, lines] of outputsByTarget(this.#definition, this.#targetValues))
-        this.#around.values.set(name, lines);
+        this.#environment.values.set(name, lines);
       if (error !== undefined) return error;
       const late = await this.#once(after);
       if (late !== undefined) this.#remarks.push(late);
@@ -121,7 +121,7 @@ class JobExecution {
   /** Runs steps that are not per target. Resolves with the reason if a person has refused one. */
   async #once(steps: readonly YamlStep[]): Promise<string | undefined> {
     for (const step of steps) {
-      const end = await runStep(step, this.#around, (words) => void this.#remarks.push(words));
+      const end = await runStep(step, this.#environment, (words) => void this.#remarks.push(words));
       if (end.verdict === 'held') return end.why;
     }
     return undefined;
@@ -167,9 +167,9 @@ class JobExecution {
   }
 
   async #runTarget(target: Target): Promise<TargetResult> {
-    const values = withTargetValues(this.#around.values, target);
+    const values = withTargetValues(this.#environment.values, target);
     this.#targetValues.set(target.name, values);
-    const end = await runOnTarget(this.#definition, { ...this.#around, values, target });
+    const end = await runOnTarget(this.#definition, { ...this.#environment, values, target });
     this.#note(end);
     return end;
   }
@@ -193,14 +193,14 @@ class JobExecution {
   /** A resumed run would retry only the failed step, and report success although the steps before it were undone. */
   #finalIfRolledBack(error: unknown): unknown {
     if (!isFailure(error)) return error;
-    const everywhere = [this.#around.values, ...this.#targetValues.values()];
+    const everywhere = [this.#environment.values, ...this.#targetValues.values()];
     if (!everywhere.some((values) => mayBeRolledBack(this.#definition.steps, values))) return error;
     return this.#failedOnes() ?? new PermanentError(error.message);
   }
 
   async #cleanUp(error: unknown): Promise<string[]> {
     const { onError, finally: last } = this.#definition;
-    const cleanup: StepEnvironment = { ...this.#around, isCleanup: true };
+    const cleanup: StepEnvironment = { ...this.#environment, isCleanup: true };
     const once = (steps: readonly YamlStep[]) => steps.filter(({ each }) => !each);
     const failed = error !== undefined && !isCancelled(error);
     return [

@@ -22,17 +22,20 @@ function keyOf({ label }: YamlStep, target: Target | undefined): string {
 }
 
 /** Why the step can be skipped; undefined if it is needed. A journal step of its own, so a failed check starts nothing. */
-export async function whyNotNeeded(step: YamlStep, around: StepEnvironment): Promise<string | undefined> {
+export async function whyNotNeeded(
+  step: YamlStep,
+  environment: StepEnvironment,
+): Promise<string | undefined> {
   const { unless } = step.action;
-  const unmet = step.when && whyUnmet(step.when, around.values);
+  const unmet = step.when && whyUnmet(step.when, environment.values);
   if (unmet !== undefined || unless === undefined) return unmet;
-  const { ctx, host = '' } = placeOf(step, around);
+  const { ctx, host = '' } = placeOf(step, environment);
   const options = { effect: 'read', timeoutMs: 2 * PROBE_TIMEOUT_MS } as const;
-  const found = await around.ctx.step<string | null>(
-    `unless ${keyOf(step, around.target)}`,
+  const found = await environment.ctx.step<string | null>(
+    `unless ${keyOf(step, environment.target)}`,
     options,
     async (scope) => {
-      const seen = await runProbe({ ...around, ctx }, { probe: unless, host }, scope.signal);
+      const seen = await runProbe({ ...environment, ctx }, { probe: unless, host }, scope.signal);
       if ('fault' in seen) return null;
       scope.skipped(seen.fits);
       return seen.fits;
@@ -44,43 +47,50 @@ export async function whyNotNeeded(step: YamlStep, around: StepEnvironment): Pro
 /** Throws if the step fails, unless its `onError` is `continue`: then calls `remark` with the failure. */
 export async function runStep(
   step: YamlStep,
-  around: StepEnvironment,
+  environment: StepEnvironment,
   remark: (words: string) => void,
 ): Promise<StepEnd> {
-  const key = keyOf(step, around.target);
+  const key = keyOf(step, environment.target);
   const publish = (outputs: StepOutputs): void => {
     for (const [name, value] of Object.entries(outputs))
-      around.values.set(`steps.${step.label}.${name}`, value);
+      environment.values.set(`steps.${step.label}.${name}`, value);
   };
   try {
-    const end = await runIfNeeded(step, around);
+    const end = await runIfNeeded(step, environment);
     publish({ ...end.outputs, outcome: end.verdict, error: '' });
     return end;
   } catch (error) {
     if (!isFailure(error)) throw error;
     publish({ outcome: 'failed', error: messageOf(error) });
-    const isHandled = await runHandler(step, around, remark);
+    const isHandled = await runHandler(step, environment, remark);
     if (!isHandled || !step.continueOnError) throw error;
     remark(`${key} failed, and its onError is continue: ${messageOf(error)}`);
     return { verdict: 'done', why: '' };
   }
 }
 
-async function runIfNeeded(step: YamlStep, around: StepEnvironment): Promise<StepEnd> {
-  const why = await whyNotNeeded(step, around);
+async function runIfNeeded(step: YamlStep, environment: StepEnvironment): Promise<StepEnd> {
+  const why = await whyNotNeeded(step, environment);
   if (why !== undefined) return { verdict: 'skipped', why };
-  const at = { ...around, ...placeOf(step, around), key: keyOf(step, around.target), wanted: step.wanted };
-  return step.action.usesChildRun ? withoutLease(around, () => step.action.work(at)) : step.action.work(at);
+  const at = {
+    ...environment,
+    ...placeOf(step, environment),
+    key: keyOf(step, environment.target),
+    wanted: step.wanted,
+  };
+  return step.action.usesChildRun
+    ? withoutLease(environment, () => step.action.work(at))
+    : step.action.work(at);
 }
 
 /** Runs the handler of a failed step like cleanup, but only up to its first failure. Resolves with whether it succeeded. */
 async function runHandler(
   { label, handler }: YamlStep,
-  around: StepEnvironment,
+  environment: StepEnvironment,
   remark: (words: string) => void,
 ): Promise<boolean> {
   try {
-    for (const step of handler) await runStep(step, { ...around, isCleanup: true }, remark);
+    for (const step of handler) await runStep(step, { ...environment, isCleanup: true }, remark);
     return true;
   } catch (error) {
     if (!isFailure(error)) throw error;
@@ -117,31 +127,31 @@ export async function releaseLease({ ctx }: StepEnvironment, target: Target): Pr
 }
 
 /** Releases the target's lease during `work`, because another run may need it. */
-async function withoutLease<T>(around: StepEnvironment, work: () => Promise<T>): Promise<T> {
-  const { target } = around;
+async function withoutLease<T>(environment: StepEnvironment, work: () => Promise<T>): Promise<T> {
+  const { target } = environment;
   if (target === undefined) return work();
-  await releaseLease(around, target);
+  await releaseLease(environment, target);
   const result = await work().catch(async (error: unknown) => {
     // Error handlers and later steps need the lease, too.
-    if (isFailure(error)) await takeLease(around, target);
+    if (isFailure(error)) await takeLease(environment, target);
     throw error;
   });
-  await takeLease(around, target);
+  await takeLease(environment, target);
   return result;
 }
 
 /** Runs every cleanup step, even if earlier ones fail. Resolves with descriptions of the failures. */
 export async function runCleanupSteps(
   steps: readonly YamlStep[],
-  around: StepEnvironment,
+  environment: StepEnvironment,
 ): Promise<string[]> {
   const failed: string[] = [];
   for (const step of steps) {
     try {
-      await runStep(step, around, (words) => void failed.push(words));
+      await runStep(step, environment, (words) => void failed.push(words));
     } catch (error) {
       if (!isFailure(error) && !isCancelled(error)) throw error;
-      failed.push(`${keyOf(step, around.target)} failed: ${messageOf(error)}`);
+      failed.push(`${keyOf(step, environment.target)} failed: ${messageOf(error)}`);
     }
   }
   return failed;

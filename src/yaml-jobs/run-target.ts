@@ -25,23 +25,23 @@ export interface TargetResult extends TargetEnd {
  */
 export async function runOnTarget(
   definition: Definition,
-  around: StepEnvironment & { target: Target },
+  environment: StepEnvironment & { target: Target },
 ): Promise<TargetResult> {
-  const { target } = around;
+  const { target } = environment;
   const { name } = target;
   try {
-    await takeLease(around, target);
+    await takeLease(environment, target);
   } catch (error) {
     if (isCancelled(error)) return { name, verdict: 'held', why: `not started: ${error.message}`, error };
     throw error;
   }
-  const result = await runSteps(definition.steps, around);
-  const cleanup: StepEnvironment = { ...around, isCleanup: true };
+  const result = await runSteps(definition.steps, environment);
+  const cleanup: StepEnvironment = { ...environment, isCleanup: true };
   const faults = [
     ...(result.verdict === 'failed' ? await runCleanupSteps(ofTarget(definition.onError), cleanup) : []),
     ...(await runCleanupSteps(ofTarget(definition.finally), cleanup)),
   ];
-  await releaseLease(around, target);
+  await releaseLease(environment, target);
   if (faults.length === 0) return result;
   const why = [...(result.verdict === 'done' || result.verdict === 'skipped' ? [] : [result.why]), ...faults];
   return { ...result, verdict: 'failed', why: why.join('; ') };
@@ -49,14 +49,14 @@ export async function runOnTarget(
 
 async function runSteps(
   steps: readonly YamlStep[],
-  around: StepEnvironment & { target: Target },
+  environment: StepEnvironment & { target: Target },
 ): Promise<TargetResult> {
-  const { name } = around.target;
+  const { name } = environment.target;
   const [skips, remarks]: [string[], string[]] = [[], []];
   let changed = false;
   try {
     for (const step of ofTarget(steps)) {
-      const end = await runStep(step, around, (words) => void remarks.push(words));
+      const end = await runStep(step, environment, (words) => void remarks.push(words));
       if (end.verdict === 'held') return { name, verdict: 'held', why: end.why };
       if (end.verdict === 'skipped') skips.push(end.why);
       else changed ||= changes(step);

@@ -9,9 +9,9 @@ import { fillString } from './template.ts';
 /** The name of the machine, and a context whose `host` reaches it under that name. */
 export function placeOf(
   { on, action }: YamlStep,
-  around: Pick<StepContext, 'ctx' | 'target' | 'values'>,
+  environment: Pick<StepContext, 'ctx' | 'target' | 'values'>,
 ): Pick<StepContext, 'ctx' | 'host'> {
-  const { ctx, target, values } = around;
+  const { ctx, target, values } = environment;
   const reached = (name: string, host: () => Host) => ({ host: name, ctx: { ...ctx, host } });
   if (action.isLocal) return reached('localhost', () => localMachineOf(ctx).host);
   if (on !== undefined && !/^\{\{\s*target\.(name|address)\s*\}\}$/.test(on)) {

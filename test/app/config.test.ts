@@ -549,7 +549,7 @@ jobs:
       'line 1 engine.hideMailMs: 60000 is too small: at least 110000',
     ],
     [
-      'a ledger that expires too soon to detect missed schedules',
+      'a schedule history that expires too soon to detect missed schedules',
       'keep: { ledgerDays: 7 }',
       'line 1 keep.ledgerDays: 7 is too small: at least 32',
     ],

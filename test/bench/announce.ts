@@ -58,7 +58,7 @@ async function measureMail(): Promise<Figure> {
   const times = answers.map(({ ms }) => ms);
   const middle = median(times);
   return {
-    what: `a mail of ${Math.round(mail.length / 1000)} KB with ${answers[0]?.count} links, read and judged`,
+    what: `a mail of ${Math.round(mail.length / 1000)} KB with ${answers[0]?.count} links, read and evaluated`,
     figure: `${middle.toFixed(0)} ms`,
     bar: `< ${BARS.mailMs} ms`,
     met: middle < BARS.mailMs,
@@ -74,7 +74,7 @@ async function measureArchive(): Promise<Figure[]> {
   if (count !== mails) throw new Error(`${count} of ${mails} mails were read`);
   return [
     {
-      what: `an mbox of ${mails} mails: read, judged, written to the ledger`,
+      what: `an mbox of ${mails} mails: read, evaluated, recorded`,
       figure: `${(ms / 1000).toFixed(1)} s`,
       bar: `< ${BARS.archiveSeconds} s`,
       met: ms / 1000 < BARS.archiveSeconds,

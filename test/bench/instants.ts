@@ -48,7 +48,7 @@ export async function measureInstants(): Promise<Figure[]> {
 }
 
 interface Counted {
-  /** Rows of the schedule's ledger. */
+  /** Rows of the schedule history. */
   readonly rows: number;
   readonly runs: number;
   readonly succeeded: number;

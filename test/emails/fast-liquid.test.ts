@@ -82,13 +82,13 @@ it.each(TEMPLATES)('renders %j like liquidjs, with the same errors', (text) => {
 
 it.each([...MAIL_TEMPLATES, 'signature'] as const)(
   'renders all examples of %s without liquidjs',
-  async (letter) => {
+  async (template) => {
     const texts = await readTemplates();
     for (const kind of ['txt', 'html'] as const) {
-      const text = texts[`${letter}.${kind}`]!;
+      const text = texts[`${template}.${kind}`]!;
       const engine = engineOf();
       const sender = { site: EXAMPLE_SITE, links: exampleLinks('https://example.org'), signature: '' };
-      const examples = letter === 'signature' ? [{}] : Object.values<object>(EXAMPLES[letter]);
+      const examples = template === 'signature' ? [{}] : Object.values<object>(EXAMPLES[template]);
       const asked = examples.map((facts) => ({ ...facts, ...sender }));
       const expected = asked.map((one) => String(engine.parseAndRenderSync(text, one)));
       engine.renderSync = () => {

@@ -153,16 +153,16 @@ describe('daemons whose clocks differ', () => {
       else for (const tick of chance.shuffled(ticks)) await tick();
     }
 
-    const ledger = (await daemons[0]?.engine.cron.history(1000)) ?? [];
-    const instants = Array.from({ length: ledger.length }, (_, i) =>
+    const history = (await daemons[0]?.engine.cron.history(1000)) ?? [];
+    const instants = Array.from({ length: history.length }, (_, i) =>
       new Date(start + 30_000 + i * MINUTE_MS).toISOString(),
     );
-    expect(ledger.filter(({ leftOut }) => leftOut !== undefined)).toEqual([]);
-    expect(ledger.map(({ at }) => at).toReversed()).toEqual(instants);
+    expect(history.filter(({ leftOut }) => leftOut !== undefined)).toEqual([]);
+    expect(history.map(({ at }) => at).toReversed()).toEqual(instants);
     // The one that is ahead has made the next one or two already.
-    expect(ledger.length - minutes).toBeGreaterThanOrEqual(0);
-    expect(ledger.length - minutes).toBeLessThanOrEqual(2);
-    expect(await daemons[0]?.engine.runs.list({ limit: 1000 })).toHaveLength(ledger.length);
+    expect(history.length - minutes).toBeGreaterThanOrEqual(0);
+    expect(history.length - minutes).toBeLessThanOrEqual(2);
+    expect(await daemons[0]?.engine.runs.list({ limit: 1000 })).toHaveLength(history.length);
   });
 
   it.each([

@@ -88,9 +88,9 @@ it('creates scheduled runs on time, and skips those that would overlap', async (
 
   await play({ upTo: START + 4 * 24 * HOUR_MS });
 
-  const ledger = await engine.cron.history();
+  const history = await engine.cron.history();
   expect(began).toEqual(['2026-11-24T22:00:00.000Z', '2026-11-26T22:00:00.000Z']);
-  expect(ledger.map(({ at, leftOut }) => [at, leftOut?.split(':')[0]])).toEqual([
+  expect(history.map(({ at, leftOut }) => [at, leftOut?.split(':')[0]])).toEqual([
     ['2026-11-27T22:00:00.000Z', 'skipped'],
     ['2026-11-26T22:00:00.000Z', undefined],
     ['2026-11-25T22:00:00.000Z', 'skipped'],

@@ -302,7 +302,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
   });
 
   /** `alice@alpha.example gpu-a gpu-b gpu-d`: whom a mail is about. */
-  async function letters() {
+  async function mailTopics() {
     const about = (text: string) => [...new Set(text.match(/gpu-[a-e](?= )/g))].toSorted().join(' ');
     return (await mails()).map(({ to, text }) => `${to.join()} ${about(text)}`).toSorted();
   }
@@ -316,7 +316,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
       return subjects.length === 5 && runs;
     });
 
-    expect(await letters()).toEqual([
+    expect(await mailTopics()).toEqual([
       'alice@alpha.example gpu-a gpu-b gpu-d',
       'bob@beta.example gpu-c',
       'carol@gamma.example gpu-e',
@@ -349,7 +349,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
       return (await mails()).length === 5;
     });
 
-    expect((await letters()).filter((one) => !one.startsWith('carol'))).toEqual([
+    expect((await mailTopics()).filter((one) => !one.startsWith('carol'))).toEqual([
       'alice@alpha.example gpu-a gpu-b gpu-d',
       'alice@alpha.example gpu-a gpu-d',
       'bob@beta.example gpu-c',

@@ -22,7 +22,7 @@ beforeAll(async () => {
   );
 });
 
-function ledgerOf(all: readonly Announcement[]): ReadonlyMap<string, ReleaseRecord> {
+function releaseRecordsOf(all: readonly Announcement[]): ReadonlyMap<string, ReleaseRecord> {
   const cases = new Map<string, ReleaseRecord>();
   for (const announcement of all.flatMap(releasesIn)) {
     const key = releaseKey(announcement);
@@ -32,7 +32,7 @@ function ledgerOf(all: readonly Announcement[]): ReadonlyMap<string, ReleaseReco
 }
 
 it('classifies releases as to be fetched, disputed or withdrawn, and ignores unverified mails', () => {
-  const shown = releaseViews([...ledgerOf(mails).values()]);
+  const shown = releaseViews([...releaseRecordsOf(mails).values()]);
   const now = new Date(AT);
   const rows = shown.map((one) => [
     one.version,
@@ -52,10 +52,10 @@ it('classifies releases as to be fetched, disputed or withdrawn, and ignores unv
 });
 
 it('gives the same records in any order and with duplicates', () => {
-  const wanted = ledgerOf(mails);
+  const wanted = releaseRecordsOf(mails);
   fc.assert(
     fc.property(fc.shuffledSubarray([...mails, ...mails], { minLength: mails.length * 2 }), (shuffled) => {
-      expect(ledgerOf(shuffled)).toEqual(wanted);
+      expect(releaseRecordsOf(shuffled)).toEqual(wanted);
     }),
   );
 });

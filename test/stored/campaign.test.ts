@@ -97,8 +97,8 @@ describe.each(FORMATS)('a campaign that was under way when %s was stored', (form
   });
 
   it('makes one run of each instant of its schedules', async () => {
-    const ledger = await installation.engine.cron.history();
-    expect(ledger.map(({ at, job, run, leftOut }) => `${at} ${run === undefined ? leftOut : job}`)).toEqual([
+    const history = await installation.engine.cron.history();
+    expect(history.map(({ at, job, run, leftOut }) => `${at} ${run === undefined ? leftOut : job}`)).toEqual([
       '2026-11-26T10:00:00.000Z read-bounces',
       '2026-11-26T09:00:00.000Z patch-compliance',
       '2026-11-25T22:35:00.000Z audit-cloud',

@@ -81,7 +81,7 @@ interface Kept {
   readonly before: readonly LoggedEvent[];
 }
 
-/** Anew, or as it was kept. */
+/** A new site, or the one that `kept` describes. */
 export async function openCloudSite(kept?: string): Promise<CloudSite> {
   const dir = mkdtempSync(join(tmpdir(), 'ns-stored-'));
   const keepIn = join(dir, 'simulator.json');

@@ -55,7 +55,7 @@ interface Kept {
   readonly cluster: string;
 }
 
-/** Anew, or as it was kept. */
+/** A new site, or the one that `kept` describes. */
 export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
   const known = kept === undefined ? undefined : (loadObject(kept) as Kept);
   const dir = mkdtempSync(join(tmpdir(), 'ns-stored-'));

@@ -23,7 +23,7 @@ export interface ReleaseDay {
   mails(): Promise<readonly ParsedMail[]>;
 }
 
-interface Around {
+interface ReleaseDayOptions {
   readonly mirror: MirrorServer;
   readonly signers: Signers;
   /** Lines of YAML: of `jobs`, of `announcements.bundles`, and beside them. */
@@ -38,7 +38,7 @@ export async function openReleaseDay({
   jobs = '',
   bundles = '',
   settings = '',
-}: Around): Promise<ReleaseDay> {
+}: ReleaseDayOptions): Promise<ReleaseDay> {
   const site = await openSite({
     settings: `  watch-announcements: { armed: true }
 ${jobs}

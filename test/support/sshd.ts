@@ -30,7 +30,7 @@ export interface Sshd {
   stop(): void;
 }
 
-/** `wrapper`: a command that prepares the server's surroundings and then executes its arguments. */
+/** `wrapper`: a command that prepares the server's environment and then executes its arguments. */
 export async function startSshd(
   options: { wrapper?: string[]; hostKeyTypes?: string[]; config?: string[] } = {},
 ): Promise<Sshd> {

@@ -1,10 +1,10 @@
--- Turns an instant of a schedule into one run, or into a ledger entry that says why there is no run. Safe to
+-- Turns an instant of a schedule into one run, or into a history entry that says why there is no run. Safe to
 -- repeat, by any daemon.
 local doubt = distrust()
 if doubt then return { doubt } end
-local ledger = key('ledger', args.job)
+local history = key('ledger', args.job)
 local floor = tonumber(redis.call('HGET', key('floor'), args.job) or '0')
-local known = redis.call('HGET', ledger, args.instant)
+local known = redis.call('HGET', history, args.instant)
 -- A daemon that recorded it as missed before it was due had a clock that was ahead.
 if args.onTime and known and known:match('^missed: ') then known = nil end
 if tonumber(args.instantMs) <= floor or known then return { 'KNOWN', 0 } end
@@ -28,10 +28,10 @@ if args.missed and outage and tonumber(args.instantMs) > tonumber(redis.call('HG
   raise('missed', { job = args.job, first = outage.first, last = outage.last, missed = outage.missed, late = outage.late })
 end
 if why then
-  redis.call('HSET', ledger, args.instant, why)
+  redis.call('HSET', history, args.instant, why)
   audit('', 'leave out', args.by, args.job .. ' ' .. args.instant .. ' ' .. why)
   return { 'LEFT_OUT', next_seq(), why }
 end
-redis.call('HSET', ledger, args.instant, args.run)
+redis.call('HSET', history, args.instant, args.run)
 create_run()
 return { 'OK', next_seq() }

@@ -168,8 +168,8 @@ export class Site {
   mails(): Mail[] {
     const folder = join(this.dir, 'mail');
     if (!existsSync(folder)) return [];
-    const letters = readdirSync(folder).filter((file) => file.endsWith('.eml'));
-    return letters.toSorted().map((file) => readMail(readFileSync(join(folder, file), 'utf8')));
+    const files = readdirSync(folder).filter((file) => file.endsWith('.eml'));
+    return files.toSorted().map((file) => readMail(readFileSync(join(folder, file), 'utf8')));
   }
 
   /** Contents of the hand-back files, one for each thing that is held. */

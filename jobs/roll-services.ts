@@ -165,10 +165,10 @@ export default defineJob({
     }
     const starts = await offerToAll(ctx);
     const { done, plan, stopped } = await rollServices(ctx, starts);
-    const acts = done.map(({ name, act }) => `${name} (${act})`);
+    const actions = done.map(({ name, act }) => `${name} (${act})`);
     const left = `not tonight  ${formatCount(plan.order.length, 'machine')}: ${stopped}`;
     ctx.report({
-      headline: done.length === 0 ? 'Nothing was done.' : `Done, one at a time: ${formatList(acts)}.`,
+      headline: done.length === 0 ? 'Nothing was done.' : `Done, one at a time: ${formatList(actions)}.`,
       lines: [...describePlan(plan).lines, ...(stopped === undefined ? [] : [left])],
     });
     assertNoneOverdue(plan.late ?? []);

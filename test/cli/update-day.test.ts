@@ -40,14 +40,14 @@ it('a release is announced, delivered and installed, with each component updated
 
   const foreseen = await site.nightshift(...update);
   expect(foreseen).toMatchObject({ exit: 0, out: expect.stringContaining('--tags management-provision') });
-  expect(bastion.acts()).toEqual([]);
+  expect(bastion.commands()).toEqual([]);
 
   bastion.write('busy', '');
   const first = site.start('daemon');
   await first.says('nightshift is ready');
   const { id } = await site.json<{ id: string }>(...update, '--go');
   await site.nightshift('approve', id, 'update', '--answer', 'yes', '--reason', 'read it');
-  await eventually('its first command', async () => bastion.acts().length === 1);
+  await eventually('its first command', async () => bastion.commands().length === 1);
   first.child.kill('SIGKILL');
   await first.ended;
   bastion.remove('busy');
@@ -58,6 +58,9 @@ it('a release is announced, delivered and installed, with each component updated
     return ['succeeded', 'failed', 'needs-decision'].includes(run.state) && run;
   });
   expect(end).toMatchObject({ state: 'succeeded' });
-  expect(bastion.acts()).toEqual([`${VERSION} --tags management-provision`, `${VERSION} --tags provision`]);
+  expect(bastion.commands()).toEqual([
+    `${VERSION} --tags management-provision`,
+    `${VERSION} --tags provision`,
+  ]);
   expect((await site.nightshift('releases')).out).toContain(`${VERSION} is installed`);
 });

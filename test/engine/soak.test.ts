@@ -16,7 +16,7 @@ import { type Daemon, effectsIn, newWorld, startDaemon } from './support/daemons
 import { CLI, KIM } from './support/jobs.ts';
 import { type RedisServer, redisServer } from './support/redis-server.ts';
 import {
-  type Act,
+  type Action,
   type Expected,
   expectedOf,
   expectedOfChild,
@@ -99,9 +99,9 @@ class Fleet {
   }
 }
 
-/** A random mix of acts that includes every effect. */
-function actsBy(chance: Chance): Act[] {
-  const more: readonly [number, Act][] = [
+/** A random mix of actions that includes every effect. */
+function actionsBy(chance: Chance): Action[] {
+  const more: readonly [number, Action][] = [
     [0.3, 'pair'],
     [0.2, 'mail'],
     [0.3, 'lease'],
@@ -112,7 +112,7 @@ function actsBy(chance: Chance): Act[] {
     [0.1, 'call'],
     [0.1, 'start'],
   ];
-  const some = more.filter(([share]) => chance.next() < share).map(([, act]) => act);
+  const some = more.filter(([share]) => chance.next() < share).map(([, action]) => action);
   return chance.shuffled(['read', 'idempotent', 'verify', 'once', 'count', ...some]);
 }
 
@@ -166,12 +166,12 @@ class People {
 
 /** The owners of each run, in order: process ids from the audit. */
 async function ownersOf(): Promise<Map<string, { act: string; pid: number }[]>> {
-  const acts = new Map<string, { act: string; pid: number }[]>();
+  const entries = new Map<string, { act: string; pid: number }[]>();
   for (const [, [, run = '', , act = '', , by = '']] of await redis.xrange('{nightshift}:audit', '-', '+')) {
     const pid = Number(/\.(\d+)\.\w+$/.exec(by)?.[1]);
-    acts.set(run, [...(acts.get(run) ?? []), { act, pid }]);
+    entries.set(run, [...(entries.get(run) ?? []), { act, pid }]);
   }
-  return acts;
+  return entries;
 }
 
 function linesOf(file: string): string[] {
@@ -183,7 +183,7 @@ it(`${RUNS} runs end with every step done and none done too often, whoever is ki
 }, async () => {
   const chance = chanceOf(SEED);
   const plans = Array.from({ length: RUNS }, () => ({
-    acts: actsBy(chance),
+    actions: actionsBy(chance),
     stepMs: chance.int(4, 60),
     place: `place ${chance.int(1, 30)}`,
   }));

@@ -131,9 +131,9 @@ describe('a run', () => {
     expect(reports()[1]).toMatch(/1 needs you$/);
     expect(await rowsOf(process, 'breakers')).toMatchObject({ 'feed pakiti': { state: 'open' } });
 
-    const { control: acts } = process.engine;
+    const { control } = process.engine;
     const asked = { name: 'feed pakiti', by: 'kim', why: 'a new image is out' };
-    await resetBreaker(acts, asked, site.now);
+    await resetBreaker(control, asked, site.now);
     // It takes two complete polls in a row.
     await ask(3);
     const accepted = await ask(4);

@@ -134,9 +134,9 @@ describe('clustered services', () => {
         lines: [],
       },
     });
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
     expect((await play(machines)).report?.headline).toBe('Nothing was done.');
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
   });
 
   it('are inspected but not changed in a dry run', async () => {
@@ -156,11 +156,11 @@ describe('clustered services', () => {
       },
       lines: ['before  aquilon  aq compile'],
     });
-    expect(machines.acts).toEqual([]);
+    expect(machines.actions).toEqual([]);
   });
 
   it('keep their other machines until one that does not come back is repaired', async () => {
-    machines.onAct = (machine) => {
+    machines.onAction = (machine) => {
       machine.away = Infinity;
     };
 
@@ -173,10 +173,10 @@ describe('clustered services', () => {
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
       /^nothing more is started: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
     );
-    machines.onAct = () => {};
+    machines.onAction = () => {};
     machines.host('ctl2').away = 0;
     expect(await play(machines)).toMatchObject({ state: 'succeeded' });
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
   });
 
   it('are not touched if SSH leads to another machine', async () => {
@@ -185,13 +185,13 @@ describe('clustered services', () => {
     const { error } = await play(machines, { options: { backWithinMinutes: 0.002 } });
 
     expect(error).toContain('etcd is unhealthy on ctl2 (SSH leads to a machine that calls itself web7');
-    expect(machines.acts).toEqual([]);
+    expect(machines.actions).toEqual([]);
   });
 
   it('leave a claimed machine as it is', async () => {
     const run = await play(machines, { claimed: 'ctl3' });
 
-    expect(machines.acts).toEqual(['reboot ctl2', 'restart ctl1']);
+    expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl1']);
     expect(run.report?.lines).toEqual([
       expect.stringMatching(/^held {2}ctl3 {2}claimed by kim until .*: disk swap$/),
     ]);
@@ -199,16 +199,16 @@ describe('clustered services', () => {
 
   it('are not touched outside the window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: openAround(new Date()) };
-    machines.onAct = () => {
+    machines.onAction = () => {
       window.times = { ...window.times, days: [] };
     };
 
     const { report } = await play(machines, { window });
 
-    expect(machines.acts).toEqual(['reboot ctl2']);
+    expect(machines.actions).toEqual(['reboot ctl2']);
     expect(report?.lines).toEqual([expect.stringMatching(/^not tonight {2}2 machines: .*nightly/)]);
     expect((await play(machines, { window })).report?.headline).toMatch(/^Nothing was done: .*nightly/);
-    expect(machines.acts).toEqual(['reboot ctl2']);
+    expect(machines.actions).toEqual(['reboot ctl2']);
   });
 
   it('are not restarted every night if that does not help', async () => {
@@ -223,7 +223,7 @@ describe('clustered services', () => {
     expect((await play(machines, { place })).report?.lines).toEqual([
       'held  ctl3  etcd was updated, even after its last restart: needs manual work',
     ]);
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
   });
 
   it('are restarted if a reboot does not bring up the next kernel', async () => {
@@ -236,7 +236,7 @@ describe('clustered services', () => {
 
     const { report } = await play(machines, { place });
 
-    expect(machines.acts).toEqual(['reboot ctl2', 'restart ctl2']);
+    expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl2']);
     expect(report?.lines).toEqual([expect.stringContaining('even after its last reboot')]);
   });
 
@@ -254,8 +254,8 @@ describe('clustered services', () => {
       const { state } = await play(machines, {
         deathAt: ({ script }) => BOUNDARIES.has(script) && seen++ === boundary,
       });
-      const isSame = state === 'succeeded' && JSON.stringify(machines.acts) === JSON.stringify(ROLLED);
-      return isSame ? undefined : { died: boundaries[boundary], state, acts: machines.acts };
+      const isSame = state === 'succeeded' && JSON.stringify(machines.actions) === JSON.stringify(ROLLED);
+      return isSame ? undefined : { died: boundaries[boundary], state, actions: machines.actions };
     });
 
     expect(others).toEqual([]);
@@ -288,7 +288,7 @@ describe('an unhealthy cluster', () => {
       error: expect.stringMatching(/^not all clusters are healthy: /),
     });
     expect(run.error).toMatch(error);
-    expect(machines.acts).toEqual([]);
+    expect(machines.actions).toEqual([]);
   });
 
   it('has time to recover', async () => {
@@ -329,7 +329,7 @@ describe('packages that restart their own service', () => {
 
     expect(run.error).toBeUndefined();
     expect(run.report?.headline).toBe('Done, one at a time: ctl2 (offer), ctl3 (offer) and ctl1 (offer).');
-    expect(machines.acts).toEqual([
+    expect(machines.actions).toEqual([
       'packages restart ctl2',
       'packages restart ctl3',
       'packages restart ctl1',
@@ -341,7 +341,7 @@ describe('packages that restart their own service', () => {
 
     await play(machines, { options: { ...OFFERED, before: [toOne] }, claimed: 'ctl3' });
 
-    expect(machines.acts).toEqual(['packages restart ctl2', 'packages restart ctl1']);
+    expect(machines.actions).toEqual(['packages restart ctl2', 'packages restart ctl1']);
   });
 
   it('restart nothing if they are offered to all machines at once: the run does, one at a time', async () => {
@@ -350,7 +350,7 @@ describe('packages that restart their own service', () => {
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
 
     expect(run.error).toBeUndefined();
-    expect(machines.acts).toEqual(['restart ctl2', 'restart ctl3', 'restart ctl1']);
+    expect(machines.actions).toEqual(['restart ctl2', 'restart ctl3', 'restart ctl1']);
     expect(guarded(machines)).toEqual([]);
   });
 
@@ -368,7 +368,7 @@ describe('packages that restart their own service', () => {
 
       expect(run.error).toBeUndefined();
       expect(deaths).toBeGreaterThan(0);
-      expect(machines.acts).toEqual(['restart ctl2', 'restart ctl3', 'restart ctl1']);
+      expect(machines.actions).toEqual(['restart ctl2', 'restart ctl3', 'restart ctl1']);
       expect(guarded(machines)).toEqual([]);
     },
   );
@@ -394,21 +394,21 @@ describe('packages that restart their own service', () => {
 
     expect(run.state).toBe('succeeded');
     expect(run.steps.map(({ key }) => key)).toContain('packages of ctl1');
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
   });
 
   it('restart nothing either if nobody can tell when they come', async () => {
     const machines = restarting();
     for (const one of machines.machines) one.runsOld = true;
-    machines.onAct = (machine) => {
-      machines.onAct = () => {};
+    machines.onAction = (machine) => {
+      machines.onAction = () => {};
       for (const one of machines.machines) if (one !== machine) one.offer();
     };
 
     const run = await play(machines, { options: { before: [toAll] } });
 
     expect(run.error).toBeUndefined();
-    expect(machines.acts.filter((act) => !/^restart ctl\d$/.test(act))).toEqual([]);
+    expect(machines.actions.filter((action) => !/^restart ctl\d$/.test(action))).toEqual([]);
     expect(guarded(machines)).toEqual(['ctl1', 'ctl2', 'ctl3']);
   });
 
@@ -421,7 +421,7 @@ describe('packages that restart their own service', () => {
     expect(run.error).toMatch(
       /^`aq compile` on aquilon was not started: .*: ctl2 \(its \S+ lets packages stop etcd.service\)\. With \{\{ machine \}\}/,
     );
-    expect(machines.acts).toEqual([]);
+    expect(machines.actions).toEqual([]);
     expect(guarded(machines)).toEqual([]);
   });
 
@@ -436,7 +436,7 @@ describe('packages that restart their own service', () => {
     expect(run.error).toMatch(
       /services restart before it is their turn: ctl1 \(etcd is failed\).*\{\{ machine \}\}/,
     );
-    expect(machines.acts.filter((act) => !act.startsWith('packages restart'))).toEqual([]);
+    expect(machines.actions.filter((action) => !action.startsWith('packages restart'))).toEqual([]);
   });
 
   it('are not offered while a cluster is unhealthy', async () => {
@@ -446,7 +446,7 @@ describe('packages that restart their own service', () => {
     const run = await play(machines, { options: { ...OFFERED, backWithinMinutes: 0.002, before: [toAll] } });
 
     expect(run.error).toMatch(/^nothing is started, because not all clusters are healthy: ctl2 /);
-    expect(machines.acts).toEqual([]);
+    expect(machines.actions).toEqual([]);
   });
 
   it('may be offered to all machines at once if they restart no service', async () => {
@@ -455,7 +455,7 @@ describe('packages that restart their own service', () => {
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
 
     expect(run.error).toBeUndefined();
-    expect(machines.acts).toEqual(ROLLED);
+    expect(machines.actions).toEqual(ROLLED);
   });
 
   describe('that a machine does not install', () => {
@@ -471,7 +471,7 @@ describe('packages that restart their own service', () => {
       ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
     ])(
       'delay only that machine, and restart nothing when they arrive: offered %s',
-      async (place, offer, acts) => {
+      async (place, offer, actions) => {
         const machines = breaking('ctl2');
 
         const { error } = await play(machines, { place, options: { ...SOON, before: [offer] } });
@@ -479,11 +479,11 @@ describe('packages that restart their own service', () => {
         expect(error).toMatch(
           /^packages were not installed in time on ctl2 \(updateProbe reports a pending update\)\./,
         );
-        expect([machines.acts, guarded(machines)]).toEqual([acts, ['ctl2']]);
+        expect([machines.actions, guarded(machines)]).toEqual([actions, ['ctl2']]);
         machines.host('ctl2').hasBrokenMirror = false;
         await machines.host('ctl2').run(['sh', '-c', UPDATE_PROBE]);
         expect((await play(machines, { place, options: SOON })).error).toBeUndefined();
-        expect([machines.acts, guarded(machines)]).toEqual([[...acts, 'restart ctl2'], []]);
+        expect([machines.actions, guarded(machines)]).toEqual([[...actions, 'restart ctl2'], []]);
       },
     );
 
@@ -494,7 +494,7 @@ describe('packages that restart their own service', () => {
       const machines = breaking('ctl2');
       // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
       const repair = () => {
-        if (machines.acts.length >= 2) machines.host('ctl2').hasBrokenMirror = false;
+        if (machines.actions.length >= 2) machines.host('ctl2').hasBrokenMirror = false;
         return false;
       };
 
@@ -503,7 +503,11 @@ describe('packages that restart their own service', () => {
         deathAt: repair,
       });
 
-      expect([error, machines.acts.slice(2), guarded(machines)]).toEqual([undefined, ['restart ctl2'], []]);
+      expect([error, machines.actions.slice(2), guarded(machines)]).toEqual([
+        undefined,
+        ['restart ctl2'],
+        [],
+      ]);
     });
 
     it('are offered again by the next run, which waits for them only when the others are done', async () => {
@@ -522,7 +526,7 @@ describe('packages that restart their own service', () => {
       });
 
       expect(error).toBeUndefined();
-      expect(machines.acts.slice(4)).toEqual(['restart ctl2']);
+      expect(machines.actions.slice(4)).toEqual(['restart ctl2']);
     });
 
     it('are offered to no more machines after the second', async () => {
@@ -533,7 +537,7 @@ describe('packages that restart their own service', () => {
       expect(report?.lines).toContain(
         'held  ctl1  it is offered no packages while ctl2 and ctl3 have not installed theirs',
       );
-      expect([machines.acts, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
+      expect([machines.actions, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
     });
 
     it('stop the run if that machine cannot be guarded', async () => {
@@ -543,7 +547,7 @@ describe('packages that restart their own service', () => {
       const { error } = await play(machines, { options: { ...SOON, before: [toOne] } });
 
       expect(error).toMatch(/^nothing more is started, because packages may restart services on ctl2 /);
-      expect(machines.acts).toEqual([]);
+      expect(machines.actions).toEqual([]);
     });
   });
 
@@ -589,9 +593,9 @@ describe.skipIf(!HAS_ETCD)('a real etcd', () => {
       );
 
       const order = [...members.filter((name) => name !== leader), leader];
-      const acts = order.flatMap((name) => [`${name} (update)`, `${name} (restart)`]);
+      const actions = order.flatMap((name) => [`${name} (update)`, `${name} (restart)`]);
       expect(run).toMatchObject({ state: 'succeeded', report: { lines: [] } });
-      expect(run.report?.headline.match(/ctl\d \(\w+\)/g)).toEqual(acts);
+      expect(run.report?.headline.match(/ctl\d \(\w+\)/g)).toEqual(actions);
       expect(etcd.restarts).toEqual(order);
     } finally {
       await etcd.stop();

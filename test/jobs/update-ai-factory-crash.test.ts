@@ -37,7 +37,7 @@ async function updateThrough(death: DeathPoint) {
       return hasDied;
     });
     const { state } = await site.finish(await site.begin({ release: '3.0.0' }), first);
-    return { hasDied, state, acts: site.machine.acts(), subjects: await site.subjects() };
+    return { hasDied, state, commands: site.machine.commands(), subjects: await site.subjects() };
   } finally {
     site.machine.close();
   }
@@ -47,7 +47,7 @@ it('has the same result wherever it dies', async () => {
   const wanted = {
     hasDied: true,
     state: 'succeeded',
-    acts: [
+    commands: [
       '3.0.0 --bootstrap --tags docker-registry',
       '3.0.0 --upgrade',
       '3.0.0 --check',

@@ -42,7 +42,7 @@ describe('an update', () => {
     const run = await site.update({ release: '3.0.0' });
 
     expect(run).toMatchObject({ state: 'succeeded', report: { headline: 'AI Factory 3.0.0 is installed.' } });
-    expect(site.machine.acts()).toEqual([
+    expect(site.machine.commands()).toEqual([
       '3.0.0 --bootstrap --tags docker-registry',
       '3.0.0 --upgrade',
       '3.0.0 --check',
@@ -143,7 +143,7 @@ describe('an update', () => {
         /^missing {2}the inventory .*ai-factory-2\.4\.0-\w{8}\/inventory\.yml \(INVENTORY/,
       ),
     ]);
-    expect(site.machine.acts()).toEqual([]);
+    expect(site.machine.commands()).toEqual([]);
     expect(readdirSync(site.machine.file('bundles'))).toEqual(['ai-factory-2.4.0.tar.gz']);
     expect(await site.subjects()).toEqual([]);
   });
@@ -154,7 +154,7 @@ describe('an update', () => {
 
     expect((await site.update({ again: true })).state).toBe('succeeded');
 
-    expect(site.machine.acts()).toEqual([...UPDATED, ...UPDATED]);
+    expect(site.machine.commands()).toEqual([...UPDATED, ...UPDATED]);
     expect(await site.subjects()).toHaveLength(2 * TOLD.length);
   });
 
@@ -165,7 +165,7 @@ describe('an update', () => {
     expect((await site.finish(id)).report?.headline).toBe(
       'AI Factory 2.4.0 is not installed: kim said no: looked at it.',
     );
-    expect(site.machine.acts()).toEqual([]);
+    expect(site.machine.commands()).toEqual([]);
   });
 
   it('keeps the vault password on the bastion', async () => {
@@ -181,7 +181,7 @@ describe('an update', () => {
     const logs = readdirSync(join(testBed.stateDir, 'secret'), { recursive: true, withFileTypes: true })
       .filter((one) => one.isFile())
       .map((one) => readFileSync(join(one.parentPath, one.name)));
-    expect(site.machine.acts()).toHaveLength(1);
+    expect(site.machine.commands()).toHaveLength(1);
     expect(logs.length).toBeGreaterThan(0);
     for (const text of [...dumps, ...logs, JSON.stringify(site.machine.asked)])
       expect(text.includes(VAULT_PASSWORD.slice(0, 7))).toBe(false);
@@ -205,7 +205,7 @@ describe('it stops', () => {
     ]);
     site.machine.mend();
     expect((await site.resume(run.id)).state).toBe('succeeded');
-    expect(site.machine.acts()).toEqual(UPDATED.toSpliced(1, 0, UPDATED[1]!));
+    expect(site.machine.commands()).toEqual(UPDATED.toSpliced(1, 0, UPDATED[1]!));
     expect(await site.subjects()).toEqual(TOLD);
   });
 
@@ -217,7 +217,7 @@ describe('it stops', () => {
 
     expect((await site.update()).state).toBe('succeeded');
 
-    expect(site.machine.acts()).toEqual(UPDATED.toSpliced(1, 0, UPDATED[1]!));
+    expect(site.machine.commands()).toEqual(UPDATED.toSpliced(1, 0, UPDATED[1]!));
     expect(await site.subjects()).toEqual(TOLD);
   });
 
@@ -233,7 +233,7 @@ describe('it stops', () => {
     expect((await site.finish(first)).state).toBe('failed');
     expect((await site.finish(second)).error).toContain(`How to continue it: nightshift show ${first}`);
 
-    expect(site.machine.acts()).toEqual(UPDATED.slice(0, 1));
+    expect(site.machine.commands()).toEqual(UPDATED.slice(0, 1));
     site.machine.mend();
     expect((await site.resume(first)).state).toBe('succeeded');
   });
@@ -246,10 +246,10 @@ describe('it stops', () => {
     const run = await site.update();
 
     expect(run.error).toContain('`kubectl get nodes`: mgmt-0 is NotReady');
-    expect(site.machine.acts()).toEqual(UPDATED.slice(0, 1));
+    expect(site.machine.commands()).toEqual(UPDATED.slice(0, 1));
     site.machine.write('kubectl-nodes', nodes);
     expect((await site.resume(run.id)).state).toBe('succeeded');
-    expect(site.machine.acts()).toEqual(UPDATED);
+    expect(site.machine.commands()).toEqual(UPDATED);
   });
 
   it('if the release is withdrawn while it waits for its window', async () => {
@@ -262,7 +262,7 @@ describe('it stops', () => {
     expect((await site.finish(id)).error).toBe(
       'AI Factory 2.4.0 is not installed: it was withdrawn: it was withdrawn by <w>',
     );
-    expect(site.machine.acts()).toEqual([]);
+    expect(site.machine.commands()).toEqual([]);
   });
 
   it('if a file of the release was changed on the bastion', async () => {
@@ -286,7 +286,7 @@ describe('it stops', () => {
     expect((await site.finish(id)).error).toBe(
       'the plan for AI Factory 2.4.0 is outdated: it was planned as an update from 2.3.9, but 2.3.10 is installed now; start a new run',
     );
-    expect(site.machine.acts()).toEqual([]);
+    expect(site.machine.commands()).toEqual([]);
   });
 
   it('if the bastion restarts during a command, which is repeated when a person resumes the run', async () => {
@@ -300,7 +300,7 @@ describe('it stops', () => {
     );
     site.machine.remove('restarts');
     expect((await site.resume(run.id)).state).toBe('succeeded');
-    expect(site.machine.acts()).toEqual([UPDATED[0], ...UPDATED]);
+    expect(site.machine.commands()).toEqual([UPDATED[0], ...UPDATED]);
   });
 });
 
@@ -328,16 +328,16 @@ describe('if no daemon runs until the window is over', () => {
     const { site, run } = await deadAfter(step);
 
     expect(run.error).toContain(`${next}\` on bastion was not started: outside the window nightly`);
-    expect(site.machine.acts()).toEqual(UPGRADE.slice(0, done));
+    expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
     expect((await site.resume(run.id)).state).toBe('succeeded');
-    expect(site.machine.acts().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
+    expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
   });
 
   it('updated components are still verified', async () => {
     const { site, run } = await deadAfter('openstack 2: platform-setup.sh --upgrade');
 
     expect(run.state).toBe('succeeded');
-    expect(site.machine.acts().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
+    expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
   });
 });
 
@@ -361,6 +361,6 @@ describe('a release is refused', () => {
     const options = { release: release.version ?? '2.4.0' };
     expect((await site.foresee(options)).error).toMatch(why);
     expect((await site.update(options)).error).toMatch(why);
-    expect(site.machine.acts()).toEqual([]);
+    expect(site.machine.commands()).toEqual([]);
   });
 });

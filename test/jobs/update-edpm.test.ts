@@ -102,7 +102,7 @@ describe('a minor update', () => {
       },
     });
     expect(run.notes.map(({ verdict }) => verdict)).toEqual(['done', 'done', 'done']);
-    expect(operators.acts).toEqual(UPDATED);
+    expect(operators.actions).toEqual(UPDATED);
     expect(operators.deployment('nightshift-ovn-18-0-4-a1')).toEqual({
       nodeSets: ['compute'],
       servicesOverride: ['ovn'],
@@ -112,7 +112,7 @@ describe('a minor update', () => {
       servicesOverride: ['update-services'],
     });
     expect(await play(operators)).toMatchObject({ state: 'succeeded' });
-    expect(operators.acts).toEqual(UPDATED);
+    expect(operators.actions).toEqual(UPDATED);
   });
 
   it('reports the next action and changes nothing in a dry run', async () => {
@@ -121,7 +121,7 @@ describe('a minor update', () => {
     const run = await play(operators, { acting: false });
 
     expect(run.report?.headline).toMatch(/^Update to 18\.0\.4\. Next: set the target to 18\.0\.4;/);
-    expect(operators.acts).toEqual([]);
+    expect(operators.actions).toEqual([]);
   });
 
   it('stops if a deployment fails, names its nodes, and creates another one in the next run', async () => {
@@ -135,7 +135,7 @@ describe('a minor update', () => {
       "nightshift-ovn-18-0-4-a1 failed on compute-1: backoff limit reached; for Ansible's output, run `oc logs",
     );
     expect(await play(operators)).toMatchObject({ state: 'succeeded' });
-    expect(operators.acts).toEqual(UPDATED.toSpliced(2, 0, 'create nightshift-ovn-18-0-4-a2'));
+    expect(operators.actions).toEqual(UPDATED.toSpliced(2, 0, 'create nightshift-ovn-18-0-4-a2'));
   });
 
   it('touches neither the control plane nor the nodes before the window opens', async () => {
@@ -145,7 +145,7 @@ describe('a minor update', () => {
     const run = await play(operators, { window: { name: 'nightly', zone: 'UTC', times: never } });
 
     expect(run).toMatchObject({ state: 'waiting', waiting: { for: 'the window nightly' } });
-    expect(operators.acts).toEqual([]);
+    expect(operators.actions).toEqual([]);
   });
 
   it('is refused if the version is not offered', async () => {
@@ -159,7 +159,7 @@ describe('a minor update', () => {
       acting: false,
     });
     expect(foreseen).toMatchObject({ state: 'failed', error: run.error });
-    expect(operators.acts).toEqual([]);
+    expect(operators.actions).toEqual([]);
   });
 
   it('does not start if its services are missing', async () => {
@@ -168,7 +168,7 @@ describe('a minor update', () => {
     const { state, error } = await play(operators);
 
     expect([state, error]).toEqual(['failed', expect.stringContaining('of type update-services')]);
-    expect(operators.acts).toEqual([]);
+    expect(operators.actions).toEqual([]);
   });
 
   it('is refused for single node sets, because the operators need it on all', async () => {
@@ -191,8 +191,8 @@ describe('a minor update', () => {
       const { state } = await play(operators, {
         deathAt: ({ script }) => BOUNDARIES.has(script) && seen++ === boundary,
       });
-      const isSame = state === 'succeeded' && JSON.stringify(operators.acts) === JSON.stringify(UPDATED);
-      return isSame ? undefined : { died: boundaries[boundary], state, acts: operators.acts };
+      const isSame = state === 'succeeded' && JSON.stringify(operators.actions) === JSON.stringify(UPDATED);
+      return isSame ? undefined : { died: boundaries[boundary], state, actions: operators.actions };
     });
 
     expect(others).toEqual([]);
@@ -214,7 +214,7 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     await run.waitsFor(inItsWay);
 
     expect(foreseen.report?.headline).toContain(`Next: wait for ${inItsWay}.`);
-    expect(operators.acts).toEqual([]);
+    expect(operators.actions).toEqual([]);
     operators.held.clear();
     expect(await run.end()).toMatchObject({ state: 'succeeded' });
     expect(operators.overlaps).toEqual(new Set());
@@ -238,7 +238,7 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     await first.end();
     await second.waitsFor(BY_HAND);
 
-    expect(operators.acts).toHaveLength(1);
+    expect(operators.actions).toHaveLength(1);
     operators.held.clear();
     expect(await second.end()).toMatchObject({ state: 'succeeded' });
     expect(operators.overlaps).toEqual(new Set());
@@ -269,7 +269,7 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     expect(await third.end()).toMatchObject({ state: 'succeeded' });
     expect(await second.end()).toMatchObject({ state: 'succeeded' });
     expect(await play(operators)).toMatchObject({ state: 'succeeded' });
-    expect(operators.acts).toContain('create nightshift-update-services-18-0-4-a2');
+    expect(operators.actions).toContain('create nightshift-update-services-18-0-4-a2');
     expect(operators.overlaps).toEqual(new Set());
   });
 
@@ -308,8 +308,8 @@ describe('all other packages', () => {
       options: { pollSeconds: 0.005, phase: 'system', nodeSets: ['edge'], excludePackages: ['qemu-kvm'] },
     });
 
-    const [made = ''] = operators.acts;
-    expect(operators.acts).toHaveLength(1);
+    const [made = ''] = operators.actions;
+    expect(operators.actions).toHaveLength(1);
     expect(operators.deployment(made.replace('create ', ''))).toEqual({
       nodeSets: ['edge'],
       servicesOverride: ['update-system'],

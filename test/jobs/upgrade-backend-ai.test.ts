@@ -23,7 +23,7 @@ const clusterOf = (...releases: readonly [Release, ...Release[]]) =>
 /** Actions of one upgrade in order, without the parallel installations. */
 const STOPPED = ['stop backendai-webserver', 'stop backendai-agent', 'stop backendai-manager'];
 const STARTED = ['start backendai-manager', 'start backendai-agent', 'start backendai-webserver'];
-const actsOf = (cluster: BackendAiCluster): readonly string[] =>
+const actionsOf = (cluster: BackendAiCluster): readonly string[] =>
   cluster.read('acts').filter((act) => !act.startsWith('install '));
 const installsOf = (cluster: BackendAiCluster): readonly string[] =>
   cluster
@@ -52,7 +52,7 @@ describe('an upgrade', () => {
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
     const first = [...STOPPED, 'save the database', ...STARTED];
     const second = [...STOPPED, 'save the database', 'migrate r4', ...STARTED];
-    expect(actsOf(cluster)).toEqual(['sessions frozen', ...first, ...second, 'sessions running']);
+    expect(actionsOf(cluster)).toEqual(['sessions frozen', ...first, ...second, 'sessions running']);
     const again = await (await playUpgrade(testBed, cluster)).end();
     expect(again.report?.headline).toBe('Backend.AI is at 24.03.11 already.');
   });
@@ -80,7 +80,13 @@ describe('an upgrade', () => {
     expect(error).toBeUndefined();
     expect(cluster.state).toEqual(allOf('24.9.0', 'runs'));
     const work = ['save the database', ...STOPPED, 'migrate r3', 'migrate r5'];
-    expect(actsOf(cluster)).toEqual(['sessions frozen', ...STOPPED, ...work, ...STARTED, 'sessions running']);
+    expect(actionsOf(cluster)).toEqual([
+      'sessions frozen',
+      ...STOPPED,
+      ...work,
+      ...STARTED,
+      'sessions running',
+    ]);
     expect(installsOf(cluster)).toEqual(MAJOR_INSTALLS);
     expect(cluster.read('heads')).toEqual(['r5']);
   });
@@ -210,8 +216,8 @@ describe('the old release is started again', () => {
 
     await run.cancel();
     expect((await run.end()).state).toBe('cancelled');
-    const acts = [...STOPPED, 'save the database', ...STARTED];
-    expect(actsOf(cluster)).toEqual(['sessions frozen', ...acts, 'sessions running']);
+    const actions = [...STOPPED, 'save the database', ...STARTED];
+    expect(actionsOf(cluster)).toEqual(['sessions frozen', ...actions, 'sessions running']);
   });
 });
 

@@ -56,11 +56,11 @@ describe.each(FORMATS)('a campaign that was under way when %s was stored', (form
 
   /** The keys were made again, and the owners of servers with a GPU have them stopped. */
   async function decideAndAgree(): Promise<void> {
-    const { control: acts } = installation.engine;
-    await acts.decide('rotate-keys~20261123T120000Z', { step: 'rotate', happened: 'yes', ...KIM });
+    const { control } = installation.engine;
+    await control.decide('rotate-keys~20261123T120000Z', { step: 'rotate', happened: 'yes', ...KIM });
     const run = 'reboot-hypervisors~20261123T220500Z~hv12';
     for (const { id } of site.world.listedOn('hv12'))
-      await acts.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
+      await control.approve(run, { key: `stop ${id}`, answer: 'yes', ...KIM });
   }
 
   it('comes to its end, and so does every other run', async () => {

@@ -114,7 +114,7 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
     keep: () =>
       dumpObject({
         at: world.now,
-        machines: machines.acts,
+        machines: machines.actions,
         calls,
         bundles: [...releases.held.values()],
         bastion: dumpFolder(bastion.sshd.dir, (path) => OF_BASTION.test(path)),
@@ -130,12 +130,12 @@ export async function openUpdatesSite(kept?: string): Promise<UpdatesSite> {
 }
 
 /** All run old code, and the second awaits a kernel, too; then that was done to them, and they are well again. */
-async function machinesAfter(acts: readonly string[]): Promise<ServiceMachines> {
+async function machinesAfter(actions: readonly string[]): Promise<ServiceMachines> {
   const machines = new ServiceMachines();
   for (const machine of machines.machines) machine.runsOld = true;
   machines.host('ctl2').awaitsKernel = true;
-  for (const act of acts) {
-    const [what, name = ''] = act.split(' ');
+  for (const action of actions) {
+    const [what, name = ''] = action.split(' ');
     const machine = machines.host(name);
     const request = what === 'reboot' ? rebootRequest('1', '') : ['sh', '-c', '', 'root', 'etcd 1'];
     await machine.run(request).catch(() => {});

@@ -45,10 +45,10 @@ describe.each(FORMATS)('updates that were half-way when %s was stored', (format)
   it('do nothing again that was done', () => {
     const { machines, manager, operators, bastion, cluster, releases } = site;
     const done = {
-      machines: machines.acts,
+      machines: machines.actions,
       osism: manager.told,
-      operators: operators.acts,
-      bastion: bastion.acts(),
+      operators: operators.actions,
+      bastion: bastion.commands(),
       // Packages are installed side by side.
       backendAi: cluster.read('acts').toSorted(),
       fetched: releases.fetched,

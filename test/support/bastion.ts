@@ -138,7 +138,7 @@ PATH=${this.file('bin')}:$PATH
   }
 
   /** What platform-setup.sh was run for, with the version of its bundle. */
-  acts(): readonly string[] {
+  commands(): readonly string[] {
     return existsSync(this.file('acts')) ? readFileSync(this.file('acts'), 'utf8').trim().split('\n') : [];
   }
 

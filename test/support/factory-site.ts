@@ -62,8 +62,8 @@ export class FactorySite extends WatchedSite {
 
   /** As watch-announcements leaves it. */
   async know(release: ReleaseRecord): Promise<void> {
-    const { control: acts } = await this.engine();
-    await acts.setRow({ table: RELEASES, key: releaseKey(release), value: release }, KIM);
+    const { control } = await this.engine();
+    await control.setRow({ table: RELEASES, key: releaseKey(release), value: release }, KIM);
   }
 
   async deliver({

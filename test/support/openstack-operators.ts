@@ -32,7 +32,7 @@ const FORBIDDEN =
 export class OpenStackOperators implements Kubernetes {
   readonly #kept = new Map<string, Map<string, Kept>>();
   /** How often a resource was made or changed. */
-  readonly acts: string[] = [];
+  readonly actions: string[] = [];
   /** Names of deployments that fail, and on which node. */
   readonly failing = new Map<string, string>();
   /** Node sets on which Ansible does not end. */
@@ -74,7 +74,7 @@ export class OpenStackOperators implements Kubernetes {
   async create({ plural }: ResourceKind, resource: Resource): Promise<boolean> {
     const { name } = resource.metadata;
     if (this.#of(plural).has(name)) return false;
-    this.acts.push(`create ${name}`);
+    this.actions.push(`create ${name}`);
     this.#put(plural, { ...(resource as Kept), status: { conditions: [] } });
     return true;
   }
@@ -84,7 +84,7 @@ export class OpenStackOperators implements Kubernetes {
     if (there === undefined) throw new Error(`there is no ${name}`);
     const changed = { ...there.spec, ...spec };
     if (JSON.stringify(changed) === JSON.stringify(there.spec)) return;
-    this.acts.push(`patch ${name} ${JSON.stringify(spec)}`);
+    this.actions.push(`patch ${name} ${JSON.stringify(spec)}`);
     Object.assign(there, { spec: changed });
     this.#done = 0;
   }

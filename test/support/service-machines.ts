@@ -24,11 +24,11 @@ const LATE = 1;
 
 export class ServiceMachines {
   /** What was done to them, in order, and what should not have been. */
-  readonly acts: string[] = [];
+  readonly actions: string[] = [];
   readonly machines = ['ctl1', 'ctl2', 'ctl3'].map((name) => new ServiceMachine(name, this));
   leader = this.machines[0]!;
   /** Called when something is done to one. */
-  onAct = (_machine: ServiceMachine): void => {};
+  onAction = (_machine: ServiceMachine): void => {};
   /** Where machines are told which packages to take. */
   readonly aquilon = aquilon((machine) => {
     for (const one of this.machines) if (machine === '' || one.name === machine) one.offer();
@@ -53,11 +53,11 @@ export class ServiceMachines {
   did(act: string, machine: ServiceMachine): void {
     const others = this.machines.filter((one) => one !== machine);
     const ill = others.filter((one) => !one.isWell).map(({ name }) => name);
-    this.acts.push(
+    this.actions.push(
       `${act} ${machine.name}${ill.length === 0 ? '' : ` while ${ill.join(' and ')} is not well`}`,
     );
     if (this.leader === machine) this.leader = others[0]!;
-    this.onAct(machine);
+    this.onAction(machine);
   }
 }
 

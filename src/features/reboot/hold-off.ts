@@ -7,7 +7,7 @@ import type { CommandResult } from '../fleet/cloud.ts';
 import { lastWords } from './health-gate.ts';
 
 /** A site command to run before the reboot, and the one that undoes it. Both must tolerate being run twice. */
-export interface SiteAct {
+export interface SiteCommand {
   readonly name: string;
   /** The host on which both run. */
   readonly on: string;
@@ -20,7 +20,7 @@ export interface SiteAct {
 }
 
 /** The command with its templates filled in for one hypervisor. */
-export interface FilledAct extends SiteAct {
+export interface FilledCommand extends SiteCommand {
   /** True when it does not depend on the hypervisor, such as Ceph's `noout`, so that one command serves all. */
   readonly shared: boolean;
 }
@@ -55,9 +55,9 @@ export function fillMatchers(matchers: Matchers, hypervisor: string): Matchers {
   return Object.fromEntries(Object.entries(matchers).map(([label, text]) => [label, fill(text)]));
 }
 
-export function actFor(act: SiteAct, hypervisor: string): FilledAct {
+export function commandFor(command: SiteCommand, hypervisor: string): FilledCommand {
   const fill = (text: string) => fillFor(text, hypervisor);
-  const { name, on, before, after, unless, undo } = act;
+  const { name, on, before, after, unless, undo } = command;
   return {
     name,
     on: fill(on),
@@ -70,7 +70,7 @@ export function actFor(act: SiteAct, hypervisor: string): FilledAct {
 }
 
 /** Lines for the hand-back file, written before the command runs. */
-export function actLines({ name, on, after, undo }: SiteAct, hypervisor: string): string[] {
+export function undoLines({ name, on, after, undo }: SiteCommand, hypervisor: string): string[] {
   return [`# ${name}: done on ${on} for the reboot of ${hypervisor}; to undo it:`, undo ?? bySsh(on, after)];
 }
 

@@ -1,10 +1,10 @@
-/** The job of the soak test. Its options list the acts of a run, from which the expected effects are computed. */
+/** The job of the soak test. Its options list the actions of a run, from which the expected effects are computed. */
 import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Effect, EngineContext, Job, StepScope } from '../../../src/engine/job.ts';
 
-const ACTS = [
+const ACTIONS = [
   'read',
   'idempotent',
   'verify',
@@ -20,10 +20,10 @@ const ACTS = [
   'call',
   'start',
 ] as const;
-export type Act = (typeof ACTS)[number];
+export type Action = (typeof ACTIONS)[number];
 
 export const soakOptions = z.strictObject({
-  acts: z.array(z.enum(ACTS)),
+  actions: z.array(z.enum(ACTIONS)),
   /** Duration of each step; it takes effect halfway through. */
   stepMs: z.int(),
   /** The lease and slot that it uses. */
@@ -39,8 +39,8 @@ export interface SoakWorld {
   readonly losses: string;
 }
 
-/** The acts of each child run. */
-const CHILD_ACTS: readonly Act[] = ['idempotent', 'sleep', 'verify', 'once', 'count'];
+/** The actions of each child run. */
+const CHILD_ACTIONS: readonly Action[] = ['idempotent', 'sleep', 'verify', 'once', 'count'];
 const MAIL = { to: ['ops@test'], subject: 'Soak', text: 'It was its turn.' };
 
 /** Appends a line, which is on disk when this returns. */
@@ -73,8 +73,8 @@ export function soakJob(world: SoakWorld): Job<typeof soakOptions> {
     });
   }
 
-  const child = (ctx: Context): SoakOptions => ({ ...ctx.options, acts: [...CHILD_ACTS] });
-  const acts: Record<Act, (ctx: Context, i: number) => Promise<unknown>> = {
+  const child = (ctx: Context): SoakOptions => ({ ...ctx.options, actions: [...CHILD_ACTIONS] });
+  const actions: Record<Action, (ctx: Context, i: number) => Promise<unknown>> = {
     read: (ctx, i) => effect(ctx, 'read', `${i}`),
     idempotent: (ctx, i) => effect(ctx, 'idempotent', `${i}`),
     verify: (ctx, i) => effect(ctx, 'verify', `${i}`),
@@ -114,25 +114,25 @@ export function soakJob(world: SoakWorld): Job<typeof soakOptions> {
   };
 
   return {
-    summary: 'Do what it is told, act by act',
+    summary: 'Do what it is told, action by action',
     options: soakOptions,
     async run(ctx) {
-      for (const [i, act] of ctx.options.acts.entries()) await acts[act](ctx, i);
+      for (const [i, action] of ctx.options.actions.entries()) await actions[action](ctx, i);
     },
   };
 }
 
-/** What a successful run of these acts leaves behind: steps with an effect, mails, counts, children. */
+/** What a successful run of these actions leaves behind: steps with an effect, mails, counts, children. */
 export interface Expected {
   readonly steps: readonly string[];
   /** Keys of its mails. */
   readonly mails: readonly string[];
   readonly counts: number;
-  /** Ids of its children, each of which does `CHILD_ACTS`. */
+  /** Ids of its children, each of which does `CHILD_ACTIONS`. */
   readonly children: readonly string[];
 }
 
-const STEPS: Partial<Record<Act, (i: number, place: string) => string[]>> = {
+const STEPS: Partial<Record<Action, (i: number, place: string) => string[]>> = {
   read: (i) => [`read ${i}`],
   idempotent: (i) => [`idempotent ${i}`],
   verify: (i) => [`verify ${i}`],
@@ -143,10 +143,14 @@ const STEPS: Partial<Record<Act, (i: number, place: string) => string[]>> = {
   slot: (i) => [`read ${i} placed`, `idempotent ${i} placed`],
 };
 
-export function expectedOf(run: string, { acts, place }: Pick<SoakOptions, 'acts' | 'place'>): Expected {
-  const at = (...wanted: Act[]): number[] => acts.flatMap((act, i) => (wanted.includes(act) ? i : []));
+export function expectedOf(
+  run: string,
+  { actions, place }: Pick<SoakOptions, 'actions' | 'place'>,
+): Expected {
+  const at = (...wanted: Action[]): number[] =>
+    actions.flatMap((action, i) => (wanted.includes(action) ? i : []));
   return {
-    steps: acts.flatMap((act, i) => STEPS[act]?.(i, place) ?? []),
+    steps: actions.flatMap((action, i) => STEPS[action]?.(i, place) ?? []),
     mails: [...at('mail').map((i) => `${i}`), ...at('count').map((i) => `count ${i}`)],
     counts: at('count').length,
     children: [...at('call').map((i) => `${run}~c${i}`), ...at('start').map((i) => `${run}~s${i}`)],
@@ -154,5 +158,5 @@ export function expectedOf(run: string, { acts, place }: Pick<SoakOptions, 'acts
 }
 
 export function expectedOfChild(run: string): Expected {
-  return expectedOf(run, { acts: [...CHILD_ACTS], place: '' });
+  return expectedOf(run, { actions: [...CHILD_ACTIONS], place: '' });
 }

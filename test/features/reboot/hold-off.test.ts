@@ -1,13 +1,13 @@
 /** Hold-off commands: their placeholders, and the quoted undo commands in the hand-back file. */
 import { describe, expect, it } from 'vitest';
 import {
-  actFor,
-  actLines,
+  commandFor,
   fillFor,
   fillMatchers,
   formatCommand,
   namesHypervisor,
   silenceLines,
+  undoLines,
   unknownNames,
 } from '../../../src/features/reboot/hold-off.ts';
 
@@ -38,15 +38,15 @@ describe('a template about a hypervisor', () => {
 });
 
 describe('what the hand-back file says', () => {
-  const act = {
+  const command = {
     name: 'noout',
     on: 'ceph1',
     before: ['ceph', 'osd', 'add-noout', '{{ shortname }}'],
     after: ['ceph', 'osd', 'rm-noout', '{{ shortname }}'],
   };
 
-  it('is the command that takes an act back, by ssh', () => {
-    expect(actLines(actFor(act, HV), HV)).toEqual([
+  it('is the command that undoes a site command, by ssh', () => {
+    expect(undoLines(commandFor(command, HV), HV)).toEqual([
       '# noout: done on ceph1 for the reboot of hv01.example.org; to undo it:',
       "ssh ceph1 -- 'ceph osd rm-noout hv01'",
     ]);
@@ -55,7 +55,7 @@ describe('what the hand-back file says', () => {
   it('quotes for both shells', () => {
     const after = ['sh', '-c', "echo 'a b'"];
 
-    expect(actLines(actFor({ ...act, after }, HV), HV)[1]).toBe(
+    expect(undoLines(commandFor({ ...command, after }, HV), HV)[1]).toBe(
       String.raw`ssh ceph1 -- 'sh -c '\''echo '\''\'\'''\''a b'\''\'\'''\'''\'''`,
     );
   });
@@ -63,7 +63,9 @@ describe('what the hand-back file says', () => {
   it('is the site’s own text where it has one', () => {
     const undo = 'ssh root@ceph1 ceph osd rm-noout {{ shortname }}';
 
-    expect(actLines(actFor({ ...act, undo }, HV), HV)[1]).toBe('ssh root@ceph1 ceph osd rm-noout hv01');
+    expect(undoLines(commandFor({ ...command, undo }, HV), HV)[1]).toBe(
+      'ssh root@ceph1 ceph osd rm-noout hv01',
+    );
   });
 
   it('says when silences end by themselves', () => {

@@ -189,7 +189,7 @@ describe('whatever happens in between', () => {
   });
 
   it('no action leaves a cluster without its quorum', () => {
-    let acts = 0;
+    let actions = 0;
     fc.assert(
       fc.property(clusters, fc.array(event, { maxLength: 60 }), (clusters, events) => {
         const world = new World(clusters);
@@ -205,7 +205,7 @@ describe('whatever happens in between', () => {
             if (whyNotNow(world.services, observed, { name, begun: what === 'act again' }) !== undefined)
               continue;
             expect(world.brokenWithout(name)).toEqual([]);
-            acts += 1;
+            actions += 1;
             if (whyNotDone(observed, turn) === undefined) continue;
             // It only comes back with an event.
             world.boots.set(name, (world.boots.get(name) ?? 0) + 1);
@@ -215,7 +215,7 @@ describe('whatever happens in between', () => {
       }),
       { numRuns: 1000 },
     );
-    expect(acts).toBeGreaterThan(100);
+    expect(actions).toBeGreaterThan(100);
   });
 
   it('every machine gets its turn once all are healthy', () => {

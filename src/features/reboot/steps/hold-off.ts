@@ -9,14 +9,14 @@ import { CLEANUP, tryStep } from '../../../common/steps/try-step.ts';
 import type { Context, StepScope } from '../../../context.ts';
 import { type Deadlines, longestBootTimeout } from '../boot-timeout.ts';
 import {
-  actFor,
-  actLines,
-  type FilledAct,
+  commandFor,
+  type FilledCommand,
   fillMatchers,
   namesHypervisor,
-  type SiteAct,
+  type SiteCommand,
   silenceLines,
   silenceMark,
+  undoLines,
   whyFailed,
 } from '../hold-off.ts';
 import { Argv, Matchers, Template, uniqueNames } from './option-schemas.ts';
@@ -58,7 +58,7 @@ export const holdOffSettings = {
 
 export interface HoldOffSettings extends Deadlines {
   readonly silences: readonly z.output<typeof SilenceSchema>[];
-  readonly holdOff: readonly SiteAct[];
+  readonly holdOff: readonly SiteCommand[];
   /** The end of a maintenance, ISO 8601. Time limits count from then. */
   readonly heldUntil?: string;
 }
@@ -66,7 +66,7 @@ export interface HoldOffSettings extends Deadlines {
 /** What a run is holding off. Starts out empty and is filled by `holdOff`. */
 export interface HeldOff {
   silenced: boolean;
-  acts: FilledAct[];
+  commands: FilledCommand[];
 }
 
 const MINUTE_MS = 60_000;
@@ -102,10 +102,10 @@ export async function holdOff(
     );
     if (!silenced.ok) return `its alerts cannot be silenced: ${messageOf(silenced.error)}`;
   }
-  for (const act of ctx.options.holdOff.map((each) => actFor(each, name))) {
-    const begun = await tryStep(() => begin(ctx, name, { act, held }));
+  for (const command of ctx.options.holdOff.map((each) => commandFor(each, name))) {
+    const begun = await tryStep(() => begin(ctx, name, { command, held }));
     const why = begun.ok ? begun.value : messageOf(begun.error);
-    if (why !== undefined) return `${act.name} is not held off: ${why}`;
+    if (why !== undefined) return `${command.name} is not held off: ${why}`;
   }
   return undefined;
 }
@@ -121,10 +121,10 @@ export async function stillHeldOff(
 ): Promise<string | undefined> {
   try {
     if (held.silenced) await silence(ctx, name, { scope, margin: LEAST_MARGIN_MINUTES });
-    for (const act of held.acts) {
-      if ((await scope.table(HELD_OFF).get(rowOf(name, act))) !== undefined) continue;
-      const why = await runBefore(ctx, name, { act, scope });
-      if (why !== undefined) return `${act.name} is not held off: ${why}`;
+    for (const command of held.commands) {
+      if ((await scope.table(HELD_OFF).get(rowOf(name, command))) !== undefined) continue;
+      const why = await runBefore(ctx, name, { command, scope });
+      if (why !== undefined) return `${command.name} is not held off: ${why}`;
     }
     return undefined;
   } catch (error) {
@@ -139,18 +139,18 @@ export async function extendHoldOff(
   name: string,
   { held, scope }: { held: HeldOff; scope: StepScope },
 ): Promise<string | undefined> {
-  for (const act of held.acts) if (act.shared) countIn(ctx, name, { act, scope });
+  for (const command of held.commands) if (command.shared) countIn(ctx, name, { command, scope });
   return stillHeldOff(ctx, name, { held, scope });
 }
 
 function countIn(
   ctx: Context<HoldOffSettings>,
   name: string,
-  { act, scope }: { act: FilledAct; scope: StepScope },
+  { command, scope }: { command: FilledCommand; scope: StepScope },
 ): void {
-  const row = rowFor(ctx, act, scope);
-  scope.table(HELD_OFF).set(rowOf(name, act), row);
-  scope.table(HELD_OFF).set(sharedRow(act), { ...row, words: '' });
+  const row = rowFor(ctx, command, scope);
+  scope.table(HELD_OFF).set(rowOf(name, command), row);
+  scope.table(HELD_OFF).set(sharedRow(command), { ...row, words: '' });
 }
 
 /** Undoes everything in reverse order, even if some of it fails. Returns the first failure, which a person must fix. */
@@ -160,11 +160,11 @@ export async function letGo(
   held: HeldOff,
 ): Promise<Error | undefined> {
   const failures: Error[] = [];
-  const { acts, silenced } = held;
+  const { commands, silenced } = held;
   // A second call has nothing left to do.
-  Object.assign(held, { acts: [], silenced: false });
-  for (const act of acts.toReversed()) {
-    const gone = await tryStep(() => takeBack(ctx, name, act));
+  Object.assign(held, { commands: [], silenced: false });
+  for (const command of commands.toReversed()) {
+    const gone = await tryStep(() => takeBack(ctx, name, command));
     if (!gone.ok) failures.push(gone.error);
   }
   if (silenced) {
@@ -211,52 +211,52 @@ async function endSilences(ctx: Context<HoldOffSettings>, name: string): Promise
 async function begin(
   ctx: Context<HoldOffSettings>,
   name: string,
-  { act, held }: { act: FilledAct; held: HeldOff },
+  { command, held }: { command: FilledCommand; held: HeldOff },
 ): Promise<string | undefined> {
-  if (act.unless !== undefined && (await isDoneAlready(ctx, name, { act, unless: act.unless }))) {
+  if (command.unless !== undefined && (await isDoneAlready(ctx, name, { command, unless: command.unless }))) {
     ctx.note({
-      subject: `${act.name} for ${name}`,
+      subject: `${command.name} for ${name}`,
       verdict: 'left',
       why: 'already done by somebody else',
     });
     return undefined;
   }
-  held.acts.push(act);
-  const key = `hold off ${act.name} for ${name}`;
+  held.commands.push(command);
+  const key = `hold off ${command.name} for ${name}`;
   const options = { effect: 'idempotent', disruptive: true, timeoutMs: COMMAND_MS * 4 } as const;
   // Counted first, because undoing a shared command depends on who else is counted.
-  if (act.shared)
+  if (command.shared)
     await ctx.step(
-      `count ${name} in for ${act.name}`,
+      `count ${name} in for ${command.name}`,
       { effect: 'idempotent', disruptive: true },
-      async (scope) => countIn(ctx, name, { act, scope }),
+      async (scope) => countIn(ctx, name, { command, scope }),
     );
   const refused = await ctx.step(key, options, async (scope) => {
-    const why = await runBefore(ctx, name, { act, scope });
+    const why = await runBefore(ctx, name, { command, scope });
     if (why === undefined) return null;
     scope.skipped(why);
     // Only after a first attempt is it certain that nothing was done.
     const undone = scope.attempt === 1;
-    if (undone) scope.table(HELD_OFF).delete(rowOf(name, act));
+    if (undone) scope.table(HELD_OFF).delete(rowOf(name, command));
     return { why, undone };
   });
   if (refused === null) return undefined;
-  if (refused.undone) held.acts.pop();
+  if (refused.undone) held.commands.pop();
   return refused.why;
 }
 
 async function isDoneAlready(
   ctx: Context<HoldOffSettings>,
   name: string,
-  { act, unless }: { act: FilledAct; unless: readonly string[] },
+  { command, unless }: { command: FilledCommand; unless: readonly string[] },
 ): Promise<boolean> {
-  const key = `look whether ${act.name} is done before ${name}`;
+  const key = `look whether ${command.name} is done before ${name}`;
   return ctx.step(key, { effect: 'read' }, async ({ signal, table, now }) => {
     const rows = await table(HELD_OFF).all<HoldOffRow>();
-    const ours = act.shared ? rows.get(sharedRow(act)) : undefined;
-    const isInUse = heldForOthers(rows, { name, act, now: now() }).length > 0;
+    const ours = command.shared ? rows.get(sharedRow(command)) : undefined;
+    const isInUse = heldForOthers(rows, { name, command, now: now() }).length > 0;
     if (ours !== undefined && (isInUse || !isLost(ours, now()))) return false;
-    const { exit } = await ctx.host(act.on).run(unless, { timeoutMs: COMMAND_MS, signal });
+    const { exit } = await ctx.host(command.on).run(unless, { timeoutMs: COMMAND_MS, signal });
     return exit === 0;
   });
 }
@@ -265,19 +265,19 @@ async function isDoneAlready(
 async function runBefore(
   ctx: Context<HoldOffSettings>,
   name: string,
-  { act, scope }: { act: FilledAct; scope: StepScope },
+  { command, scope }: { command: FilledCommand; scope: StepScope },
 ): Promise<string | undefined> {
-  await ctx.handback.write(subjectOf(name, act), actLines(act, name));
-  const why = await run(ctx, act, scope);
-  if (why === undefined) scope.table(HELD_OFF).set(rowOf(name, act), rowFor(ctx, act, scope));
-  else if (scope.attempt === 1) await ctx.handback.clear(subjectOf(name, act));
+  await ctx.handback.write(subjectOf(name, command), undoLines(command, name));
+  const why = await run(ctx, command, scope);
+  if (why === undefined) scope.table(HELD_OFF).set(rowOf(name, command), rowFor(ctx, command, scope));
+  else if (scope.attempt === 1) await ctx.handback.clear(subjectOf(name, command));
   return why;
 }
 
 /** Why `before` did nothing, or undefined on success. Throws if the outcome is unknown. */
 async function run(
   ctx: Context<HoldOffSettings>,
-  { on, before }: FilledAct,
+  { on, before }: FilledCommand,
   scope: StepScope,
 ): Promise<string | undefined> {
   for (let tries = 1; ; tries += 1) {
@@ -295,50 +295,50 @@ async function run(
 }
 
 /** A shared command is undone by the last hypervisor that needed it. */
-async function takeBack(ctx: Context<HoldOffSettings>, name: string, act: FilledAct): Promise<void> {
-  const row = rowOf(name, act);
-  if (act.shared)
-    await ctx.step(`count ${name} out for ${act.name}`, { effect: 'idempotent' }, async ({ table }) => {
+async function takeBack(ctx: Context<HoldOffSettings>, name: string, command: FilledCommand): Promise<void> {
+  const row = rowOf(name, command);
+  if (command.shared)
+    await ctx.step(`count ${name} out for ${command.name}`, { effect: 'idempotent' }, async ({ table }) => {
       table(HELD_OFF).delete(row);
     });
   const options = { ...CLEANUP, timeoutMs: MOST_TURNS * COMMAND_MS };
-  await ctx.step(`let go ${act.name} for ${name}`, options, async (scope) => {
+  await ctx.step(`let go ${command.name} for ${name}`, options, async (scope) => {
     const others = async () => {
       const rows = await scope.table(HELD_OFF).all<HoldOffRow>();
-      return heldForOthers(rows, { name, act, now: scope.now() });
+      return heldForOthers(rows, { name, command, now: scope.now() });
     };
     let isHeld = true;
     let wanted = await others();
     // Others may come or go while a command runs, so repeat until the state matches the count.
     for (let turn = 1; isHeld !== wanted.length > 0 && turn <= MOST_TURNS; turn += 1) {
-      await turnTo(ctx, { act, isHeld: !isHeld }, scope.signal);
+      await turnTo(ctx, { command, isHeld: !isHeld }, scope.signal);
       isHeld = !isHeld;
       wanted = await others();
     }
     if (isHeld) scope.skipped(`still held off for ${formatList(wanted)}`);
-    else for (const each of [row, sharedRow(act)]) scope.table(HELD_OFF).delete(each);
-    await ctx.handback.clear(subjectOf(name, act));
+    else for (const each of [row, sharedRow(command)]) scope.table(HELD_OFF).delete(each);
+    await ctx.handback.clear(subjectOf(name, command));
   });
 }
 
 async function turnTo(
   ctx: Context<HoldOffSettings>,
-  { act, isHeld }: { act: FilledAct; isHeld: boolean },
+  { command, isHeld }: { command: FilledCommand; isHeld: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const argv = isHeld ? act.before : act.after;
-  const result = await ctx.host(act.on).run(argv, { timeoutMs: COMMAND_MS, signal });
-  const why = whyFailed(act.on, argv, result);
-  if (why !== undefined) throw new PermanentError(`${act.name} was not undone: ${why}`);
+  const argv = isHeld ? command.before : command.after;
+  const result = await ctx.host(command.on).run(argv, { timeoutMs: COMMAND_MS, signal });
+  const why = whyFailed(command.on, argv, result);
+  if (why !== undefined) throw new PermanentError(`${command.name} was not undone: ${why}`);
 }
 
 /** Other hypervisors that need exactly the same command now. */
 function heldForOthers(
   rows: ReadonlyMap<string, HoldOffRow>,
-  { name, act, now }: { name: string; act: FilledAct; now: Date },
+  { name, command, now }: { name: string; command: FilledCommand; now: Date },
 ): string[] {
   return [...rows].flatMap(([row, held]) =>
-    row === rowOf(name, act) || isLost(held, now) || held.words !== wordsOf(act)
+    row === rowOf(name, command) || isLost(held, now) || held.words !== wordsOf(command)
       ? []
       : [row.split(' ', 1)[0]!],
   );
@@ -350,19 +350,19 @@ function isLost({ since, until = since }: HoldOffRow, now: Date): boolean {
 
 function rowFor(
   { options: { heldUntil } }: Context<HoldOffSettings>,
-  act: FilledAct,
+  command: FilledCommand,
   { now }: StepScope,
 ): HoldOffRow {
-  return { words: wordsOf(act), since: now().toISOString(), ...(heldUntil && { until: heldUntil }) };
+  return { words: wordsOf(command), since: now().toISOString(), ...(heldUntil && { until: heldUntil }) };
 }
 
 /** Marks a shared command as run by Nightshift, whichever run did it first. */
-function sharedRow(act: FilledAct): string {
-  return `all ${wordsOf(act)}`;
+function sharedRow(command: FilledCommand): string {
+  return `all ${wordsOf(command)}`;
 }
 
 /** Identity of a command: two with the same words are the same. */
-function wordsOf({ on, before, after }: FilledAct): string {
+function wordsOf({ on, before, after }: FilledCommand): string {
   return JSON.stringify([on, before, after]);
 }
 
@@ -371,12 +371,12 @@ function alertmanagerOf({ alertmanager }: Context<unknown>) {
   return alertmanager;
 }
 
-function rowOf(name: string, act: FilledAct): string {
-  return `${name} ${act.name}`;
+function rowOf(name: string, command: FilledCommand): string {
+  return `${name} ${command.name}`;
 }
 
-function subjectOf(name: string, act: FilledAct): string {
-  return `${act.name} for ${name}`;
+function subjectOf(name: string, command: FilledCommand): string {
+  return `${command.name} for ${name}`;
 }
 
 function silencesOf(name: string): string {

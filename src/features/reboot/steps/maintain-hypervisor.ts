@@ -106,7 +106,7 @@ async function drainAndHold(
   { bootId, campaign }: Exclude<MaintenancePlan, { held: string }>,
 ): Promise<HypervisorResult> {
   const { hypervisor: name } = maintenance;
-  const { touched, held }: Changes = { touched: new Map(), held: { silenced: false, acts: [] } };
+  const { touched, held }: Changes = { touched: new Map(), held: { silenced: false, commands: [] } };
   const abandon = (why: string) =>
     abandonDrain(ctx, name, { why, moved: [...touched.values()], held, bootId });
   let expected: ExpectedHost;

@@ -163,7 +163,7 @@ async function drainAndReboot(
 ): Promise<HypervisorResult> {
   const since = ctx.now().getTime();
   const touched = new Map<string, Moved>();
-  const held: HeldOff = { silenced: false, acts: [] };
+  const held: HeldOff = { silenced: false, commands: [] };
   const back = (why: string) =>
     abandonDrain(ctx, name, { why, moved: [...touched.values()], held, bootId: before.bootId });
   try {

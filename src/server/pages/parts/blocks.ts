@@ -61,7 +61,7 @@ export function columns(main: HtmlContent, side: HtmlContent): Html {
 }
 
 export function buttons(...all: readonly HtmlContent[]): Html {
-  return html`<div class="acts">${all}</div>`;
+  return html`<div class="buttons">${all}</div>`;
 }
 
 export function notice(tone: Tone, text: HtmlContent, action?: HtmlContent): Html {

@@ -3,7 +3,7 @@ import { PermanentError } from '../src/common/errors.ts';
 import { defineJob } from '../src/context.ts';
 import { maintainHypervisor, previewMaintenance } from '../src/features/reboot/steps/maintain-hypervisor.ts';
 import { MaintenanceOptions } from '../src/features/reboot/steps/maintenance-options.ts';
-import { tellOperators } from '../src/features/reboot/steps/maintenance-status.ts';
+import { notifyOperators } from '../src/features/reboot/steps/maintenance-status.ts';
 import { openMaintenance } from '../src/features/reboot/steps/plan-maintenance.ts';
 
 export default defineJob({
@@ -21,7 +21,7 @@ export default defineJob({
     ctx.report(report);
     // Only a maintenance with an end has been announced. Failures are always worth a mail.
     if (verdict === 'done' ? maintenance.until !== null : verdict !== 'held')
-      await tellOperators(ctx, 'result', report);
+      await notifyOperators(ctx, 'result', report);
     if (error !== undefined) throw error;
     if (verdict !== 'done') throw new PermanentError(`${headline}: ${why}`);
     return { name, verdict, why };

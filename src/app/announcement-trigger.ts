@@ -60,7 +60,7 @@ export function startOnNewMail(options: AnnouncementTriggerOptions): Announcemen
     } catch (error) {
       if (stop.signal.aborted) return;
       notBefore = Date.now() + pace.pauseMs;
-      errors.say('starting a run for new mail', error);
+      errors.report('starting a run for new mail', error);
     }
   };
   /** Runs one check at a time; notifications that arrive meanwhile are handled by the next one. */
@@ -80,8 +80,8 @@ export function startOnNewMail(options: AnnouncementTriggerOptions): Announcemen
           void check();
         }, pace.gatherMs);
       },
-      troubled: (error) => errors.say(what, error),
-    }).catch((error: unknown) => errors.say(what, error));
+      troubled: (error) => errors.report(what, error),
+    }).catch((error: unknown) => errors.report(what, error));
   };
 
   const work = async (): Promise<void> => {
@@ -128,18 +128,18 @@ async function startRunFor(
 /** Logs when an error begins and when it is over, not its repetitions. */
 class ErrorLog {
   readonly #log: Log;
-  readonly #said = new Set<string>();
+  readonly #reported = new Set<string>();
 
   constructor(log: Log) {
     this.#log = log;
   }
 
-  say(what: string, error: unknown): void {
-    if (!this.#said.has(what)) this.#log.warn(`${what} failed`, { why: messageOf(error) });
-    this.#said.add(what);
+  report(what: string, error: unknown): void {
+    if (!this.#reported.has(what)) this.#log.warn(`${what} failed`, { why: messageOf(error) });
+    this.#reported.add(what);
   }
 
   over(what: string): void {
-    if (this.#said.delete(what)) this.#log.info(`${what} works again`);
+    if (this.#reported.delete(what)) this.#log.info(`${what} works again`);
   }
 }

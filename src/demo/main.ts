@@ -74,7 +74,7 @@ async function main(): Promise<number> {
     }
     if (screen.interactive) {
       await watch.after(stop.signal);
-      screen.say(['']);
+      screen.print(['']);
       return 0;
     }
     if (ending.how === 'needs a decision') return 3;
@@ -161,7 +161,7 @@ function printNextSteps(
     token: TOKEN,
     ...apiUrl,
   });
-  screen.say(layOutSuggestions(suggestions, screen.width));
+  screen.print(layOutSuggestions(suggestions, screen.width));
   printLines(['Times of runs are real, times of steps are simulated.']);
   if (screen.interactive)
     printLines(['', 'The daemon keeps running so that you can look around; Ctrl-C stops it.']);
@@ -175,7 +175,7 @@ function interrupted({ clock }: DemoEnvironment, stop: StopSignal): number {
 
 /** Prints sentences, wrapped to the width of the terminal. */
 function printLines(lines: readonly string[]): void {
-  screen.say(lines.flatMap((line) => wrap(line, { width: screen.width, hang: 2 })));
+  screen.print(lines.flatMap((line) => wrap(line, { width: screen.width, hang: 2 })));
 }
 
 function countMails(folder: Folder): number {

@@ -6,7 +6,7 @@ export interface Screen {
   readonly width: number;
   readonly interactive: boolean;
   /** Prints permanent lines. */
-  say(lines: readonly string[]): void;
+  print(lines: readonly string[]): void;
   /** Replaces the status lines; nothing if the output is not a terminal. */
   show(lines: readonly string[]): void;
 }
@@ -32,7 +32,7 @@ export function screenOn(out: NodeJS.WriteStream): Screen {
       return widthNow();
     },
     interactive,
-    say(lines) {
+    print(lines) {
       if (lines.length === 0) return;
       if (interactive) draw(lines, shown);
       else out.write(lines.map((line) => `${line}\n`).join(''));

@@ -81,7 +81,7 @@ export class DemoWatcher {
     const runs = await readRuns(engine);
     const { lines, told } = newLines(this.#printed, runs);
     this.#printed = told;
-    this.#screen.say(lines.flatMap((line) => wrapLine(line, this.#screen.width)));
+    this.#screen.print(lines.flatMap((line) => wrapLine(line, this.#screen.width)));
     for (const run of runs) await this.#answer(run);
     const active = statusLines(runs, this.#screen.width);
     const status = active.length === 0 ? idle() : active;
@@ -98,7 +98,7 @@ export class DemoWatcher {
       if (answer === undefined) continue;
       await installation.engine.control.decide(id, { step: key, by: 'the demo', ...answer });
       const text = `  answered for you (nightshift decide): ${answer.why}`;
-      this.#screen.say(wrapLine({ time: '', text, hang: 4 }, this.#screen.width));
+      this.#screen.print(wrapLine({ time: '', text, hang: 4 }, this.#screen.width));
     }
   }
 }

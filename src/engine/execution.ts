@@ -340,7 +340,7 @@ export class Execution<Clients extends object> {
     const { definition } = this.#continuation;
     const forgotten = error === undefined || this.#check.strict ? this.#check.forgotten : undefined;
     if (forgotten !== undefined && this.#run.endQuestioned !== definition) {
-      const ends = error === undefined ? 'ends' : `fails (${this.#deps.sayable(messageOf(error))})`;
+      const ends = error === undefined ? 'ends' : `fails (${this.#deps.sanitize(messageOf(error))})`;
       const why = `a person: step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it. Correct the job or check what that step left behind, then resume the run`;
       return this.#park({ state: 'needs-decision', why, endQuestioned: definition });
     }
@@ -352,7 +352,7 @@ export class Execution<Clients extends object> {
       });
       return 'succeeded';
     }
-    const why = this.#deps.sayable(messageOf(error));
+    const why = this.#deps.sanitize(messageOf(error));
     // A failed cleanup counts as a failure even in a cancelled run, so that the run can be resumed there.
     const state = error instanceof Cancelled && !this.#expired ? 'cancelled' : 'failed';
     this.#deps.runLog.log.error(`run ${state}`, { why });

@@ -30,7 +30,7 @@ export interface StepDependencies {
   readonly mailHost: string;
   readonly runLog: RunLog;
   /** Prepares text from outside, such as an error message, for storage: removes secrets and truncates it. */
-  readonly sayable: (text: string) => string;
+  readonly sanitize: (text: string) => string;
   /** The mail that asks operators about a step whose outcome is unknown. */
   readonly askOperators: (step: string, evidence: string) => Mail | undefined;
   /** The answer to a question of this or another run, if there is one. */

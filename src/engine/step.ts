@@ -170,7 +170,7 @@ export class Steps {
     attempt: Attempt<T>,
     { error, last }: { error: unknown; last: boolean },
   ): Promise<{ value: T } | undefined> {
-    const why = this.#deps.sayable(messageOf(error));
+    const why = this.#deps.sanitize(messageOf(error));
     if (error instanceof Blocked) throw error;
     if (error instanceof Halted)
       throw new Blocked({ state: 'waiting', why: `the end of the halt: ${why}`, frozen: true });
@@ -219,7 +219,7 @@ export class Steps {
       );
       if ('value' in result) {
         const verdict = result.value;
-        if (verdict.happened === 'failed') return this.#failed(attempt, this.#deps.sayable(verdict.why));
+        if (verdict.happened === 'failed') return this.#failed(attempt, this.#deps.sanitize(verdict.why));
         if (verdict.happened !== 'unclear') return verdict;
         return { ...verdict, evidence: `${known}; ${verdict.evidence}` };
       }
@@ -233,7 +233,7 @@ export class Steps {
   }
 
   async #unknown<T>(attempt: Attempt<T>, known: string): Promise<never> {
-    const evidence = this.#deps.sayable(known);
+    const evidence = this.#deps.sanitize(known);
     await this.#attempts.finish(attempt, { state: 'unknown', why: evidence });
     return this.#undecided(attempt.key, evidence);
   }

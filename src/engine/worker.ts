@@ -199,7 +199,7 @@ export class Worker<Clients extends object> {
       prefix,
       mailHost,
       runLog,
-      sayable: (text) => {
+      sanitize: (text) => {
         const redacted = redact(text);
         return redacted.length > MAX_ERROR_LENGTH ? `${redacted.slice(0, MAX_ERROR_LENGTH)}…` : redacted;
       },

@@ -52,7 +52,7 @@ export const coldHandlers = {
     if (migration.to !== null) {
       world.list(server, migration.to);
       const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];
-      world.tell({ what: 'moved', server: server.id, from, to });
+      world.record({ what: 'moved', server: server.id, from, to });
     }
     enter(world, migration, 'post-migrating');
     world.plan(step(world), 'cold finish', of);
@@ -111,7 +111,7 @@ function begin(world: World, { of, with: wanted }: Event): void {
   };
   world.begin(migration);
   const from = world.nameOf(server.host);
-  world.tell({ what: 'migration began', server: of, from, kind: 'migration' });
+  world.record({ what: 'migration began', server: of, from, kind: 'migration' });
   world.unbook(of);
   world.book(migration.uuid, { host: server.host, ...sizesOf(world.flavorOf(server)) });
   world.plan(step(world), 'cold place', migration.uuid);

@@ -13,7 +13,7 @@ export function cordon(world: World, hypervisor: SimulatedHypervisor, reason: st
   hypervisor.disabled = true;
   hypervisor.disabledReason = reason ?? hypervisor.disabledReason;
   const { name, host } = hypervisor;
-  world.tell({ what: 'cordoned', hypervisor: name, reason: hypervisor.disabledReason ?? '' });
+  world.record({ what: 'cordoned', hypervisor: name, reason: hypervisor.disabledReason ?? '' });
   const rule = shouldFail(world, 'cordon', { hypervisor: name });
   if (rule === undefined) return;
   const what = ({ 'server lands': 'landed on', 'taken over': 'taken over', enabled: 'ended' } as const)[
@@ -26,7 +26,7 @@ export function uncordon(world: World, hypervisor: SimulatedHypervisor): void {
   const was = hypervisor.disabled;
   hypervisor.disabled = false;
   hypervisor.disabledReason = null;
-  if (was) world.tell({ what: 'uncordoned', hypervisor: hypervisor.name });
+  if (was) world.record({ what: 'uncordoned', hypervisor: hypervisor.name });
 }
 
 export const cordonHandlers = {
@@ -39,13 +39,13 @@ export const cordonHandlers = {
     const wish = { name: `late-on-${of}`, projectId, userId, flavor: flavor.name, metadata: {} };
     const server = newServer(world, wish);
     settleOn(world, server, of);
-    world.tell({ what: 'server came', server: server.id, hypervisor: world.nameOf(of) });
+    world.record({ what: 'server came', server: server.id, hypervisor: world.nameOf(of) });
   },
   'cordon taken over': (world, { of }) => {
     const hypervisor = world.hypervisor(of);
     hypervisor.disabled = true;
     hypervisor.disabledReason = 'memory errors, ask Kim';
-    world.tell({ what: 'cordoned', hypervisor: hypervisor.name, reason: hypervisor.disabledReason });
+    world.record({ what: 'cordoned', hypervisor: hypervisor.name, reason: hypervisor.disabledReason });
   },
   'cordon ended': (world, { of }) => uncordon(world, world.hypervisor(of)),
 } satisfies Partial<Handlers>;

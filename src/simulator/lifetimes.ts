@@ -47,7 +47,7 @@ export const lifeHandlers = {
     const wish = { name, projectId, userId, flavor, metadata, ...(zone !== undefined && { zone }) };
     const next = newServer(world, wish);
     settleOn(world, next, server.host);
-    world.tell({ what: 'server came', server: next.id, hypervisor: hypervisor.name });
+    world.record({ what: 'server came', server: next.id, hypervisor: hypervisor.name });
     scheduleEnd(world, next, lifetimes);
   },
 } satisfies Partial<Handlers>;

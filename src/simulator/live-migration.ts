@@ -15,7 +15,7 @@ export function beginLiveMigration(world: World, server: SimulatedServer, wanted
   server.updatedAt = world.now;
   if (server.host !== null) {
     const from = world.nameOf(server.host);
-    world.tell({ what: 'migration asked', server: server.id, from, kind: 'live-migration' });
+    world.record({ what: 'migration asked', server: server.id, from, kind: 'live-migration' });
   }
   world.plan(step(world), 'live begin', server.id, wanted ?? undefined);
 }
@@ -121,7 +121,7 @@ function begin(world: World, { of, with: wanted }: Event): void {
   };
   world.begin(migration);
   const from = world.nameOf(server.host);
-  world.tell({ what: 'migration began', server: of, from, kind: 'live-migration' });
+  world.record({ what: 'migration began', server: of, from, kind: 'live-migration' });
   world.plan(step(world), 'live claim', migration.uuid);
 }
 
@@ -280,7 +280,7 @@ function arrive(world: World, { of }: Event): void {
   server.task = null;
   server.updatedAt = world.now;
   const [from, to] = [world.nameOf(migration.from), world.nameOf(migration.to)];
-  world.tell({ what: 'moved', server: server.id, from, to });
+  world.record({ what: 'moved', server: server.id, from, to });
   world.plan(2 * step(world), 'live finish', of);
 }
 
@@ -289,7 +289,7 @@ function finish(world: World, { of }: Event): void {
   const { fault, from } = migration;
   const server = world.server(migration.server);
   if (fault === 'allocation left')
-    world.tell({ what: 'allocation left', consumer: of, hypervisor: world.nameOf(from) });
+    world.record({ what: 'allocation left', consumer: of, hypervisor: world.nameOf(from) });
   else world.unbook(of);
   if (fault === 'completed, not moved' && server !== undefined) server.task = null;
   enter(world, migration, fault === 'failed, but moved' ? 'failed' : 'completed');
@@ -304,12 +304,12 @@ function lose(world: World, { of }: Event): void {
   if (server?.domain == null) return;
   server.domain.running = false;
   server.vmState = 'error';
-  world.tell({ what: 'guest died', server: server.id, hypervisor: world.nameOf(migration.from) });
+  world.record({ what: 'guest died', server: server.id, hypervisor: world.nameOf(migration.from) });
   end(world, migration, 'error');
 }
 
 function ended(world: World, { server, from, status, kind }: SimulatedMigration): void {
-  world.tell({ what: 'migration ended', server, from: world.nameOf(from), kind, status });
+  world.record({ what: 'migration ended', server, from: world.nameOf(from), kind, status });
 }
 
 function rollBack(world: World, { of, with: status }: Event): void {

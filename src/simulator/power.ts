@@ -33,7 +33,7 @@ export function stopAgent(world: World, hypervisor: SimulatedHypervisor): void {
 export function startAgent(world: World, hypervisor: SimulatedHypervisor): void {
   if (hypervisor.agent.since !== null || hypervisor.power === 'off') return;
   hypervisor.agent = { since: world.now, heardAt: hypervisor.agent.heardAt };
-  world.tell({ what: 'service up', hypervisor: hypervisor.name, id: hypervisor.serviceId });
+  world.record({ what: 'service up', hypervisor: hypervisor.name, id: hypervisor.serviceId });
   world.plan(world.state.pace.lookMs, 'host look', hypervisor.host);
 }
 
@@ -43,7 +43,7 @@ export function reboot(world: World, hypervisor: SimulatedHypervisor): boolean {
   const { name } = hypervisor;
   hypervisor.rebootFault = shouldFail(world, 'reboot', { hypervisor: name })?.what;
   const fault = faultOf(world, hypervisor);
-  world.tell({ what: fault === 'denied' ? 'reboot refused' : 'reboot asked', hypervisor: name });
+  world.record({ what: fault === 'denied' ? 'reboot refused' : 'reboot asked', hypervisor: name });
   if (fault === 'denied') return false;
   if (fault === 'ignored') return true;
   hypervisor.power = 'going down';
@@ -69,10 +69,10 @@ function stop(world: World, { of: host }: Event): void {
   hypervisor.power = 'off';
   const running = world.aboard(host).filter(({ domain }) => domain?.running === true);
   const { name } = hypervisor;
-  world.tell({ what: 'went down', hypervisor: name, guests: running.map(({ id }) => id) });
+  world.record({ what: 'went down', hypervisor: name, guests: running.map(({ id }) => id) });
   for (const { id, domain } of running) {
     if (domain !== null) domain.running = false;
-    world.tell({ what: 'guest died', server: id, hypervisor: name });
+    world.record({ what: 'guest died', server: id, hypervisor: name });
   }
   for (const migration of liveMigrations(world)) {
     if (migration.from === host || migration.to === host) world.forget(migration.uuid);
@@ -93,7 +93,7 @@ function boot(world: World, { of: host }: Event): void {
   hypervisor.boot = { id: drawUuid(world.state), at: world.now, kernel, ...spoilt };
   hypervisor.boots += 1;
   if (fault === 'second service') hypervisor.serviceId = drawUuid(world.state);
-  world.tell({ what: 'booted', hypervisor: hypervisor.name, kernel });
+  world.record({ what: 'booted', hypervisor: hypervisor.name, kernel });
   world.plan(world.state.pace.agentMs, 'host agent', host);
 }
 

@@ -76,7 +76,7 @@ export const serverHandlers = {
     if (server === undefined) return;
     if (host !== undefined) {
       settleOn(world, server, host);
-      return world.tell({ what: 'server came', server: of, hypervisor: world.nameOf(host) });
+      return world.record({ what: 'server came', server: of, hypervisor: world.nameOf(host) });
     }
     server.vmState = 'error';
     server.task = null;
@@ -99,7 +99,7 @@ export function purgeServer(world: World, id: string): void {
   world.forget(id);
   const host = world.server(id)?.host;
   world.remove({ id });
-  if (host != null) world.tell({ what: 'server went', server: id, hypervisor: world.nameOf(host) });
+  if (host != null) world.record({ what: 'server went', server: id, hypervisor: world.nameOf(host) });
 }
 
 /** Requests to a compute service stay in a queue while it is down. */
@@ -113,7 +113,7 @@ function onceItsHostAnswers(world: World, { what, of }: Event, act: (server: Sim
 function setRunning(world: World, server: SimulatedServer, running: boolean): void {
   if (server.host !== null) {
     const what = running ? 'guest started' : 'guest stopped';
-    world.tell({ what, server: server.id, hypervisor: world.nameOf(server.host) });
+    world.record({ what, server: server.id, hypervisor: world.nameOf(server.host) });
   }
   if (server.domain !== null) server.domain.running = running;
   server.vmState = running ? 'active' : 'stopped';

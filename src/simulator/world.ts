@@ -137,7 +137,7 @@ export class World {
   }
 
   /** Appends an event to the log, with the current time. */
-  tell(news: NewLogEvent): void {
+  record(news: NewLogEvent): void {
     this.log.push({ ...news, at: this.now });
   }
 

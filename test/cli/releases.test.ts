@@ -83,7 +83,7 @@ it('release confirm records who confirmed a checksum, and rejects an invalid one
   const short = await site.nightshift(...args, 'cafe');
   const made = await site.nightshift(...args, sum.toUpperCase());
   const story = await site.nightshift('why', 'release', 'v2.6.0');
-  const proved = await site.nightshift('release', 'confirm', '2.4.0', '--reason', 'x', '--sha256', sum);
+  const verified = await site.nightshift('release', 'confirm', '2.4.0', '--reason', 'x', '--sha256', sum);
   const none = await site.nightshift('release', 'confirm', '9.9.9', '--reason', 'x', '--sha256', sum);
   const audit = JSON.stringify(await site.redis.xrange('{nightshift}:audit', '-', '+'));
 
@@ -92,8 +92,8 @@ it('release confirm records who confirmed a checksum, and rejects an invalid one
     `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced: its bundle was not fetched yet.\n`,
   );
   expect(story.out).toContain(`that SHA-256 ${sum} is right: asked on the phone.`);
-  expect(proved.err).toContain('cannot be confirmed: its bundle is verified and has the checksum aaaa');
+  expect(verified.err).toContain('cannot be confirmed: its bundle is verified and has the checksum aaaa');
   expect(none.err).toContain('no release "9.9.9" was announced; known releases: 2.6.0, 2.4.1 and 2.4.0');
   expect(audit).toContain('"set releases AI Factory 2.6.0","by","kim","why","asked on the phone"');
-  expect([short.exit, made.exit, proved.exit, none.exit]).toEqual([2, 0, 2, 2]);
+  expect([short.exit, made.exit, verified.exit, none.exit]).toEqual([2, 0, 2, 2]);
 });

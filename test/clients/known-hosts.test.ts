@@ -24,7 +24,7 @@ const dir = mkdtempSync(join(tmpdir(), 'nightshift-known-hosts-'));
 const file = join(dir, 'known_hosts');
 afterAll(() => rmSync(dir, { recursive: true }));
 
-describe('judgeHostKey', () => {
+describe('verifyHostKey', () => {
   it.each([
     { title: 'a plain name', lines: [`hv01 ${text(ours)}`], port: 22, verdict: 'trusted' },
     {

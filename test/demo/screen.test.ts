@@ -12,10 +12,10 @@ describe('the screen', () => {
   it('shows status lines only on a terminal', () => {
     const { written, screen } = stream(false);
 
-    screen.say(['one']);
+    screen.print(['one']);
     screen.show(['changes']);
-    screen.say([]);
-    screen.say(['two', 'three']);
+    screen.print([]);
+    screen.print(['two', 'three']);
 
     expect(written.join('')).toBe('one\ntwo\nthree\n');
     expect(screen.width).toBe(Number.POSITIVE_INFINITY);
@@ -26,7 +26,7 @@ describe('the screen', () => {
 
     screen.show(['a', 'b']);
     screen.show(['a', 'b']);
-    screen.say(['stays']);
+    screen.print(['stays']);
     screen.show([]);
 
     expect(written).toEqual([

@@ -56,9 +56,9 @@ it('records a confirmed checksum under the name of an operator token', async () 
   const read = await testServer.ask(path, { method: 'POST', body, token: READ });
   const wrong = await testServer.post(path, { ...body, sha256: 'cafe' });
   const made = await testServer.post(path, body);
-  const proved = await testServer.post('/api/v1/releases/2.4.0/confirm', body);
+  const verified = await testServer.post('/api/v1/releases/2.4.0/confirm', body);
 
-  expect([read.status, wrong.status, made.status, proved.status]).toEqual([403, 422, 200, 409]);
+  expect([read.status, wrong.status, made.status, verified.status]).toEqual([403, 422, 200, 409]);
   expect(made.json).toMatchObject({ state: 'announced', confirmed: { by: 'kim', sha256: 'c'.repeat(64) } });
   expect(JSON.stringify(made.json)).not.toContain('REDACTED');
 });

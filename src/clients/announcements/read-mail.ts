@@ -42,11 +42,11 @@ export function mailReader(
   channel: Pick<Channel, 'pgp' | 'ownMx'>,
   reading: MailReaderOptions = {},
 ): (mail: RawMail) => Promise<AnnouncementMail> {
-  const prove = authenticateMail(channel, reading.resolve);
+  const authenticate = authenticateMail(channel, reading.resolve);
 
   async function read(bytes: Buffer, how: ReadOptions): Promise<AnnouncementMail> {
     const tree = mimeTree(withoutEnvelope(bytes.toString('latin1')), { room: how.room });
-    const [head, shown, proof] = await Promise.all([decodeHead(tree), shownOf(tree), prove(tree)]);
+    const [head, shown, proof] = await Promise.all([decodeHead(tree), shownOf(tree), authenticate(tree)]);
     const messageId = MESSAGE_ID.exec(tree.fields.get('message-id')?.[0] ?? '')?.[0];
     const mails = how.inDigest
       ? undefined

@@ -82,8 +82,8 @@ function formatCannot(count: number): string {
 function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTable {
   const day = (at: string | null): string => (at === null ? 'never' : formatDay(new Date(at), zone));
   const percent = (share: number): string => `${Math.round(share * 100)} %`;
-  const row = <T>(what: string, { p50, p90 }: Spread<T>, say: (value: T) => string) =>
-    several ? [what, say(p50), say(p90)] : [what, say(p50)];
+  const row = <T>(what: string, { p50, p90 }: Spread<T>, format: (value: T) => string) =>
+    several ? [what, format(p50), format(p90)] : [what, format(p50)];
   return {
     columns: several ? ['', 'half', 'nine in ten'] : ['', ''],
     rows: [

@@ -140,7 +140,7 @@ const NEW: BootHistory = { bootId: undefined, running: undefined, seenAt: undefi
 /** Adds the night's opinion on each hypervisor to its history. */
 function recordOpinions(histories: Map<string, BootHistory>, night: ShadowNight): void {
   const { at, order, later, waits, held } = night;
-  const say = (name: string, opinion: Opinion): void => {
+  const record = (name: string, opinion: Opinion): void => {
     const history = histories.get(name) ?? { ...NEW };
     histories.set(name, history);
     history.last = { at, opinion };
@@ -148,12 +148,12 @@ function recordOpinions(histories: Map<string, BootHistory>, night: ShadowNight)
   };
   const isDone = (name: string): boolean => histories.get(name)?.ours !== undefined;
   const freed = order.filter(({ name }) => isDone(name)).length;
-  for (const { name, why, seconds } of order) say(name, { says: 'do', why, seconds });
+  for (const { name, why, seconds } of order) record(name, { says: 'do', why, seconds });
   const next = later.filter((name) => !isDone(name));
   for (const [place, name] of next.entries())
-    say(name, { says: place < freed ? 'do' : 'later', why: 'it needed a reboot' });
-  for (const { name, why } of waits) say(name, { says: 'wait', why });
-  for (const { name, why } of held) say(name, { says: 'hold', why });
+    record(name, { says: place < freed ? 'do' : 'later', why: 'it needed a reboot' });
+  for (const { name, why } of waits) record(name, { says: 'wait', why });
+  for (const { name, why } of held) record(name, { says: 'hold', why });
 }
 
 /** The case of a boot that operators have ended. */

@@ -47,8 +47,8 @@ export function formatAnnounced({ announcements, since }: ReleaseRecord, zone: s
 
 /** `1 h to 2 h` for 60 to 120 minutes; a single duration if both are equal. */
 function formatMinutes([from, to]: MinuteRange): string {
-  const say = (minutes: number) => (minutes === 0 ? '0 min' : formatDuration(minutes * MINUTE_MS));
-  return from === to ? say(from) : `${say(from)} to ${say(to)}`;
+  const format = (minutes: number) => (minutes === 0 ? '0 min' : formatDuration(minutes * MINUTE_MS));
+  return from === to ? format(from) : `${format(from)} to ${format(to)}`;
 }
 
 /** Downtime of one component. */

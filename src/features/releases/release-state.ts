@@ -131,8 +131,8 @@ function formatAnnounced(known: StateInputs): string {
 }
 
 function formatDispute(sums: readonly string[], bundle: ReleaseRecord['bundle']): string {
-  const proved = bundle?.state === 'verified' ? bundle.sha256 : undefined;
-  const named = sums.map((sum) => `${sum.slice(0, 12)}…${sum === proved ? ' (the verified bundle)' : ''}`);
+  const verified = bundle?.state === 'verified' ? bundle.sha256 : undefined;
+  const named = sums.map((sum) => `${sum.slice(0, 12)}…${sum === verified ? ' (the verified bundle)' : ''}`);
   return `announcements name different checksums: ${named.join(' and ')}`;
 }
 

@@ -81,8 +81,8 @@ export function reportUpdate(
   { done, stopped }: { readonly done: UpdateProgress['done']; readonly stopped?: StoppedAt },
 ): UpdateReport {
   const rows = parts.map((part) => {
-    const proved = done.find(({ component }) => component === part.component);
-    if (proved !== undefined) return [part.name, plan.version, 'done', { at: proved.at }] as const;
+    const verified = done.find(({ component }) => component === part.component);
+    if (verified !== undefined) return [part.name, plan.version, 'done', { at: verified.at }] as const;
     if (part === stopped?.at)
       return [part.name, `${installed} or ${plan.version}, in part`, 'failed', null] as const;
     return [part.name, installed, 'to do', null] as const;

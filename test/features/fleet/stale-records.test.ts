@@ -36,7 +36,7 @@ function keysOf(occupancy: Partial<Occupancy>, ...servers: Server[]): string[] {
   return staleRecordsOf({ ...nothing, ...occupancy }, known).map(({ key }) => key);
 }
 
-describe('leftoversOf', () => {
+describe('staleRecordsOf', () => {
   it.each<[string, Partial<Occupancy>, Server[], string[]]>([
     ['a row of no server', { allocations: [row] }, [], ['allocation 3f2a-gone']],
     [

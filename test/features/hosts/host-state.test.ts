@@ -120,7 +120,7 @@ describe('parseState', () => {
   });
 });
 
-describe('judgeState', () => {
+describe('checkState', () => {
   const before = parse(DEBIAN);
   const failing = (stdout: string) =>
     checkState(before, parse(stdout)).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));

@@ -12,7 +12,7 @@ function names(waves: readonly { name: string }[][]): string[][] {
   return waves.map((wave) => wave.map(({ name }) => name));
 }
 
-describe('wavesOf', () => {
+describe('batchesOf', () => {
   const order = [
     one('a1', 0, 'zone a', 'rack r1'),
     one('a2', 0, 'zone a', 'rack r2'),

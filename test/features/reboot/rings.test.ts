@@ -15,7 +15,7 @@ const NAMES = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6', 'hv7'];
 
 interface Case {
   /** How many days ago each was verified. */
-  readonly proved?: Readonly<Record<string, number>>;
+  readonly verified?: Readonly<Record<string, number>>;
   readonly is?: Readonly<Record<string, Partial<Hypervisor>>>;
   readonly servers?: readonly Server[];
   readonly records?: Readonly<Record<string, Partial<RebootRecord>>>;
@@ -29,11 +29,11 @@ function record(daysAgo: number, more: Partial<RebootRecord> = {}): RebootRecord
 }
 
 /** Seven hypervisors, hv5 and hv6 in aggregate canary. Those not yet verified are ready to go. */
-function tonight({ proved = {}, is = {}, servers = [], records = {}, rings = RINGS, runs = {} }: Case) {
+function tonight({ verified = {}, is = {}, servers = [], records = {}, rings = RINGS, runs = {} }: Case) {
   const hypervisors = NAMES.map((name) =>
     hypervisor(name, { aggregates: ['hv5', 'hv6'].includes(name) ? ['canary'] : [], ...is[name] }),
   );
-  const ready = NAMES.filter((name) => !(name in proved));
+  const ready = NAMES.filter((name) => !(name in verified));
   const needs = Object.fromEntries(
     NAMES.map((name) => {
       const need = ready.includes(name) ? needsReboot() : needsNone();
@@ -41,7 +41,7 @@ function tonight({ proved = {}, is = {}, servers = [], records = {}, rings = RIN
     }),
   );
   const known = Object.fromEntries(
-    Object.entries(proved).map(([name, days]) => [name, record(days, records[name])]),
+    Object.entries(verified).map(([name, days]) => [name, record(days, records[name])]),
   );
   const fleet = { takenAt: NOW.toISOString(), hypervisors, servers, groups: [] };
   const world = { fleet, needs, records: known, ready, now: NOW, zone: 'UTC' };
@@ -68,50 +68,50 @@ describe('rings', () => {
     },
     {
       what: 'hold the second for a day',
-      given: { proved: { hv1: 0.5 } },
+      given: { verified: { hv1: 0.5 } },
       go: [],
       why: {
         hv2: `ring 2 of kernel ${K} begins Wed 25 Nov 2026, when ring 1 has run it for 1 day`,
         hv5: `ring 2 of kernel ${K} begins Wed 25 Nov 2026, when ring 1 has run it for 1 day`,
       },
     },
-    { what: 'continue with the second after it', given: { proved: { hv1: 1 } }, go: ['hv2', 'hv3'] },
+    { what: 'continue with the second after it', given: { verified: { hv1: 1 } }, go: ['hv2', 'hv3'] },
     {
       what: 'fill a ring that was begun another night',
-      given: { proved: { hv1: 3, hv2: 1.5 } },
+      given: { verified: { hv1: 3, hv2: 1.5 } },
       go: ['hv3'],
       why: { hv4: `a later ring of kernel ${K}: ring 2 (2 hypervisors) comes first` },
     },
     {
       what: 'take an aggregate whole',
-      given: { proved: { hv1: 5, hv2: 3, hv3: 3 } },
+      given: { verified: { hv1: 5, hv2: 3, hv3: 3 } },
       go: ['hv5', 'hv6'],
       why: { hv4: `a later ring of kernel ${K}: ring 3 (aggregate canary) comes first` },
     },
     {
       what: 'end with all',
-      given: { proved: { hv1: 9, hv2: 7, hv3: 7, hv5: 2, hv6: 2 } },
+      given: { verified: { hv1: 9, hv2: 7, hv3: 7, hv5: 2, hv6: 2 } },
       go: ['hv4', 'hv7'],
     },
     {
       what: 'count a member of the aggregate that went in an earlier ring',
-      given: { proved: { hv5: 9, hv2: 7, hv6: 7 } },
+      given: { verified: { hv5: 9, hv2: 7, hv6: 7 } },
       go: ['hv1', 'hv3', 'hv4', 'hv7'],
     },
     {
       what: 'take none after the last',
-      given: { rings: [{ hypervisors: 1 }], proved: { hv1: 2 } },
+      given: { rings: [{ hypervisors: 1 }], verified: { hv1: 2 } },
       go: [],
       why: { hv2: `no ring of kernel ${K} includes it; the last is ring 1` },
     },
     {
       what: 'do not count one that was verified with another kernel',
-      given: { proved: { hv1: 9 }, records: { hv1: { kernel: '6.1.0-18' } } },
+      given: { verified: { hv1: 9 }, records: { hv1: { kernel: '6.1.0-18' } } },
       go: ['hv2'],
     },
     {
       what: 'do not count one that was given back',
-      given: { proved: { hv1: 9 }, records: { hv1: { verdict: 'given back' } } },
+      given: { verified: { hv1: 9 }, records: { hv1: { verdict: 'given back' } } },
       go: ['hv2'],
     },
   ])('$what', ({ given, go, why = {} }) => {
@@ -143,7 +143,7 @@ describe('rings', () => {
       sick: 'hv1 has 1 server in ERROR, 0 before (ring 1)',
     },
   ])('hold all later ones when of the first $what', ({ given, sick }) => {
-    const { go, why } = tonight({ ...given, proved: { hv1: 9 } });
+    const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
 
     expect(go).toEqual([]);
     expect(why.hv2).toBe(`ring 2 of kernel ${K} is held: ${sick}`);
@@ -152,7 +152,7 @@ describe('rings', () => {
   it('continue despite servers that were already in ERROR', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' })];
 
-    expect(tonight({ servers, proved: { hv1: 9 }, records: { hv1: { errors: 1 } } }).go).toEqual([
+    expect(tonight({ servers, verified: { hv1: 9 }, records: { hv1: { errors: 1 } } }).go).toEqual([
       'hv2',
       'hv3',
     ]);
@@ -161,16 +161,16 @@ describe('rings', () => {
   it('never let a kernel onto more hypervisors than the rings that are done and the next one', () => {
     const days = fc.constantFrom(0.2, 0.9, 1, 2, 30);
     fc.assert(
-      fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (proved) => {
-        const { go } = tonight({ proved, rings: [{ hypervisors: 1 }, { hypervisors: 2 }, 'all'] });
+      fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (verified) => {
+        const { go } = tonight({ verified, rings: [{ hypervisors: 1 }, { hypervisors: 2 }, 'all'] });
 
-        const ages = Object.values(proved).toSorted((a, b) => b - a);
+        const ages = Object.values(verified).toSorted((a, b) => b - a);
         // Independent of the code under test: each ring follows a day after the end of the previous one.
         const [first, , third] = ages;
         const most =
           first === undefined ? 1 : first < 1 ? 0 : third === undefined ? 3 - ages.length : third < 1 ? 0 : 7;
         expect(go.length).toBeLessThanOrEqual(most);
-        if (Object.keys(proved).length < NAMES.length && most > 0) expect(go.length).toBeGreaterThan(0);
+        if (Object.keys(verified).length < NAMES.length && most > 0) expect(go.length).toBeGreaterThan(0);
       }),
     );
   });

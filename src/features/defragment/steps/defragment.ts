@@ -66,7 +66,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   const { error, ...stop } = await executeMoves(ctx, plan, night);
   const { emptied, kept } = await reserveEmptied(ctx, plan, { night, cancelled: error !== undefined });
   await endReserving(ctx, ctx.runId);
-  night.tell(ctx);
+  night.reportProgress(ctx);
   const { until } = plan;
   const how = { ...stop, ...(error !== undefined && { cancelled: true as const }) };
   const sum = night.sum({ planned: plan.plan.moves, emptied, kept, until, at: ctx.now(), ...how });

@@ -103,7 +103,7 @@ class PlanExecution {
       if (this.#underWay.size === 0) return end;
       const strayed = await this.#waitForSome();
       if (isOpen(end) && strayed !== undefined) end = { replan: strayed };
-      this.#working.night.tell(this.#ctx);
+      this.#working.night.reportProgress(this.#ctx);
     }
   }
 

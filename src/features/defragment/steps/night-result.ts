@@ -41,7 +41,7 @@ export class NightResult {
     this.#total = total;
   }
 
-  tell(ctx: DefragmentContext): void {
+  reportProgress(ctx: DefragmentContext): void {
     ctx.progress(this.done, Math.max(this.done, this.#total), 'moves');
   }
 
@@ -73,13 +73,13 @@ export class NightResult {
       this.#refused.set(guest.id, { name, why: `${name}: ${ended.why}` });
       ctx.note({ subject, verdict: 'stays', why: ended.why });
     } else this.#leave(ctx, { name, why: `it was ${ended.how} in the meantime` });
-    this.tell(ctx);
+    this.reportProgress(ctx);
   }
 
   fail(ctx: DefragmentContext, guest: Guest, why: string): void {
     this.failed.set(guest.id, { name: serverName(guest), why });
     ctx.note({ subject: `server ${guest.name}`, verdict: 'stays', why });
-    this.tell(ctx);
+    this.reportProgress(ctx);
   }
 
   /** Records servers that no longer have to move. */

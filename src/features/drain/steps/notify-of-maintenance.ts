@@ -59,7 +59,9 @@ export async function notifyOfMaintenance(
   // Without the lease, two runs could each send the same owner the first mail of the day.
   await ctx.lease('owner mails', 'tells owners');
   const notified = await tryStep(() =>
-    ctx.step<readonly NotifiedServer[]>(key, { effect: 'idempotent' }, (scope) => tell(ctx, scope, request)),
+    ctx.step<readonly NotifiedServer[]>(key, { effect: 'idempotent' }, (scope) =>
+      notifyOwners(ctx, scope, request),
+    ),
   );
   await ctx.release('owner mails');
   if (!notified.ok) {
@@ -99,7 +101,7 @@ export function formatLater(email: string, notBefore: Date): { verdict: string; 
   };
 }
 
-async function tell(
+async function notifyOwners(
   ctx: Context<unknown>,
   scope: StepScope,
   request: NoticeRequest,

@@ -49,10 +49,10 @@ export async function recordWait(
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'waits', ...said });
 }
 
-/** Logs a failure of `say` instead of throwing, so that it does not end the wait. */
-export async function asCourtesy(scope: StepScope, say: () => Promise<void>): Promise<void> {
+/** Logs a failure of `notify` instead of throwing, so that it does not end the wait. */
+export async function asCourtesy(scope: StepScope, notify: () => Promise<void>): Promise<void> {
   try {
-    await say();
+    await notify();
   } catch (error) {
     scope.signal.throwIfAborted();
     scope.log.warn('could not record what the hypervisor is waiting for', { why: messageOf(error) });

@@ -18,7 +18,7 @@ import {
 import { describeMaintenance, describeReminder } from '../maintenance-report.ts';
 import { extendHoldOff, type HeldOff } from './hold-off.ts';
 import type { MaintenanceContext as Ctx } from './maintenance-options.ts';
-import { publish, tellOperators } from './maintenance-status.ts';
+import { notifyOperators, publish } from './maintenance-status.ts';
 import { type ExpectedHost, verifyHost } from './verify-host.ts';
 
 /** With `error`, the hypervisor must stay disabled. `takenOver`: see `Wakeup`. */
@@ -91,7 +91,7 @@ class Hold {
     }
     if (wakeup.due === 'end') return this.#tryToEnd('ended as planned');
     this.#events.shift();
-    await tellOperators(
+    await notifyOperators(
       this.#ctx,
       this.#key('reminder'),
       describeReminder(this.#maintenance, this.#ctx.zone),
@@ -167,7 +167,7 @@ class Hold {
     const ctx = this.#ctx;
     await this.#update(status);
     this.#events = eventsOf(status.until, ctx.now(), ctx.options.remindMinutes);
-    await tellOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
+    await notifyOperators(ctx, this.#key('status'), describeMaintenance(this.#maintenance, ctx.zone));
     return undefined;
   }
 

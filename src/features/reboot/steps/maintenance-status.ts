@@ -21,7 +21,7 @@ export async function unpublish(ctx: MaintenanceContext, name: string): Promise<
   });
 }
 
-export async function tellOperators(
+export async function notifyOperators(
   ctx: MaintenanceContext,
   key: string,
   { headline, lines }: { readonly headline: string; readonly lines: readonly string[] },

@@ -10,9 +10,9 @@ import type { Before } from './recheck.ts';
 import { type RecoverySettings, recoverIfHung } from './recover-host.ts';
 import { recordEmptyReboot, recordUuid } from './reset-host.ts';
 import { type HostUpdateSettings, updateHost } from './update-host.ts';
-import { type ProveSettings, verifyHost } from './verify-host.ts';
+import { type VerificationSettings, verifyHost } from './verify-host.ts';
 
-export type ThroughSettings = RecoverySettings & ProveSettings & HostUpdateSettings & Deadlines;
+export type ThroughSettings = RecoverySettings & VerificationSettings & HostUpdateSettings & Deadlines;
 
 export type Through =
   /** It was not rebooted and can go back into service. If that fails, the run is resumed at the step of `error`. */
@@ -20,7 +20,7 @@ export type Through =
   /** It is in an unknown state. */
   | { readonly end: 'failed'; readonly error: Error; readonly wasReset?: boolean }
   | {
-      readonly end: 'proved';
+      readonly end: 'verified';
       readonly checks: readonly Check[];
       readonly kernel: string;
       /** From the reboot request until it was verified. */
@@ -68,10 +68,10 @@ export async function rebootEmptyHost(
 
   const { bootId, serviceId, agents = [] } = before;
   const expected = { bootId, serviceId, agents, next, ...noted.value };
-  const proved = await tryStep(() => verifyHost(known, name, expected));
-  if (!proved.ok) return { end: 'failed', error: proved.error, wasReset };
+  const verified = await tryStep(() => verifyHost(known, name, expected));
+  if (!verified.ok) return { end: 'failed', error: verified.error, wasReset };
   const bootMs = ctx.now().getTime() - askedAt.getTime();
-  return { end: 'proved', checks: proved.value, kernel: next, bootMs, askedAt, wasReset };
+  return { end: 'verified', checks: verified.value, kernel: next, bootMs, askedAt, wasReset };
 }
 
 function withDeadline<Settings extends Deadlines>(

@@ -226,7 +226,7 @@ async function comeBack(
     wasReset,
     tookMs,
     moved,
-  }: Extract<Through, { end: 'proved' }> & { readonly tookMs: number; readonly moved: readonly Moved[] },
+  }: Extract<Through, { end: 'verified' }> & { readonly tookMs: number; readonly moved: readonly Moved[] },
 ): Promise<HypervisorResult> {
   const reset = wasReset ? ' after a reset through its BMC' : '';
   const why = `rebooted in ${formatDuration(bootMs)}${reset}, ${kernel}, ${checks.length} of ${checks.length} checks`;

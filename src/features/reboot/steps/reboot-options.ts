@@ -11,7 +11,7 @@ import { needSettings } from '../../hosts/steps/need-options.ts';
 import { gateSettings } from './await-health.ts';
 import { holdOffSettings } from './hold-off.ts';
 import { REBOOT } from './reboot.ts';
-import { proofSettings } from './verification-options.ts';
+import { verificationSettings } from './verification-options.ts';
 
 export const rebootSettings = {
   nextKernel: z
@@ -48,7 +48,7 @@ export const rebootSettings = {
     .describe(
       'Reset a hypervisor once through its BMC if it does not come back; needs `bmc` in the configuration',
     ),
-  ...proofSettings,
+  ...verificationSettings,
   waitDays: z
     .number()
     .positive()

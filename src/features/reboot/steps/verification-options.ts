@@ -1,7 +1,7 @@
 /** Job options for verifying a hypervisor after its reboot, shared by all jobs that reboot. */
 import { z } from 'zod';
 
-export const proofSettings = {
+export const verificationSettings = {
   backWithin: z
     .record(z.string(), z.number().positive())
     .default({})

@@ -16,7 +16,7 @@ import {
 } from '../../hosts/post-reboot-checks.ts';
 import { askBoot } from '../../hosts/steps/ask-host.ts';
 
-export interface ProveSettings extends StateSettings {
+export interface VerificationSettings extends StateSettings {
   /** How long a host may take to come back and pass. */
   readonly backWithinMinutes: number;
   /** How long a host may take to go down after the reboot request. */
@@ -40,7 +40,7 @@ const NEVER_WENT_DOWN =
 
 /** Returns the checks once all have passed. Permanent error with the failed ones once waiting cannot help. */
 export async function verifyHost(
-  ctx: Context<ProveSettings>,
+  ctx: Context<VerificationSettings>,
   name: string,
   expected: ExpectedHost,
   key = `prove ${name}`,
@@ -92,7 +92,7 @@ function bootOf({ boot }: Pick<BootObservation, 'boot'>): string | undefined {
 
 /** Reads what Nova, Neutron and the host report, given its current boot. */
 async function observe(
-  ctx: Context<ProveSettings>,
+  ctx: Context<VerificationSettings>,
   {
     name,
     expected,
@@ -131,7 +131,7 @@ async function readAgents(
 }
 
 async function checkHost(
-  ctx: Context<ProveSettings>,
+  ctx: Context<VerificationSettings>,
   { name, expected: { state } }: { name: string; expected: ExpectedHost },
   signal: AbortSignal,
 ): Promise<readonly Check[]> {

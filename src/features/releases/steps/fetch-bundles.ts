@@ -100,7 +100,7 @@ async function readNotes(ctx: Ctx, { announcements, site }: ReleaseClients, key:
       await storeAnnouncements(scope, [await announcements.completed(told, page)], statement.source);
     } catch (error) {
       scope.signal.throwIfAborted();
-      if (!saysWhetherToTryAgain(error)) throw error;
+      if (!hasRetryHint(error)) throw error;
       scope.skipped(`they cannot be read now: ${messageOf(error)}`);
     }
   });
@@ -167,7 +167,7 @@ function untilNextTurn(version: string): AbsentBundle {
 
 /** Converts a fetch error to a wait. Rethrows errors that neither the request nor the server caused. */
 function waitAfter(error: unknown, version: string): AbsentBundle {
-  if (!saysWhetherToTryAgain(error)) throw error;
+  if (!hasRetryHint(error)) throw error;
   const againInMs = error.againInMs ?? (error.retryable ? SOON_MS : LATER_MS);
   return { version, state: 'absent', why: messageOf(error), againInMs };
 }
@@ -213,7 +213,7 @@ function progressOf(ctx: Ctx): (doneBytes: number, totalBytes: number | undefine
   };
 }
 
-function saysWhetherToTryAgain(
+function hasRetryHint(
   error: unknown,
 ): error is Error & { readonly retryable: boolean; readonly againInMs?: number } {
   return error instanceof Error && 'retryable' in error && typeof error.retryable === 'boolean';

@@ -55,7 +55,7 @@ export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
   reportPreview(ctx, planned);
   const no = await whyDeclined(ctx, planned);
   if (no !== undefined) return ctx.report({ headline: `${nameOf(plan)} is not installed: ${no}.` });
-  const told = await tell(ctx, planned);
+  const told = await notifyGroups(ctx, planned);
   const update = { ...planned, bundle, before: { ...planned.before, told } };
   let { done } = update.before;
   for (const part of course.parts) {
@@ -97,7 +97,10 @@ async function whyDeclined(ctx: Ctx, { plan, course }: Update): Promise<string |
 }
 
 /** Notifies each group once for all parts, across all runs. */
-async function tell(ctx: Ctx, { key, plan, course, before }: Update): Promise<UpdateProgress['told']> {
+async function notifyGroups(
+  ctx: Ctx,
+  { key, plan, course, before }: Update,
+): Promise<UpdateProgress['told']> {
   return ctx.step('tell', { effect: 'idempotent' }, async (scope) => {
     const times = { ...timesOf(ctx, before.told), now: scope.now() };
     const beginnings = startTimesOf(course, times);

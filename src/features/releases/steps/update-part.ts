@@ -57,7 +57,7 @@ export async function updatePart(
       bundle: update.bundle,
       isCheck: i >= works.length,
     });
-  const done = await prove(ctx, part, update);
+  const done = await verifyPart(ctx, part, update);
   await ctx.release(FLEET);
   ctx.note({ subject: `component ${name}`, verdict: 'done', why: `${update.plan.version} is installed` });
   return done;
@@ -135,7 +135,7 @@ async function run(ctx: Ctx, part: PlanStep, { key, argv, bundle, isCheck }: Upd
 }
 
 /** Waits until all checks pass, and records the component as done in the same step. */
-async function prove(ctx: Ctx, part: PlanStep, update: Delivered): Promise<UpdateProgress['done']> {
+async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): Promise<UpdateProgress['done']> {
   const { component, name } = part;
   const { envFile, settleMinutes, pollSeconds } = ctx.options;
   const withinMs = settleMinutes * 60_000;

@@ -1,4 +1,5 @@
 /** Formats instants, durations, counts and lists for people. */
+import { formatPerZone } from './date-formats.ts';
 
 const SECOND_MS = 1000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -67,24 +68,30 @@ function twoUnits(total: number, size: number, [large, small]: readonly [string,
 }
 
 /** In American English, whose months all have three letters (British English has Sept). */
+const dateFormat = formatPerZone('en-US-u-hc-h23', {
+  weekday: 'short',
+  day: 'numeric',
+  month: 'short',
+  year: 'numeric',
+  hour: '2-digit',
+  minute: '2-digit',
+});
+
 function partsOf(instant: Date, zone: string): Record<string, string> {
-  const format = new Intl.DateTimeFormat('en-US-u-hc-h23', {
-    timeZone: zone,
-    weekday: 'short',
-    day: 'numeric',
-    month: 'short',
-    year: 'numeric',
-    hour: '2-digit',
-    minute: '2-digit',
-  });
-  return Object.fromEntries(format.formatToParts(instant).map(({ type, value }) => [type, value]));
+  return Object.fromEntries(
+    dateFormat(zone)
+      .formatToParts(instant)
+      .map(({ type, value }) => [type, value]),
+  );
 }
 
 /** British English knows CET and BST, American English EST; a zone that neither knows becomes `GMT+9`. */
+const zoneFormats = ['en-GB', 'en-US'].map((locale) => formatPerZone(locale, { timeZoneName: 'short' }));
+
 function zoneName(instant: Date, zone: string): string {
-  const names = ['en-GB', 'en-US'].map(
-    (locale) =>
-      new Intl.DateTimeFormat(locale, { timeZone: zone, timeZoneName: 'short' })
+  const names = zoneFormats.map(
+    (format) =>
+      format(zone)
         .formatToParts(instant)
         .find(({ type }) => type === 'timeZoneName')!.value,
   );

@@ -3,6 +3,7 @@
  *
  * Built on Intl's offsets because Temporal is behind a flag in Node 24.
  */
+import { formatPerZone } from './date-formats.ts';
 
 /** A local time, as the milliseconds at which a clock in UTC would show the same. */
 export type WallClock = number;
@@ -10,7 +11,14 @@ export type WallClock = number;
 export const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;
 
-const formats = new Map<string, Intl.DateTimeFormat>();
+const formatOf = formatPerZone('en-u-ca-iso8601-hc-h23', {
+  year: 'numeric',
+  month: 'numeric',
+  day: 'numeric',
+  hour: 'numeric',
+  minute: 'numeric',
+  second: 'numeric',
+});
 const cachedOffsets = new Map<string, number>();
 const MAX_CACHED_OFFSETS = 10_000;
 
@@ -81,20 +89,4 @@ function askOffsetAt(instant: number, zone: string): number {
   const { year = 0, month = 1, day, hour, minute, second } = parts;
   const wall = Date.UTC(year, month - 1, day, hour, minute, second);
   return wall - Math.floor(instant / 1000) * 1000;
-}
-
-function formatOf(zone: string): Intl.DateTimeFormat {
-  const known = formats.get(zone);
-  if (known) return known;
-  const format = new Intl.DateTimeFormat('en-u-ca-iso8601-hc-h23', {
-    timeZone: zone,
-    year: 'numeric',
-    month: 'numeric',
-    day: 'numeric',
-    hour: 'numeric',
-    minute: 'numeric',
-    second: 'numeric',
-  });
-  formats.set(zone, format);
-  return format;
 }

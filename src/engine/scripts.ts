@@ -10,6 +10,13 @@ import { FenceLost, RedisDistrusted } from './errors.ts';
 import type { RedisTrust } from './redis-trust.ts';
 
 const FOLDER = new URL('./lua/', import.meta.url);
+/** Read at once, so that an upgrade which replaces the files does not affect a running process. */
+const SOURCES: ReadonlyMap<string, string> = new Map(
+  readdirSync(FOLDER).map((file) => [
+    file.replace(/\.lua$/, ''),
+    readFileSync(new URL(file, FOLDER), 'utf8'),
+  ]),
+);
 
 export type ScriptName =
   | 'accept-redis'
@@ -70,21 +77,21 @@ const UNPAIRED_SURROGATE = '\\ud';
  * flushed, rolled back or replaced, `FenceLost` if the caller no longer owns the run.
  */
 export function scriptsOn(redis: Redis, prefix: string, trust: RedisTrust): CallScript {
-  const prelude = readFileSync(new URL('prelude.lua', FOLDER), 'utf8');
   const commands = redis as unknown as Record<string, LuaScript>;
   const scripts = new Map<string, LuaScript>();
-  for (const file of readdirSync(FOLDER)) {
-    const name = file.replace(/\.lua$/, '');
-    if (name === 'prelude') continue;
-    const lua = prelude + readFileSync(new URL(file, FOLDER), 'utf8');
-    redis.defineCommand(`nightshift_${name}`, { numberOfKeys: 1, lua });
-    const script = commands[`nightshift_${name}`]?.bind(redis);
-    if (script !== undefined) scripts.set(name, script);
+
+  /** On first use, because most connections need few. */
+  function define(name: ScriptName): LuaScript {
+    const own = SOURCES.get(name);
+    if (own === undefined) throw new Error(`unknown script ${name}`);
+    redis.defineCommand(`nightshift_${name}`, { numberOfKeys: 1, lua: SOURCES.get('prelude')! + own });
+    const script = commands[`nightshift_${name}`]!.bind(redis);
+    scripts.set(name, script);
+    return script;
   }
 
   return async function call(name, args, blob) {
-    const script = scripts.get(name);
-    if (script === undefined) throw new Error(`unknown script ${name}`);
+    const script = scripts.get(name) ?? define(name);
     const run = (): Promise<unknown[]> => {
       const json = jsonForLua({ ...args, epoch: trust.epoch, mark: trust.seq, format: DATA_FORMAT });
       return blob === undefined ? script(prefix, json) : script(prefix, json, blob);

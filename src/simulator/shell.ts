@@ -37,13 +37,24 @@ class Exit extends Error {
 /** Returns the script's exit status; 2 for a syntax error or unsupported syntax. */
 export async function runShell(session: ShellSession, text: string): Promise<number> {
   try {
-    const script = parseScript(text);
+    const script = parseCached(text);
     return await runApart({ ...session, shell: { variables: new Map(), status: 0 } }, script);
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
     session.streams.err(`sh: syntax error: ${error.message}\n`);
     return 2;
   }
+}
+
+/** Every host gets the same few scripts. */
+const parsed = new Map<string, ShellScript>();
+const MAX_PARSED = 500;
+
+function parseCached(text: string): ShellScript {
+  const script = parsed.get(text) ?? parseScript(text);
+  if (parsed.size >= MAX_PARSED) parsed.clear();
+  parsed.set(text, script);
+  return script;
 }
 
 /** Runs the script in a subshell, with its own variables and `exit`. */
@@ -208,10 +219,10 @@ async function expandAll(scope: ShellScope, words: readonly Word[]): Promise<str
   return fields;
 }
 
-/** A field under construction: its text, and the file name pattern that it may be. */
+/** A field under construction: its text, and the pieces of the file name pattern that it may be. */
 interface ExpandedWord {
   text: string;
-  pattern: string;
+  readonly pieces: { readonly text: string; readonly quoted: boolean }[];
   isPattern: boolean;
 }
 
@@ -220,11 +231,11 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
   const fields: ExpandedWord[] = [];
   let open = false;
   const add = (text: string, { quoted }: { quoted: boolean }) => {
-    if (!open) fields.push({ text: '', pattern: '', isPattern: false });
+    if (!open) fields.push({ text: '', pieces: [], isPattern: false });
     open = true;
     const field = fields.at(-1) as ExpandedWord;
     field.text += text;
-    field.pattern += quoted ? literal(text) : glob(text);
+    field.pieces.push({ text, quoted });
     field.isPattern ||= !quoted && /[*?[]/.test(text);
   };
   for (const part of word) {
@@ -253,7 +264,8 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
   return fields.flatMap((field) => (split && field.isPattern ? filesLike(scope, field) : [field.text]));
 }
 
-function filesLike({ machine }: ShellScope, { text, pattern }: ExpandedWord): string[] {
+function filesLike({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
+  const pattern = pieces.map((piece) => (piece.quoted ? literal : glob)(piece.text)).join('');
   const fits = new RegExp(`^${pattern}$`);
   const found = [...machine.files().keys()].filter((file) => fits.test(file)).toSorted();
   return found.length === 0 ? [text] : found;

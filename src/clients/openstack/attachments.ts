@@ -71,11 +71,13 @@ function mayHaveShares(row: ServerRow, traits: readonly string[] | undefined): b
   );
 }
 
+const ShareList = z.object({ shares: z.array(z.unknown()) });
+
 async function countShares(session: Session, serverId: string): Promise<number> {
   try {
     const { shares } = await session(
       { service: 'compute', method: 'GET', path: `/servers/${serverId}/shares`, aboutServers: true },
-      z.object({ shares: z.array(z.unknown()) }),
+      ShareList,
     );
     return shares.length;
   } catch (error) {

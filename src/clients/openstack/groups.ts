@@ -3,11 +3,15 @@ import { z } from 'zod';
 import type { ServerGroup } from '../../features/fleet/cloud.ts';
 import type { Session } from './session.ts';
 
+const AggregateList = z.object({
+  aggregates: z.array(z.object({ name: z.string(), hosts: z.array(z.string()) })),
+});
+
 /** Names of aggregates, by the host of the compute service. */
 export async function listAggregates(session: Session): Promise<ReadonlyMap<string, readonly string[]>> {
   const { aggregates } = await session(
     { service: 'compute', method: 'GET', path: '/os-aggregates' },
-    z.object({ aggregates: z.array(z.object({ name: z.string(), hosts: z.array(z.string()) })) }),
+    AggregateList,
   );
   const pairs = aggregates.flatMap(({ name, hosts }) => hosts.map((host) => ({ name, host })));
   const byHost = Map.groupBy(pairs, ({ host }) => host);
@@ -34,6 +38,8 @@ const Group = z
     }),
   );
 
+const GroupList = z.object({ server_groups: z.array(Group) });
+
 /** Server groups of all projects. Nova pages them by offset, without links to the next page. */
 export async function listServerGroups(session: Session): Promise<ServerGroup[]> {
   const groups: ServerGroup[] = [];
@@ -46,7 +52,7 @@ export async function listServerGroups(session: Session): Promise<ServerGroup[]>
         query: { all_projects: 'true', offset: String(groups.length) },
         everyCell: true,
       },
-      z.object({ server_groups: z.array(Group) }),
+      GroupList,
     );
     if (page.length === 0) return groups;
     groups.push(...page);

@@ -17,11 +17,13 @@ const Service = z.discriminatedUnion('status', [
   }),
 ]);
 
+const ServiceList = z.object({ services: z.array(Service) });
+
 /** Throws a retryable OpenStackError while a cell is silent. */
 export async function readHealth(session: Session): Promise<CloudHealth> {
   const { services } = await session(
     { service: 'compute', method: 'GET', path: '/os-services', everyCell: true },
-    z.object({ services: z.array(Service) }),
+    ServiceList,
   );
   // Before the list of servers, which hangs in 2026.1 while a cell is silent.
   const silent = silentHosts(services);

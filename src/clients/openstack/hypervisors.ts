@@ -69,10 +69,12 @@ export async function listNodes(session: Session, hosts: readonly string[]): Pro
   return [...nodes.values()];
 }
 
+const NodeList = z.object({ hypervisors: z.array(Row) });
+
 /** Nodes whose name contains `part`. Nova does not page this list. */
 async function searchNodes(session: Session, part: string): Promise<Node[]> {
   const call = { ...details, query: { hypervisor_hostname_pattern: part } };
-  const answer = await unlessGone(session(call, z.object({ hypervisors: z.array(Row) })));
+  const answer = await unlessGone(session(call, NodeList));
   return answer?.hypervisors ?? [];
 }
 
@@ -98,16 +100,18 @@ export async function needService(session: Session, name: string): Promise<Servi
   throw new OpenStackError(what, { retryable: false });
 }
 
+/** Before 2.75 Nova leaves the list out when it is empty. */
+const Servers = z.array(z.object({ uuid: z.string() })).default([]);
+const NodeWithServers = z.object({ hypervisor: z.object({ servers: Servers }) });
+
 /**
  * Ids of the servers on a hypervisor. Reads its cell directly, so that this fails if the cell is silent, whereas the list
  * of servers would be empty.
  */
 export async function listServerIdsOn(session: Session, { id }: Node): Promise<string[]> {
-  // Before 2.75 Nova leaves the list out when it is empty.
-  const Servers = z.array(z.object({ uuid: z.string() })).default([]);
   const { hypervisor } = await session(
     { service: 'compute', method: 'GET', path: `/os-hypervisors/${id}`, query: { with_servers: 'true' } },
-    z.object({ hypervisor: z.object({ servers: Servers }) }),
+    NodeWithServers,
   );
   return hypervisor.servers.map((server) => server.uuid);
 }
@@ -130,12 +134,14 @@ type NovaService = z.infer<typeof NovaService>;
 type KnownService = Exclude<NovaService, { status: 'UNKNOWN' }>;
 type ServiceOfNode = KnownService & { readonly nodeId: string };
 
+const ServiceList = z.object({ services: z.array(NovaService) });
+
 /** The compute services of all hypervisors. */
 export async function listServices(session: Session): Promise<NovaService[]> {
   const query = { binary: 'nova-compute' };
   const { services } = await session(
     { service: 'compute', method: 'GET', path: '/os-services', query, everyCell: true },
-    z.object({ services: z.array(NovaService) }),
+    ServiceList,
   );
   return services;
 }

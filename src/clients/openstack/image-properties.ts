@@ -102,6 +102,8 @@ function bootVolumeOf(row: ServerRow, attached: readonly Volume[]): Volume | und
   return attached.find(isRoot) ?? attached.find((volume) => volume.volume_image_metadata !== undefined);
 }
 
+const OneVolume = z.object({ volume: Volume });
+
 async function readVolumes(session: Session, ids: readonly string[]): Promise<Volume[]> {
   const get = { service: 'block_storage', method: 'GET' } as const;
   if (ids.length > MAX_SINGLE_VOLUMES) {
@@ -109,7 +111,7 @@ async function readVolumes(session: Session, ids: readonly string[]): Promise<Vo
     return readPages(session, all, { key: 'volumes', row: Volume });
   }
   const found = await mapWithLimit(ids, PARALLEL, (id) =>
-    ifVisible(session({ ...get, path: `/volumes/${id}` }, z.object({ volume: Volume }))),
+    ifVisible(session({ ...get, path: `/volumes/${id}` }, OneVolume)),
   );
   return found.flatMap((one) => one?.volume ?? []);
 }

@@ -9,13 +9,25 @@ export interface List<T> {
   readonly row: z.ZodType<T>;
 }
 
+const Link = z.object({ rel: z.string(), href: z.string() });
+type PageSchema = z.ZodType<Record<string, unknown>>;
+const pageSchemas = new WeakMap<z.ZodType, Map<string, PageSchema>>();
+
+/** Cached, because zod compiles every new schema, which takes longer than checking a short list. */
+function pageSchema(key: string, row: z.ZodType): PageSchema {
+  const byKey = pageSchemas.get(row) ?? new Map<string, PageSchema>();
+  const page =
+    byKey.get(key) ?? z.object({ [key]: z.array(row), [`${key}_links`]: z.array(Link).optional() });
+  pageSchemas.set(row, byKey.set(key, page));
+  return page;
+}
+
 /**
  * All rows. Adds no limit, because Nova returns the servers of a silent cell only if there is neither a limit nor a
  * filter.
  */
 export async function readPages<T>(session: Session, call: ServiceCall, { key, row }: List<T>): Promise<T[]> {
-  const Link = z.object({ rel: z.string(), href: z.string() });
-  const Page = z.object({ [key]: z.array(row), [`${key}_links`]: z.array(Link).optional() });
+  const Page = pageSchema(key, row);
   const rows: T[] = [];
   const seen = new Set<string>();
   let query = call.query;

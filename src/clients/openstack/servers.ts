@@ -102,11 +102,15 @@ export async function listErrorServers(session: Session): Promise<Server[]> {
   return (await readPages(session, call, { key: 'servers', row: Row })).map((row) => toServer(row));
 }
 
+const ServerList = z.object({ servers: z.array(Row) });
+
 /** Rows of status UNKNOWN: the servers of silent cells. */
 export async function listUnknownServers(session: Session): Promise<Server[]> {
-  const { servers } = await session(everyServer, z.object({ servers: z.array(Row) }));
+  const { servers } = await session(everyServer, ServerList);
   return servers.filter((row) => row.status === 'UNKNOWN').map((row) => toServer(row));
 }
+
+const OneServer = z.object({ server: Row });
 
 /** Undefined if the server does not exist. Has the pinned zone and the image's properties only with `aboutServers`. */
 export async function readServerRow(
@@ -115,7 +119,7 @@ export async function readServerRow(
   { aboutServers = false } = {},
 ): Promise<ServerRow | undefined> {
   const call: ServiceCall = { ...everyServer, path: `/servers/${id}`, query: {}, aboutServers };
-  return (await unlessGone(session(call, z.object({ server: Row }))))?.server;
+  return (await unlessGone(session(call, OneServer)))?.server;
 }
 
 /**
@@ -144,6 +148,8 @@ export async function listServersNamed(session: Session, name: string): Promise<
   return rows.map((row) => toServer(row)).filter((server) => server.name === name);
 }
 
+const CreatedServer = z.object({ server: z.object({ id: z.string() }) });
+
 /** Creates the server on that hypervisor, which Nova supports since 2.74. Returns its id. */
 export async function requestServer(
   session: Session,
@@ -159,7 +165,7 @@ export async function requestServer(
     hypervisor_hostname: hypervisor,
   };
   const call: ServiceCall = { service: 'compute', method: 'POST', path: '/servers', body: { server } };
-  return (await session(call, z.object({ server: z.object({ id: z.string() }) }))).server.id;
+  return (await session(call, CreatedServer)).server.id;
 }
 
 export async function requestDeletion(session: Session, id: string): Promise<void> {

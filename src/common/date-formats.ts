@@ -1,0 +1,14 @@
+/** Intl's date formats, each created once, because that takes far longer than using one. */
+
+/** Returns the format for a time zone. That throws a RangeError for an unknown zone. */
+export function formatPerZone(
+  locale: string,
+  options: Intl.DateTimeFormatOptions,
+): (zone: string) => Intl.DateTimeFormat {
+  const formats = new Map<string, Intl.DateTimeFormat>();
+  return (zone) => {
+    const format = formats.get(zone) ?? new Intl.DateTimeFormat(locale, { ...options, timeZone: zone });
+    formats.set(zone, format);
+    return format;
+  };
+}

@@ -1,3 +1,4 @@
+/** The test suites and the files that belong to each. The lab has its own configuration. */
 import { defineConfig } from 'vitest/config';
 import { COMPILE_CACHE } from './support/compile-cache.ts';
 

@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { redisServer } from '../engine/support/redis-server.ts';
 import { eventually } from '../support/engine.ts';
@@ -199,11 +199,18 @@ describe('without any state', () => {
 const [SERVICE, NOBODY] = [1, 65_534];
 const maySwitch =
   process.getuid?.() === 0 &&
-  spawnSync(process.execPath, [BINARY, '--version'], { uid: NOBODY, cwd: '/', env: {} }).status === 0;
+  spawnSync(process.execPath, ['--check', BINARY], { uid: NOBODY, cwd: '/', env: {} }).status === 0;
 
 describe.skipIf(!maySwitch)('a service with its own user and environment', () => {
   let dir: string;
   let config: string;
+  /** Without a compile cache, each start of the service compiles all sources again. */
+  let cache: string;
+  beforeAll(() => {
+    cache = mkdtempSync(join(tmpdir(), 'ns-cache-'));
+    chownSync(cache, SERVICE, SERVICE);
+    return () => rmSync(cache, { recursive: true });
+  });
   beforeEach(() => {
     dir = folder();
     config = join(dir, 'nightshift.yaml');
@@ -218,7 +225,7 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
       uid: SERVICE,
       gid: SERVICE,
       cwd: '/',
-      env: { PATH: '/usr/bin:/usr/sbin:/bin', ...env },
+      env: { PATH: '/usr/bin:/usr/sbin:/bin', XDG_CACHE_HOME: cache, ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     const ended = once(child, 'close');

@@ -1,6 +1,5 @@
 /** Current summaries of all open runs, for frequent callers. Only runs that may have changed are read again. */
 import type { Redis } from 'ioredis';
-import type { RunBrief } from './runs.ts';
 
 /**
  * Returns each open run with its fence if it is parked, and otherwise with ''. The summary of a parked run changes only
@@ -15,18 +14,18 @@ for i, run in ipairs(runs) do
 end
 return { table.concat(runs, '\\n'), table.concat(fences, '\\n') }`;
 
-interface ParkedRun {
+interface ParkedRun<Brief> {
   readonly fence: string;
-  readonly brief: RunBrief;
+  readonly brief: Brief;
 }
 
 /** The returned function lists the runs in the order in which they are due. */
-export function openRunsReader(
+export function openRunsReader<Brief extends { readonly id: string }>(
   redis: Redis,
   prefix: string,
-  readBriefs: (ids: readonly string[]) => Promise<RunBrief[]>,
-): () => Promise<RunBrief[]> {
-  let parked = new Map<string, ParkedRun>();
+  readBriefs: (ids: readonly string[]) => Promise<Brief[]>,
+): () => Promise<Brief[]> {
+  let parked = new Map<string, ParkedRun<Brief>>();
   return async () => {
     const [runs, fences] = (await redis.eval(OPEN_WITH_FENCES, 1, prefix)) as [string, string];
     const [ids, fenceAt] = [runs === '' ? [] : runs.split('\n'), fences.split('\n')];

@@ -7,6 +7,7 @@ import { stateDirectoryFault } from '../app/state-directory.ts';
 import { formatArmed } from '../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../common/format.ts';
 import { stripControlChars } from '../common/strip-control-chars.ts';
+import { didYouMeanMessage } from '../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';
 import { nextInstants } from '../engine/schedule.ts';
 import { checkClouds } from '../operator-actions/check-clouds.ts';
@@ -48,7 +49,7 @@ async function check(options: CheckOptions): Promise<number> {
   const unused = await checkClouds(config);
   const { file = null, notes = [] } = config;
   const outdated = await outdatedDaemons(config.stateDir);
-  terminal.warn(...notes, ...unused, ...outdated.map(formatOutdated));
+  terminal.warn(...notes, ...unused, ...unknownFeed(config), ...outdated.map(formatOutdated));
   // Only a warning: the file may be meant for another user or machine.
   const unwritable = stateDirectoryFault(config.stateDir);
   if (unwritable !== undefined) terminal.warn(`A daemon would not start here: ${unwritable}.`);
@@ -76,6 +77,14 @@ async function check(options: CheckOptions): Promise<number> {
   );
   terminal.json({ ...result, connections });
   return failed === 0 ? EXIT.done : EXIT.configuration;
+}
+
+/** Only a warning, because a run can be given another feed. */
+function unknownFeed({ jobs, feeds }: Config): string[] {
+  const feed = jobs['patch-compliance']?.options.feed;
+  if (typeof feed !== 'string' || Object.hasOwn(feeds, feed)) return [];
+  const hint = didYouMeanMessage('feed', feed, Object.keys(feeds));
+  return [`Runs of patch-compliance will fail, because \`feeds\` has no ${feed}: ${hint}`];
 }
 
 /** What a daemon does with this configuration. */

@@ -1,5 +1,5 @@
 /** Formats jobs and their options as lines for people. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { type Armed, formatArmed } from '../common/dry-run.ts';
 import { toSingleLine } from '../common/strip-control-chars.ts';
 import type { JobHealth } from '../engine/alerts.ts';

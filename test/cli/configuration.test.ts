@@ -112,3 +112,18 @@ it('reports an SSH key, jump host and address that cannot be used', async () => 
   );
   expect(err).not.toContain('hunter2');
 });
+
+it.each([
+  { feed: 'scan', err: '' },
+  {
+    feed: 'sacn',
+    err: 'Runs of patch-compliance will fail, because `feeds` has no sacn: unknown feed, did you mean `scan`?\n',
+  },
+])('warns if the feed $feed of patch-compliance is not configured', async ({ feed, err }) => {
+  site.write(
+    'feed.yaml',
+    `stateDir: state\nfeeds: { scan: { drop: { file: scan.csv } } }\njobs: { patch-compliance: { options: { feed: ${feed} } } }\n`,
+  );
+
+  expect(await site.nightshift('check-config', '-c', 'feed.yaml')).toMatchObject({ exit: 0, err });
+});

@@ -50,7 +50,7 @@ describe('run', () => {
   it('executes the run itself if no daemon is running, and prints its report', async () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
-    expect(out).toMatch(/^send-ping~\d{8}T\d{6}Z-\w{4}: acting\.\nPinged 2 times\.\nring {2}into\n/);
+    expect(out).toMatch(/^send-ping~\d{8}T\d{6}Z-\w{4}: acting\.\nPinged 2 times\.\nping {2}into\n/);
     expect(exit).toBe(0);
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
   });
@@ -323,12 +323,12 @@ describe('stored data', () => {
     const [whole, name, several] = await Promise.all([
       site.nightshift('why', 'link', '3'),
       site.nightshift('why', '1'),
-      site.nightshift('why', 'be'),
+      site.nightshift('why', 'li'),
     ]);
 
     expect(whole.out).toMatch(/^link 3: sent, it was number 3 of 11\n {2}said by {2}send-ping~/);
     expect(name.out).toMatch(/^link 1: sent/);
-    expect(several.err).toBe('"be" is ambiguous: link 1, link 10, link 11, link 2, link 3 and 6 more\n');
+    expect(several.err).toBe('"li" is ambiguous: link 1, link 10, link 11, link 2, link 3 and 6 more\n');
     expect(several.exit).toBe(2);
     expect((await site.nightshift('show', id.slice(0, -2))).exit).toBe(0);
     const second = await site.ping();

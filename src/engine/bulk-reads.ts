@@ -13,8 +13,13 @@ local count = redis.call('HLEN', KEYS[1])
 if count > tonumber(ARGV[1]) then return false end
 return count == 0 and '[]' or cjson.encode(redis.call('HGETALL', KEYS[1]))`;
 
-const WHOLE_LIST = `
-local items = redis.call('LRANGE', KEYS[1], 0, -1)
+const CHANGED_HASH = `
+local flat = redis.call('HGETALL', KEYS[1])
+local digest = redis.sha1hex(table.concat(flat, '\\0'))
+return digest ~= ARGV[1] and { digest, #flat == 0 and '[]' or cjson.encode(flat) }`;
+
+const ITEMS = `
+local items = redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))
 return #items == 0 and '[]' or cjson.encode(items)`;
 
 /** Larger hashes are read without a script, which would need their size in memory twice more. */
@@ -53,14 +58,32 @@ export async function readHashes(
 /** All fields of a hash with their values. */
 export async function readHash(redis: Redis, key: string): Promise<Map<string, string>> {
   const json = (await redis.eval(WHOLE_HASH, 1, key, MAX_ENCODED_FIELDS)) as string | null;
-  if (json === null) return new Map(Object.entries(await redis.hgetall(key)));
+  return json === null ? new Map(Object.entries(await redis.hgetall(key))) : parseHash(json);
+}
+
+/** The reply of a command that returns a list. */
+export async function readItems(
+  redis: Redis,
+  command: 'LRANGE' | 'ZREVRANGEBYSCORE',
+  key: string,
+  ...args: readonly (string | number)[]
+): Promise<string[]> {
+  return JSON.parse((await redis.eval(ITEMS, 1, key, command, ...args)) as string) as string[];
+}
+
+/** All fields of a small hash with their digest; undefined if that equals `known`. */
+export async function readHashIfChanged(
+  redis: Redis,
+  key: string,
+  known: string,
+): Promise<{ digest: string; hash: Map<string, string> } | undefined> {
+  const reply = (await redis.eval(CHANGED_HASH, 1, key, known)) as [string, string] | null;
+  return reply === null ? undefined : { digest: reply[0], hash: parseHash(reply[1]) };
+}
+
+function parseHash(json: string): Map<string, string> {
   const flat = JSON.parse(json) as string[];
   const hash = new Map<string, string>();
   for (let i = 0; i < flat.length; i += 2) hash.set(flat[i]!, flat[i + 1]!);
   return hash;
-}
-
-/** All items of a list, in order. */
-export async function readList(redis: Redis, key: string): Promise<string[]> {
-  return JSON.parse((await redis.eval(WHOLE_LIST, 1, key)) as string) as string[];
 }

@@ -1,11 +1,10 @@
 /** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
 import type { Redis } from 'ioredis';
 import { isoTime } from '../common/iso-time.ts';
-import { readHash, readHashes, readList } from './bulk-reads.ts';
+import { readHash, readHashes, readItems } from './bulk-reads.ts';
 import type { StepConflict } from './errors.ts';
 import type { Json, Note, Report, Trigger } from './job.ts';
 import { parseJournal, type StepRecord, unknownPartOf } from './journal.ts';
-import { openRunsReader } from './open-runs.ts';
 import {
   type ChildView,
   type LeaseTurn,
@@ -17,6 +16,7 @@ import {
   type SubjectNote,
 } from './records.ts';
 import { describeConflict } from './replay-check.ts';
+import { SettledRuns } from './settled-runs.ts';
 
 export type { ChildView, LeaseTurn, RunRecord, RunSummary, StepView, SubjectNote } from './records.ts';
 export { RUN_STATES } from './records.ts';
@@ -79,17 +79,22 @@ export interface RunPage {
 /** Number of records read at a time, and at most for one page. */
 const BATCH = 100;
 const MAX_READS = 2000;
+/** Settled runs that are kept in memory for the pages of the console. */
+const [KEPT_BRIEFS, KEPT_DETAILS] = [10_000, 4];
 
 export class Runs {
-  /** The runs that have not ended. Unchanged runs are the same objects as in the last call. */
-  readonly open: () => Promise<RunBrief[]>;
+  readonly #briefs: SettledRuns<RunBrief>;
+  readonly #details: SettledRuns<RunDetails>;
   readonly #redis: Redis;
   readonly #prefix: string;
 
   constructor(redis: Redis, prefix: string) {
     this.#redis = redis;
     this.#prefix = prefix;
-    this.open = openRunsReader(redis, prefix, (ids) => this.briefs(ids));
+    this.#briefs = new SettledRuns({ redis, prefix, capacity: KEPT_BRIEFS, read: (ids) => this.briefs(ids) });
+    const read = async (ids: readonly string[]): Promise<RunDetails[]> =>
+      (await Promise.all(ids.map((id) => this.#read(id, false)))).filter((run) => run !== undefined);
+    this.#details = new SettledRuns({ redis, prefix, capacity: KEPT_DETAILS, read });
   }
 
   /**
@@ -108,8 +113,8 @@ export class Runs {
   }
 
   /** Like `get`, but its cost does not grow with the number of child runs. */
-  getWithoutChildren(id: string): Promise<RunDetails | undefined> {
-    return this.#read(id, false);
+  async getWithoutChildren(id: string): Promise<RunDetails | undefined> {
+    return (await this.#details.some([id]))[0];
   }
 
   async #read(id: string, withChildren = true): Promise<RunRecord | undefined> {
@@ -148,7 +153,7 @@ export class Runs {
 
   /** The latest runs of a job, newest first. */
   async latest(job: string, count: number): Promise<RunBrief[]> {
-    return this.briefs(await this.#redis.zrevrange(`${this.#prefix}:runs:${job}`, 0, count - 1));
+    return this.#briefs.some(await this.#redis.zrevrange(`${this.#prefix}:runs:${job}`, 0, count - 1));
   }
 
   /** Keys of the steps that a run is executing now. */
@@ -168,6 +173,11 @@ export class Runs {
   async state(id: string): Promise<RunState | undefined> {
     const state = await this.#redis.hget(`${this.#prefix}:run:${id}`, 'state');
     return state === null ? undefined : knownState(state);
+  }
+
+  /** The runs that have not ended. A parked run is the same object until it changes. */
+  open(): Promise<RunBrief[]> {
+    return this.#briefs.open();
   }
 
   /** The leases that a run holds, such as `hypervisor hv19`. */
@@ -225,7 +235,7 @@ export class Runs {
     // Runs created within the same millisecond may be on both sides of the position.
     const same = place === undefined ? 0 : await this.#redis.zcount(index, top, top);
     const limit = ['LIMIT', 0, most + same] as const;
-    const flat = await this.#redis.zrevrangebyscore(index, top, '-inf', 'WITHSCORES', ...limit);
+    const flat = await readItems(this.#redis, 'ZREVRANGEBYSCORE', index, top, '-inf', 'WITHSCORES', ...limit);
     const places = flat.flatMap((id, i) => (i % 2 === 0 ? [{ id, atMs: Number(flat[i + 1]) }] : []));
     const isAfter = (one: RunPlace): boolean =>
       place === undefined || one.atMs < place.atMs || one.id < place.id;
@@ -273,7 +283,7 @@ export class Runs {
 
   /** Ids of the runs that this one started, in order. */
   async childIds(id: string): Promise<string[]> {
-    return readList(this.#redis, `${this.#prefix}:run:${id}:children`);
+    return readItems(this.#redis, 'LRANGE', `${this.#prefix}:run:${id}:children`, 0, -1);
   }
 
   /** The runs that this one started, each followed by its own. */

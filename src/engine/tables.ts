@@ -3,7 +3,7 @@
  * with the end of the step.
  */
 import type { Redis } from 'ioredis';
-import { readHash } from './bulk-reads.ts';
+import { readHash, readHashIfChanged } from './bulk-reads.ts';
 import type { Json, Table } from './job.ts';
 
 /** One change; without a value it deletes the row. */
@@ -44,13 +44,16 @@ export function tableIn(redis: Redis, prefix: string, name: string, writes: Tabl
 
 /** Reads a table again and again. Rows that have not changed are not parsed again, so they must not be modified. */
 export function repeatedReader(redis: Redis, prefix: string, name: string): () => Promise<Map<string, Json>> {
-  let before = { texts: new Map<string, string>(), rows: new Map<string, Json>() };
+  let latest = { digest: '', texts: new Map<string, string>(), rows: new Map<string, Json>() };
   return async () => {
-    const texts = await readHash(redis, hashOf(prefix, name));
+    const before = latest;
+    const changed = await readHashIfChanged(redis, hashOf(prefix, name), before.digest);
+    if (changed === undefined) return before.rows;
+    const { digest, hash: texts } = changed;
     const rows = new Map<string, Json>();
     for (const [key, text] of texts)
       rows.set(key, before.texts.get(key) === text ? before.rows.get(key)! : (JSON.parse(text) as Json));
-    before = { texts, rows };
+    latest = { digest, texts, rows };
     return rows;
   };
 }

@@ -1,6 +1,7 @@
 /** Reads that reuse earlier results are as current as those that do not. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readHash, readList } from '../../src/engine/bulk-reads.ts';
+import { PermanentError } from '../../src/common/errors.ts';
+import { readHash, readItems } from '../../src/engine/bulk-reads.ts';
 import { openTestBed, type TestBed } from '../support/engine.ts';
 import { CLI, gate, jobOf, KIM } from './support/jobs.ts';
 
@@ -74,6 +75,29 @@ describe('the open runs', () => {
   });
 });
 
+it('a run that has ended is read again after it was resumed, also if it ends in the same state', async () => {
+  let tries = 0;
+  const fails = jobOf((ctx) =>
+    ctx.step('check', { effect: 'read' }, () => Promise.reject(new PermanentError(`try ${(tries += 1)}`))),
+  );
+  const { engine } = await testBed.engine({ try: fails });
+  const id = await engine.create({ job: 'try', ...CLI });
+  const seen = async () => [
+    (await engine.runs.getWithoutChildren(id))?.error,
+    (await engine.runs.latest('try', 1))[0]?.error,
+  ];
+
+  for (const error of ['try 1', 'try 2']) {
+    await engine.work(id);
+    expect(await seen()).toEqual(Array(2).fill(expect.stringContaining(error)));
+    await engine.control.resume(id, KIM);
+  }
+
+  await engine.control.kill(id, KIM);
+  expect(await seen()).toEqual(Array(2).fill(expect.stringContaining('killed by kim')));
+  expect(await engine.runs.getWithoutChildren(id)).toBe(await engine.runs.getWithoutChildren(id));
+});
+
 it('a table that is read often shows rows that were added, changed and deleted', async () => {
   const { control } = (await testBed.engine({})).engine;
   for (const key of ['same', 'changed', 'deleted'])
@@ -101,7 +125,7 @@ it.each([0, 1, 5000, 5001])('a hash and a list of %i items are read unchanged', 
       .rpush('list', ...texts)
       .exec();
 
-  const read = [await readHash(redis, 'hash'), await readList(redis, 'list')];
+  const read = [await readHash(redis, 'hash'), await readItems(redis, 'LRANGE', 'list', 0, -1)];
   redis.disconnect();
 
   expect(read).toEqual([hash, texts]);

@@ -93,7 +93,11 @@ function sendDocument(
 function forInstallation(markup: string, { http, program = 'nightshift' }: Config): string {
   const base = html`${basePathOf(http.publicUrl)}`.markup;
   const command = html`${program}`.markup;
-  return markup
-    .replaceAll(/ (?:href|src|action|data-events)="(?=\/)/g, (attribute) => attribute + base)
-    .replaceAll(/>[^<]+/g, (text) => withProgram(text, command));
+  const linked =
+    base === ''
+      ? markup
+      : markup.replaceAll(/ (?:href|src|action|data-events)="(?=\/)/g, (attribute) => attribute + base);
+  return command === 'nightshift'
+    ? linked
+    : linked.replaceAll(/>[^<]+/g, (text) => withProgram(text, command));
 }

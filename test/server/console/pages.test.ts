@@ -1,5 +1,5 @@
 /** The console's pages and forms over HTTP: working links, escaped names, starting jobs and answering. */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { PermanentError } from '../../../src/common/errors.ts';
 import type { Job, Json } from '../../../src/engine/job.ts';
@@ -235,13 +235,9 @@ describe('starting a job', () => {
 
   it('is refused after 15 minutes, and for a job that is not armed', async () => {
     const form = await (await preview()).follow('Start…');
-    const redis = server.testBed.redis.connect();
-    await redis
-      .hincrby(`{nightshift}:run:${previewOf(form)}`, 'endedAt', -16 * 60_000)
-      .finally(() => redis.disconnect());
-    expect((await form.press('Plan the night')).text).toContain(
-      'more than 15 minutes old; preview the job again. Nothing was changed',
-    );
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 16 * 60_000 });
+    const late = await form.press('Plan the night').finally(() => vi.useRealTimers());
+    expect(late.text).toContain('more than 15 minutes old; preview the job again. Nothing was changed');
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 

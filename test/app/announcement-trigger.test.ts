@@ -99,7 +99,7 @@ async function daemon(): Promise<Engine> {
   const says: string[] = testBed.logged;
   const say = (message: string, fields?: object) =>
     void says.push(`${message} ${JSON.stringify(fields ?? {})}`);
-  const heeded = startOnNewMail({
+  const trigger = startOnNewMail({
     sources: [mailbox.source],
     cursorOf: async (name) => (await engine.control.rows<SourceCursor>(ANNOUNCEMENT_CURSORS)).get(name),
     newestRuns: async () =>
@@ -122,11 +122,11 @@ async function daemon(): Promise<Engine> {
   });
   const { engine } = await testBed.engine(
     { [JOB]: job },
-    { periodicTasks: heeded.periodicTasks.map(counted) },
+    { periodicTasks: trigger.periodicTasks.map(counted) },
   );
   await engine.start();
   closings.push(async () => {
-    await heeded.end();
+    await trigger.end();
     await engine.close();
   });
   return engine;

@@ -95,9 +95,9 @@ describe('learnConstraints', () => {
     aggregates: Aggregates,
     told: readonly string[],
     ways: readonly TriedMove[],
-    heeds = true,
+    learns = true,
   ) {
-    const { isolated, closed, stay } = learnConstraints(heeds ? ways : [], site(aggregates, told));
+    const { isolated, closed, stay } = learnConstraints(learns ? ways : [], site(aggregates, told));
     const { fleet } = snapshotOf(
       {
         takenAt: '2026-11-24T22:00:00.000Z',

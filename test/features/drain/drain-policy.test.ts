@@ -192,7 +192,7 @@ describe('decideDrain, where owners are asked', () => {
     ['operator', undefined, 'stop'],
     ['operator', 'ask', 'stop'],
     ['operator', 'never', 'held'],
-  ] as const)('heeds what the %s has agreed to while the wish is %s: %s', (by, wish, does) => {
+  ] as const)('respects what the %s has agreed to while the wish is %s: %s', (by, wish, does) => {
     expect(decideDrain(gpu(wish), { ...asking, agreed: { gpu: by } }).does).toBe(does);
   });
 

@@ -1,5 +1,5 @@
 /** Streaming reader for the rows of a CSV file. */
-import type { Readable } from 'node:stream';
+import { type Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Options, parse } from 'csv-parse';
 
@@ -12,7 +12,7 @@ const LINE_ENDS = new Set([0x0a, 0x0d]);
 
 interface Dialect {
   readonly delimiter?: string;
-  /** Written by people: spaces may precede a quoted cell. */
+  /** Written by people: line ends may be mixed, and spaces may precede a quoted cell. */
   readonly byHand?: boolean;
 }
 
@@ -21,7 +21,8 @@ export function csvOptions({ delimiter = ',', byHand = false }: Dialect) {
   return {
     bom: true,
     max_record_size: MOST_ROW_BYTES,
-    record_delimiter: ['\n', '\r\n', '\r'],
+    // Without a list, the first line end applies to all rows, which is faster.
+    ...(byHand && { record_delimiter: ['\n', '\r\n', '\r'] }),
     delimiter,
     ltrim: byHand && delimiter !== '\t',
     relax_column_count: true,
@@ -49,8 +50,18 @@ export async function readRows(
       yield chunk;
     }
   }
-  await pipeline(source, watched, rows, async (records: AsyncIterable<string[]>) => {
-    for await (const cells of records) take(cells);
+  // Not `for await`, which costs several promises per row.
+  const sink = new Writable({
+    objectMode: true,
+    write(cells: string[], _encoding, done) {
+      try {
+        take(cells);
+      } catch (error) {
+        return done(error as Error);
+      }
+      done();
+    },
   });
+  await pipeline(source, watched, rows, sink);
   return LINE_ENDS.has(last);
 }

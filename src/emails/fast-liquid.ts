@@ -147,8 +147,10 @@ function compileCase({ value, branches, elseTemplates }: CaseTag, loopVariables:
   const otherwise = compileAll(elseTemplates, loopVariables);
   return (state) => {
     const seen = evaluate(state);
-    const fits = cases.filter(({ values }) => values.some((each) => isSame(seen, each(state))));
-    return fits.length === 0 ? otherwise(state) : fits.map(({ render }) => render(state)).join('');
+    let output: string | undefined;
+    for (const { values, render } of cases)
+      if (values.some((each) => isSame(seen, each(state)))) output = (output ?? '') + render(state);
+    return output ?? otherwise(state);
   };
 }
 

@@ -199,20 +199,21 @@ function splitSubject(rendered: string): Pick<RenderedMail, 'subject' | 'text'> 
 }
 
 /** Printable ASCII without spaces at either end, as nearly all texts are. */
-const PLAIN = /^(?! )[\x20-\x7e]*(?<! )$/;
+const PLAIN = /^(?:[!-~](?:[ -~]*[!-~])?)?$/;
 
 /**
  * Removes line breaks and control characters, so that a name cannot start a line or a header, or change the text
  * direction.
  */
 function plain<T>(value: T): T {
-  if (typeof value === 'string' && PLAIN.test(value)) return value;
-  if (typeof value === 'string') return value.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim() as T;
+  if (typeof value === 'string')
+    return PLAIN.test(value) ? value : (value.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim() as T);
   if (Array.isArray(value)) return value.map(plain) as T;
   if (typeof value !== 'object' || value === null) return value;
   const copy = { ...value };
   for (const key in copy) {
-    const [given, cleaned] = [copy[key], plain(copy[key])];
+    const given = copy[key];
+    const cleaned = plain(given);
     if (cleaned !== given) copy[key] = cleaned;
   }
   return copy;

@@ -3,7 +3,6 @@
  *
  *   node test/bench/compliance-process.ts '{ "measure": "run", "url": "http://…/pakiti", "servers": 100000, "owners": 8000 }'
  */
-import { createHash } from 'node:crypto';
 import { parse } from 'csv-parse';
 import { createTransport } from 'nodemailer';
 import patchCompliance from '../../jobs/patch-compliance.ts';
@@ -46,6 +45,11 @@ const TABLES = [
   'patch-servers',
   'patch-totals',
 ];
+const DIGEST = `
+local fields, digest = redis.call('HKEYS', KEYS[1]), ''
+table.sort(fields)
+for _, field in ipairs(fields) do digest = redis.sha1hex(digest .. field .. redis.call('HGET', KEYS[1], field)) end
+return digest`;
 const EVERY_DAY = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 const AT_ONCE = 5;
 
@@ -151,16 +155,11 @@ function cloudOf(count: number, owners: number): FakeCloud {
   });
 }
 
-/** Covers all tables, regardless of the order of rows. */
-async function digests({ redis }: TestBed): Promise<string[]> {
+/** Covers all tables, regardless of the order of rows. Computed by Redis, so that it takes no memory here. */
+async function digests({ redis }: TestBed): Promise<unknown[]> {
   const connection = redis.connect();
   const all = await Promise.all(
-    TABLES.map(async (table) => {
-      const rows = Object.entries(await connection.hgetall(`{nightshift}:table:${table}`));
-      const hash = createHash('sha256');
-      for (const row of rows.toSorted(([a], [b]) => (a < b ? -1 : 1))) hash.update(JSON.stringify(row));
-      return hash.digest('hex');
-    }),
+    TABLES.map((table) => connection.eval(DIGEST, 1, `{nightshift}:table:${table}`)),
   );
   connection.disconnect();
   return all;

@@ -1,5 +1,6 @@
 /** Looks up the affected package of each CVE and operating system, and the version that fixes it. */
 import { mapWithLimit } from '../../common/concurrency-limit.ts';
+import { memoize } from '../../common/memoize.ts';
 import { isKernelPackage } from '../../features/patching/kernel-packages.ts';
 import { bounded } from '../parse-feed-values.ts';
 import { type Listing, marksByCve } from './hosts.ts';
@@ -51,15 +52,16 @@ export function askPackage(ask: PakitiApi, cve: string, os: string): Promise<Pac
 
 /** Pairs of CVE and operating system, the most frequent first. */
 export function pairsOf({ hosts, cves }: Listing): CveOnSystem[] {
-  const counts = new Map<string, { cve: string; os: string; count: number }>();
-  for (const { os, marks } of hosts)
-    for (const at of marksByCve(marks).keys()) {
-      const cve = cves[at]!;
-      const known = counts.get(pairKey(cve, os));
-      if (known === undefined) counts.set(pairKey(cve, os), { cve, os, count: 1 });
-      else known.count += 1;
-    }
-  return [...counts.values()].toSorted((a, b) => b.count - a.count);
+  const pairs: { cve: string; os: string; count: number }[] = [];
+  const pairOf = memoize((os: string) =>
+    memoize((at: number) => {
+      const pair = { cve: cves[at]!, os, count: 0 };
+      pairs.push(pair);
+      return pair;
+    }),
+  );
+  for (const { os, marks } of hosts) for (const at of marksByCve(marks).keys()) pairOf(os)(at).count += 1;
+  return pairs.toSorted((a, b) => b.count - a.count);
 }
 
 /** Key of the map of packages. */

@@ -1,4 +1,5 @@
 /** Converts Pakiti's list to reported hosts, with the worst tag first and times in UTC. */
+import { memoize } from '../../common/memoize.ts';
 import type { Finding, ReportedHost } from '../../features/patching/patch-feed.ts';
 import { bounded, timeReader, USUAL_TAGS, unescapeHtml, worstFirst } from '../parse-feed-values.ts';
 import type { CveTag } from './exports.ts';
@@ -19,7 +20,7 @@ export function hostsOf(
   listing: Listing,
   { timezone, order = USUAL_TAGS, advice, packages }: ListingContext,
 ): ReportedHost[] {
-  const timeOf = timeReader(timezone);
+  const timeOf = memoize(timeReader(timezone));
   const byBadness = worstFirst(order);
   const advised = new Map(advice.map((each) => [`${each.cve} ${each.tag}`, each]));
   const findings = new Map<string, Finding>();
@@ -49,8 +50,19 @@ export function hostsOf(
     return finding;
   };
 
-  return Array.from(listing.hosts, ({ hostname, os, lastReport, supersedes: older, marks }: ListedHost) => {
-    const system = bounded(unescapeHtml(os));
+  const systemOf = memoize((os: string) => bounded(unescapeHtml(os)));
+  // By system and marks: machines that were built and patched together have the same list.
+  const lists = new Map<string, readonly Finding[]>();
+  const findingsOf = ({ os, marks }: ListedHost): readonly Finding[] => {
+    const key = `${marks.join()} ${os}`;
+    const list = lists.get(key) ?? Array.from(marksByCve(marks), ([cve, tags]) => findingOf(cve, tags, os));
+    lists.set(key, list);
+    return list;
+  };
+
+  return Array.from(listing.hosts, (host) => {
+    const { hostname, os, lastReport, supersedes: older } = host;
+    const system = systemOf(os);
     const reported = timeOf(lastReport);
     const supersedes = older && timeOf(older);
     return {
@@ -58,7 +70,7 @@ export function hostsOf(
       ...(system !== undefined && { os: system }),
       ...(reported !== undefined && { lastReport: reported }),
       ...(supersedes && { supersedes }),
-      findings: Array.from(marksByCve(marks), ([cve, tags]) => findingOf(cve, tags, os)),
+      findings: findingsOf(host),
     };
   });
 }

@@ -21,7 +21,10 @@ export function canonicalAddress(text: string): string | undefined {
 export function addressesIn(name: string): string[] {
   const text = name.slice(0, LONGEST_NAME).toLowerCase();
   const whole = canonicalAddress(text);
-  return whole === undefined ? [...new Set([...ipv4In(text), ...ipv6In(text)])] : [whole];
+  if (whole !== undefined) return [whole];
+  // Most names have fewer dashes than any address.
+  if (text.indexOf('-') === text.lastIndexOf('-')) return [];
+  return [...new Set([...ipv4In(text), ...ipv6In(text)])];
 }
 
 function ipv4In(text: string): string[] {

@@ -154,9 +154,10 @@ function shownBy(
   const risk = { exposure: look.risk?.exposureOf?.(server), kev: look.risk?.kev };
   const silence = AT_REST.has(server.status) ? undefined : silenceOf(evidence, look.poll);
   for (const subject of silence === undefined ? evidence.subjects : [...evidence.subjects, silence]) {
-    if (shown.has(subject.finding.id)) continue;
+    const { finding, kind, counted } = subject;
+    if (shown.has(finding.id)) continue;
     const term = ruleFor(subject, terms, risk);
-    if (term !== undefined) shown.set(subject.finding.id, { ...subject, term });
+    if (term !== undefined) shown.set(finding.id, { finding, kind, counted, term });
   }
   return shown;
 }

@@ -30,6 +30,7 @@ type MatchableServer = Pick<Server, 'id' | 'name' | 'projectId' | 'addresses' | 
 type Index = ReadonlyMap<string, readonly string[]>;
 
 const NOBODY: Match = { is: 'nobody' };
+const PLAIN_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /**
@@ -83,6 +84,7 @@ export function createHostMatcher(
     const withName = (text: string) => couldBe(byName.get(text) ?? []);
 
     for (const addresses of [addressesIn(name), reportedBy(host)]) {
+      if (addresses.length === 0) continue;
       const owners = withAddress(addresses);
       const namesakes = owners.length > 1 ? shortNames(name).flatMap(withName) : [];
       const match = onlyOne(owners, namesakes, `have the address ${addresses.join(' or ')}`);
@@ -103,7 +105,10 @@ export function matchHosts(
   known: Readonly<Record<string, string>>,
   previous: Histories = new Map(),
 ): MatchedHosts {
-  const earlier = indexOf(servers, ({ id }) => [previous.get(id)?.listedAs?.[feed] ?? []].flat());
+  const earlier = indexOf(servers, ({ id }) => {
+    const name = previous.get(id)?.listedAs?.[feed];
+    return name === undefined ? [] : [name];
+  });
   const matchOf = createHostMatcher(servers, known, earlier);
   const hosts = new Map<string, ReportedHost[]>();
   const doubts = new Map<string, string>();
@@ -162,6 +167,7 @@ function labelOf(name: string): string {
 
 /** The server's name, and the guest host names that older and newer versions of Nova derive from it. */
 function namesOf(name: string): string[] {
+  if (PLAIN_LABEL.test(name)) return [name];
   const dashed = name
     .slice(0, 63)
     .toLowerCase()
@@ -177,10 +183,10 @@ function indexOf(
 ): Index {
   const index = new Map<string, string[]>();
   for (const server of servers)
-    for (const key of new Set(keysOf(server))) {
+    for (const key of keysOf(server)) {
       const ids = index.get(key);
       if (ids === undefined) index.set(key, [server.id]);
-      else ids.push(server.id);
+      else if (ids.at(-1) !== server.id) ids.push(server.id);
     }
   return index;
 }

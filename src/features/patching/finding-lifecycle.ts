@@ -1,5 +1,4 @@
 /** State transitions of a stored finding when a poll shows it and when one does not. */
-import { interner } from '../../common/intern.ts';
 import { parseSpan } from '../../common/time-forms.ts';
 import type { WorkingTime } from '../../common/working-time.ts';
 import type { EvaluationInput, FindingOutcome, TrackedFinding } from './finding-history.ts';
@@ -7,8 +6,11 @@ import type { Finding } from './patch-feed.ts';
 import { longestSilence } from './policy.ts';
 import { type CompiledRule, dueDateOf, type RuleSubject } from './policy-rules.ts';
 
+/** Variants of one finding that are searched for an equal one. Young servers each have a start of their own. */
+const MAX_SHARED = 16;
+
 /** A finding in a poll, with the rule that matches it. */
-export interface MatchedFinding extends RuleSubject {
+export interface MatchedFinding extends Pick<RuleSubject, 'finding' | 'kind'> {
   readonly term: CompiledRule;
   /** See `TrackedFinding.counted`. */
   readonly counted: boolean;
@@ -32,8 +34,13 @@ export interface PollContext {
   readonly reopenMs: number;
   /** The due date for a start and a rule; cached. */
   readonly dueOf: (start: string, term: CompiledRule) => string;
-  /** Makes equal findings share one object. */
-  readonly share: (known: TrackedFinding) => TrackedFinding;
+  /** The findings that this poll has opened, by id, so that equal ones share one object. */
+  readonly opened: Map<string, OpenedFinding[]>;
+}
+
+interface OpenedFinding {
+  readonly tracked: TrackedFinding;
+  readonly lastDay: string | undefined;
 }
 
 export function createPollContext(
@@ -42,7 +49,7 @@ export function createPollContext(
 ): PollContext {
   const known = new Map<string, string>();
   return {
-    share: interner(),
+    opened: new Map(),
     feed: poll.feed,
     seenBy: [poll.feed],
     takenAt: toIsoSeconds(new Date(poll.takenAt)),
@@ -126,7 +133,17 @@ function opened(
 ): TrackedFinding {
   const since = turn.takenAt;
   const start = startOf(finding, term, since, earliest);
-  return turn.share({
+  const alike = turn.opened.get(finding.id) ?? [];
+  const same = alike.find(
+    ({ tracked, lastDay }) =>
+      tracked.rule === term.key &&
+      tracked.kind === kind &&
+      (tracked.start ?? since) === start &&
+      (tracked.counted ?? false) === counted &&
+      lastDay === term.lastDay,
+  );
+  if (same !== undefined) return same.tracked;
+  const tracked: TrackedFinding = {
     id: finding.id,
     kind,
     since,
@@ -135,7 +152,9 @@ function opened(
     due: turn.dueOf(start, term),
     seenBy: turn.seenBy,
     ...(counted && { counted }),
-  });
+  };
+  if (alike.length < MAX_SHARED) turn.opened.set(finding.id, [...alike, { tracked, lastDay: term.lastDay }]);
+  return tracked;
 }
 
 /** An advisory's grace period does not start before the server existed long enough, nor in the future. */

@@ -2,6 +2,7 @@
 
 import { formatInstant } from '../../common/format.ts';
 import { DAY_MS, instantOf, MINUTE_MS, wallClockAt } from '../../common/local-time.ts';
+import { memoize } from '../../common/memoize.ts';
 import {
   endOfWork,
   isWorkingDay,
@@ -48,14 +49,14 @@ const NEXT_WORKING_DAY = { count: 1, working: true };
 export function noticeClock(policy: Policy, siteZone: string, now: Date): NoticeClock {
   const time = workingTimeOf(policy, siteZone);
   const { zone } = time;
-  const askedBy = memoize((due, told) =>
+  const askedBy = memoizePairs((due, told) =>
     due > told ? due : toIsoSeconds(endOfWork(new Date(told), NEXT_WORKING_DAY, time)),
   );
   const at = toIsoSeconds(now);
-  const toldNow = memoize(
+  const toldNow = memoizePairs(
     (first, since): ToldTimes => ({ first, at, ...(since !== first && { again: since }) }),
   );
-  const momentOf = memoize((offset, from) =>
+  const momentOf = memoizePairs((offset, from) =>
     offset === 'first' ? Date.parse(from) : offsetFrom(from, offset, time),
   );
   return {
@@ -69,7 +70,7 @@ export function noticeClock(policy: Policy, siteZone: string, now: Date): Notice
       if (at === 'first') return momentOf(at, told);
       return momentOf(at, at.startsWith('-') ? due : askedBy(due, told));
     },
-    remindAt: memoize((remind, told) => {
+    remindAt: memoizePairs((remind, told) => {
       const days = parseRemind(remind);
       return days && startOfDay(endOfWork(new Date(told), days, time), zone);
     }),
@@ -120,15 +121,9 @@ function beforeDigest(
 }
 
 /** Caches results: many findings share few dates. */
-function memoize<T>(answer: (first: string, second: string) => T): (first: string, second: string) => T {
-  const known = new Map<string, Map<string, T>>();
-  return (first, second) => {
-    const results = known.get(first) ?? new Map<string, T>();
-    if (results.size === 0) known.set(first, results);
-    const result = results.get(second);
-    if (result !== undefined || results.has(second)) return result!;
-    return results.set(second, answer(first, second)).get(second)!;
-  };
+function memoizePairs<T>(answer: (first: string, second: string) => T): (first: string, second: string) => T {
+  const known = memoize((first: string) => memoize((second: string) => answer(first, second)));
+  return (first, second) => known(first)(second);
 }
 
 function startOfDay(instant: Date, zone: string): number {

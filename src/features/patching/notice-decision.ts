@@ -102,10 +102,8 @@ function afterwards(
   { id, kind, servers }: PatchNotice,
   { period, notifiedNow }: NoticeClock,
 ): NoticeRow {
-  const over = new Map(
-    servers.map(({ server, resolved }) => [server.id, new Set(resolved.map((one) => one.id))]),
-  );
-  const kept = keptOf(row, (server, finding) => !over.get(server)?.has(finding));
+  const over = new Map(servers.map(({ server, resolved }) => [server.id, resolved]));
+  const kept = keptOf(row, (server, finding) => !over.get(server)?.some((one) => one.id === finding));
   const told: Record<string, ToldFindings[string]> = { ...kept.told };
   for (const { server, open } of servers) {
     if (open.length === 0) continue;
@@ -113,7 +111,7 @@ function afterwards(
       id,
       notifiedNow(toldTimesOf(row, server.id, id)?.first, kind === 'contact' ? undefined : toldAt),
     ]);
-    told[server.id] = { ...told[server.id], ...Object.fromEntries(now) };
+    told[server.id] = Object.fromEntries([...Object.entries(told[server.id] ?? {}), ...now]);
   }
   const thread = Object.keys(told).length === 0 ? {} : { thread: row.thread ?? id };
   return { sent: { ...row.sent, [kind]: period }, ...thread, told };
@@ -141,9 +139,8 @@ function byUrgency(a: Draft, b: Draft): number {
 }
 
 function urgencyOf({ news }: Draft): number {
-  const fresh = news.filter(({ kind }) => kind !== 'reminder');
-  if (fresh.length === 0) return 2;
-  return fresh.some(({ critical }) => critical) ? 0 : 1;
+  if (news.every(({ kind }) => kind === 'reminder')) return 2;
+  return news.some(({ kind, critical }) => critical && kind !== 'reminder') ? 0 : 1;
 }
 
 /** The day of the last mail if this is only a reminder, else empty. */

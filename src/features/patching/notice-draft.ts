@@ -53,39 +53,36 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn:
   const before = turn.log.get(key);
   const row = keptOf(before ?? NO_ROW, stillThere(owned, turn));
   const within = owned.filter(({ server }) => turn.pilot?.has(server.projectId) ?? true);
-  const said = within.flatMap((one) =>
-    one.evaluated.findings.map((finding) => {
-      const told = toldTimesOf(row, one.server.id, finding.id);
-      const say = triggerOf(finding, told, {
-        steps: turn.policy.escalation,
-        clock: turn.clock,
-        answeredUntil: answeredUntil(finding, one),
-      });
-      return { one, finding, told, say };
-    }),
-  );
   const isOpen = owned.some(({ evaluated }) =>
     evaluated.findings.some(({ standing }) => standing === 'open'),
   );
-  const servers = [...Map.groupBy(said, ({ one }) => one)].map(
-    ([one, findings]): NoticeServer => ({
-      ...one,
-      open: findings
-        .flatMap(({ finding, told, say }) => {
-          if (!isNotifiable(finding) || ('quiet' in say && say.quiet === 'answered')) return [];
-          return [turn.claim(finding, told, 'news' in say ? say.news : undefined)];
-        })
-        .toSorted(byDue),
-      resolved: findings.flatMap(({ finding, say }) => (isNews(say, 'resolved') ? [finding] : [])),
-    }),
-  );
-  const news = said.flatMap(({ one, finding, say }): NoticeReason[] => {
-    // While anything is open, resolved findings do not cause a mail; the next one lists them.
-    if (!('news' in say) || (say.news === 'resolved' && isOpen)) return [];
-    const critical = finding.rule?.critical === true && say.news !== 'resolved';
-    return [{ kind: say.news, critical, finding: finding.id, server: one.server.name, why: say.why }];
+  const { clock, policy } = turn;
+  const triggers: NoticeTrigger[] = [];
+  const news: NoticeReason[] = [];
+  const servers = within.map((one): NoticeServer => {
+    const open: NoticeFinding[] = [];
+    const resolved: EvaluatedFinding[] = [];
+    for (const finding of one.evaluated.findings) {
+      const told = toldTimesOf(row, one.server.id, finding.id);
+      const about = { steps: policy.escalation, clock, answeredUntil: answeredUntil(finding, one) };
+      const trigger = triggerOf(finding, told, about);
+      triggers.push(trigger);
+      if ('quiet' in trigger) {
+        if (isNotifiable(finding) && trigger.quiet !== 'answered')
+          open.push(turn.claim(finding, told, undefined));
+        continue;
+      }
+      const { news: kind, why } = trigger;
+      if (kind === 'resolved') resolved.push(finding);
+      else open.push(turn.claim(finding, told, kind));
+      // While anything is open, resolved findings do not cause a mail; the next one lists them.
+      if (kind === 'resolved' && isOpen) continue;
+      const critical = finding.rule?.critical === true && kind !== 'resolved';
+      news.push({ kind, critical, finding: finding.id, server: one.server.name, why });
+    }
+    return { ...one, open: open.toSorted(byDue), resolved };
   });
-  const next = nextOf(said.map(({ say }) => say));
+  const next = nextOf(triggers);
   return {
     key,
     to: owned[0]!.owner,
@@ -93,10 +90,7 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn:
     row,
     servers: servers.filter(({ open, resolved }) => open.length + resolved.length > 0).toSorted(worstFirst),
     news,
-    idle: whyIdle(
-      said.map(({ say }) => say),
-      owned.length - within.length,
-    ),
+    idle: whyIdle(triggers, owned.length - within.length),
     ...(next && { next }),
   };
 }
@@ -157,21 +151,16 @@ export function noticeFindingFor(
   return { finding, askedBy: clock.askedBy(finding.due, toldAt), toldAt, overdue: finding.due <= clock.at };
 }
 
-function isNews(say: NoticeTrigger, kind: NoticeKind): boolean {
-  return 'news' in say && say.news === kind;
-}
-
-function nextOf(says: readonly NoticeTrigger[]): NextEvent | undefined {
-  const moments = says.flatMap((say) => ('next' in say && say.next ? [say.next] : []));
-  return moments.reduce<NextEvent | undefined>(
-    (first, each) => (first && first.at <= each.at ? first : each),
-    undefined,
-  );
+function nextOf(triggers: readonly NoticeTrigger[]): NextEvent | undefined {
+  let first: NextEvent | undefined;
+  for (const trigger of triggers)
+    if ('next' in trigger && trigger.next.at < (first?.at ?? Infinity)) first = trigger.next;
+  return first;
 }
 
 /** `outside`: servers in projects outside the pilot. The first reason that applies is returned. */
-function whyIdle(says: readonly NoticeTrigger[], outside: number): Draft['idle'] {
-  const count = (quiet: string) => says.filter((say) => 'quiet' in say && say.quiet === quiet).length;
+function whyIdle(triggers: readonly NoticeTrigger[], outside: number): Draft['idle'] {
+  const count = (quiet: string) => triggers.filter((one) => 'quiet' in one && one.quiet === quiet).length;
   const [grace, hidden, exempt] = [count('grace'), count('not shown'), count('exempt')];
   if (grace > 0) return { hold: 'grace', why: `${formatCount(grace, 'finding')} told already` };
   const answered = count('answered');

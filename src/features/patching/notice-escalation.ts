@@ -102,27 +102,25 @@ function reachedOf(
   steps: readonly EscalationStep[],
   { rowOf, turn }: { rowOf: RowOf; turn: DraftContext },
 ): EscalatedFinding[] {
-  if (evaluated.findings.length === 0 || turn.pilot?.has(server.projectId) === false) return [];
+  if (steps.length === 0 || turn.pilot?.has(server.projectId) === false) return [];
   const row = rowOf(ownerRow(owner));
   const { clock } = turn;
-  const found = evaluated.findings.flatMap((finding): EscalatedFinding[] => {
+  const found: EscalatedFinding[] = [];
+  for (const finding of evaluated.findings) {
     const told = toldTimesOf(row, server.id, finding.id);
-    if (told === undefined || !isNotifiable(finding)) return [];
-    const reached = steps.flatMap((step) => {
-      const at = clock.stepAt(step.at, finding.due, askedSince(told, finding, clock.at));
-      return at <= clock.now.getTime() ? [{ step, at }] : [];
+    if (told === undefined || !isNotifiable(finding)) continue;
+    const momentOf = ({ at }: EscalationStep) =>
+      clock.stepAt(at, finding.due, askedSince(told, finding, clock.at));
+    const reached = steps.filter((step) => momentOf(step) <= clock.now.getTime());
+    if (reached.length === 0) continue;
+    const moments = reached.map(momentOf);
+    found.push({
+      ...noticeFindingFor(finding, told, clock),
+      steps: reached,
+      since: Math.min(...moments),
+      last: Math.max(...moments),
     });
-    if (reached.length === 0) return [];
-    const moments = reached.map(({ at }) => at);
-    return [
-      {
-        ...noticeFindingFor(finding, told, clock),
-        steps: reached.map(({ step }) => step),
-        since: Math.min(...moments),
-        last: Math.max(...moments),
-      },
-    ];
-  });
+  }
   return found.toSorted(byDue);
 }
 

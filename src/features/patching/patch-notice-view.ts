@@ -1,5 +1,6 @@
 /** Converts a notice to template data. Names that strangers chose are reduced to one line, and lists are limited. */
 
+import { memoize } from '../../common/memoize.ts';
 import { plainName } from '../../common/names.ts';
 import { mailKey } from '../drain/owner-notices.ts';
 import type { MailQuestion } from '../owners/linked-mail.ts';
@@ -47,10 +48,14 @@ export function noticeData(
   const projectOf = (id: string) => plainName((Object.hasOwn(projects, id) ? projects[id] : undefined) ?? '');
   const proposed = new Set(round.policy.escalation.flatMap(({ propose = [] }) => propose));
   const measures = [...proposed].map((measure) => MEASURES[measure]);
+  const polledAt = instantOr(askedAt) || clock.at;
+  // Equal findings of many servers share one object, and so do their facts.
+  const factsOf = memoize(findingFacts);
+  const reportTime = memoize(instantOr);
 
   return ({ kind, to, servers }) => {
     const asked = servers.filter(({ open }) => open.length > 0);
-    const all = asked.flatMap(({ open }) => open);
+    const all = distinctFindings(asked);
     const askedBy = deadlineOf(all);
     const names = new Set(
       asked.map(({ server }) => projectOf(server.projectId)).filter((name) => name !== ''),
@@ -103,12 +108,12 @@ export function noticeData(
       address: plainName(server.addresses?.[0] ?? ''),
       os: plainName(report?.os ?? ''),
       owner: owner.email,
-      reportedAt: instantOr(report?.lastReport),
-      askedAt: instantOr(askedAt) || clock.at,
-      findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(findingFacts),
+      reportedAt: reportTime(report?.lastReport),
+      askedAt: polledAt,
+      findings: open.toSorted(byDueThenWorst).slice(0, MAX_FULL_FINDINGS).map(factsOf),
       more: Math.max(0, open.length - MAX_FULL_FINDINGS),
       remedies: remediesFor(
-        findings.map(({ kind, shown }) => ({ ...shown, kind })),
+        findings.map(({ kind, shown }) => ({ kind, package: shown?.package, packages: shown?.packages })),
         { os: report?.os, reporter },
       ),
       exposure: formatExposure(exposure) ?? '',
@@ -128,9 +133,9 @@ export function noticeData(
   /** When such readers are informed, and whether they already were. */
   function momentsOf(reader: EscalationStep['to'][number], asked: readonly NoticeServer[]) {
     const steps = round.policy.escalation.filter(({ to }) => to.includes(reader));
-    const moments = asked
-      .flatMap(({ open }) => open)
-      .flatMap(({ finding, toldAt }) => steps.map(({ at }) => clock.stepAt(at, finding.due, toldAt)));
+    const moments = distinctFindings(asked).flatMap(({ finding, toldAt }) =>
+      steps.map(({ at }) => clock.stepAt(at, finding.due, toldAt)),
+    );
     const first = moments.reduce((least, at) => Math.min(least, at), Number.POSITIVE_INFINITY);
     const know = first <= round.now.getTime();
     return { next: know || first === Number.POSITIVE_INFINITY ? '' : new Date(first).toISOString(), know };
@@ -152,9 +157,15 @@ export function questionIn({ kind, servers }: PatchNotice): MailQuestion | undef
   };
 }
 
+function distinctFindings(servers: readonly NoticeServer[]): NoticeFinding[] {
+  const all = new Set<NoticeFinding>();
+  for (const { open } of servers) for (const one of open) all.add(one);
+  return [...all];
+}
+
 /** The earliest; empty without findings. */
 function deadlineOf(open: readonly NoticeFinding[]): string {
-  return open.map(({ askedBy }) => askedBy).toSorted()[0] ?? '';
+  return open.reduce((first, { askedBy }) => (askedBy < first ? askedBy : first), open[0]?.askedBy ?? '');
 }
 
 function requiredAction(kinds: readonly FindingKind[]): PatchNoticeData['asks'] {

@@ -12,8 +12,10 @@ export interface Remedy {
   readonly command: string;
 }
 
-interface Problem extends Pick<Finding, 'package' | 'packages'> {
+interface Problem {
   readonly kind: FindingKind;
+  readonly package?: Finding['package'];
+  readonly packages?: Finding['packages'];
 }
 
 /**
@@ -43,7 +45,7 @@ export function remediesFor(
 ): Remedy[] {
   const updates = problems.filter(({ kind }) => kind === 'advisory' || kind === 'updates');
   const needsReboot = problems.some(
-    (one) => one.kind === 'reboot' || [one.package, ...(one.packages ?? [])].some(isKernelPackage),
+    (one) => one.kind === 'reboot' || isKernelPackage(one.package) || one.packages?.some(isKernelPackage),
   );
   const [, update = ''] = UPDATE_COMMANDS.find(([name]) => name.test(os)) ?? [];
   const reboot = update === '' ? '' : 'sudo reboot';

@@ -68,9 +68,9 @@ function findingsAfter(
     const outcome = outcomeOf(known);
     return outcome === undefined ? known : onMissing(known, outcome, turn);
   });
-  const fresh = [...shown]
-    .filter(([id]) => !old.some((known) => known.id === id))
-    .map(([, each]) => onSeen(undefined, each, turn, earliest));
+  const fresh: TrackedFinding[] = [];
+  for (const each of shown.values())
+    if (!old.some(({ id }) => id === each.finding.id)) fresh.push(onSeen(undefined, each, turn, earliest));
   const all = fresh.length === 0 ? kept : [...kept, ...fresh].toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return all.filter((each) => !isForgotten(each, turn));
 }

@@ -1,0 +1,13 @@
+/** Memoization of pure functions of one argument. */
+
+/** Objects are compared by identity. Every result is kept for as long as the returned function lives. */
+export function memoize<Key, Result>(compute: (key: Key) => Result): (key: Key) => Result {
+  const known = new Map<Key, Result>();
+  return (key) => {
+    const result = known.get(key);
+    if (result !== undefined || known.has(key)) return result as Result;
+    const computed = compute(key);
+    known.set(key, computed);
+    return computed;
+  };
+}

@@ -11,7 +11,15 @@ if (process.env.LAB_DIR === undefined)
 const labs = process.env.LAB_DIR.split(':').length;
 
 /** Runs the longest files first, so that the labs finish at about the same time. */
-const LONGEST = ['cloud-contract', 'reboot-hypervisors-faults', 'reboot-hypervisors-crash'];
+const LONGEST = [
+  'cloud-contract',
+  'reboot-hypervisors',
+  'reboot-hypervisors-crash',
+  'reboot-hypervisors-interfered',
+  'reboot-hypervisors-faults',
+  'reboot-hypervisors-waits',
+  'special-servers',
+];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

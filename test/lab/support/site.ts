@@ -42,8 +42,8 @@ export interface SiteOptions {
   readonly bmc?: readonly object[];
 }
 
-/** Short timeouts, because the lab's hypervisors are fast. */
-const OPTIONS = { pollMs: 200 };
+/** The lab's hypervisors are fast. More frequent polls would only take the CPU from them. */
+const OPTIONS = { pollMs: 600 };
 
 const SHOW_EVERY_MS = 4000;
 

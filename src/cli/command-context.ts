@@ -187,5 +187,6 @@ let rememberedUser: string | undefined;
 
 /** The person at the command line, for the audit log. */
 export function currentUser(): string {
-  return rememberedUser ?? process.env.SUDO_USER ?? userName(process.getuid?.() ?? 0);
+  const uid = process.getuid?.() ?? 0;
+  return (uid === 0 ? undefined : rememberedUser) ?? process.env.SUDO_USER ?? userName(uid);
 }

@@ -20,6 +20,7 @@ import { Redis } from 'ioredis';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { redisServer } from '../engine/support/redis-server.ts';
+import { runCommand } from '../support/command-hosts.ts';
 import { eventually } from '../support/engine.ts';
 import { BINARY, openSite, type Running, type Site } from '../support/nightshift.ts';
 
@@ -141,6 +142,18 @@ it('a daemon that does not respond is not reported as notified', async () => {
   expect(out).not.toContain('received it');
 });
 
+it('names the user of each command, even if one process runs several', async () => {
+  const site = await openSite();
+  onTestFinished(() => site.close());
+  await site.ping();
+
+  const env = { PATH: process.env.PATH, SUDO_USER: 'alex' };
+  const other = await runCommand({ args: ['--json', 'halt'], cwd: site.dir, env });
+
+  expect(JSON.parse(other.out)).toMatchObject({ why: 'alex: no reason given' });
+  expect(await site.json('freeze')).toMatchObject({ why: 'kim: no reason given' });
+});
+
 it('a run that no daemon can execute is queued, and the reason is shown', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
@@ -156,10 +169,13 @@ it('a run that no daemon can execute is queued, and the reason is shown', async 
 });
 
 describe('without any state', () => {
+  const inFolder = (cwd: string, ...args: string[]) =>
+    runCommand({ args, cwd, env: { PATH: process.env.PATH } });
+
   it('runs says so, and creates nothing', async () => {
     const cwd = folder();
 
-    const [listed, json] = [await typed({ cwd }, 'runs'), await typed({ cwd }, 'runs', '--json')];
+    const [listed, json] = [await inFolder(cwd, 'runs'), await inFolder(cwd, 'runs', '--json')];
 
     const where = `${join(cwd, 'var/nightshift')} (no configuration file found)`;
     expect(listed).toEqual({ exit: 0, out: `No runs: no state found in ${where}\n`, err: '' });
@@ -170,7 +186,7 @@ describe('without any state', () => {
   it('freeze is refused, as it would have no effect', async () => {
     const cwd = folder();
 
-    const { exit, err } = await typed({ cwd }, 'freeze');
+    const { exit, err } = await inFolder(cwd, 'freeze');
 
     expect(exit).toBe(2);
     expect(err).toContain(`there is no state in ${join(cwd, 'var/nightshift')}`);
@@ -182,7 +198,7 @@ describe('without any state', () => {
     const server = await redisServer();
     onTestFinished(() => server.remove());
 
-    const { exit, out } = await typed({ cwd, env: { REDIS_URL: server.socket } }, 'runs');
+    const { exit, out } = await runCommand({ args: ['runs'], cwd, env: { REDIS_URL: server.socket } });
 
     const redis = new Redis(server.socket);
     const keys = await redis.keys('*').finally(() => redis.disconnect());

@@ -73,6 +73,9 @@ export function openInProcess(world: World, handle: RequestHandler, hooks: Reque
   };
 }
 
+/** One reason for all commands: creating an error takes longer than most of them. */
+const ENDED = new Error('the command has ended');
+
 interface InProcessCommand {
   readonly argv: readonly string[];
   readonly options: CommandOptions;
@@ -105,7 +108,7 @@ async function run(
       for (const line of result[stream].split('\n').slice(0, -1)) onLine?.(stream, line);
     return result;
   } finally {
-    stop.abort();
+    stop.abort(ENDED);
     cut.forget();
     hooks.after();
   }

@@ -4,6 +4,7 @@
  * The real /bin/sh with a PATH of mocks is not an option: a script that calls `/sbin/reboot` would reboot the computer
  * that runs the simulation, and results would depend on what is installed there.
  */
+import { memoize } from '../common/memoize.ts';
 import { PROGRAMS } from './host-programs.ts';
 import { glob, literal } from './patterns.ts';
 import type { ShellProgram, ShellSession, ShellStreams } from './program.ts';
@@ -24,6 +25,8 @@ interface ShellScope extends ShellSession {
     status: number;
   };
 }
+
+const WILDCARD = /[*?[]/;
 
 /** Thrown by `exit` to leave the script. */
 class Exit extends Error {
@@ -215,7 +218,13 @@ async function redirected(
 
 async function expandAll(scope: ShellScope, words: readonly Word[]): Promise<string[]> {
   const fields: string[] = [];
-  for (const word of words) fields.push(...(await expand(scope, word, { split: true })));
+  for (const word of words) {
+    const [part] = word;
+    // Most words are plain text.
+    if (word.length === 1 && part && 'text' in part && (part.quoted || !WILDCARD.test(part.text)))
+      fields.push(part.text);
+    else fields.push(...(await expand(scope, word, { split: true })));
+  }
   return fields;
 }
 
@@ -236,7 +245,7 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
     const field = fields.at(-1) as ExpandedWord;
     field.text += text;
     field.pieces.push({ text, quoted });
-    field.isPattern ||= !quoted && /[*?[]/.test(text);
+    field.isPattern ||= !quoted && WILDCARD.test(text);
   };
   for (const part of word) {
     if ('text' in part) {
@@ -264,9 +273,13 @@ async function expand(scope: ShellScope, word: Word, { split }: { split: boolean
   return fields.flatMap((field) => (split && field.isPattern ? filesLike(scope, field) : [field.text]));
 }
 
+/** The scripts contain few patterns. */
+const globOf = memoize(glob);
+const regExpOf = memoize((source: string) => new RegExp(source));
+
 function filesLike({ machine }: ShellScope, { text, pieces }: ExpandedWord): string[] {
-  const pattern = pieces.map((piece) => (piece.quoted ? literal : glob)(piece.text)).join('');
-  const fits = new RegExp(`^${pattern}$`);
+  const pattern = pieces.map((piece) => (piece.quoted ? literal(piece.text) : globOf(piece.text))).join('');
+  const fits = regExpOf(`^${pattern}$`);
   const found = [...machine.files().keys()].filter((file) => fits.test(file)).toSorted();
   return found.length === 0 ? [text] : found;
 }

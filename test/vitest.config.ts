@@ -17,6 +17,7 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 240_000 } },
+    globalSetup: ['test/support/shared-redis.ts'],
     setupFiles: ['test/support/property-seed.ts'],
     env: COMPILE_CACHE,
     pool: 'forks',

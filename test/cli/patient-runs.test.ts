@@ -1,7 +1,7 @@
 /** Runs that wait for other runs or for an approval continue, both with and without a daemon. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../src/engine/runs.ts';
 import { chanceOf } from '../engine/support/chance.ts';
 import { type CutEvents, readCut } from '../server/support/cut-events.ts';
@@ -65,7 +65,7 @@ describe('a daemon with its API', () => {
   let service: Running;
   let url: string;
 
-  beforeEach(async () => {
+  beforeAll(async () => {
     site = await openSite();
     const file = `options: { file: ${join(site.dir, 'answers')} }`;
     site.write(
@@ -83,7 +83,8 @@ jobs:
     );
     await begin();
   });
-  afterEach(() => site.close());
+  beforeEach(() => site.write('answers', ''));
+  afterAll(() => site.close());
 
   async function begin(): Promise<void> {
     service = site.start('daemon');

@@ -1,96 +1,24 @@
 /** End-to-end test of the demo without a terminal: a small cloud at high speed, killed and continued. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { leavePrivateRedis } from '../../src/engine/private-redis.ts';
+import { describe, expect, it } from 'vitest';
 import { loadState } from '../../src/simulator/persistence.ts';
-import { eventually } from '../support/engine.ts';
+import { runCommand } from '../support/command-hosts.ts';
+import { demos, ROOT, SMALL } from './demos.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
-const SMALL = ['--seed', '8', '--hypervisors', '8', '--servers', '30', '--pace', '600'];
 const NEW_KERNEL = '6.1.0-28-amd64';
 
-let home: string;
-const running = new Map<ChildProcess, Promise<Ended>>();
-
-interface Ended {
-  readonly exit: number | null;
-  readonly out: string;
-  readonly err: string;
-}
-
-interface Demo {
-  readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
-  readonly out: () => string;
-  readonly says: (words: RegExp) => Promise<RegExpExecArray>;
-  /** Kills all its processes at once, like a power failure. */
-  kill(): Promise<void>;
-}
-
-/** Starts a demo in its own process group, with `home` instead of `var`. */
-function demo(...args: readonly string[]): Demo {
-  const child = spawn(process.execPath, ['src/demo.js', ...args], {
-    cwd: ROOT,
-    detached: true,
-    env: { ...process.env, NIGHTSHIFT_DEMO_IN: home },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let [out, err] = ['', ''];
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
-  const ended = once(child, 'close').then(([exit]) => {
-    running.delete(child);
-    return { exit: exit as number | null, out, err };
-  });
-  running.set(child, ended);
-  return {
-    child,
-    ended,
-    out: () => out,
-    says: (words) =>
-      eventually(`${words}`, async () => {
-        const said = words.exec(out);
-        if (said === null && !running.has(child)) throw new Error(`it ended and said:\n${out}${err}`);
-        return said ?? false;
-      }),
-    async kill() {
-      process.kill(-child.pid!, 'SIGKILL');
-      await ended;
-    },
-  };
-}
+const { home, demo } = demos();
 
 async function nightshift(folder: string, ...args: readonly string[]): Promise<string> {
   const config = join(home, folder, 'nightshift.yaml');
-  const child = spawn(process.execPath, ['src/nightshift.js', '--config', config, '--json', ...args], {
-    cwd: ROOT,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  let out = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-  await once(child, 'close');
-  return out;
+  return (await runCommand({ args: ['--config', config, '--json', ...args], cwd: ROOT, env: process.env }))
+    .out;
 }
 
 function hypervisors(folder: string) {
   return Object.values(loadState(join(home, folder, 'cloud.json'))!.state.hypervisors);
 }
-
-beforeAll(() => {
-  home = mkdtempSync(join(tmpdir(), 'ns-demo-'));
-});
-
-afterAll(async () => {
-  const left = [...running];
-  for (const [child] of left) process.kill(-child.pid!, 'SIGKILL');
-  await Promise.all(left.map(([, ended]) => ended));
-  for (const folder of readdirSync(home)) await leavePrivateRedis({ stateDir: join(home, folder, 'state') });
-  rmSync(home, { recursive: true, force: true });
-});
 
 describe('the demo', () => {
   it('continues after a kill, and reboots each hypervisor once', async () => {
@@ -147,44 +75,6 @@ describe('the demo', () => {
     expect(
       mails.filter((name) => !/^patch-compliance\.\w+-\w+\.example\.first\.20261124\./.test(name)),
     ).toEqual(reports);
-  });
-
-  it('begins a new night after a finished one; a concurrent demo has its own ports and folder', async () => {
-    const first = demo(...SMALL);
-    const portsOf = async ({ says }: Demo) => {
-      const [, cloud] = await says(/cloud +http:\/\/127\.0\.0\.1:(\d+)/);
-      const [, api] = await says(/api +http:\/\/127\.0\.0\.1:(\d+)/);
-      return [Number(cloud), Number(api)];
-    };
-    const ports = await portsOf(first);
-    const second = demo(...SMALL, '--seed', '9');
-    const others = await portsOf(second);
-    const ends = await Promise.all([first.ended, second.ended]);
-
-    expect(ends.map(({ exit, err }) => ({ exit, err }))).toEqual([
-      { exit: 0, err: '' },
-      { exit: 0, err: '' },
-    ]);
-    expect(new Set([...ports, ...others]).size).toBe(4);
-    expect(first.out()).not.toContain('Continues the interrupted');
-    expect(existsSync(join(home, 'demo-2', 'mail'))).toBe(true);
-    expect(second.out()).toContain(join(home, 'demo-2', 'nightshift.yaml'));
-    expect(second.out()).toContain(`Another demo is running in ${join(home, 'demo')}; `);
-  });
-
-  it('stops on SIGTERM, and continues later', async () => {
-    const first = demo(...SMALL);
-    await first.says(/^22:\d\d {2}reboot-hypervisors/m);
-    first.child.kill('SIGTERM');
-    const stopped = await first.ended;
-    const second = await demo(...SMALL).ended;
-
-    expect(stopped.exit).toBe(143);
-    expect(stopped.out).toMatch(
-      /^Stopped at 2\d:\d\d UTC simulated time; npm run demo continues from there\.$/m,
-    );
-    expect({ exit: second.exit, err: second.err }).toEqual({ exit: 0, err: '' });
-    expect(second.out).toContain('Continues the interrupted night');
   });
 
   it.each([

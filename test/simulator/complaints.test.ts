@@ -6,7 +6,7 @@
  *  3  in which order      jobs/reboot-hold-off: after the drain, and released before it ends
  *  7  to pause            jobs/reboot-hypervisors: migrations are aborted on a halt and requested again
  * 15  killed anywhere     jobs/reboot-hypervisors-crash: same result wherever the daemon is killed
- *                         simulator/killed-hold-off: another daemon verifies the hypervisor
+ *                         simulator/hold-off-killed: another daemon verifies the hypervisor
  * 24  until it is reset   jobs/reboot-holds: the breaker stays open until a person resets it
  * 26  of many fleets      features/fleet/find-room: never overcommits a hypervisor or breaks a hard group
  * 29  owners agree        jobs/reboot-owners: servers are stopped and started again after consent

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import type { z } from 'zod';
 import { Engine, type EngineOptions } from '../../src/engine/engine.ts';
@@ -9,6 +10,7 @@ import type { Job, Log } from '../../src/engine/job.ts';
 import type { OutgoingMail } from '../../src/engine/outbox.ts';
 import { openRedis, type RedisAccess } from '../../src/engine/redis.ts';
 import { type DeathPoint, simulateDeath } from './death.ts';
+import { borrowRedis } from './shared-redis.ts';
 
 export type { DeathPoint };
 
@@ -55,6 +57,7 @@ export async function openTestBed({
 } = {}): Promise<TestBed> {
   const stateDir = mkdtempSync(join(tmpdir(), 'ns-'));
   const place = { stateDir, url, ...(durable ? {} : { volatile: true as const }), onError: () => {} };
+  const giveBack = durable || url !== undefined ? undefined : await borrowRedis(stateDir);
   const redis = await openRedis(place);
   const closings: (() => Promise<void>)[] = [];
   const sent: OutgoingMail[] = [];
@@ -111,6 +114,7 @@ export async function openTestBed({
       await Promise.all(closings.map((close) => close()));
       await redis.close();
       rmSync(stateDir, { recursive: true, force: true });
+      await giveBack?.();
     },
   };
 }
@@ -123,9 +127,11 @@ export async function eventually<T>(
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   for (;;) {
+    const began = performance.now();
     const seen = await look();
     if (seen !== undefined && seen !== false) return seen;
     if (performance.now() > deadline) throw new Error(`waited ${withinMs} ms in vain for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    // A costly look leaves most of the CPU to what it waits for.
+    await sleep(Math.min(200, Math.max(10, 2 * (performance.now() - began))));
   }
 }

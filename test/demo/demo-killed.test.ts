@@ -1,0 +1,47 @@
+/** Further nights of the demo in one folder: stopped and continued, then begun again beside another demo. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { type Demo, demos, SMALL } from './demos.ts';
+
+const { home, demo } = demos();
+
+describe('the demo', () => {
+  it('stops on SIGTERM, and continues later', async () => {
+    const first = demo(...SMALL);
+    await first.says(/^22:\d\d {2}reboot-hypervisors/m);
+    first.child.kill('SIGTERM');
+    const stopped = await first.ended;
+    const second = await demo(...SMALL).ended;
+
+    expect(stopped.exit).toBe(143);
+    expect(stopped.out).toMatch(
+      /^Stopped at 2\d:\d\d UTC simulated time; npm run demo continues from there\.$/m,
+    );
+    expect({ exit: second.exit, err: second.err }).toEqual({ exit: 0, err: '' });
+    expect(second.out).toContain('Continues the interrupted night');
+  });
+
+  it('begins a new night after a finished one; a concurrent demo has its own ports and folder', async () => {
+    const first = demo(...SMALL);
+    const portsOf = async ({ says }: Demo) => {
+      const [, cloud] = await says(/cloud +http:\/\/127\.0\.0\.1:(\d+)/);
+      const [, api] = await says(/api +http:\/\/127\.0\.0\.1:(\d+)/);
+      return [Number(cloud), Number(api)];
+    };
+    const ports = await portsOf(first);
+    const second = demo(...SMALL, '--seed', '9');
+    const others = await portsOf(second);
+    const ends = await Promise.all([first.ended, second.ended]);
+
+    expect(ends.map(({ exit, err }) => ({ exit, err }))).toEqual([
+      { exit: 0, err: '' },
+      { exit: 0, err: '' },
+    ]);
+    expect(new Set([...ports, ...others]).size).toBe(4);
+    expect(first.out()).not.toContain('Continues the interrupted');
+    expect(existsSync(join(home, 'demo-2', 'mail'))).toBe(true);
+    expect(second.out()).toContain(join(home, 'demo-2', 'nightshift.yaml'));
+    expect(second.out()).toContain(`Another demo is running in ${join(home, 'demo')}; `);
+  });
+});

@@ -148,7 +148,7 @@ it('names the user of each command, even if one process runs several', async () 
   await site.ping();
 
   const env = { PATH: process.env.PATH, SUDO_USER: 'alex' };
-  const other = await runCommand({ args: ['--json', 'halt'], cwd: site.dir, env });
+  const other = await runCommand({ args: ['-c', 'nightshift.yaml', '--json', 'halt'], cwd: site.dir, env });
 
   expect(JSON.parse(other.out)).toMatchObject({ why: 'alex: no reason given' });
   expect(await site.json('freeze')).toMatchObject({ why: 'kim: no reason given' });

@@ -10,6 +10,8 @@ const CRASH = [
   'test/server/fuzz.test.ts',
 ];
 
+const SHARED_REDIS = ['test/support/shared-redis.ts'];
+
 export default defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
@@ -17,7 +19,6 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 240_000 } },
-    globalSetup: ['test/support/shared-redis.ts'],
     setupFiles: ['test/support/property-seed.ts'],
     env: COMPILE_CACHE,
     pool: 'forks',
@@ -32,11 +33,12 @@ export default defineConfig({
           name: 'nightshift',
           // Files share a process, which saves loading and compiling the sources for each. Restore what a test changes in it.
           isolate: false,
+          globalSetup: SHARED_REDIS,
           include: ['test/**/*.test.ts'],
           exclude: [...CRASH, 'test/lab/**', 'node_modules/**'],
         },
       },
-      { extends: true, test: { name: 'crash', include: CRASH, isolate: false } },
+      { extends: true, test: { name: 'crash', include: CRASH, isolate: false, globalSetup: SHARED_REDIS } },
       { extends: true, test: { name: 'containers', include: ['test/containers/*.containers.ts'] } },
       { extends: true, test: { name: 'platforms', include: ['test/platforms/*.platform.ts'] } },
     ],

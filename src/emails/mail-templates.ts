@@ -161,8 +161,8 @@ function openRenderer(texts: TemplateTexts, zone: string) {
     html: new Liquid({ ...common, outputEscape: 'escape' }),
   };
   const filters = {
-    day: memoize((at) => formatDay(at, zone)),
-    instant: memoize((at) => formatInstant(at, zone)),
+    day: cachedFormat((at) => formatDay(at, zone)),
+    instant: cachedFormat((at) => formatInstant(at, zone)),
     in_words: formatFindingIds,
   };
   for (const engine of Object.values(engines))
@@ -180,7 +180,7 @@ function openRenderer(texts: TemplateTexts, zone: string) {
 }
 
 /** Caches formatted dates: thousands of mails share few, and formatting is slow. */
-function memoize(format: (at: Date) => string): (iso: string) => string {
+function cachedFormat(format: (at: Date) => string): (iso: string) => string {
   const rendered = new Map<string, string>();
   return (iso) => {
     const known = rendered.get(iso) ?? format(new Date(iso));

@@ -84,10 +84,10 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
       { clients, timings: {} },
     );
     const issueLinks = linkIssuer(living.engine.control, 'https://nightshift.site.example');
-    const first = await lookOnce(living);
+    const first = await runOnce(living);
     const before = await digests(testBed);
     const mails = await mailsIn(testBed);
-    const second = await lookOnce(living);
+    const second = await runOnce(living);
     const after = await digests(testBed);
     return {
       ...first,
@@ -103,7 +103,7 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
   }
 }
 
-async function lookOnce({ engine }: TestEngine<Clients>): Promise<{ seconds: number; count: number }> {
+async function runOnce({ engine }: TestEngine<Clients>): Promise<{ seconds: number; count: number }> {
   const begun = process.cpuUsage();
   const id = await engine.create({
     job: 'patch-compliance',

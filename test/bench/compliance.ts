@@ -53,12 +53,12 @@ process.exitCode = figures.some(({ met }) => met === false) ? 1 : 0;
 
 async function measureRun(url: string): Promise<Figure[]> {
   const { seconds, rssMb, count, again } = await ask({ measure: 'run', url, servers: hosts, owners });
-  if (count !== hosts || again === undefined) throw new Error(`${count} of ${hosts} servers were judged`);
-  const how = `n=1, ${hosts} servers with 5 findings each, ${owners} owners told, rows written to Redis`;
+  if (count !== hosts || again === undefined) throw new Error(`${count} of ${hosts} servers were evaluated`);
+  const how = `n=1, ${hosts} servers with 5 findings each, ${owners} owners mailed, rows written to Redis`;
   const said = again.changed.length === 0 ? 'no table' : again.changed.join(', ');
   return [
     {
-      what: 'a first look: polled, judged, every owner told',
+      what: 'first run: poll, evaluate, mail every owner',
       figure: `${seconds.toFixed(1)} s`,
       bar: `< ${BARS.seconds} s`,
       met: seconds < BARS.seconds,
@@ -69,10 +69,10 @@ async function measureRun(url: string): Promise<Figure[]> {
       figure: `${rssMb.toFixed(0)} MB`,
       bar: `< ${BARS.rssMb} MB`,
       met: rssMb < BARS.rssMb,
-      how: 'n=1, most resident at any time, of the whole process, in this look and the next',
+      how: 'n=1, peak RSS of the whole process, in this run and the next',
     },
     {
-      what: 'a look that finds nothing new changes',
+      what: 'a run that finds nothing new changes',
       figure: `${said}, ${again.mails} mails`,
       bar: 'nothing',
       met: again.changed.length === 0 && again.mails === 0,

@@ -7,10 +7,11 @@ import type { RunRecord } from '../../src/engine/runs.ts';
 import { FAILURES, type FaultRule } from '../../src/simulator/failures.ts';
 import type { LoggedEvent } from '../../src/simulator/log.ts';
 import { networkAgents, stopNetworkAgent } from '../../src/simulator/network-agents.ts';
-import type { SimulatedHypervisor, SimulatedServer } from '../../src/simulator/state.ts';
+import type { SimulatedServer } from '../../src/simulator/state.ts';
 import type { SimulatedTimings } from '../../src/simulator/timings.ts';
 import type { World } from '../../src/simulator/world.ts';
 import { whatWentWrong } from '../support/night-check.ts';
+import { guestsOn, hv, takeOut } from '../support/play-night.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
 import { openRehearsal, type Rehearsal } from '../support/rehearsal.ts';
 
@@ -88,16 +89,6 @@ async function play({ simulator, handback, play: begin }: Rehearsal, wish: Wish)
   };
 }
 
-const hv = (world: World, name: string): SimulatedHypervisor => world.named(name);
-/** Running servers on a hypervisor, oldest first. */
-const guestsOn = (world: World, name: string): [SimulatedServer, ...SimulatedServer[]] =>
-  world.listedOn(name).filter(({ vmState }) => vmState === 'active') as [
-    SimulatedServer,
-    ...SimulatedServer[],
-  ];
-/** The hypervisor was disabled by somebody else. */
-const takeOut = (world: World, name: string): void =>
-  void Object.assign(hv(world, name), { disabled: true, disabledReason: 'disk swap, ask Kim' });
 /** Triggers a change as soon as an event has occurred. */
 function once(world: World, what: LoggedEvent['what'], then: () => void): void {
   let isDone = false;

@@ -1,4 +1,4 @@
-/** Memoization of pure functions of one argument. */
+/** Memoization: a function of one argument runs once for each argument. */
 
 /** Objects are compared by identity. Every result is kept for as long as the returned function lives. */
 export function memoize<Key, Result>(compute: (key: Key) => Result): (key: Key) => Result {

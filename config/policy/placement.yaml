@@ -10,3 +10,4 @@ nightshift_default: "role:admin or role:service or (role:reader and system_scope
 "placement:resource_providers:traits:list": "rule:nightshift_default or rule:nightshift_reads"
 "placement:resource_providers:allocations:list": "rule:nightshift_default or rule:nightshift_reads"
 "placement:allocations:list": "rule:nightshift_default or rule:nightshift_reads"
+"placement:allocation_candidates:list": "rule:nightshift_default or rule:nightshift_reads"

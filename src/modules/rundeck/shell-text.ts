@@ -10,8 +10,9 @@ export function replaceInShell(
   placeholder: RegExp,
   expansionOf: (name: string, isQuoted: boolean) => string,
 ): string {
+  const contextAt = contextReader(code);
   return code.replaceAll(placeholder, (written, name: string, at: number) => {
-    const context = contextAt(code, at);
+    const context = contextAt(at);
     if (context === 'comment') return written;
     if (context === 'unknown')
       throw new NotConvertible(
@@ -33,8 +34,13 @@ const CASE = /\bcase\s[^]*/y;
 const ANSI_QUOTED = /\$'(?:[^'\\]|\\.)*'/sy;
 const HEREDOC = /(?<!<)<<-?[ \t]*(['"\\]?)([A-Za-z_][\w-]*)['"]?/y;
 
-function contextAt(code: string, position: number): 'code' | '"' | "'" | 'comment' | 'literal' | 'unknown' {
+type ShellContext = 'code' | '"' | "'" | 'comment' | 'literal' | 'unknown';
+
+/** Reads the code only once, so the returned function must be asked for positions in ascending order. */
+function contextReader(code: string): (position: number) => ShellContext {
+  const lastLineWith = new Map([...code.matchAll(/\n\t*([^\n]*)/g)].map((line) => [line[1], line.index]));
   const open: string[] = [];
+  let openParentheses = 0;
   const heredocs: RegExpExecArray[] = [];
   let at = 0;
   const take = (pattern: RegExp): RegExpExecArray | null => {
@@ -44,30 +50,36 @@ function contextAt(code: string, position: number): 'code' | '"' | "'" | 'commen
     return match;
   };
   /** Advances by one piece, and returns the context inside it. */
-  function advance(): ReturnType<typeof contextAt> {
+  function advance(): ShellContext {
     const inQuotes = open.at(-1) === '"';
     if (take(ESCAPED)) return 'literal';
     if (!inQuotes) {
       // The patterns of `case` have closing parentheses that were never opened.
-      if (open.includes(')') && take(CASE)) return 'unknown';
+      if (openParentheses > 0 && take(CASE)) return 'unknown';
       if (take(ANSI_QUOTED)) return 'literal';
       if (take(SINGLE_QUOTED)) return "'";
       if (take(COMMENT)) return 'comment';
       const heredoc = take(HEREDOC);
       if (heredoc) heredocs.push(heredoc);
       const [, quote, end] = (code[at] === '\n' && heredocs.shift()) || [];
-      if (end && take(RegExp(`[^]*?\\n\\t*${end}(?=\\n|$)`, 'y'))) return quote ? 'literal' : '"';
+      const isClosed = end !== undefined && (lastLineWith.get(end) ?? -1) >= at;
+      if (isClosed && take(RegExp(`[^]*?\\n\\t*${end}(?=\\n|$)`, 'y'))) return quote ? 'literal' : '"';
     }
     const character = code[at++];
-    if (character === open.at(-1)) open.pop();
-    else if (character === '"' || character === '`') open.push(character);
-    else if (character === '(' && (!inQuotes || code[at - 2] === '$')) open.push(')');
+    if (character === open.at(-1)) {
+      if (open.pop() === ')') openParentheses -= 1;
+    } else if (character === '"' || character === '`') open.push(character);
+    else if (character === '(' && (!inQuotes || code[at - 2] === '$')) {
+      open.push(')');
+      openParentheses += 1;
+    }
     return inQuotes ? '"' : 'code';
   }
-  for (;;) {
-    const context = advance();
-    if (at > position) return context;
-  }
+  let context: ShellContext = 'code';
+  return (position) => {
+    while (at <= position) context = advance();
+    return context;
+  };
 }
 
 /** Splits an argument string as Rundeck does: at spaces outside quotes. */

@@ -27,20 +27,42 @@ function entrySchema(site: ResolveContext, jobs: readonly string[]) {
   const jobFault = (pattern: string): string | undefined =>
     jobs.some((job) => matchesWildcard(job, pattern)) ? undefined : didYouMeanMessage('job', pattern, jobs);
   const keys = z.strictObject({
-    mail: z.array(text(form.addressFault)).min(1).optional(),
+    mail: z.array(text(form.addressFault)).min(1).optional().describe('The mail addresses to notify'),
     ...typeKeys(CHANNEL_TYPES, site),
-    jobs: z.array(text(jobFault)).min(1).default(['*']),
+    jobs: z
+      .array(text(jobFault))
+      .min(1)
+      .default(['*'])
+      .describe('The jobs to send notifications about. In a name, * matches any text'),
     on: z
       .array(z.enum(NOTIFICATION_EVENTS))
       .min(1)
-      .default(NOTIFICATION_EVENTS.filter((event) => event !== 'success')),
-    subject: Word.superRefine(checkTemplate).optional(),
-    text: Word.superRefine(checkTemplate).optional(),
-    body: z.json().superRefine(checkTemplate).optional(),
-    contentType: Word.optional(),
-    headers: z.record(z.string().regex(/^[\w-]+$/), secret(site)).optional(),
-    secret: secret(site).optional(),
-    ca: file(site).optional(),
+      .default(NOTIFICATION_EVENTS.filter((event) => event !== 'success'))
+      .describe('The events to send notifications about'),
+    subject: Word.superRefine(checkTemplate)
+      .optional()
+      .describe('A Liquid template that replaces the standard subject'),
+    text: Word.superRefine(checkTemplate)
+      .optional()
+      .describe('A Liquid template that replaces the standard text'),
+    body: z
+      .json()
+      .superRefine(checkTemplate)
+      .optional()
+      .describe('A custom body for `webhook`. Each string in it is a Liquid template'),
+    contentType: Word.optional().describe('The Content-Type header for `webhook`'),
+    headers: z
+      .record(z.string().regex(/^[\w-]+$/), secret(site))
+      .optional()
+      .describe(
+        'Additional HTTP headers for `webhook`. Each value is a secret reference (env:, file: or cmd:)',
+      ),
+    secret: secret(site)
+      .optional()
+      .describe(
+        'A secret with which the body for `webhook` is signed. The HMAC-SHA256 is sent in the header X-Nightshift-Signature',
+      ),
+    ca: file(site).optional().describe('A PEM file with CA certificates to trust for this destination'),
   });
   return keys.superRefine((entry, ctx) => {
     exactlyOne<string>(entry, ['mail', ...Object.keys(CHANNEL_TYPES)], ctx);

@@ -19,7 +19,18 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
   const forms = z.union(
     [
       z.enum(['read', 'operate']),
-      z.strictObject({ operate: z.array(Word).min(1), withinScope: z.boolean().optional() }),
+      z.strictObject({
+        operate: z
+          .array(Word)
+          .min(1)
+          .describe('The jobs that may be started, and whose runs may be controlled'),
+        withinScope: z
+          .boolean()
+          .optional()
+          .describe(
+            'Allow a request only to narrow the options that are configured for these jobs, not to widen them',
+          ),
+      }),
     ],
     {
       error: ({ input }) => notOneOf(input, ['read', 'operate', '{ operate: [job, …] }']),
@@ -35,19 +46,34 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
 
 export function oidcSchema(site: ResolveContext, jobs: readonly string[]) {
   return z.strictObject({
-    issuer: text(webFault),
-    clientId: Word,
-    clientSecret: secret(site).optional(),
-    ca: file(site).optional(),
-    label: Word.default('single sign-on'),
-    scopes: z.array(Word).default(['profile', 'email']),
-    nameClaim: Word.default('preferred_username'),
-    groupsClaim: Word.default('groups'),
-    // Groups are read at sign-in only, so this bounds how long a former member keeps access.
-    sessionHours: Positive.max(30 * 24).default(12),
+    issuer: text(webFault).describe('The issuer URL of the identity provider'),
+    clientId: Word.describe('The client ID under which Nightshift is registered with the identity provider'),
+    clientSecret: secret(site)
+      .optional()
+      .describe('The client secret, as a secret reference. Leave it out for a public client'),
+    ca: file(site).optional().describe('A PEM file with CA certificates to trust for the identity provider'),
+    label: Word.default('single sign-on').describe(
+      'The name of the identity provider on the sign-in button, after "Sign in with"',
+    ),
+    scopes: z
+      .array(Word)
+      .default(['profile', 'email'])
+      .describe('The scopes to request in addition to `openid`. Some providers also need `groups`'),
+    nameClaim: Word.default('preferred_username').describe('The claim that contains the user name'),
+    groupsClaim: Word.default('groups').describe(
+      'The claim that contains the groups of the user. It can be a path, such as realm_access.roles',
+    ),
+    sessionHours: Positive.max(30 * 24)
+      .default(12)
+      .describe(
+        'How many hours a session lasts. Groups are read only at sign-in, so a user who is removed from a group keeps access for up to this long',
+      ),
     groups: z
       .record(z.string(), permissionSchema(jobs))
-      .refine((groups) => Object.keys(groups).length > 0, { error: 'is empty, so nobody could sign in' }),
+      .refine((groups) => Object.keys(groups).length > 0, { error: 'is empty, so nobody could sign in' })
+      .describe(
+        'The permission of each group: `read`, `operate`, or `{ operate: [JOB, …] }`. Users in none of these groups cannot sign in',
+      ),
   });
 }
 

@@ -10,12 +10,25 @@ export function jobAccessKeys(site: ResolveContext & { readonly jobs: object }) 
     text((name) => (names.includes(name) ? undefined : didYouMeanMessage('job', name, names))),
   );
   const inventory = z
-    .strictObject({ file: file(site).optional(), ansible: file(site).optional() })
+    .strictObject({
+      file: file(site).optional().describe('A YAML file that lists the hosts'),
+      ansible: file(site)
+        .optional()
+        .describe(
+          'An Ansible inventory to use instead of `file`. It can be anything that `ansible -i` accepts',
+        ),
+    })
     .superRefine((given, ctx) => exactlyOne(given, ['file', 'ansible'], ctx));
   // Read only when a job needs it, so that an unreachable vault stops neither the daemon nor other jobs.
   const secret = z
     .strictObject(
-      { from: z.string({ error: NO_LITERAL }).refine(isReference, { error: NO_LITERAL }), jobs },
+      {
+        from: z
+          .string({ error: NO_LITERAL })
+          .refine(isReference, { error: NO_LITERAL })
+          .describe('Where to read the secret: env:NAME, file:/path or cmd:command'),
+        jobs: jobs.describe('The jobs that may use this secret'),
+      },
       // The usual message would quote the value, which may be the secret itself.
       {
         error: ({ code }) =>
@@ -24,8 +37,23 @@ export function jobAccessKeys(site: ResolveContext & { readonly jobs: object }) 
     )
     .transform(({ from, jobs }) => ({ from, jobs, read: () => readSecret(from, site) }));
   return {
-    inventories: z.record(z.string(), inventory).default({}),
-    secrets: z.record(z.string(), secret).default({}),
-    localCommands: z.strictObject({ jobs: jobs.default([]) }).prefault({}),
+    inventories: z
+      .record(z.string(), inventory)
+      .default({})
+      .describe('Lists of hosts on which your own jobs can run, under names of your choice'),
+    secrets: z
+      .record(z.string(), secret)
+      .default({})
+      .describe(
+        'Secrets for your own jobs, under names of your choice. A job uses one as {{ secrets.NAME }}',
+      ),
+    localCommands: z
+      .strictObject({
+        jobs: jobs
+          .default([])
+          .describe('The jobs that have this permission. They run with all rights of the daemon'),
+      })
+      .prefault({})
+      .describe('Permission to run commands, scripts and playbooks on the machine of the daemon'),
   };
 }

@@ -62,16 +62,21 @@ export function webUrl(site: ResolveContext) {
 /** Credentials for an API. */
 export function signInKeys(site: ResolveContext) {
   return {
-    token: secret(site).optional(),
-    user: Word.optional(),
-    password: secret(site).optional(),
-    ca: path(site).optional(),
+    token: secret(site).optional().describe('A bearer token, as a secret reference (env:, file: or cmd:)'),
+    user: Word.optional().describe('The user name for HTTP Basic authentication, instead of `token`'),
+    password: secret(site)
+      .optional()
+      .describe('The password of `user`, as a secret reference (env:, file: or cmd:)'),
+    ca: path(site).optional().describe('A PEM file with CA certificates to trust for this server'),
   };
 }
 
 /** Credentials together with the URL of the API, which contains no secret. */
 export function apiKeys(site: ResolveContext) {
-  return { url: text(form.httpFault), ...signInKeys(site) };
+  return {
+    url: text(form.httpFault).describe('The URL of the server, without credentials'),
+    ...signInKeys(site),
+  };
 }
 
 type ParsedKeys<Keys extends (site: ResolveContext) => z.ZodRawShape> = z.output<

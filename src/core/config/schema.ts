@@ -64,28 +64,86 @@ export async function configSchema(site: SchemaContext) {
 
 function coreSchema(site: SchemaContext) {
   return z.strictObject({
-    dryRun: z.boolean().default(true),
-    timezone: text(form.zoneFault).default('UTC'),
-    windows: z.record(z.string(), WindowSchema).default({}),
-    operators: operatorsSchema(site).prefault({}),
-    notifications: notificationsSchema(site, Object.keys(site.jobs)).default({}),
-    heartbeat: heartbeatSchema(site).optional(),
-    redis: redisSchema(site).prefault({}),
-    stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given)).prefault(STATE_DIR),
-    jobsDir: path(site).optional(),
-    site: SiteSchema.prefault({}),
-    mailTemplates: path(site).optional(),
-    http: httpSchema(site).prefault({}),
-    ssh: sshSchema(site).optional(),
+    dryRun: z
+      .boolean()
+      .default(true)
+      .describe(
+        'While this is true, every run is a dry run: nothing in the cloud is changed, and server owners receive no mail',
+      ),
+    timezone: text(form.zoneFault)
+      .default('UTC')
+      .describe(
+        'The time zone of all schedules, maintenance windows and displayed times, such as Europe/London',
+      ),
+    windows: z
+      .record(z.string(), WindowSchema)
+      .default({})
+      .describe(
+        'Maintenance windows, under names of your choice. A job selects one with its `window` setting',
+      ),
+    operators: operatorsSchema(site)
+      .prefault({})
+      .describe('Where to send reports, alerts and requests for a decision'),
+    notifications: notificationsSchema(site, Object.keys(site.jobs))
+      .default({})
+      .describe(
+        'Additional destinations for notifications, under names of your choice. Each needs exactly one of `mail`, `slack`, `teams`, `matrix` and `webhook`',
+      ),
+    heartbeat: heartbeatSchema(site)
+      .optional()
+      .describe(
+        'A regular signal to your monitoring system, sent only while the daemon is healthy. Set up an alert for when it stops',
+      ),
+    redis: redisSchema(site).prefault({}).describe('The Redis server in which runs are stored'),
+    stateDir: Word.transform((given) => site.stateDir ?? resolve(site.cwd, given))
+      .prefault(STATE_DIR)
+      .describe(
+        'The state directory. It contains the private Redis, the logs of runs, and instructions for undoing changes by hand',
+      ),
+    jobsDir: path(site)
+      .optional()
+      .describe('A folder with your own jobs, one YAML or TypeScript file for each job'),
+    site: SiteSchema.prefault({}).describe(
+      'The name and contact details with which mails to server owners are signed',
+    ),
+    mailTemplates: path(site)
+      .optional()
+      .describe(
+        'A folder with your own Liquid templates for mails to server owners. Copy the templates that you want to change from config/mail/',
+      ),
+    http: httpSchema(site).prefault({}).describe('The HTTP API and the web console'),
+    ssh: sshSchema(site).optional().describe('SSH access to hypervisors and other hosts'),
     ...jobAccessKeys(site),
-    mail: mailSchema(site).optional(),
-    mailboxes: mailboxesSchema(site).default({}),
-    prometheus: monitoringSchema(site).optional(),
-    alertmanager: monitoringSchema(site).optional(),
-    jobs: jobsSchema(site).prefault({}),
-    webhooks: webhooksSchema(Object.keys(site.jobs)).default({}),
-    keep: KeepSchema.prefault({}),
-    engine: EngineSchema.prefault({}),
+    mail: mailSchema(site)
+      .optional()
+      .describe(
+        'Outgoing mail. Without this section, mails are saved in the `mail` folder of the state directory and are not sent',
+      ),
+    mailboxes: mailboxesSchema(site)
+      .default({})
+      .describe(
+        'IMAP mailboxes that jobs read, under names of your choice. Nightshift changes nothing in them',
+      ),
+    prometheus: monitoringSchema(site)
+      .optional()
+      .describe('Your Prometheus server, for jobs that run queries against it'),
+    alertmanager: monitoringSchema(site)
+      .optional()
+      .describe('Your Alertmanager, for jobs that check or silence alerts'),
+    jobs: jobsSchema(site)
+      .prefault({})
+      .describe(
+        'Settings for each job, by job name. A job that is not listed is not armed and has no schedule',
+      ),
+    webhooks: webhooksSchema(Object.keys(site.jobs))
+      .default({})
+      .describe(
+        'URLs at which other programs can start a job, under names of your choice. Callers send POST /api/v1/webhooks/NAME with an API token',
+      ),
+    keep: KeepSchema.prefault({}).describe('How long runs, logs and mails are kept'),
+    engine: EngineSchema.prefault({}).describe(
+      'Concurrency and timeouts of the daemon. The defaults suit most installations',
+    ),
   });
 }
 
@@ -113,14 +171,20 @@ const TimeOfDay = text(form.timeFault);
 
 const WindowSchema = z
   .strictObject({
-    open: TimeOfDay,
-    startBy: TimeOfDay,
-    backBy: TimeOfDay,
+    open: TimeOfDay.describe('The time of day at which the window opens, such as "22:00"'),
+    startBy: TimeOfDay.describe('The time of day after which no new work starts'),
+    backBy: TimeOfDay.describe('The time of day by which everything must be back in service'),
     days: z
       .array(z.enum(WEEKDAYS))
       .min(1)
-      .default([...WEEKDAYS]),
-    except: z.array(text(form.daysFault).transform(form.parseDays)).default([]),
+      .default([...WEEKDAYS])
+      .describe(
+        'The weekdays on which the window opens. A window that opens on Thursday night also covers early Friday morning',
+      ),
+    except: z
+      .array(text(form.daysFault).transform(form.parseDays))
+      .default([])
+      .describe('Dates on which the window does not open, such as 2027-04-02 or 2026-12-24..2027-01-02'),
   })
   .superRefine((window, ctx) => {
     const message = windowFault(window);
@@ -128,23 +192,55 @@ const WindowSchema = z
   });
 
 const KeepSchema = z.strictObject({
-  runsDays: Positive.default(90),
-  logsDays: Positive.default(90),
-  mailsDays: Positive.default(30),
-  outputMiB: Positive.max(1024).default(16),
+  runsDays: Positive.default(90).describe(
+    'How many days a run is kept after it ends. The 10 newest runs of each job are always kept',
+  ),
+  logsDays: Positive.default(90).describe(
+    'How many days the log of a run is kept after its last line. A log is never kept longer than its run',
+  ),
+  mailsDays: Positive.default(30).describe('How many days the content of a sent mail is kept'),
+  outputMiB: Positive.max(1024)
+    .default(16)
+    .describe(
+      'How much output of each command is logged, in MiB. Of longer output, only the beginning and the end are logged',
+    ),
   // After an outage, schedules of up to a month are checked again.
-  ledgerDays: z.int().min(32).default(400),
+  ledgerDays: z
+    .int()
+    .min(32)
+    .default(400)
+    .describe('How many days Nightshift remembers whether each scheduled run was started or skipped'),
 });
 
 const EngineSchema = z
   .strictObject({
-    concurrency: Positive.default(8),
-    leaseMs: Positive.default(6000),
-    renewMs: Positive.default(1500),
-    reconcileMs: Positive.default(2000),
-    drainMs: z.int().min(0).default(60_000),
-    // One try to send a mail can take 100 s; no other sender may take the mail during that time.
-    hideMailMs: z.int().min(110_000).default(120_000),
+    concurrency: Positive.default(8).describe(
+      'How many runs one daemon executes at the same time. Waiting runs do not count',
+    ),
+    leaseMs: Positive.default(6000).describe(
+      'How long a daemon may be unresponsive before another daemon takes over its runs, in milliseconds',
+    ),
+    renewMs: Positive.default(1500).describe(
+      'How often a daemon renews the lease of each run, in milliseconds. It must be at most half of `leaseMs`',
+    ),
+    reconcileMs: Positive.default(2000).describe(
+      'How often a daemon looks for runs that are due or have lost their daemon, in milliseconds',
+    ),
+    drainMs: z
+      .int()
+      .min(0)
+      .default(60_000)
+      .describe(
+        'How long a daemon that is shutting down waits for steps that must not be repeated, in milliseconds',
+      ),
+    // One attempt to send a mail can take 100 s, and no other sender may take the mail during that time.
+    hideMailMs: z
+      .int()
+      .min(110_000)
+      .default(120_000)
+      .describe(
+        'How long a daemon has to send a mail before another daemon may try to send it, in milliseconds',
+      ),
   })
   .superRefine(({ leaseMs, renewMs }, ctx) => {
     if (renewMs * 2 <= leaseMs) return;
@@ -154,10 +250,20 @@ const EngineSchema = z
 
 function operatorsSchema(site: SchemaContext) {
   const keys = z.strictObject({
-    mail: z.array(text(form.addressFault)).default([]),
-    webhook: webUrl(site).optional(),
-    webhookSecret: secret(site).optional(),
-    webhookCa: file(site).optional(),
+    mail: z.array(text(form.addressFault)).default([]).describe('The mail addresses of the operators'),
+    webhook: webUrl(site)
+      .optional()
+      .describe(
+        'A URL to which each message is also posted as JSON. If the URL contains a token, give it as a secret reference (env:, file: or cmd:)',
+      ),
+    webhookSecret: secret(site)
+      .optional()
+      .describe(
+        'A secret with which the webhook body is signed. The HMAC-SHA256 is sent in the header X-Nightshift-Signature',
+      ),
+    webhookCa: file(site)
+      .optional()
+      .describe('A PEM file with CA certificates to trust for the webhook, in addition to the system CAs'),
   });
   return keys.superRefine(({ webhook, webhookSecret }, ctx) => {
     if (!webhookSecret || webhook) return;
@@ -171,10 +277,14 @@ function operatorsSchema(site: SchemaContext) {
 
 function heartbeatSchema(site: SchemaContext) {
   const keys = z.strictObject({
-    file: path(site).optional(),
-    url: webUrl(site).optional(),
-    ca: file(site).optional(),
-    everySeconds: Positive.default(60),
+    file: path(site)
+      .optional()
+      .describe('A file to which each heartbeat writes the time and the name of the daemon'),
+    url: webUrl(site)
+      .optional()
+      .describe('A URL that each heartbeat requests with GET, as healthchecks.io and Uptime Kuma expect'),
+    ca: file(site).optional().describe('A PEM file with CA certificates to trust for `url`'),
+    everySeconds: Positive.default(60).describe('The interval between heartbeats, in seconds'),
   });
   return keys.superRefine(({ file, url }, ctx) => {
     if (file || url) return;
@@ -187,18 +297,52 @@ export const Listen = text(form.listenFault).transform(form.parseListen).prefaul
 function httpSchema(site: SchemaContext) {
   const jobs = Object.keys(site.jobs);
   const keys = z.strictObject({
-    listen: Listen,
+    listen: Listen.describe(
+      'The address and port to listen on. Any address other than loopback requires `tls` or `insecure`',
+    ),
     /** Never ends with a slash. */
     publicUrl: text(form.publicUrlFault)
       .transform((url) => new URL(url).href.replace(/\/+$/, ''))
-      .optional(),
-    tls: z.strictObject({ cert: path(site), key: secret(site) }).optional(),
-    insecure: z.boolean().default(false),
-    trustedProxies: z.array(text(proxyFault)).optional(),
-    oidc: oidcSchema(site, jobs).optional(),
+      .optional()
+      .describe(
+        'The URL at which browsers reach the web console. Without it, mails and notifications contain no links to the console',
+      ),
+    tls: z
+      .strictObject({
+        cert: path(site).describe('A PEM file with the server certificate'),
+        key: secret(site).describe(
+          'The private key in PEM format, as a secret reference such as file:/etc/nightshift/tls-key.pem',
+        ),
+      })
+      .optional()
+      .describe('The certificate and private key for HTTPS'),
+    insecure: z
+      .boolean()
+      .default(false)
+      .describe(
+        'Allow plain HTTP on an address other than loopback. Use this only behind a proxy that terminates TLS',
+      ),
+    trustedProxies: z
+      .array(text(proxyFault))
+      .optional()
+      .describe('IP addresses or networks of reverse proxies whose X-Forwarded-For header is trusted'),
+    oidc: oidcSchema(site, jobs)
+      .optional()
+      .describe('Single sign-on to the web console with OpenID Connect. Requires `publicUrl`'),
     tokens: z
-      .array(z.strictObject({ name: Word, may: permissionSchema(jobs), sha256: text(form.digestFault) }))
-      .default([]),
+      .array(
+        z.strictObject({
+          name: Word.describe('The name of the user or program, which is shown in the audit log'),
+          may: permissionSchema(jobs).describe(
+            'What the token allows: `read`, `operate`, or `{ operate: [JOB, …] }` to operate only the listed jobs',
+          ),
+          sha256: text(form.digestFault).describe('The SHA-256 hash of the token, in hexadecimal'),
+        }),
+      )
+      .default([])
+      .describe(
+        'The tokens that give access to the API and the web console. `nightshift token NAME` creates a token and prints its entry',
+      ),
   });
   return keys.superRefine(({ listen, tls, insecure, tokens, oidc, publicUrl }, ctx) => {
     const fault = (key: PropertyKey[], message: string) =>
@@ -221,19 +365,29 @@ function httpSchema(site: SchemaContext) {
 
 function sshSchema(site: SchemaContext) {
   const keys = z.strictObject({
-    user: Word,
-    key: secret(site).optional(),
-    passphrase: secret(site).optional(),
+    user: Word.describe('The user name for SSH logins'),
+    key: secret(site)
+      .optional()
+      .describe('The private key, as a secret reference such as file:/etc/nightshift/id_ed25519'),
+    passphrase: secret(site).optional().describe('The passphrase of the private key, as a secret reference'),
     agent: secret(site, () => undefined)
       .transform((socket) => socket.reveal())
-      .optional(),
+      .optional()
+      .describe('The socket of an SSH agent to use instead of `key`, such as env:SSH_AUTH_SOCK'),
     knownHosts: file(site)
       .transform((file): [string, ...string[]] => [file])
-      .default([resolve(site.env.HOME ?? homedir(), '.ssh/known_hosts'), '/etc/ssh/ssh_known_hosts']),
-    jump: Word.optional(),
-    port: z.int().min(1).max(65_535).default(22),
-    /** SSH addresses of hypervisors that are not reachable by name. */
-    addresses: z.record(z.string(), Word).default({}),
+      .default([resolve(site.env.HOME ?? homedir(), '.ssh/known_hosts'), '/etc/ssh/ssh_known_hosts'])
+      .describe(
+        'The known_hosts file. Host keys are always checked. By default, ~/.ssh/known_hosts and /etc/ssh/ssh_known_hosts are used',
+      ),
+    jump: Word.optional().describe(
+      'A jump host, written as user@host:port. Separate several jump hosts with commas',
+    ),
+    port: z.int().min(1).max(65_535).default(22).describe('The SSH port of the hosts'),
+    addresses: z
+      .record(z.string(), Word)
+      .default({})
+      .describe('The SSH addresses of hypervisors that cannot be reached by their name, as `name: address`'),
   });
   return keys.superRefine(({ key, agent, passphrase }, ctx) => {
     const fault = (path: string, message: string) => ctx.addIssue({ code: 'custom', path: [path], message });
@@ -245,7 +399,13 @@ function sshSchema(site: SchemaContext) {
 /** An HTTP API of the site's monitoring. */
 function monitoringSchema(site: SchemaContext) {
   return z
-    .strictObject({ ...apiKeys(site), insecure: z.boolean().default(false) })
+    .strictObject({
+      ...apiKeys(site),
+      insecure: z
+        .boolean()
+        .default(false)
+        .describe('Allow credentials to be sent over plain HTTP. Use this only on a trusted network'),
+    })
     .superRefine(apiFaults)
     .transform(({ url, ...signIn }) => ({ url, ...signInOf(signIn) }));
 }
@@ -253,7 +413,16 @@ function monitoringSchema(site: SchemaContext) {
 /** Default: the environment variable `REDIS_URL`, as in other programs. */
 function redisSchema(site: SchemaContext) {
   return z
-    .strictObject({ url: redisUrl(site), ca: file(site).optional() })
+    .strictObject({
+      url: redisUrl(site).describe(
+        'The URL of Redis, or the path of its socket. If the URL contains a password, give it as a secret reference. By default, Nightshift uses the environment variable REDIS_URL, or else runs a private Redis in the state directory',
+      ),
+      ca: file(site)
+        .optional()
+        .describe(
+          'A PEM file with CA certificates to trust for a rediss:// URL, in addition to the system CAs',
+        ),
+    })
     .superRefine(({ url, ca }, ctx) => {
       if (ca === undefined || url?.reveal().startsWith('rediss:')) return;
       ctx.addIssue({ code: 'custom', path: ['ca'], message: 'requires an encrypted url: rediss://…' });
@@ -313,15 +482,44 @@ function jobsSchema({
     name,
     z
       .strictObject({
-        armed: Armed.default(false),
-        schedule: text(cronFault).optional(),
-        timezone: text(form.zoneFault).optional(),
-        overlap: z.enum(['skip', 'queue']).default('skip'),
-        catchUp: z.enum(['none', 'last']).default('none'),
-        longWaitHours: Positive.default(24),
-        hidden: z.boolean().optional(),
-        window: text(windowFault).optional(),
-        options: optionsSchema(options).prefault({}),
+        armed: Armed.default(false).describe(
+          'Whether the job may make changes: `true`, `false`, or only within `{ aggregates: [NAME, …] }` or `{ projects: [NAME, …] }`',
+        ),
+        schedule: text(cronFault)
+          .optional()
+          .describe('When to start the job, as a cron expression such as "30 22 * * mon-thu" or @daily'),
+        timezone: text(form.zoneFault)
+          .optional()
+          .describe('The time zone of this schedule. By default, the top-level `timezone` is used'),
+        overlap: z
+          .enum(['skip', 'queue'])
+          .default('skip')
+          .describe(
+            'What to do if a scheduled run is due while the previous run has not ended: `skip` the new run, or `queue` it',
+          ),
+        catchUp: z
+          .enum(['none', 'last'])
+          .default('none')
+          .describe(
+            'What to do about scheduled runs that were missed because no daemon was running: `none` skips them, and `last` starts the most recent one late',
+          ),
+        longWaitHours: Positive.default(24).describe(
+          'Alert the operators once if a run has been waiting for this many hours and the end of the wait is not known',
+        ),
+        hidden: z
+          .boolean()
+          .optional()
+          .describe(
+            'Hide the job from `nightshift jobs` and from the list in the web console. It can still be started',
+          ),
+        window: text(windowFault)
+          .optional()
+          .describe('The name of the maintenance window in which the job may make changes'),
+        options: optionsSchema(options)
+          .prefault({})
+          .describe(
+            'The options for every run of this job. `nightshift jobs NAME` lists the options of a job',
+          ),
       })
       .prefault({}),
   ]);

@@ -6,9 +6,13 @@ import * as form from './forms.ts';
 import { text, Word } from './schema-parts.ts';
 
 export const SiteSchema = z.strictObject({
-  name: Word.optional(),
-  contact: Word.optional(),
-  url: text(form.webFault).optional(),
+  name: Word.optional().describe(
+    'The name of your cloud. With "Example Cloud", mails are signed "The Example Cloud team". By default, the name in `mail.from` is used',
+  ),
+  contact: Word.optional().describe(
+    'How server owners can reach you: a mail address, a URL or a phone number. By default, the address in `mail.from` is used',
+  ),
+  url: text(form.webFault).optional().describe('The URL of a page on your website that explains these mails'),
 });
 
 interface SenderSettings {

@@ -10,20 +10,61 @@ export const DEFAULT_SENDER = 'Nightshift <nightshift@localhost>';
 /** Mails are either stored in a folder or sent through a relay. */
 export function mailSchema(site: ResolveContext) {
   const keys = z.strictObject({
-    smtp: text(form.smtpFault).optional(),
-    user: secret(site, () => undefined).optional(),
-    password: secret(site).optional(),
-    oauth2: oauth2Schema(site).optional(),
-    ca: path(site).optional(),
-    maxPerMinute: Positive.optional(),
-    connections: z.int().min(1).max(50).default(2),
+    smtp: text(form.smtpFault)
+      .optional()
+      .describe(
+        'The URL of the mail relay, such as smtps://relay.example.org or smtp://relay.example.org:587',
+      ),
+    user: secret(site, () => undefined)
+      .optional()
+      .describe('The user name for the relay'),
+    password: secret(site).optional().describe('The password for the relay, as a secret reference'),
+    oauth2: oauth2Schema(site)
+      .optional()
+      .describe('Log in with OAuth 2.0 instead of a password, as Microsoft 365 and Gmail require'),
+    ca: path(site).optional().describe('A PEM file with CA certificates to trust for the relay'),
+    maxPerMinute: Positive.optional().describe(
+      'The maximum number of mails per minute, for all daemons together. By default, there is no limit',
+    ),
+    connections: z
+      .int()
+      .min(1)
+      .max(50)
+      .default(2)
+      .describe('The maximum number of connections that each daemon opens to the relay'),
     dkim: z
-      .strictObject({ domain: text(form.hostFault), selector: text(form.hostFault), key: rsaKey(site) })
-      .optional(),
-    bounces: z.strictObject({ address: text(form.addressFault), verp: z.boolean().default(true) }).optional(),
-    listId: text(form.listIdFault).optional(),
-    folder: path(site).optional(),
-    from: text(form.mailboxFault).optional(),
+      .strictObject({
+        domain: text(form.hostFault).describe('The signing domain'),
+        selector: text(form.hostFault).describe(
+          'The selector under which the public key is published in DNS',
+        ),
+        key: rsaKey(site).describe('The private RSA key in PEM format, as a secret reference'),
+      })
+      .optional()
+      .describe('Sign outgoing mails with DKIM'),
+    bounces: z
+      .strictObject({
+        address: text(form.addressFault).describe('The envelope sender, which receives the bounces'),
+        verp: z
+          .boolean()
+          .default(true)
+          .describe(
+            'Encode the recipient in the envelope sender (VERP), so that each bounce shows which address failed',
+          ),
+      })
+      .optional()
+      .describe('Where bounces are sent. By default, they go to the address in `from`'),
+    listId: text(form.listIdFault)
+      .optional()
+      .describe(
+        'The List-Id header, by which recipients can filter these mails, such as "Cloud patching <patching.example.org>"',
+      ),
+    folder: path(site)
+      .optional()
+      .describe('A folder in which mails are saved instead of being sent. It cannot be combined with `smtp`'),
+    from: text(form.mailboxFault)
+      .optional()
+      .describe('The sender, such as "Cloud patching <patching@example.org>". Required with `smtp`'),
   });
   return keys
     .superRefine(({ smtp, user, password, oauth2, folder, from }, ctx) => {
@@ -56,12 +97,16 @@ export function mailSchema(site: ResolveContext) {
 export function mailboxesSchema(site: ResolveContext) {
   const mailbox = z
     .strictObject({
-      imap: text(form.imapFault),
-      user: secret(site, () => undefined),
-      password: secret(site).optional(),
-      oauth2: oauth2Schema(site).optional(),
-      folder: Word.default('INBOX'),
-      ca: path(site).optional(),
+      imap: text(form.imapFault).describe(
+        'The URL of the IMAP server: imaps://HOST, or imap://HOST for STARTTLS',
+      ),
+      user: secret(site, () => undefined).describe('The user name for the mailbox'),
+      password: secret(site).optional().describe('The password for the mailbox, as a secret reference'),
+      oauth2: oauth2Schema(site)
+        .optional()
+        .describe('Log in with OAuth 2.0 instead of a password, as Microsoft 365 and Gmail require'),
+      folder: Word.default('INBOX').describe('The IMAP folder to read'),
+      ca: path(site).optional().describe('A PEM file with CA certificates to trust for the IMAP server'),
     })
     .superRefine(({ password, oauth2 }, ctx) => {
       if (!password && !oauth2) ctx.addIssue({ code: 'custom', path: ['password'], message: 'is missing' });
@@ -75,12 +120,16 @@ export function mailboxesSchema(site: ResolveContext) {
 function oauth2Schema(site: ResolveContext) {
   return z
     .strictObject({
-      tokenUrl: text(form.webFault),
-      clientId: Word,
-      clientSecret: secret(site).optional(),
-      refreshToken: secret(site).optional(),
-      scope: Word.optional(),
-      ca: path(site).optional(),
+      tokenUrl: text(form.webFault).describe('The URL of the token endpoint of the provider'),
+      clientId: Word.describe('The client ID of the application that you registered with the provider'),
+      clientSecret: secret(site).optional().describe('The client secret, as a secret reference'),
+      refreshToken: secret(site)
+        .optional()
+        .describe(
+          'A refresh token of the mail account, as a secret reference. Without it, the client credentials grant is used',
+        ),
+      scope: Word.optional().describe('The scope to request, such as https://outlook.office365.com/.default'),
+      ca: path(site).optional().describe('A PEM file with CA certificates to trust for the token endpoint'),
     })
     .refine(({ clientSecret, refreshToken }) => clientSecret ?? refreshToken, {
       error: 'needs clientSecret, refreshToken or both',

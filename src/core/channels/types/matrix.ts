@@ -12,7 +12,16 @@ const Room = z
   .regex(/^!\S+$/, { error: 'must be the id of a room in quotes, as in "!abc:example.org", not an alias' });
 
 export default defineChannelType({
-  schema: (site) => z.strictObject({ url: text(webFault), room: Room, token: secret(site) }),
+  schema: (site) =>
+    z
+      .strictObject({
+        url: text(webFault).describe('The URL of the homeserver'),
+        room: Room.describe(
+          'The ID of a room that the account has joined, in quotes, such as "!abc:example.org"',
+        ),
+        token: secret(site).describe('The access token of the account, as a secret reference'),
+      })
+      .describe('A Matrix room'),
   destination: ({ room }) => room,
   request: (matrix, message) => ({
     method: 'PUT',

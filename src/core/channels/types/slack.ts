@@ -3,7 +3,8 @@ import { defineChannelType } from '../channel-type.ts';
 import { type ChatMessage, LINK, shortened } from '../chat-message.ts';
 
 export default defineChannelType({
-  schema: webUrl,
+  schema: (site) =>
+    webUrl(site).describe('The URL of a Slack incoming webhook, usually as a secret reference'),
   destination: (url) => url.reveal(),
   request: (url, message) => ({ url: url.reveal(), body: slackMessage(message) }),
 });

@@ -4,7 +4,7 @@ import { defineChannelType } from '../channel-type.ts';
 import { withLink } from '../with-link.ts';
 
 export default defineChannelType({
-  schema: webUrl,
+  schema: (site) => webUrl(site).describe('A URL to which each notification is posted, as JSON by default'),
   // Services such as PagerDuty have one URL for everybody, and find the recipient in the request.
   destination: (url, { body, headers = {} }) =>
     [url.reveal(), JSON.stringify(body), ...Object.values(headers).map((value) => value.reveal())].join(''),

@@ -2,6 +2,7 @@
 #   nightshift run ad-hoc-command -o group=web -o command='uptime' --go --follow
 title: Ad-hoc command
 summary: Run a shell command on a group of hosts
+restricted: true
 options:
   group: { type: string, required: true, about: "A group of the inventories, or all" }
   command: { type: string, required: true, about: A command line for sh }

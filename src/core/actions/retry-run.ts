@@ -49,6 +49,7 @@ export const RETRY_RUN = defineAction({
     hosts: z.array(z.string()).describe('The targets of the new run'),
     dryRunBecause: z.string().optional(),
   }),
+  starts: ({ id }) => ({ job: id.split('~', 1)[0]!, options: {} }),
   description:
     'Starts a new run of a YAML job with the same options, only on the hosts where the given run has failed. It starts ' +
     'with the first step and uses the current version of the job. Steps that run once are repeated, too.',

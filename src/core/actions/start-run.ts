@@ -1,6 +1,7 @@
 /** Starts a run after checking that the job exists, its options are valid, and whether it may act. */
 
 import { type Acting, mayAct } from '../../common/dry-run.ts';
+import { shorten } from '../../common/text/shorten.ts';
 import { UserError } from '../../common/user-error.ts';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
 import { optionFaults } from '../config/options.ts';
@@ -9,6 +10,8 @@ import type { FrontEnd } from '../engine/audit-trail.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Json, Trigger } from '../engine/job.ts';
 import type { IdempotentRequest } from '../engine/runs/idempotency-key.ts';
+
+const MAX_AUDITED = 2000;
 
 export interface RunRequest {
   readonly job: string;
@@ -40,12 +43,17 @@ export async function startRun<Clients extends object>(
     armed: settings?.armed ?? false,
     go: request.go,
   });
+  // The audit trail is kept longer than runs are.
+  const audited = registered.job.restricted
+    ? `options: ${shorten(JSON.stringify(options), MAX_AUDITED)}`
+    : '';
+  const why = [request.why, audited].filter(Boolean).join('; ');
   const id = await engine.create({
     job: request.job,
     options,
     trigger: request.trigger,
     acting: acting.acting,
-    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why: request.why ?? '' },
+    audit: { via: request.via ?? (request.trigger.kind === 'http' ? 'api' : 'cli'), why },
     ...(request.request === undefined ? {} : { request: request.request }),
   });
   return { id, acting };

@@ -9,6 +9,9 @@ import type { ResolveContext } from './secret.ts';
 /** Every permission includes reading everything. The third form allows changes to the named jobs and their runs. */
 export type Permission = 'read' | 'operate' | JobPermission;
 
+/** In a list of jobs, it stands for all that `operate` allows. Restricted jobs still have to be named. */
+export const EVERYTHING = '*';
+
 interface JobPermission {
   readonly operate: readonly string[];
   /** Requests may only narrow the configured options: of all these jobs, or of the listed ones if groups differ. */
@@ -39,7 +42,7 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
   return forms.superRefine((may, ctx) => {
     if (typeof may === 'string') return;
     for (const [i, job] of may.operate.entries())
-      if (!jobs.includes(job))
+      if (job !== EVERYTHING && !jobs.includes(job))
         ctx.addIssue({ code: 'custom', path: ['operate', i], message: didYouMeanMessage('job', job, jobs) });
   });
 }

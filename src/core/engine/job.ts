@@ -341,6 +341,10 @@ export interface Job<Schema extends z.ZodType = z.ZodType, Clients = unknown> {
    * turn, or is refused. Runs that another run starts always wait. Default: both run at once.
    */
   readonly overlap?: 'queue' | 'refuse';
+  /** In the API and the console, only a permission that names this job may start it. Its options are audited. */
+  readonly restricted?: boolean;
+  /** Boolean options that, if they are true, are also set for the runs that this job starts, where those have them. */
+  readonly passesOn?: readonly string[];
   /**
    * A whole number, 1 by default. Raise it when steps change: daemons with a lower version then leave the runs that
    * this one has created or advanced to other daemons.

@@ -11,7 +11,7 @@ import type { Permission } from '../config/access.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';
 import { ownJobs } from '../installation/jobs.ts';
-import { mustStayInScope } from './permissions.ts';
+import { mustStayInScope, permissionToStart } from './permissions.ts';
 import { Problem } from './problem.ts';
 
 type Options = Readonly<Record<string, unknown>>;
@@ -28,13 +28,20 @@ export async function settableOptions(may: Permission, job: string): Promise<(op
   return (option) => (isBuiltIn ? SCOPE_OPTIONS.has(option) : option !== OUTSIDE_WINDOW);
 }
 
-/** Applies to dry runs too, because they run commands that only read. Repeating a configured value is allowed. */
+/** Completes "kim …" for somebody whose permission does not name a restricted job. */
+export function formatRestriction(job: string): string {
+  return `may not start ${job}, because that job is restricted. It needs a permission that names it, such as \`may: { operate: ["*", ${job}] }\``;
+}
+
+/** Also refuses a restricted job. Applies to dry runs too, because they run commands that only read. Repeating a configured value is allowed. */
 export async function assertMaySetOptions(
   { config, engine }: { readonly config: Config; readonly engine: Pick<Engine, 'jobs'> },
-  { name, may }: { readonly name: string; readonly may: Permission },
+  { name, may: granted }: { readonly name: string; readonly may: Permission },
   job: string,
   options: Options,
 ): Promise<void> {
+  const may = permissionToStart(granted, job, engine.jobs.get(job)?.job.restricted === true);
+  if (may === undefined) throw new Problem('forbidden', `${name} ${formatRestriction(job)}`);
   const isSettable = await settableOptions(may, job);
   const configured = config.jobs[job]?.options ?? {};
   const changed = Object.keys(options).filter(

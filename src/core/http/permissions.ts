@@ -1,11 +1,28 @@
 /** Permission rules, the same for the API and the console. */
 import { formatList } from '../../common/format.ts';
-import type { Permission } from '../config/access.ts';
+import { EVERYTHING, type Permission } from '../config/access.ts';
 
 /** `job` is undefined for changes that concern the whole installation, such as a freeze. */
 export function mayOperate(may: Permission, job: string | undefined): boolean {
-  if (typeof may === 'string') return may === 'operate';
-  return job !== undefined && may.operate.includes(job);
+  return isGeneral(may) || (job !== undefined && jobsNamedBy(may).includes(job));
+}
+
+/** The permission that applies to starting a job, or undefined if the job is restricted and `may` does not name it. */
+export function permissionToStart(
+  may: Permission,
+  job: string,
+  isRestricted: boolean,
+): Permission | undefined {
+  if (isRestricted && !jobsNamedBy(may).includes(job)) return undefined;
+  return isGeneral(may) && !(isRestricted && mustStayInScope(may, job)) ? 'operate' : may;
+}
+
+function isGeneral(may: Permission): boolean {
+  return typeof may === 'string' ? may === 'operate' : may.operate.includes(EVERYTHING);
+}
+
+function jobsNamedBy(may: Permission): readonly string[] {
+  return typeof may === 'string' ? [] : may.operate.filter((job) => job !== EVERYTHING);
 }
 
 /** The job whose permission covers a run: for a child run, the job at the top of its tree. */
@@ -29,13 +46,13 @@ export function permissionOfGroups(
 ): Permission | undefined {
   const granted = Object.entries(configured).flatMap(([group, may]) => (groups.includes(group) ? [may] : []));
   if (granted.length === 0) return undefined;
-  if (granted.includes('operate')) return 'operate';
-  const jobs = new Set(granted.flatMap((may) => (typeof may === 'string' ? [] : may.operate)));
-  if (jobs.size === 0) return 'read';
+  const general = granted.some(isGeneral) ? [EVERYTHING] : [];
+  const jobs = new Set(granted.flatMap(jobsNamedBy));
+  if (jobs.size === 0) return general.length > 0 ? 'operate' : 'read';
   const withinScope = [...jobs].filter((job) =>
-    granted.every((may) => !mayOperate(may, job) || mustStayInScope(may, job)),
+    granted.every((may) => !jobsNamedBy(may).includes(job) || mustStayInScope(may, job)),
   );
-  return { operate: [...jobs], ...(withinScope.length > 0 && { withinScope }) };
+  return { operate: [...general, ...jobs], ...(withinScope.length > 0 && { withinScope }) };
 }
 
 /** Whether requests with this permission may only narrow the configured options of the job. */
@@ -47,6 +64,6 @@ export function mustStayInScope(may: Permission, job: string): boolean {
 
 /** Completes "kim …". */
 export function formatPermission(may: Permission): string {
-  if (typeof may !== 'string') return `may only operate ${formatList(may.operate, 5)}`;
-  return may === 'read' ? 'may only read' : 'may operate';
+  if (isGeneral(may)) return 'may operate';
+  return may === 'read' ? 'may only read' : `may only operate ${formatList(jobsNamedBy(may), 5)}`;
 }

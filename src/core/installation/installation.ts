@@ -28,6 +28,8 @@ export interface Installation {
   readonly config: Config;
   readonly engine: Engine<Clients>;
   readonly log: DaemonLog;
+  /** Clients for looking at the outside world without a run. */
+  clientsOf(job: string): Clients;
   /** Hands over active runs and closes all connections. */
   close(): Promise<void>;
 }
@@ -110,6 +112,7 @@ export async function openInstallation({
     config,
     engine,
     log,
+    clientsOf,
     async close() {
       await Promise.all(background.map((work) => work.end()));
       await engine.close();

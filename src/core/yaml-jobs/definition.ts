@@ -34,6 +34,8 @@ export interface Definition {
   readonly targets?: Targets;
   readonly timeoutMs?: number;
   readonly overlap?: 'queue' | 'refuse';
+  /** See `Job.restricted`. */
+  readonly restricted: boolean;
   /** After a failed step the next one runs, and the run fails at the end. */
   readonly keepGoing: boolean;
   /** The run may succeed although it reached no target, or every step failed. */

@@ -8,7 +8,7 @@ import { parseYaml } from '../config/yaml.ts';
 import type { Job } from '../engine/job.ts';
 import { commandWarnings } from './check.ts';
 import type { Definition } from './definition.ts';
-import { optionsSchema } from './options.ts';
+import { OUTSIDE_WINDOW, optionsSchema } from './options.ts';
 import { inlineFiles, type ReadFile, rawStepsOf } from './raw-steps.ts';
 import { readDefinition } from './read-definition.ts';
 import { runYamlJob } from './run-job.ts';
@@ -74,13 +74,16 @@ export function restoreDefinition(source: string): Definition {
 }
 
 function jobOf(definition: Definition): YamlJob['job'] {
-  const { title, summary, options, targets, timeoutMs, overlap } = definition;
+  const { title, summary, options, targets, timeoutMs, overlap, restricted } = definition;
   return {
     ...(title === undefined ? {} : { title }),
     summary,
     options: optionsSchema(options, targets),
     ...(overlap === undefined ? {} : { overlap }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    restricted,
+    // The runs that it starts have its window, and would otherwise hold the work back.
+    passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),
   };
 }

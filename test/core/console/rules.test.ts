@@ -148,7 +148,8 @@ describe('permissions', () => {
     [['staff', 'constructor'], undefined],
     [['audit'], 'read'],
     [['audit', 'a', 'b'], { operate: ['x', 'y'] }],
-    [['a', 'ops'], 'operate'],
+    [['ops'], 'operate'],
+    [['a', 'ops'], { operate: ['*', ...groups.a.operate] }],
   ])('of the groups %j are %j', (member, may) => {
     expect(permissionOfGroups(member, groups)).toEqual(may);
   });

@@ -145,6 +145,17 @@ describe('the result of a run', () => {
   });
 });
 
+it('passes outsideWindow on to a job that it calls, only if its own run has it', async () => {
+  site.write('jobs/other.yaml', JSON.stringify({ summary: 'x', steps: [step('called', '', { on: 'a' })] }));
+  const optionsOfChild = async (...flags: string[]) => {
+    const { id } = await run(undefined, [{ name: 'call', job: { name: 'other' } }], {}, ...flags);
+    return (await site.json<RunRecord>('show', `${id}~call`)).options;
+  };
+
+  expect(await optionsOfChild('-o', 'outsideWindow=true')).toEqual({ outsideWindow: true });
+  expect(await optionsOfChild()).not.toMatchObject({ outsideWindow: true });
+});
+
 describe('choosing hosts', () => {
   it('retries only the hosts that have failed', async () => {
     const { id } = await run({ maxFailed: '100%' }, [
@@ -158,10 +169,12 @@ describe('choosing hosts', () => {
 
   it('limits a run with --hosts, and starts nothing if a name is not a target', async () => {
     await run({}, [step(NAME)], {}, '--hosts', 'c,a');
-    const { error } = await run({}, [step(NAME)], {}, '--hosts', 'a,x');
+    const before = await site.json('runs');
+    const { exit, err } = await site.nightshift('run', 'job', '--go', '--hosts', 'a,x');
 
     expect(traced()).toEqual(['a', 'c']);
-    expect(error).toContain('the targets of job do not include x');
+    expect([exit, err]).toEqual([2, expect.stringContaining('the targets of job do not include x')]);
+    expect(await site.json('runs')).toEqual(before);
   });
 });
 

@@ -54,6 +54,7 @@ async function run(
     ...valuesOf({ ...option, ...(by !== undefined && { by: [by] }) }, schema),
     ...(hosts !== undefined && { [hostsOption]: hosts.split(',').map((name) => name.trim()) }),
   };
+  if (ONLY_HOSTS in options) await checkHosts(context, job, options);
   const { id, acting } = await startRun(installation, { job, options, go: go === true, trigger });
   const closed = acting.acting && closedWindowWarning(installation.config, { job, options, now: new Date() });
   if (closed) terminal.warn(closed);
@@ -61,4 +62,25 @@ async function run(
   if (acting.acting && follow === undefined && (await engine.daemonLives()))
     return leaveToDaemon(context, id);
   return runInForeground(context, id, { follow: follow === true });
+}
+
+/** Refuses hosts that are not targets of a YAML job. Invalid options are left to `startRun`, which reports them all. */
+async function checkHosts(
+  { installation, engine }: CommandContext,
+  job: string,
+  given: object,
+): Promise<void> {
+  const { checkChosenHosts } = await import('../../yaml-jobs/targets/select-targets.ts');
+  const { restoreDefinition } = await import('../../yaml-jobs/yaml-job.ts');
+  const {
+    source,
+    job: { options: schema },
+  } = engine.jobs.get(job)!;
+  const { data } = schema.safeParse({ ...installation.config.jobs[job]?.options, ...given });
+  if (source === undefined || data === undefined) return;
+  await checkChosenHosts(
+    installation.clientsOf(job),
+    restoreDefinition(source),
+    data as Record<string, unknown>,
+  );
 }

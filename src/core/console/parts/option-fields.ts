@@ -4,6 +4,7 @@ import { jsonSchemaOf, valuesOf } from '../../actions/job-options.ts';
 import { findJob } from '../../actions/start-run.ts';
 import type { Json } from '../../engine/job.ts';
 import { settableOptions } from '../../http/option-permissions.ts';
+import { permissionToStart } from '../../http/permissions.ts';
 import { Problem } from '../../http/problem.ts';
 import type { Visit } from '../visit.ts';
 import { type FormField, labelOf } from './fields.ts';
@@ -70,12 +71,9 @@ export function optionFields(
 /** The fields of those options that the visitor may override. */
 export async function settableFields(visit: Visit, job: string): Promise<FormField[]> {
   const { engine, config, visitor } = visit;
-  const isSettable = await settableOptions(visitor.may, job);
-  const fields = optionFields(
-    findJob(engine.jobs, job).job.options,
-    config.jobs[job]?.options,
-    optionGroupsOf(visit, job).labels,
-  );
+  const { options, restricted = false } = findJob(engine.jobs, job).job;
+  const isSettable = await settableOptions(permissionToStart(visitor.may, job, restricted) ?? 'read', job);
+  const fields = optionFields(options, config.jobs[job]?.options, optionGroupsOf(visit, job).labels);
   return fields.filter(({ name }) => isSettable(name.slice(OPTION_PREFIX.length)));
 }
 

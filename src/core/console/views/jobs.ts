@@ -3,7 +3,8 @@ import { formatArmed } from '../../../common/dry-run.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
 import { findJob } from '../../actions/start-run.ts';
 import type { RunBrief, RunDetails } from '../../engine/runs/runs.ts';
-import { jobOfRun } from '../../http/permissions.ts';
+import { formatRestriction } from '../../http/option-permissions.ts';
+import { jobOfRun, permissionToStart } from '../../http/permissions.ts';
 import { findPreview } from '../forms/start-form.ts';
 import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } from '../parts/actions.ts';
 import {
@@ -156,15 +157,13 @@ function latestResults(runs: readonly RunBrief[]): HtmlContent {
 
 async function optionsCard(visit: Visit, job: string, preview: RunDetails | undefined): Promise<Html> {
   const configured = visit.config.jobs[job]?.options;
-  if (!mayChange(visit, { job })) {
-    const all = optionFields(
-      findJob(visit.engine.jobs, job).job.options,
-      configured,
-      optionGroupsOf(visit, job).labels,
-    );
+  const { options, restricted = false } = findJob(visit.engine.jobs, job).job;
+  const isBarred = permissionToStart(visit.visitor.may, job, restricted) === undefined;
+  if (isBarred || !mayChange(visit, { job })) {
+    const all = optionFields(options, configured, optionGroupsOf(visit, job).labels);
     const rows = all.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
     return card('Options', [
-      remark(whoMay(visit, { job })),
+      remark(isBarred ? `You ${formatRestriction(job)}.` : whoMay(visit, { job })),
       rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows),
     ]);
   }

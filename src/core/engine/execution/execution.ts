@@ -48,6 +48,8 @@ export interface ChildRun {
   readonly id: string;
   readonly job: string;
   readonly options: Json;
+  /** See `Job.passesOn`. */
+  readonly inherited: readonly string[];
   readonly acting: boolean;
   readonly parent: string;
   /** The fence of the parent. */
@@ -240,7 +242,9 @@ export class Execution<Clients extends object> {
       ? ({ effect: 'idempotent', disruptive: true } as const)
       : ({ effect: 'read' } as const);
     return this.#steps.run(`start ${key}`, options, async () => {
-      await this.#deps.makeChild({ ...child, id, acting, parent, fence });
+      const { job, options: own } = this.#continuation;
+      const inherited = (job.passesOn ?? []).filter((name) => (own as Record<string, Json>)[name] === true);
+      await this.#deps.makeChild({ ...child, inherited, id, acting, parent, fence });
       return id;
     });
   }

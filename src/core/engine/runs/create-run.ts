@@ -78,8 +78,22 @@ export class RunFactory<Clients> {
    * Creates a run that another run starts, or finds the existing one by its id. Throws `FenceLost` if the
    * parent has another owner or has ended, `Cancelled` if it was cancelled.
    */
-  async child({ id, job, options, acting, parent, fence, attached }: ChildRun): Promise<void> {
-    this.#job(job).job.options.parse(options);
+  async child({
+    id,
+    job,
+    options: given,
+    inherited,
+    acting,
+    parent,
+    fence,
+    attached,
+  }: ChildRun): Promise<void> {
+    const schema = this.#job(job).job.options;
+    schema.parse(given);
+    const options = inherited.reduce((all, name) => {
+      const withSwitch = { ...(all as object), [name]: true };
+      return schema.safeParse(withSwitch).success ? withSwitch : all;
+    }, given);
     const trigger: Trigger = { kind: 'run', by: parent };
     const fields = this.fieldsOf({ job, options, trigger, acting });
     const by = { parent, fence, ...(attached ? { attached } : {}) };

@@ -1,9 +1,12 @@
 /** Selects the targets of a run, once, in a step of its journal. */
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
-import type { Context } from '../../../context.ts';
+import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { UserError } from '../../../common/user-error.ts';
+import type { Clients, Context } from '../../../context.ts';
 import type { Definition } from '../definition.ts';
 import { ONLY_HOSTS } from '../options.ts';
+import { optionValues } from '../run-values.ts';
 import type { Values } from '../template.ts';
 import { listCandidates } from './target-sources.ts';
 import {
@@ -22,7 +25,7 @@ export async function selectTargets(
   if (targets === undefined) return { order: [], held: [] };
   // A dry run of an unarmed job still shows all targets.
   const armed = ctx.acting || ctx.armed !== false ? ctx.armed : true;
-  const only = ONLY_HOSTS in options ? undefined : (ctx.options[ONLY_HOSTS] as readonly string[] | undefined);
+  const only = chosenHosts(options, ctx.options);
   return ctx.step<TargetSelection>('targets', { effect: 'read' }, async () => {
     const candidates = await listCandidates(ctx, targets);
     const matching = filterCandidates(candidates, targets, values);
@@ -35,17 +38,48 @@ export async function selectTargets(
   });
 }
 
+/** Throws `UserError` if the options name a host that is not a target, so that a typing error creates no run. */
+export async function checkChosenHosts(
+  clients: Clients,
+  { name, targets, options: declared }: Definition,
+  options: Readonly<Record<string, unknown>>,
+): Promise<void> {
+  const only = chosenHosts(declared, options);
+  if (targets === undefined || only === undefined) return;
+  // If the machines cannot be listed now, the run tries again and reports the reason.
+  const candidates = await listCandidates(clients, targets).catch(() => undefined);
+  const fault =
+    candidates && whyNotAmong(filterCandidates(candidates, targets, optionValues(options)), only, name);
+  if (fault !== undefined) throw new UserError(fault);
+}
+
+function chosenHosts(
+  declared: Definition['options'],
+  options: Readonly<Record<string, unknown>>,
+): readonly string[] | undefined {
+  return ONLY_HOSTS in declared ? undefined : (options[ONLY_HOSTS] as readonly string[] | undefined);
+}
+
 function narrow(
   matching: readonly TargetCandidate[],
   only: readonly string[],
   job: string,
 ): TargetCandidate[] {
-  const names = new Set(matching.map(({ target }) => target.name));
-  const unknown = only.filter((name) => !names.has(name));
-  if (unknown.length > 0)
-    throw new PermanentError(
-      `Nothing was started, because the targets of ${job} do not include ${formatList(unknown, 12)}. To list them: nightshift hosts --job ${job}`,
-    );
+  const fault = whyNotAmong(matching, only, job);
+  if (fault !== undefined) throw new PermanentError(fault);
   const wanted = new Set(only);
   return matching.filter(({ target }) => wanted.has(target.name));
+}
+
+function whyNotAmong(
+  matching: readonly TargetCandidate[],
+  only: readonly string[],
+  job: string,
+): string | undefined {
+  const names = new Set(matching.map(({ target }) => target.name));
+  const unknown = only.filter((name) => !names.has(name));
+  if (unknown.length === 0) return undefined;
+  const meant = unknown.length === 1 ? didYouMean(unknown[0]!, [...names]) : undefined;
+  const guess = meant === undefined ? '' : ` Did you mean ${meant}?`;
+  return `Nothing was started, because the targets of ${job} do not include ${formatList(unknown, 12)}.${guess} To list them: nightshift hosts --job ${job}`;
 }

@@ -1,0 +1,84 @@
+/** A restricted job, such as the ad-hoc command, needs a permission that names it. */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { z } from 'zod';
+import { permissionOfGroups, permissionToStart } from '../../../src/core/http/permissions.ts';
+import { readYamlJob, type YamlJob } from '../../../src/core/yaml-jobs/yaml-job.ts';
+import { openTestServer, type TestServer, type TestServerOptions } from './support/server.ts';
+
+const JOB = 'ad-hoc-command';
+const START = `/api/v1/jobs/${JOB}/runs`;
+const options = { group: 'web', command: 'df -h /' };
+const PERMISSIONS = {
+  general: 'operate',
+  named: `{ operate: [${JOB}] }`,
+  both: `{ operate: ["*", ${JOB}] }`,
+};
+
+let server: TestServer;
+beforeAll(async () => {
+  const text = readFileSync(new URL(`../../../config/jobs/${JOB}.yaml`, import.meta.url), 'utf8');
+  const other = { summary: 'Another job', options: z.object({}), run: async () => {} };
+  const tokens = Object.entries(PERMISSIONS).map(
+    ([name, may]) =>
+      `{ name: ${name}, may: ${may}, sha256: "${createHash('sha256').update(name).digest('hex')}" }`,
+  );
+  server = await openTestServer({
+    jobs: { [JOB]: (readYamlJob(JOB, text) as YamlJob).job, other } as NonNullable<TestServerOptions['jobs']>,
+    http: `tokens: [${tokens.join(', ')}]`,
+    settings: `dryRun: false
+jobs: { ${JOB}: { armed: true } }
+webhooks: { hook: { job: ${JOB}, options: { group: web, command: uptime } } }`,
+  });
+});
+afterAll(() => server.close());
+
+const post = (token: string, path: string, body: object = {}) =>
+  server.ask(path, { method: 'POST', token, body });
+
+it.each([
+  ['general', START, { options }, 403],
+  ['general', '/api/v1/webhooks/hook', {}, 403],
+  ['general', '/api/v1/jobs/other/runs', {}, 201],
+  ['named', START, { options }, 201],
+  ['named', START, { options: { ...options, outsideWindow: true } }, 403],
+  ['named', '/api/v1/jobs/other/runs', {}, 403],
+  ['both', START, { options: { ...options, outsideWindow: true } }, 201],
+  ['both', '/api/v1/webhooks/hook', {}, 200],
+  ['both', '/api/v1/jobs/other/runs', {}, 201],
+])('answers the token "%s" at %s with %j with the status %i', async (token, path, body, status) => {
+  expect((await post(token, path, body)).status).toBe(status);
+});
+
+it('lets any operator cancel its run, but not retry it', async () => {
+  const { json } = await post('named', START, { options, go: true });
+  const run = `/api/v1/runs/${String(json.id)}`;
+
+  expect((await post('general', `${run}/cancel`, { why: 'wrong group' })).status).toBe(200);
+  const { status, text } = await post('general', `${run}/retry`, { go: true });
+  expect([status, text]).toEqual([403, expect.stringContaining('that job is restricted')]);
+});
+
+it('acts only with go, and records who ran which command', async () => {
+  expect((await post('named', START, { options })).json.acting).toBe(false);
+  const { json } = await post('named', START, { options, go: true });
+  const { entries } = await server.engine.audit.page({
+    all: false,
+    matches: ({ run }) => run === json.id,
+    limit: 1,
+  });
+
+  expect(json.acting).toBe(true);
+  expect(entries).toMatchObject([{ by: 'named', via: 'api', why: `options: ${JSON.stringify(options)}` }]);
+});
+
+it('keeps the scope of a restricted job for a person who may also operate everything else', () => {
+  const may = permissionOfGroups(['ops', 'desk'], {
+    ops: 'operate',
+    desk: { operate: [JOB, 'other'], withinScope: true },
+  })!;
+
+  expect(permissionToStart(may, 'other', false)).toBe('operate');
+  expect(permissionToStart(may, JOB, true)).toMatchObject({ withinScope: expect.arrayContaining([JOB]) });
+});

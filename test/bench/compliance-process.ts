@@ -15,6 +15,7 @@ import { tuneGc } from '../../src/tune-gc.js';
 import { clientsOver } from '../support/clients.ts';
 import { openTestBed, type TestBed, type TestEngine } from '../support/engine.ts';
 import { FakeCloud } from '../support/fake-cloud.ts';
+import { watchLongestBlock } from '../support/longest-block.ts';
 import { peakMb } from '../support/peak-memory.ts';
 import { nameOf } from './compliance-hosts.ts';
 
@@ -30,6 +31,8 @@ export type Answer = {
   readonly rssMb: number;
   /** Number of servers evaluated, hosts or rows read, or mails sent. */
   readonly count: number;
+  /** The longest time for which the first poll blocked the event loop. */
+  readonly blockedMs?: number;
   /** Changes made by a second poll that finds nothing new. */
   readonly again?: { readonly seconds: number; readonly mails: number; readonly changed: readonly string[] };
 };
@@ -84,13 +87,16 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
       { clients, timings: {} },
     );
     const issueLinks = linkIssuer(() => living.engine.control, 'https://nightshift.site.example');
+    const longestBlockMs = watchLongestBlock();
     const first = await runOnce(living);
+    const blockedMs = longestBlockMs();
     const before = await digests(testBed);
     const mails = await mailsIn(testBed);
     const second = await runOnce(living);
     const after = await digests(testBed);
     return {
       ...first,
+      blockedMs,
       rssMb: peakMb(),
       again: {
         seconds: second.seconds,

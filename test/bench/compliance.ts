@@ -22,7 +22,7 @@ import { exitCodeOf, sized } from './size.ts';
 const PROCESS = join(import.meta.dirname, 'compliance-process.ts');
 /** Without this program, a measurement is not limited to one core. */
 const ONE_CORE = existsSync('/usr/bin/taskset') ? ['/usr/bin/taskset', '-c', '0'] : [];
-const BARS = { seconds: 120, rssMb: 700, parse: 2, mail: 0.8 };
+const BARS = { seconds: 120, rssMb: 700, blockedMs: 1500, parse: 2, mail: 0.8 };
 
 const { values } = parseArgs({
   options: {
@@ -56,7 +56,13 @@ console.log(values.json ? JSON.stringify(measured, undefined, 2) : renderMeasure
 process.exitCode = exitCodeOf({ missed: figures.some(({ met }) => met === false) });
 
 async function measureRun(url: string): Promise<Figure[]> {
-  const { seconds, rssMb, count, again } = await ask({ measure: 'run', url, servers: hosts, owners });
+  const {
+    seconds,
+    rssMb,
+    count,
+    again,
+    blockedMs = Number.NaN,
+  } = await ask({ measure: 'run', url, servers: hosts, owners });
   if (count !== hosts || again === undefined) throw new Error(`${count} of ${hosts} servers were evaluated`);
   const how = `n=1, ${hosts} servers with 5 findings each, ${owners} owners mailed, rows written to Redis`;
   const said = again.changed.length === 0 ? 'no table' : again.changed.join(', ');
@@ -74,6 +80,13 @@ async function measureRun(url: string): Promise<Figure[]> {
       bar: `< ${BARS.rssMb} MB`,
       met: rssMb < BARS.rssMb,
       how: 'n=1, peak RSS of the whole process, in this run and the next',
+    },
+    {
+      what: 'its longest block of the event loop',
+      figure: `${blockedMs.toFixed(0)} ms`,
+      bar: `< ${BARS.blockedMs} ms`,
+      met: blockedMs < BARS.blockedMs,
+      how: 'n=1, CPU time between two turns of a timer; the target is the interval at which leases are renewed',
     },
     {
       what: 'a run that finds nothing new changes',

@@ -1,7 +1,7 @@
 /** Job options as people type them, on the command line or in a form, converted to the types that the job expects. */
 import { isDeepStrictEqual } from 'node:util';
-import { parse } from 'yaml';
 import { z } from 'zod';
+import { parseYamlValue } from '../../common/yaml-documents.ts';
 import type { Json } from '../engine/job.ts';
 import { parseValue } from './parse-value.ts';
 
@@ -67,12 +67,8 @@ function isListOfStrings({ type, items }: OptionSchema): boolean {
 
 /** `[9.10, yes]` as strings; undefined if it is not a list of them. */
 function parseStrings(typed: string): string[] | undefined {
-  try {
-    const value: unknown = parse(typed, { schema: 'failsafe', logLevel: 'error' });
-    return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseYamlValue(typed, { schema: 'failsafe' });
+  return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : undefined;
 }
 
 /** The options that differ from the job's defaults. */

@@ -1,20 +1,8 @@
 /** Parses YAML files with the position of each key, and reports syntax errors in plain words. */
-import {
-  type Document,
-  isAlias,
-  isMap,
-  isScalar,
-  isSeq,
-  Lexer,
-  LineCounter,
-  Parser,
-  parseDocument,
-  visit,
-  type YAMLError,
-  YAMLParseError,
-} from 'yaml';
+import { type Document, isAlias, isMap, isScalar, isSeq, visit, type YAMLError, YAMLParseError } from 'yaml';
 import { messageOf } from '../../common/errors.ts';
 import type { Fault } from '../../common/validation-messages.ts';
+import { parseYamlDocuments, type YamlDocuments, YamlLimitError } from '../../common/yaml-documents.ts';
 
 export interface YamlFile {
   /** The content as plain data; undefined if it is empty or has a syntax error. */
@@ -30,33 +18,23 @@ export interface YamlFile {
 
 /** About 15,000 hosts. The parser blocks the event loop, and must not cost a daemon its leases. */
 const MAX_LENGTH = 1_000_000;
-const MAX_DEPTH = 100;
+const MAX_TOKENS = 500_000;
 const MAX_FAULTS = 100;
 
 export function parseYaml(source: string): YamlFile {
-  const excess = findExcess(source);
-  if (excess !== undefined) return unreadable([{ path: [], message: excess }]);
+  if (source.length > MAX_LENGTH) return beyondLimit(`has more than ${MAX_LENGTH} characters; split it`);
   // The parser does not take a lone CR for a line end, so a comment would run to the end of the file.
   const text = source.replaceAll(/\r(?!\n)/g, '\n');
   const file = parseText(text);
-  if (file.faults.length === 0) return file;
+  if (file.faults.length === 0 || !text.includes('\u00A0')) return file;
   // Text copied from a web page has no-break spaces in its indentation and after its keys.
   return parseText(
     text.replaceAll(/^[ \u00A0-]*(?:[\w.-]+:\u00A0+)?/gm, (start) => start.replaceAll('\u00A0', ' ')),
   );
 }
 
-/** Asks the parser's first stage, which is fast and not recursive. The second stage is slow for errors, and recursive. */
-function findExcess(text: string): string | undefined {
-  if (text.length > MAX_LENGTH) return `the file has more than ${MAX_LENGTH} characters; split it`;
-  const parser = new Parser();
-  let errors = 0;
-  for (const lexeme of new Lexer().lex(text)) {
-    for (const token of parser.next(lexeme)) if (token.type === 'error') errors += 1;
-    if (parser.stack.length > MAX_DEPTH) return `the file is nested more than ${MAX_DEPTH} levels deep`;
-    if (errors > 10 * MAX_FAULTS) return 'the file is not YAML';
-  }
-  return undefined;
+function beyondLimit(excess: string): YamlFile {
+  return unreadable([{ path: [], message: `the file ${excess}` }]);
 }
 
 function unreadable(faults: readonly Fault[]): YamlFile {
@@ -87,18 +65,30 @@ function repeatedKeysIn(document: Document): YAMLError[] {
 }
 
 function parseText(text: string): YamlFile {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
+  try {
+    return describeFile(text, parseYamlDocuments(text, { uniqueKeys: false, maxTokens: MAX_TOKENS }));
+  } catch (error) {
+    if (error instanceof YamlLimitError) return beyondLimit(error.message);
+    throw error;
+  }
+}
+
+function describeFile(text: string, { documents, lines }: YamlDocuments): YamlFile {
+  const document = documents[0]!;
+  const second = documents[1]?.range[0];
+  if (second !== undefined) document.errors.push(new YAMLParseError([second, second], 'MULTIPLE_DOCS', ''));
   const placeAt = (offset: number) => {
     const { line, col } = lines.linePos(offset);
     return { line, column: col };
   };
-  const unquoted = unquotedTemplatesIn(document).map((offset) => ({
-    ...placeAt(offset),
-    path: [],
-    message: UNQUOTED,
-  }));
-  const found = [...document.errors.slice(0, MAX_FAULTS), ...repeatedKeysIn(document)];
+  const unquoted = unquotedTemplatesIn(document)
+    .slice(0, MAX_FAULTS)
+    .map((offset) => ({
+      ...placeAt(offset),
+      path: [],
+      message: UNQUOTED,
+    }));
+  const found = [...document.errors, ...repeatedKeysIn(document)];
   const errors = found
     .toSorted((a, b) => a.pos[0] - b.pos[0])
     .map((error) => ({
@@ -106,7 +96,7 @@ function parseText(text: string): YamlFile {
       path: [],
       message: syntaxFault(error, /^[^\s:]*/.exec(text.slice(error.pos[0]))?.[0] ?? ''),
     }));
-  const faults = [...unquoted.slice(0, MAX_FAULTS), ...errors];
+  const faults = [...unquoted, ...errors];
   // One mistake often causes several errors on its line; the first is the most helpful.
   const first = faults.filter(({ line }, i) => faults.findIndex((fault) => fault.line === line) === i);
 

@@ -1,7 +1,7 @@
 /** Rundeck's node files (resources.yaml, .json and .xml) as inventories. */
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import { parseDocument } from 'yaml';
 import { DataFileError } from '../../common/data-file.ts';
+import { parseYamlValue } from '../../common/yaml-documents.ts';
 import { HOST_NAME, type InventoryHost, type ReadHostFile } from '../../core/hosts/host-inventory.ts';
 import { isMapping } from './fields.ts';
 
@@ -16,12 +16,11 @@ export default readNodeFile;
 
 /** A list of nodes, or a mapping by their names. Numbers stay text, so that the version 22.10 does not become 22.1. */
 function fromYaml(text: string): RundeckNode[] | undefined {
-  const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'), {
+  const data = parseYamlValue(text.replaceAll(/\r\n?/g, '\n'), {
     schema: 'failsafe',
     customTags: ['null'],
     merge: true,
   });
-  const data: unknown = document.errors.length === 0 ? document.toJS() : undefined;
   if (!Array.isArray(data) && (!isMapping(data) || 'hosts' in data)) return undefined;
   const entries = Object.entries(data as object);
   const isNode = (node: unknown) => isMapping(node) && ('hostname' in node || 'nodename' in node);

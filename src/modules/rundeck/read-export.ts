@@ -1,8 +1,8 @@
 /** Reader of Rundeck's job exports. YAML, JSON and XML all become the structure of the YAML format, with text as scalars. */
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import { parseAllDocuments } from 'yaml';
 import { DataFileError } from '../../common/data-file.ts';
 import { messageOf } from '../../common/errors.ts';
+import { parseYamlDocuments, YamlLimitError } from '../../common/yaml-documents.ts';
 import { Fields, isMapping } from './fields.ts';
 
 type Mapping = Record<string, unknown>;
@@ -23,20 +23,24 @@ export function readExport(file: string, content: string): Fields[] {
       throw new Error(`entry ${other + 1} is not a Rundeck job, which has a name and a sequence`);
     return jobs.map((job) => new Fields(job));
   } catch (error) {
-    throw new DataFileError(file, [{ path: [], message: messageOf(error) }]);
+    const message = error instanceof YamlLimitError ? `it ${error.message}` : messageOf(error);
+    throw new DataFileError(file, [{ path: [], message }]);
   }
 }
 
 /** Numbers stay text, so that the version 1.10 does not become 1.1. */
 function fromYaml(text: string): unknown[] {
-  return parseAllDocuments(text, { schema: 'failsafe', customTags: ['null'], merge: true }).flatMap(
-    (document) => {
-      const [error] = document.errors;
-      // The rest of the message quotes the file, which may hold passwords.
-      if (error !== undefined) throw new Error(`not valid YAML or JSON: ${error.message.split(':\n')[0]}`);
-      return listOf(document.toJS());
-    },
-  );
+  const { documents, lines } = parseYamlDocuments(text, {
+    schema: 'failsafe',
+    customTags: ['null'],
+    merge: true,
+  });
+  return documents.flatMap((document) => {
+    const [error] = document.errors;
+    if (error === undefined) return listOf(document.toJS());
+    const { line, col } = lines.linePos(error.pos[0]);
+    throw new Error(`not valid YAML or JSON: ${error.message} at line ${line}, column ${col}`);
+  });
 }
 
 function fromXml(text: string): unknown[] {

@@ -2,6 +2,7 @@
 import { type Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Options, parse } from 'csv-parse';
+import { inSlices } from './in-slices.ts';
 
 /** Far larger than any real list. */
 const MOST_BYTES = 2 * 1024 ** 3;
@@ -45,7 +46,7 @@ export async function readRows(
   const rows = parse(csvOptions(dialect));
   let [bytes, last] = [0, 0];
   async function* watched(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of chunks) {
+    for await (const chunk of inSlices(chunks)) {
       bytes += chunk.length;
       if (bytes > MOST_BYTES) throw new Error(`it is larger than ${MOST_BYTES} bytes`);
       last = chunk.at(-1) ?? last;

@@ -58,7 +58,7 @@ export function* evaluatePollCooperatively(
   previous: Histories,
   look: EvaluationInput,
 ): Cooperative<PollEvaluation> {
-  const context = contextOf(previous, look);
+  const context = yield* contextOf(previous, look);
   const { matched, ambiguous, nobody, doubted, baseline, exemptNames } = context;
   const next = new Map<string, ServerHistory | null>();
   const servers = new Map<string, EvaluatedServer>();
@@ -95,13 +95,15 @@ interface EvaluationContext extends MatchedHosts {
   readonly grantsOf: ReturnType<typeof grantsBy>;
 }
 
-function contextOf(previous: Histories, input: EvaluationInput): EvaluationContext {
+function* contextOf(previous: Histories, input: EvaluationInput): Cooperative<EvaluationContext> {
   const { policy, exemptions = [], zone, now } = input;
   const matched = matchHosts(input.poll, input.servers, policy.hosts, previous);
+  yield;
   const renamed = findRenamed(previous, input, matched);
   const listed = withRenamed(matched, renamed, input.poll.feed);
   const outage = detectOutage(previous, input, listed);
   const placed = outage === undefined ? listed : withoutSilenced(listed, outage, input.poll.feed);
+  yield;
   const doubted = outage?.shorter ?? detectShrinkage(previous, input, listed);
   const poll = { ...input.poll, complete: input.poll.complete && doubted === undefined };
   const look = { ...input, poll };

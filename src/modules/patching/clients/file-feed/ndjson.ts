@@ -1,4 +1,5 @@
 /** Reader for NDJSON patch lists: one machine per line. A last line `{"hosts": 2}` may give their number. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCount } from '../../../../common/format.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import { FINDING_FIELDS, HOST_FIELDS, mapFields } from './columns.ts';
@@ -7,6 +8,8 @@ import { ANY_CVE, CUT_OFF, type FeedLines, type LineReader, lineCollector } from
 import type { FieldValues, HostRecord } from './read-host.ts';
 
 const MOST_LINE_BYTES = 4 * 1024 * 1024;
+/** Lines read before other work gets a turn, such as the renewal of the run's lease. */
+const LINES_AT_ONCE = 500;
 const LINE_FIELDS = [...HOST_FIELDS, 'findings'];
 
 /** @throws DropError if no line can be read */
@@ -111,6 +114,7 @@ async function* linesOf(source: AsyncIterable<Buffer>): AsyncGenerator<NumberedL
       number += 1;
       yield { line: bytes.toString('utf8', from, end), number, isEnded: true };
       from = end + 1;
+      if (number % LINES_AT_ONCE === 0) await nextTurn();
     }
     rest = bytes.subarray(from);
     if (rest.length > MOST_LINE_BYTES)

@@ -2,6 +2,7 @@
  * Converts the sheets of an .xlsx workbook to CSV. Libraries for workbooks do not limit what they unpack, and only the
  * values of cells are needed here. Dates stay Excel's serial numbers, which the reader of dates knows.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { stringify } from 'csv-stringify/sync';
 import { unzipSync } from 'fflate';
 import { messageOf } from '../../../../common/errors.ts';
@@ -10,6 +11,8 @@ import { elementsIn, parseXml, textIn, type XmlNode } from './xml.ts';
 
 const MOST_UNPACKED_BYTES = 128 * 1024 ** 2;
 const MOST_COLUMNS = 1000;
+/** Rows converted before other work gets a turn, such as the renewal of the run's lease. */
+const ROWS_AT_ONCE = 500;
 const SHEET = /^xl\/worksheets\/[^/]+\.xml$/;
 const STRINGS = 'xl/sharedStrings.xml';
 const ELEMENTS = new Set(['worksheet', 'sheetData', 'row', 'c', 'v', 'is', 'sst', 'si', 'r', 't']);
@@ -27,7 +30,12 @@ export async function sheetsAsCsv(bytes: Buffer): Promise<string[]> {
   const sheets: string[] = [];
   for (const name of names) {
     const rows = elementsIn(await parse(name), 'worksheet', 'sheetData', 'row');
-    sheets.push(stringify(rows.map((row) => cellsOf(row, strings))));
+    let csv = '';
+    for (let at = 0; at < rows.length; at += ROWS_AT_ONCE) {
+      csv += stringify(rows.slice(at, at + ROWS_AT_ONCE).map((row) => cellsOf(row, strings)));
+      await nextTurn();
+    }
+    sheets.push(csv);
   }
   return sheets;
 }

@@ -1,5 +1,7 @@
 /** Streaming parser for XML. It reads no DTD, so it neither fetches nor expands entities. */
+import { StringDecoder } from 'node:string_decoder';
 import { Parser } from 'htmlparser2';
+import { inSlices } from '../in-slices.ts';
 import { DropError } from './error.ts';
 
 /** `@name` holds an attribute, `#text` the text, and any other key the child elements of that name. */
@@ -40,8 +42,9 @@ export async function parseXml(
     },
     { xmlMode: true },
   );
-  for await (const chunk of chunks) {
-    const text = chunk.toString();
+  const decoder = new StringDecoder();
+  for await (const slice of inSlices(chunks)) {
+    const text = decoder.write(slice);
     characters += text.length;
     if (characters > MOST_CHARACTERS) throw refused(`it has more than ${MOST_CHARACTERS} characters`);
     parser.write(text);

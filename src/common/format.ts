@@ -85,7 +85,7 @@ function partsOf(instant: Date, zone: string): Record<string, string> {
 /** British English knows CET and BST, American English EST; a zone that neither knows becomes `GMT+9`. */
 const zoneFormats = ['en-GB', 'en-US'].map((locale) => formatPerZone(locale, { timeZoneName: 'short' }));
 
-function zoneName(instant: Date, zone: string): string {
+export function zoneName(instant: Date, zone: string): string {
   const names = zoneFormats.map(
     (format) =>
       format(zone)

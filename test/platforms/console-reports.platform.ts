@@ -66,6 +66,8 @@ describe('after real runs', () => {
       start: '/',
       reboot: `/runs/${site.campaign}~hv1`,
       'failed-reboot': `/runs/${site.campaign}~hv2`,
+      'real-night': site.nightPath,
+      blocked: '/hypervisors/hv4',
       server: '/servers/a',
       hosts: `/runs/${site.hostsRun}`,
     });
@@ -75,8 +77,8 @@ describe('after real runs', () => {
     ['what happened last night', ['View the night'], 'Nightshift rebooted 1 hypervisor.'],
     ['why hv4 was not rebooted', ['View the night'], /gpu-308/],
     ['where web-298 went', ['View the night', 'hv1', 'web-298'], 'live-migrated it from hv1 to hv3'],
-    ['which check failed', ['hv2'], 'Failed: kernel.'],
-    ['how to retry the failed hosts', ['Retry 1 failed host…'], 'The job runs again on web2'],
+    ['which check failed', ['hv2'], 'The kernel check failed.'],
+    ['how to retry the failed hosts', ['Retry 1 failed host…'], 'The job will run again on web2'],
     ['how far the campaign has come', ['Nights'], '2 of 4 hypervisors still need a reboot.'],
   ])('an operator finds out %s in at most three clicks', async (_, clicks, answer) => {
     const kim = await signedIn(site, VARIANTS[0]![1]);

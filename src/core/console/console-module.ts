@@ -60,6 +60,8 @@ export interface RunSections {
   readonly wide?: HtmlContent;
   /** Shown at the top of the main column. */
   readonly main?: HtmlContent;
+  /** Shown at the top of the side column. */
+  readonly side?: HtmlContent;
 }
 
 interface SubjectView {

@@ -37,10 +37,10 @@ export async function sendErrorPage(
     (status === 403 || status === 404) &&
     (await resultIfAvailable(visitOf(request, context)));
   if (visit) return sendPage(reply, visit, { title, body: heading(title, { lead: detail }), isStatic: true });
-  const outage = html`<p>No job takes a further step without Redis. Servers keep running, and a hypervisor that is being worked on
-    stays disabled. Runs continue by themselves when Redis is back.</p>
-    <p>On the daemon's machine, <code>nightshift check-config --connect</code> tests the connection. The files in
-    <code>handback</code> in its state directory list the commands that undo unfinished work.</p>`;
+  const outage = html`<p>All jobs are paused while Redis is unavailable. Servers keep running, and any hypervisor that is being worked on
+    stays disabled. Runs will continue automatically when Redis is back.</p>
+    <p>To test the connection, run <code>nightshift check-config --connect</code> on the daemon's machine. The files in
+    the <code>handback</code> folder of its state directory list the commands that undo unfinished work.</p>`;
   const body = html`<h1>${title}</h1><p>${detail}</p>${status === 503 && outage}<p>${status === 401 ? link('/sign-in', 'Sign in') : link('/', 'Go to the start page')}</p>`;
   return sendBarePage(reply, config, { title, body, isStatic: status !== 503 || request.method !== 'GET' });
 }
@@ -52,7 +52,7 @@ export function sendUnknownPage(reply: FastifyReply, config: Config, known: read
     meant === undefined ? link('/', 'Go to the start page') : html`Did you mean ${link(meant, meant)}?`;
   return sendBarePage(reply.code(404), config, {
     title: 'Not found',
-    body: html`<h1>There is no such page</h1><p>${hint}</p>`,
+    body: html`<h1>This page does not exist</h1><p>${hint}</p>`,
     isStatic: true,
   });
 }

@@ -17,7 +17,7 @@ export interface OperatorNeed {
   readonly tone: 'needs' | 'failed';
   readonly headline: string;
   readonly lines: readonly string[];
-  /** Completes "If nobody acts: …". */
+  /** The sentence after "If nobody acts:". */
   readonly otherwise: string;
   readonly since?: string | undefined;
   readonly until?: string | undefined;
@@ -61,7 +61,7 @@ function redisNeeds({ doubt, newerFormat }: Engine): OperatorNeed[] {
       tone: 'failed',
       headline: 'The data in Redis cannot be used',
       lines: [doubt],
-      otherwise: 'no job starts or continues.',
+      otherwise: 'No job will start or continue.',
       ...(!newerFormat && { command: 'nightshift accept-redis' }),
       forms,
     },
@@ -81,13 +81,13 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
   } as const;
   if (state === 'needs-decision') {
     const forms = [{ form: 'decide', label: 'Decide', subject: { run: id } }];
-    const lines = [`It waits for ${waiting?.for ?? 'somebody to check it'}.`];
+    const lines = [`It is waiting for ${waiting?.for ?? 'somebody to check it'}.`];
     return [
       {
         ...shared,
         headline: `${title} needs a decision`,
         lines,
-        otherwise: 'the run keeps waiting, and nothing is undone.',
+        otherwise: 'The run will keep waiting, and nothing will be undone.',
         forms,
       },
     ];
@@ -99,8 +99,8 @@ function runNeeds(engine: Engine, run: RunBrief): OperatorNeed[] {
     until,
     otherwise:
       until === undefined
-        ? 'the run keeps waiting.'
-        : `the answer is ${otherwise ?? 'the default of the job'}.`,
+        ? 'The run will keep waiting.'
+        : `The run will continue with ${otherwise === undefined ? 'its default answer' : `the answer "${otherwise}"`}.`,
     forms: [
       { form: 'answer', label: 'Yes', subject: { run: id, key, answer: 'yes' } },
       { form: 'answer', label: 'No', subject: { run: id, key, answer: 'no' } },
@@ -115,7 +115,7 @@ async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
     tone: 'failed',
     headline: `A lost or killed run has left a change behind: ${orphan.subject}`,
     lines: describeOrphans([orphan]).slice(2),
-    otherwise: 'the change stays in place.',
+    otherwise: 'The change will stay in place.',
     since: orphan.since,
     forms: [],
   }));
@@ -127,7 +127,7 @@ async function breakerNeeds({ control }: Engine): Promise<OperatorNeed[]> {
     tone: 'needs',
     headline: `The breaker "${name}" is open`,
     lines: [why],
-    otherwise: 'the work that it stopped does not start again.',
+    otherwise: 'The jobs that this breaker stopped will make no further changes.',
     command: 'nightshift breaker',
     since,
     forms: [{ form: 'reset-breaker', label: 'Reset', subject: { name } }],
@@ -150,8 +150,8 @@ async function jobNeeds(engine: Engine, ofModules: readonly OperatorNeed[]): Pro
     headline: `${jobTitle(engine, job)} failed${whereItFailed(runs[i])}${failures > 1 ? ` ${formatCount(failures, 'time')} in a row` : ''}`,
     lines: [error],
     otherwise: engine.cron.has(job)
-      ? 'it is not tried again before its next scheduled run.'
-      : 'it is not tried again.',
+      ? 'The job will not be tried again until its next scheduled run.'
+      : 'The job will not be tried again.',
     since,
     run,
     source: [jobTitle(engine, job), pathTo('runs', run)],
@@ -172,9 +172,9 @@ function whereItFailed(run: RunDetails | undefined): string {
 function scheduleNeeds(engine: Engine): OperatorNeed[] {
   return engine.cron.faults(engine.clock.now()).map(({ job, why }) => ({
     tone: 'failed',
-    headline: `${jobTitle(engine, job)} is not started by its schedule`,
+    headline: `The schedule of "${jobTitle(engine, job)}" is not working`,
     lines: [why],
-    otherwise: 'it runs only when somebody starts it.',
+    otherwise: 'The job will run only when somebody starts it.',
     command: 'nightshift schedule',
     source: [jobTitle(engine, job), pathTo('jobs', job)],
     forms: [],

@@ -104,7 +104,7 @@ function earlierSchedules({ jobs, timezone: zone }: Config, { fleet }: DemoSetti
       ...usual,
       job: 'defragment-hypervisors',
       cron: `0 22 ${yesterday.getUTCDate()} ${yesterday.getUTCMonth() + 1} *`,
-      options: { ...slow, wanted: 1, iterations: 20 },
+      options: { ...slow, maxMoves: 20, iterations: 20 },
     },
     {
       ...usual,

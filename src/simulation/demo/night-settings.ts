@@ -8,10 +8,13 @@ import { AT_OPENING, WINDOW, zoneOfNight } from './scenario.ts';
 export const ANNOUNCEMENTS_FILE = 'announcements.mbox';
 const ROOT = resolve(import.meta.dirname, '../../..');
 const JOB_WITH_QUESTION = 'restart-libvirt';
+/** Started once after the campaign, and made to fail on two hosts. */
+export const SERVICE_CHECK = 'check-services';
 const EXAMPLES = [
   'config/jobs/list-kernels.ts',
   'config/jobs/restart-nova-compute.yaml',
   `src/simulation/demo/jobs/${JOB_WITH_QUESTION}.yaml`,
+  `src/simulation/demo/jobs/${SERVICE_CHECK}.yaml`,
 ];
 
 /** The other built-in jobs need systems that are not simulated, or are only started by other jobs. */

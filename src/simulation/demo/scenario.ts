@@ -1,13 +1,16 @@
 /**
  * The story of the demo. A new kernel arrived two weeks ago, and a few hypervisors have been rebooted since. Tonight one
  * boots the wrong kernel, one runs Ceph, one is blocked by GPU servers, a job asks a question and a release is announced.
+ * After the campaign, a check of the services fails on two hosts.
  *
  * The demo runs on the real clock, so that the console and commands in other processes agree. It is night because the
  * cloud is placed in the time zone where it is past 22:00, and the night is short because the machines are fast.
  */
 import { DAY_MS } from '../../common/time/duration.ts';
+import { networkAgents, startNetworkAgent, stopNetworkAgent } from '../cloud/api/network-agents.ts';
 import type { SimulatedServer, SimulatorState } from '../cloud/state.ts';
 import type { SimulatedTimings } from '../cloud/timings.ts';
+import type { World } from '../cloud/world.ts';
 
 export const HISTORY_DAYS = 14;
 const OPENING_HOUR = 22;
@@ -56,6 +59,14 @@ function faster(pace: SimulatedTimings, times: number): SimulatedTimings {
     ['heartbeatMs', 'reportMs', 'stepMs', 'stopMs', 'awayMs', 'agentMs', 'lookMs'] as const
   ).map((key) => [key, Math.ceil(pace[key] / times)]);
   return { ...pace, ...Object.fromEntries(shortened), mbPerSecond: pace.mbPerSecond * times };
+}
+
+/** Stops or starts ovn-controller on the first two enabled hypervisors that have it. */
+export function setOvnControllers(world: World, wanted: 'stopped' | 'running'): void {
+  const hosts = Object.values(world.state.hypervisors).filter(({ disabled }) => !disabled);
+  const agents = hosts.flatMap(networkAgents).filter(({ binary }) => binary === 'ovn-controller');
+  for (const agent of agents.slice(0, 2))
+    (wanted === 'stopped' ? stopNetworkAgent : startNetworkAgent)(world, agent);
 }
 
 /** The first owner who is asked agrees to a restart, with the command from the mail. The others stay silent. */

@@ -5,6 +5,7 @@ import { asTyped } from '../../common/text/shell-quote.ts';
 import { isOver, type RunRecord } from '../../core/engine/runs/runs.ts';
 import { CAMPAIGN_JOB } from '../../modules/hypervisors/forecast/forecast-record.ts';
 import type { NightChanges } from './fleet.ts';
+import { SERVICE_CHECK } from './night-settings.ts';
 
 export interface Introduction {
   readonly version: string;
@@ -51,7 +52,8 @@ export interface DemoOutcome {
 
 /** Runs that were skipped or did not succeed, apart from the staged failures and the campaign that reports them. */
 export function unexpectedErrors({ runs, leftOut, staged }: DemoOutcome): number {
-  const isStaged = ({ id }: RunRecord) => staged.some((name) => id.endsWith(`~${name}`));
+  const isStaged = ({ id, job }: RunRecord) =>
+    job === SERVICE_CHECK || staged.some((name) => id.endsWith(`~${name}`));
   const parents = runs.filter((run) => isStaged(run) && run.state === 'failed').map(({ parent }) => parent);
   const failed = runs.filter(({ state }) => isOver(state) && state !== 'succeeded');
   return leftOut.length + failed.filter((run) => !isStaged(run) && !parents.includes(run.id)).length;
@@ -77,6 +79,9 @@ export function formatOutcome(outcome: DemoOutcome): string[] {
     ...failed.map(
       (name) => `The demo made ${name} boot its old kernel. Nightshift noticed, and keeps it out of service.`,
     ),
+    ...(runs.some(({ job, state }) => job === SERVICE_CHECK && state === 'failed')
+      ? [`The demo stopped a service on two hosts, so ${SERVICE_CHECK} failed there. A retry will succeed.`]
+      : []),
     ...(runs.some(({ state }) => state === 'needs-decision') ? ['A run needs your decision.'] : []),
     ...(errors === 0 ? [] : [`${formatCount(errors, 'run')} failed unexpectedly.`]),
   ];

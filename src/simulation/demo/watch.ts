@@ -6,8 +6,9 @@ import type { ConsentRequest } from '../../modules/openstack/owners/linked-mail.
 import { OWNER_QUESTIONS } from '../../modules/openstack/owners/tables.ts';
 import { decideAsOperator } from '../cloud/operator-answers.ts';
 import type { DemoEnvironment } from './environment.ts';
+import { SERVICE_CHECK } from './night-settings.ts';
 import { NOTHING_PRINTED, newLines, type PrintedLines, statusLines, wrapLine } from './picture.ts';
-import { replyAsOwner } from './scenario.ts';
+import { replyAsOwner, setOvnControllers } from './scenario.ts';
 import type { Screen } from './screen.ts';
 import { createEndDetector } from './settling.ts';
 
@@ -46,6 +47,7 @@ export class DemoWatcher {
       const allDue = due.every((job) => history.some((row) => row.job === job));
       const isFrozen = (await engine.control.mode()).mode !== '';
       if (allDue && this.#isOver(runs, { isFrozen, atMs: performance.now() })) {
+        if (await this.#checkServices(runs)) continue;
         await sendAllMails(engine);
         this.#screen.show([]);
         const leftOut = history.flatMap(({ job, at, leftOut: why }) =>
@@ -64,6 +66,18 @@ export class DemoWatcher {
       await this.#update();
       await pause(stop);
     }
+  }
+
+  /** Starts the check of the services while two agents are down, and brings them back afterwards. True if it has just started. */
+  async #checkServices(runs: readonly RunRecord[]): Promise<boolean> {
+    const { installation, simulator } = this.#environment;
+    if (!installation.engine.jobs.has(SERVICE_CHECK)) return false;
+    const hasRun = runs.some(({ job }) => job === SERVICE_CHECK);
+    setOvnControllers(simulator.world, hasRun ? 'running' : 'stopped');
+    if (hasRun) return false;
+    const trigger = { kind: 'cli', by: 'the demo' } as const;
+    await installation.engine.create({ job: SERVICE_CHECK, options: {}, trigger, acting: true });
+    return true;
   }
 
   /** True if an owner has just replied. */

@@ -186,7 +186,7 @@ describe('a change', () => {
     [{}, { 'sec-fetch-site': 'same-site' }],
   ])('is refused with the fields %j and the headers %j', async (fields, headers) => {
     const form = await (await signedIn(OPERATE)).open('/do/freeze');
-    expect((await form.press('Stop new work', fields, headers)).status).toBe(403);
+    expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
     expect(await mode()).toBe('');
   });
 

@@ -143,7 +143,7 @@ describe('the pages', () => {
 
   it.each([
     ['/hypervisor', 'Did you mean /hypervisors?'],
-    ['/hypervisors/hv7', 'did you mean hv07?'],
+    ['/hypervisors/hv7', 'Did you mean hv07?'],
     ['/jobs/plan', 'plans'],
     ['/runs/..%2Fetc', 'There is no run'],
   ])('say that %s does not exist', async (path, hint) => {
@@ -153,7 +153,7 @@ describe('the pages', () => {
   it('show a reader what needs a person, and who may act instead of buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
     expect(text).toMatch(
-      /2 things need you.*May db-1 stop\?.*If nobody acts by .*: the answer is no.*Only kim may act.*Nova is down/,
+      /2 items need attention.*May db-1 stop\?.*If nobody acts by .*with the answer "no".*Only kim can make changes.*Nova is down/,
     );
     expect(html).not.toContain('/do/');
   });
@@ -172,7 +172,7 @@ describe('the pages', () => {
       /2 child runs, 1 failed hv08 Failed.*hv07 Needs attention/,
     );
     expect((await kim.open('/runs?state=failed&period=day')).text).toContain('Fails: hv08');
-    expect((await kim.open('/runs?mode=dry')).text).toContain('No matching runs');
+    expect((await kim.open('/runs?mode=dry')).text).toContain('No runs match the filter');
     expect((await kim.open('/runs.csv')).html).toContain(`"'=3 needed it`);
   });
 
@@ -229,7 +229,7 @@ describe('starting a job', () => {
       'Plan the night',
       { typed: 'yes' },
     );
-    expect(refused.text).toMatch(/limit of 6 is above the configured 5.*This is not plans/);
+    expect(refused.text).toMatch(/limit of 6 is above the configured limit of 5.*Please type plans exactly/);
     expect((await refused.press('Plan the night', { typed: 'plans' })).text).toContain('The run has started');
   });
 
@@ -237,7 +237,7 @@ describe('starting a job', () => {
     const form = await (await preview()).follow('Start…');
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 16 * 60_000 });
     const late = await form.press('Plan the night').finally(() => vi.useRealTimers());
-    expect(late.text).toContain('more than 15 minutes old; preview the job again. Nothing was changed');
+    expect(late.text).toContain('more than 15 minutes old. Preview the job again. Nothing was changed');
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 
@@ -268,12 +268,12 @@ describe('the forms', () => {
     await server.engine.control.setMode('freeze', KIM);
     const thaw = await kim.open('/do/thaw');
     await server.engine.control.setMode('halt', { by: 'lee', why: 'Ceph is down' });
-    const again = await thaw.press('Thaw all jobs');
+    const again = await thaw.press('Lift the freeze');
     expect(again.text).toContain('New: Halted by lee: Ceph is down');
-    expect((await freeze.press('Stop new work')).text).toContain('All jobs are halted');
-    await confirm('/', 'Thaw…', 'Thaw all jobs');
+    expect((await freeze.press('Pause all work')).text).toContain('All jobs are halted');
+    await confirm('/', 'Lift the freeze…', 'Lift the freeze');
     // The same submission once more, as after the browser's back button.
-    await freeze.press('Stop new work');
+    await freeze.press('Pause all work');
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 
@@ -328,14 +328,15 @@ describe('the forms', () => {
     // A run of its own, because a stop also answers the question that later tests need.
     const stopped = await run('reboot-hypervisors', 'waiting');
     expect((await confirm(`/runs/${stopped}`, 'Stop…', 'Stop this run')).text).toContain(
-      'Stopping after the current',
+      'will stop after the current',
     );
     expect(await server.engine.control.row(STOP_REQUESTS, stopped)).toMatchObject({ by: 'kim' });
     const id = `${campaign}~hv07`;
     await put(OWNER_QUESTIONS, 'gpu', { run: id, hypervisor: 'hv07', why: 'it has a GPU', deadline: AT });
     expect(
-      (await confirm('/hypervisors/hv07', 'Record an answer…', 'Record the answer', { answer: 'no' })).text,
-    ).toContain('kim recorded no');
+      (await confirm('/hypervisors/hv07', 'Record an answer for gpu…', 'Record the answer', { answer: 'no' }))
+        .text,
+    ).toContain('kim recorded the answer "no"');
   });
 
   it.each([
@@ -351,7 +352,7 @@ describe('the forms', () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
-    expect(text).toMatch(/It did not come back\s*Claimed by kim: on my way/);
+    expect(text).toMatch(/It did not come back\.\s*Claimed by kim: on my way/);
   });
 
   it('manage breakers, exemptions, replies, addresses, releases and personal data, all in the audit trail', async () => {
@@ -376,7 +377,7 @@ describe('the forms', () => {
     for (const [path, link, button, fields] of [
       ['/settings', 'Reset…', 'Reset the breaker'],
       ['/needs', 'End the maintenance…', 'End the maintenance'],
-      ['/compliance', 'Exempt…', 'Add the exemption'],
+      ['/compliance/findings', 'Exempt…', 'Add the exemption'],
       ['/compliance/exemptions', 'End…', 'End the exemption'],
       ['/compliance/exemptions', 'Add…', 'Add the exemption', { project: 'alpha' }],
       ['/compliance/replies', 'Accept…', 'Accept the reply'],
@@ -386,7 +387,7 @@ describe('the forms', () => {
       [
         '/why?subject=owner+alice@alpha.example',
         'Erase…',
-        'Erase this person',
+        'Erase personal data',
         { typed: 'alice@alpha.example' },
       ],
     ] as const) {

@@ -95,8 +95,8 @@ describe('runs', () => {
   });
 
   it.each([
-    [3, '1 rebooted, 1 failed, 1 not rebooted, 1 in progress, 2 to go'],
-    [1, '1 rebooted, 1 failed, 1 in progress, 3 to go'],
+    [3, '1 rebooted, 1 failed, 1 not rebooted, 1 in progress, 2 remaining'],
+    [1, '1 rebooted, 1 failed, 1 in progress, 3 remaining'],
   ])('of a campaign that has counted %i of 6 hypervisors show %s', (done, shown) => {
     const fleet = [
       { run: `${run.id}~hv01`, state: 'failed', tone: 'failed', word: 'failed' },

@@ -33,7 +33,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     const { out } = await nightshift('status');
 
     expect(out).toMatch(/^Window +Open\./m);
-    expect(out).toMatch(/hv\d+ was left out of service/);
+    expect(out).toMatch(/hv\d+ failed and is out of service/);
     expect(out).toMatch(/May libvirt on hv\d+ be restarted now\?/);
     expect(shown).toMatch(/agrees to a restart of gpu-\d+/);
     expect(shown).toContain('Ceph OSDs');

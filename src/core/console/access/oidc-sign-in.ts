@@ -43,7 +43,11 @@ export function addOidcRoutes(app: App, context: ServerContext, oidc: OidcConfig
     const [secret, next] = readCookie(request, config, 'oidc')?.split(' ') ?? [];
     writeCookie(reply, config, 'oidc');
     if (!secret)
-      return refuse(reply.code(403), 'it was begun in another browser, or more than ten minutes ago', next);
+      return refuse(
+        reply.code(403),
+        'the sign-in was started in another browser, or more than ten minutes ago',
+        next,
+      );
     const query = request.url.replace(/^[^?]*\??/, '');
     const person = await open()
       .then((client) => client.claims(query, checksOf(secret), [oidc.nameClaim, oidc.groupsClaim]))

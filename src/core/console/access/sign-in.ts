@@ -97,7 +97,7 @@ export function sendSignIn(
       ${formField({ name: 'token', label: 'Token', secret: true, required: true, initial: demoToken, help })}
       <button${!oidc && html` class="first"`}>Sign in</button>
     </form>
-    <small id="basic">For a wall display: ${link(withQuery(BASIC_PATH, { next }), 'read-only access with Basic authentication')}</small>`;
+    <small id="basic">For a wall display, use ${link(withQuery(BASIC_PATH, { next }), 'read-only access with Basic authentication')}.</small>`;
   const setup = html`<p>No token is configured. Create one with <code>nightshift token NAME --may operate</code>,
     add the line that it prints to <code>http.tokens</code>, and run <code>nightshift reload</code>.</p>`;
   // A link, because the security policy stops forms that lead to another site. It starts from the public address,

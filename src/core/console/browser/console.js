@@ -49,7 +49,7 @@ function show(fresh) {
     if (old) void Idiomorph.morph(old, part, { callbacks: { beforeNodeMorphed, beforeAttributeUpdated } });
   }
   if (Number(after) > Number(before))
-    document.getElementById('announcer')?.replaceChildren(`Needs you: ${after}`);
+    document.getElementById('announcer')?.replaceChildren(`Needs attention: ${after}`);
   setLive(stream?.readyState === EventSource.OPEN);
 }
 

@@ -32,7 +32,7 @@ export const ANSWER_FORMS: ConsoleForms = {
       return {
         title: asked.question,
         facts: asked.about ?? [],
-        details: `Asked by "${runTitle(visit.engine, run)}". The first answer counts and cannot be taken back.`,
+        details: `The run "${runTitle(visit.engine, run)}" is asking this question. Only the first answer counts, and it cannot be changed.`,
         fields: answer === 'yes' && asked.value ? [valueField(asked.value), WHY_FIELD] : [WHY_FIELD],
         button: `Answer ${answer}`,
         submit: ({ value, why }) => giveAnswer(visit, run.id, key, { answer, value, why }),

@@ -74,10 +74,10 @@ async function submit(confirmation: FormConfirmation, values: FormValues): Promi
   if ((values.seen ?? '') !== digestOfFacts(facts))
     throw new Problem(
       'refused',
-      'The facts have changed since you opened this, so nothing was done. Please check them again',
+      'The situation has changed since you opened this form, so nothing was done. Please review it again',
     );
   if (typeToConfirm && values.typed?.trim() !== typeToConfirm)
-    throw faulty([{ path: 'typed', message: `This is not ${typeToConfirm}.` }]);
+    throw faulty([{ path: 'typed', message: `Please type ${typeToConfirm} exactly as shown.` }]);
   return confirmation.submit(values);
 }
 

@@ -73,7 +73,8 @@ function validated<Fields>(schema: z.ZodType<Fields> | undefined, given: object)
 /** A parameter of the query string that the form cannot do without. */
 export function subjectOf({ query }: Visit, name: string): string {
   const value = query[name];
-  if (value === undefined) throw new Problem('not-found', `This link is incomplete: it names no ${name}`);
+  if (value === undefined)
+    throw new Problem('not-found', `This link is incomplete, because the parameter "${name}" is missing`);
   return value;
 }
 

@@ -16,11 +16,15 @@ const MODE_FIELD: FormField = {
   name: 'mode',
   label: 'How much to stop',
   radios: [
-    ['freeze', 'Freeze: start nothing new', 'Migrations and reboots in progress finish. Cleanup continues.'],
+    [
+      'freeze',
+      'Freeze: start no new work',
+      'Migrations and reboots that are in progress will finish, and cleanup will continue.',
+    ],
     [
       'halt',
-      'Halt: also abort migrations',
-      'Servers stay where they are. Use this when storage or the network is in trouble.',
+      'Halt: also abort running migrations',
+      'Servers stay where they are. Use this during a storage or network incident.',
     ],
   ],
 };
@@ -29,12 +33,13 @@ export const INSTALLATION_FORMS: ConsoleForms = {
   // It has no `facts`: an emergency stop must never be refused because something changed.
   freeze: {
     open: (visit) => ({
-      title: 'Stop new work?',
-      details: ['No job starts anything disruptive until somebody thaws.', ...workInProgress(visit)].map(
-        (line) => html`<p>${line}</p>`,
-      ),
+      title: 'Pause all disruptive work?',
+      details: [
+        'No job will start a migration, a reboot or any other disruptive step until somebody lifts the freeze.',
+        ...workInProgress(visit),
+      ].map((line) => html`<p>${line}</p>`),
       fields: [{ ...MODE_FIELD, initial: visit.overview.mode.mode || 'freeze' }, ...actionFields(FREEZE)],
-      button: 'Stop new work',
+      button: 'Pause all work',
       async submit({ mode, why }) {
         // A form that was opened before somebody else halted must not weaken that halt.
         const isHalt = mode === 'halt' || visit.overview.mode.mode === 'halt';
@@ -48,14 +53,14 @@ export const INSTALLATION_FORMS: ConsoleForms = {
       const { mode, why } = visit.overview.mode;
       if (mode === '') return nothingChanged('Jobs are not frozen.');
       return {
-        title: 'Let jobs continue?',
+        title: 'Lift the freeze?',
         facts: [`${mode === 'halt' ? 'Halted' : 'Frozen'} by ${why}`, ...workInProgress(visit)],
-        details: 'Paused migrations and reboots start again at once.',
+        details: 'Jobs will continue with their migrations and reboots immediately.',
         fields: actionFields(THAW),
-        button: 'Thaw all jobs',
+        button: 'Lift the freeze',
         async submit(values) {
           await perform(visit, THAW, { body: { why: values.why } });
-          return { text: 'Nothing is frozen now.' };
+          return { text: 'The freeze is lifted.' };
         },
       };
     },
@@ -70,14 +75,14 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         );
       return {
         title: `Reset the breaker "${name}"?`,
-        facts: [`Why it opened: ${breaker.why}`],
+        facts: [`Reason for opening: ${breaker.why}`],
         details:
-          'Past failures no longer count, and the jobs that it stopped make changes again at their next start.',
+          'Past failures will no longer count. The jobs that this breaker stopped will make changes again in their next run.',
         fields: actionFields(RESET_BREAKER),
         button: 'Reset the breaker',
         async submit({ why = NO_REASON }) {
           await perform(visit, RESET_BREAKER, { params: { name }, body: { why } });
-          return { text: `The breaker "${name}" is closed.` };
+          return { text: `The breaker "${name}" has been reset.` };
         },
       };
     },
@@ -89,13 +94,13 @@ export const INSTALLATION_FORMS: ConsoleForms = {
         title: 'Continue with a Redis that lost data?',
         facts: [engine.doubt, ...(await describeLostChanges(await control.lostChanges(), config.timezone))],
         details:
-          'Jobs stay frozen until somebody thaws them. Unfinished runs wait for a decision, because they may have done more than Redis remembers.',
+          'Jobs will stay frozen until somebody lifts the freeze. Unfinished runs will wait for a decision, because they may have done more than Redis has recorded.',
         typeToConfirm: 'accept',
         button: 'Accept this Redis',
         async submit() {
           const waiting = await ask(() => control.acceptRedis({ by }));
           return {
-            text: `Redis is accepted, and jobs are frozen; ${formatCount(waiting, 'run needs', 'runs need')} a decision.`,
+            text: `You have accepted this Redis. Jobs are frozen, and ${formatCount(waiting, 'run needs', 'runs need')} a decision.`,
           };
         },
       };
@@ -112,7 +117,7 @@ function workInProgress({ engine, overview: { open, hypervisors } }: Visit): str
   );
   const names = hypervisors.filter(({ state }) => state === 'in-progress').map(({ name }) => name);
   return [
-    `Jobs with open runs: ${formatList(
+    `Jobs with active runs: ${formatList(
       [...jobs].toSorted().map((job) => jobTitle(engine, job)),
       6,
     )}.`,

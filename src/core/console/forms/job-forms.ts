@@ -39,7 +39,7 @@ export const JOB_FORMS: ConsoleForms = {
       return {
         title: `Pause the schedule of "${jobTitle(visit.engine, job)}"?`,
         details:
-          'Runs in progress continue. Runs that fall into the pause are not made up. Without an end, it lasts until somebody resumes the schedule.',
+          'Runs that are in progress will continue. Runs that are due during the pause will be skipped. If you enter no end, the pause lasts until somebody resumes the schedule.',
         fields: actionFields(PAUSE_SCHEDULE),
         button: 'Pause the schedule',
         async submit({ until, why }) {
@@ -58,7 +58,7 @@ export const JOB_FORMS: ConsoleForms = {
         button: 'Resume the schedule',
         async submit() {
           await perform(visit, UNPAUSE_SCHEDULE, { params: { job } });
-          return { text: 'The job runs on its schedule again.' };
+          return { text: 'The schedule has been resumed.' };
         },
       };
     },

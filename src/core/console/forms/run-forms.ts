@@ -6,6 +6,7 @@ import { DISMISSED_FAILURES } from '../../actions/dismissed-failures.ts';
 import { parseValue } from '../../actions/parse-value.ts';
 import { RETRY_RUN, targetsOfRun, whyNoRetry } from '../../actions/retry-run.ts';
 import { CANCEL_RUN, DECIDE_RUN, KILL_RUN, RESUME_RUN } from '../../actions/run-control.ts';
+import { stepLabeller } from '../../actions/step-labels.ts';
 import { isOver, type RunDetails, type StepView } from '../../engine/runs/runs.ts';
 import { findRunDetails } from '../../http/find-run.ts';
 import { WHY_FIELD } from '../parts/fields.ts';
@@ -28,14 +29,14 @@ const DECISION_FIELDS = actionFields(DECIDE_RUN, {
   happened: {
     label: 'What happened',
     radios: [
-      ['yes', 'It happened', 'The run continues after this step.'],
-      ['no', 'It did not happen: run it again', 'Make sure that it is not still running.'],
-      ['failed', 'It did not happen: do not retry', 'The step counts as failed.'],
+      ['yes', 'It happened', 'The run will continue after this step.'],
+      ['no', 'It did not happen: run it again', 'First make sure that the step is not still running.'],
+      ['failed', 'It did not happen: do not retry', 'The step will count as failed.'],
     ],
   },
   value: {
     label: 'Result of the step',
-    help: 'Only if it happened and the job needs the result; YAML or JSON.',
+    help: 'Fill this in only if the step happened and the job needs its result. Use YAML or JSON.',
   },
 });
 
@@ -50,7 +51,7 @@ export const RUN_FORMS: ConsoleForms = {
 };
 
 export function runForm(
-  open: (visit: Visit, run: RunDetails) => FormConfirmation | FormOutcome,
+  open: (visit: Visit, run: RunDetails) => ReturnType<ConsoleForm['open']>,
 ): ConsoleForm {
   return {
     scope: 'run',
@@ -63,12 +64,13 @@ export function stopRun(visit: Visit, run: RunDetails): FormConfirmation | FormO
   return {
     title: `Stop "${runTitle(visit.engine, run)}"?`,
     facts: affectedHypervisors(visit, run),
-    details: 'What is done stays done. The run cleans up before it ends, and cannot be resumed.',
+    details:
+      'Completed steps will not be undone. The run will clean up before it ends, and it cannot be resumed.',
     fields: actionFields(CANCEL_RUN),
     button: 'Stop this run',
     async submit({ why }) {
       await perform(visit, CANCEL_RUN, { params: { id: run.id }, body: { why } });
-      return { text: 'The run is stopping; it cleans up first.' };
+      return { text: 'The run is cleaning up and will then stop.' };
     },
   };
 }
@@ -79,7 +81,7 @@ function kill(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
     title: `Kill "${runTitle(visit.engine, run)}" without cleanup?`,
     facts: affectedHypervisors(visit, run),
     details:
-      'Disabled hypervisors stay disabled, and commands on hosts may keep running. Use this only if stopping does not work.',
+      'Disabled hypervisors will stay disabled, and commands on hosts may keep running. Use this only if stopping does not work.',
     fields: actionFields(KILL_RUN),
     typeToConfirm: run.parent === undefined ? run.job : childName(run),
     button: 'Kill this run',
@@ -98,12 +100,12 @@ function dismiss(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome 
   const isShown = overview.needs.some(
     (need) => need.run === run.id && need.forms.some(({ form }) => form === 'dismiss'),
   );
-  if (!isShown) return nothingChanged('This run is not waiting to be dismissed.');
+  if (!isShown) return nothingChanged('This run has no failure to dismiss.');
   return {
     title: `Dismiss the failure of "${runTitle(engine, run)}"?`,
-    facts: [`Why it ended: ${run.error ?? run.state}`],
+    facts: [`The run ended with this error: ${run.error ?? run.state}`],
     details:
-      'The failure is no longer listed as needing you. Nothing is retried or undone. Alerts and metrics count the job as failing until a run succeeds.',
+      'The failure will be removed from "Needs attention". Nothing will be retried or undone. Alerts and metrics will count the job as failing until a run succeeds.',
     fields: [WHY_FIELD],
     button: 'Dismiss this failure',
     async submit({ why = '' }) {
@@ -114,18 +116,21 @@ function dismiss(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome 
   };
 }
 
-function resumeOrDecide(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
+async function resumeOrDecide(visit: Visit, run: RunDetails): Promise<FormConfirmation | FormOutcome> {
   if (run.state !== 'needs-decision' && !canResume(run))
-    return nothingChanged(`This run cannot be resumed now; its state is "${runBadge(run).word}".`);
+    return nothingChanged(`This run cannot be resumed, because its state is "${runBadge(run).word}".`);
+  const labelOf = await stepLabeller(await visit.engine.runs.journal(run.id));
   const unknown = run.steps.find(({ state }) => state === 'unknown');
-  if (unknown !== undefined) return decide(visit, run, unknown);
+  if (unknown !== undefined) return decide(visit, run, unknown, labelOf(unknown.key));
   return {
     title: `Resume "${runTitle(visit.engine, run)}"?`,
     facts: [
-      run.waiting ? `It waits for ${run.waiting.for}.` : `Why it ended: ${run.error ?? run.state}`,
+      run.waiting
+        ? `The run is waiting for ${run.waiting.for}.`
+        : `The run ended with this error: ${run.error ?? run.state}`,
       run.failedStep
-        ? `The step "${run.failedStep}" is tried again, then the run continues.`
-        : 'It continues after its last completed step.',
+        ? `Nightshift will retry the step "${labelOf(run.failedStep)}" and then continue the run.`
+        : 'The run will continue after its last completed step.',
       ...affectedHypervisors(visit, run),
     ],
     fields: actionFields(RESUME_RUN),
@@ -147,11 +152,11 @@ function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   return {
     title: `Retry "${runTitle(visit.engine, run)}" on ${formatCount(failed.length, 'failed host')}?`,
     facts: [
-      `The job runs again on ${formatList(failed, 20)}, and makes changes.`,
+      `The job will run again on ${formatList(failed, 20)}. This is not a dry run.`,
       ...(held.length === 0 ? [] : [`The run did not reach or finish ${formatList(held, 20)}.`]),
     ],
     details:
-      'The new run has the same options and starts with the first step. Steps that run once are repeated, too.',
+      'The new run will use the same options and start with the first step. Steps that run once per job will also be repeated.',
     fields: actionFields(RETRY_RUN, {
       go: false,
       held: held.length > 0 && {
@@ -159,7 +164,7 @@ function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
         help: undefined,
         select: [
           ['false', 'Only the failed hosts'],
-          ['true', 'Also the hosts that were held'],
+          ['true', 'Also the hosts that the run did not reach or finish'],
         ],
       },
     }),
@@ -174,11 +179,11 @@ function retry(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome {
   };
 }
 
-function decide(visit: Visit, run: RunDetails, step: StepView): FormConfirmation {
+function decide(visit: Visit, run: RunDetails, step: StepView, label: string): FormConfirmation {
   return {
-    title: `Did "${step.key}" happen?`,
+    title: `Did the step "${label}" happen?`,
     facts: [
-      `The outcome of "${step.key}" is unknown: ${step.why ?? 'nothing was recorded'}`,
+      `The outcome of "${label}" is unknown: ${step.why ?? 'nothing was recorded'}`,
       ...affectedHypervisors(visit, run),
     ],
     fields: DECISION_FIELDS,
@@ -186,7 +191,7 @@ function decide(visit: Visit, run: RunDetails, step: StepView): FormConfirmation
     async submit({ happened, value, why }) {
       const body = { step: step.key, happened, why, value: value && parseValue(value) };
       await perform(visit, DECIDE_RUN, { params: { id: run.id }, body });
-      return { text: `Your decision on "${step.key}" was recorded.` };
+      return { text: `Your decision on "${label}" was recorded.` };
     },
   };
 }
@@ -195,5 +200,5 @@ function affectedHypervisors({ overview }: Visit, { id }: RunDetails): string[] 
   const names = overview.hypervisors
     .filter(({ run, state }) => state !== 'up-to-date' && isInTree(run, id))
     .map(({ name }) => name);
-  return names.length === 0 ? [] : [`Hypervisors of this run: ${formatList(names, 12)}.`];
+  return names.length === 0 ? [] : [`This run affects ${formatList(names, 12)}.`];
 }

@@ -24,7 +24,7 @@ export const SETTINGS_FORMS: ConsoleForms = {
   'check-connections': {
     open: ({ config, now }) => ({
       title: 'Check all connections?',
-      details: 'The check only reads, and sends no mail.',
+      details: 'The check changes nothing and sends no mail.',
       button: 'Check connections',
       async submit() {
         void checkUnlessRunning(config, now);

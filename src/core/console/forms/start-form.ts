@@ -40,13 +40,14 @@ export const START_FORM: ConsoleForm = {
       facts: [
         `Preview: ${preview.report?.headline ?? 'the dry run reported nothing.'}`,
         ...namesIn(preview.report?.sheet),
-        `This run makes changes${typeof armed === 'object' ? `, in ${formatArmed(armed)} only` : ''}.`,
+        `This run will make changes${typeof armed === 'object' ? `, but only in ${formatArmed(armed)}` : ''}.`,
         ...overrides,
         ...(visit.overview.mode.mode === ''
           ? []
-          : ['Jobs are frozen, so it waits before its first disruptive step.']),
+          : ['Jobs are frozen, so the run will wait before its first disruptive step.']),
       ],
-      details: 'The dry run is repeated first. If its result differs from the preview, nothing starts.',
+      details:
+        'Nightshift repeats the dry run first. If the result differs from the preview, the job is not started.',
       fields: [WHY_FIELD],
       typeToConfirm: overrides.length > 0 ? job : undefined,
       button: jobTitle(visit.engine, job),
@@ -72,10 +73,10 @@ export function whyNotStartable(
 ): string | undefined {
   const allowed = mayAct({ job, dryRun: config.dryRun, armed: config.jobs[job]?.armed ?? false, go: true });
   if (!allowed.acting)
-    return `It cannot make changes: ${allowed.why}. That needs dryRun: false and jobs.${job}.armed in the configuration.`;
+    return `This job cannot make changes: ${allowed.why}. To allow them, set dryRun: false and jobs.${job}.armed in the configuration.`;
   if (state !== 'succeeded') return 'A job can be started here only after a successful dry run.';
   return now.getTime() - Date.parse(endedAt) > PREVIEW_VALID_MS
-    ? 'This preview is more than 15 minutes old; preview the job again.'
+    ? 'This preview is more than 15 minutes old. Preview the job again.'
     : undefined;
 }
 
@@ -123,7 +124,7 @@ async function recheckAndStart(visit: Visit, preview: RunDetails, why: string): 
       return {
         tone: 'needs',
         next,
-        text: 'Nothing was started, because the facts have changed since the preview. Please check the new one.',
+        text: 'Nothing was started, because the plan has changed since the preview. Please review the new preview.',
       };
   }
   const trigger = { kind: 'http', by: visit.by } as const;
@@ -153,7 +154,7 @@ function namesIn(sheet: Sheet | undefined): string[] {
   return ['hypervisor', 'server', 'target'].flatMap((noun) => {
     const cells = sheet?.rows.map((row) => row[sheet.columns.indexOf(noun)]) ?? [];
     const names = [...new Set(cells.filter((cell) => typeof cell === 'string'))];
-    return names.length === 0 ? [] : [`It lists these ${noun}s: ${formatList(names, 12)}.`];
+    return names.length === 0 ? [] : [`The preview lists these ${noun}s: ${formatList(names, 12)}.`];
   });
 }
 
@@ -167,7 +168,7 @@ function overriddenSafeguards({ engine, config }: Visit, { job, options }: RunDe
     .data as Options | undefined;
   const isAbove = typeof limit === 'number' && typeof usual?.limit === 'number' && limit > usual.limit;
   return [
-    ...(outsideWindow === true ? ['It ignores the maintenance window.'] : []),
-    ...(isAbove ? [`Its limit of ${limit} is above the configured ${Number(usual.limit)}.`] : []),
+    ...(outsideWindow === true ? ['The run will ignore the maintenance window.'] : []),
+    ...(isAbove ? [`The limit of ${limit} is above the configured limit of ${Number(usual.limit)}.`] : []),
   ];
 }

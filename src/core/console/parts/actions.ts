@@ -52,7 +52,7 @@ export function postForm({ visitor: { session } }: Visit, action: string, conten
 export function whoMay(visit: Visit, subject: FormValues = {}): HtmlContent {
   if (mayChange(visit, subject)) return undefined;
   if (visit.visitor.session === undefined)
-    return html`<small class="wide">${link(withQuery('/sign-in', { next: visit.path }), 'Sign in')} to act on this.</small>`;
+    return html`<small class="wide">${link(withQuery('/sign-in', { next: visit.path }), 'Sign in')} to make changes.</small>`;
   const { tokens, oidc } = visit.config.http;
   const groups = Object.entries(oidc?.groups ?? {}).map(([group, may]) => ({
     name: `the group ${group}`,
@@ -61,7 +61,7 @@ export function whoMay(visit: Visit, subject: FormValues = {}): HtmlContent {
   const names = [...groups, ...tokens]
     .filter(({ may }) => mayOperate(may, jobOfSubject(subject)))
     .map(({ name }) => name);
-  return html`<small class="wide">${names.length === 0 ? 'Nobody' : `Only ${formatList(names, 4)}`} may act on this.</small>`;
+  return html`<small class="wide">${names.length === 0 ? 'Nobody' : `Only ${formatList(names, 4)}`} can make changes here.</small>`;
 }
 
 /** Leads to the page of a job, with some options filled in. */

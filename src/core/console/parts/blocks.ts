@@ -19,9 +19,14 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Capitalises only words that cannot be the name of a host or a program. */
+/** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
+const FIRST_WORD =
+  /^(?:all|an?|claimed|disabled|drained|in|its?|kernel|left|no|none|not|nothing|rebooted|somebody|the|there|this|update) /;
+
+/** Turns a reason into a sentence. A suggested command at its end gets no full stop, which would be copied with it. */
 export function asSentence(text: string): string {
-  return text.replace(/^(?:an?|disabled|in|its?|left|no|not|nothing|rebooted|the) /, capitalised);
+  const isComplete = text === '' || /[.?!…:]$|(?:^|: +)(?:nightshift|openstack) /.test(text);
+  return text.replace(FIRST_WORD, capitalised) + (isComplete ? '' : '.');
 }
 
 /** Cuts before a suggested command rather than within it, where it would become another command. */
@@ -110,13 +115,14 @@ export function captioned(title: string, caption: HtmlContent): Html {
   return html`${title} <small class="caption">${caption}</small>`;
 }
 
-/** On a phone each row becomes a block. The first cell names the row; a last column titled `Actions` holds buttons, if there are any. */
-export function table(titles: readonly string[], rows: readonly (readonly HtmlContent[])[]): Html {
-  if (titles.at(-1) === 'Actions' && !rows.some((row) => row.at(-1)))
-    return table(
-      titles.slice(0, -1),
-      rows.map((row) => row.slice(0, -1)),
-    );
+/**
+ * On a phone each row becomes a block. The first cell names the row, and a last column titled `Actions` holds buttons.
+ * Columns without any content are left out.
+ */
+export function table(allTitles: readonly string[], allRows: readonly (readonly HtmlContent[])[]): Html {
+  const isShown = allTitles.map((_, i) => i === 0 || allRows.some((row) => row[i] === 0 || Boolean(row[i])));
+  const titles = allTitles.filter((_, i) => isShown[i]);
+  const rows = allRows.map((row) => row.filter((_, i) => isShown[i]));
   const cell = (content: HtmlContent, i: number): Html => {
     if (i === 0) return html`<th scope="row">${content}</th>`;
     const isShort = typeof content === 'string' && content.length <= UNBROKEN_LENGTH;
@@ -124,11 +130,12 @@ export function table(titles: readonly string[], rows: readonly (readonly HtmlCo
       ? html`<td class="act">${content}</td>`
       : html`<td data-is="${titles[i]}"${isShort && html` class="short"`}>${content}</td>`;
   };
-  const head = titles.map((title) =>
-    title === 'Actions' || title === '' ? html`<span class="unseen">${title || 'Details'}</span>` : title,
-  );
+  const head = titles.map((title) => {
+    const isUnseen = title === 'Actions' || title === '';
+    return html`<th scope="col" data-is="${title}">${isUnseen ? html`<span class="unseen">${title || 'Details'}</span>` : title}</th>`;
+  });
   return html`<table class="fold">
-    <thead><tr>${head.map((title) => html`<th scope="col">${title}</th>`)}</tr></thead>
+    <thead><tr>${head}</tr></thead>
     <tbody>${rows.map((row) => html`<tr>${row.map(cell)}</tr>`)}</tbody>
   </table>`;
 }

@@ -7,6 +7,7 @@ import { type Html, type HtmlContent, html } from './html.ts';
 
 const PLOT_HEIGHT = 210;
 const DAY_LABELS = 8;
+const LABEL_HEIGHT = 14;
 
 /** `part` of `whole` as a length in SVG, between 0% and 100%. */
 export function percent(part: number, whole: number): string {
@@ -51,7 +52,10 @@ interface DayPlot {
   readonly description: string;
   /** `mark` is the CSS class of a line, and `area` that of the area below it. */
   readonly lines: readonly { mark: string; area?: string; points: readonly DayPoint[] }[];
-  readonly dots: readonly { point: DayPoint; mark?: string; label?: string }[];
+  /** Shapes behind the lines, by their corners. */
+  readonly areas?: readonly { mark: string; points: readonly DayPoint[] }[];
+  /** A `label` names the latest value of a line. A `note` explains an earlier one, and is hidden on a phone. */
+  readonly dots: readonly { point: DayPoint; mark?: string; label?: string; note?: string }[];
   /** A vertical line. */
   readonly limit?: { day: string; label: string } | undefined;
 }
@@ -77,8 +81,8 @@ function gridStep(highest: number): number {
 }
 
 /** A line chart over days. It needs at least one point. */
-export function dayPlot({ description, lines, dots, limit }: DayPlot): Html {
-  const all = lines.flatMap(({ points }) => points);
+export function dayPlot({ description, lines, areas = [], dots, limit }: DayPlot): Html {
+  const all = [...lines, ...areas].flatMap(({ points }) => points);
   const days = [...all.map(([day]) => day), ...(limit ? [limit.day] : [])].toSorted();
   const first = days[0]!;
   const daysTo = (day: string): number => Math.round((Date.parse(day) - Date.parse(first)) / DAY_MS);
@@ -103,15 +107,24 @@ export function dayPlot({ description, lines, dots, limit }: DayPlot): Html {
       html`<polygon class="${area}" points="${path([[points[0]![0], 0], ...points, [points.at(-1)![0], 0]])}"/>`,
     html`<polyline class="${mark}" points="${path(points)}"/>`,
   ]);
-  const marked = dots.map(({ point: [day, value], mark, label }) => {
-    const isRight = daysTo(day) > 0.8 * span;
-    return html`<circle class="point ${mark}" cx="${x(day)}" cy="${y(value)}" r="${label ? 4.5 : 3}"/>
-      ${label && html`<text class="strong" x="${x(day)}" dx="${isRight ? -4 : 8}" y="${y(value) - 10}" text-anchor="${isRight ? 'end' : 'start'}">${label}</text>`}`;
-  });
+  const behind = areas.map(({ mark, points }) => html`<polygon class="${mark}" points="${path(points)}"/>`);
+  const isAtEnd = ([day]: DayPoint): boolean => daysTo(day) === span;
+  let lastLabelY = Number.NEGATIVE_INFINITY;
+  const marked = dots
+    .toSorted((a, b) => b.point[1] - a.point[1])
+    .map(({ point, mark, label, note }) => {
+      const [left, top] = [x(point[0]), y(point[1])];
+      // Labels of lines that end close together are moved apart.
+      if (label) lastLabelY = Math.max(lastLabelY + LABEL_HEIGHT, top + (isAtEnd(point) ? 4 : -8));
+      return html`<circle class="point ${mark}" cx="${left}" cy="${top}" r="${label ? 4.5 : 3}"/>
+        ${label && html`<text class="strong ${mark}" x="${left}" dx="10" y="${lastLabelY}">${label}</text>`}
+        ${note && html`<text class="note" x="${left}" y="${top - 12}" text-anchor="middle">${note}</text>`}`;
+    });
+  const needsMargin = dots.some(({ point, label }) => label && isAtEnd(point));
   const vertical =
     limit &&
     html`<line class="deadline" x1="${x(limit.day)}" x2="${x(limit.day)}" y2="100%"/><text class="strong" x="${x(limit.day)}" y="-8" text-anchor="end">${limit.label}</text>`;
-  return html`<div class="plot"><svg height="${PLOT_HEIGHT}" role="img" aria-label="${description}">${grid}
-    <svg viewBox="0 0 100 ${PLOT_HEIGHT}" preserveAspectRatio="none" width="100%" height="${PLOT_HEIGHT}">${drawn}</svg>
+  return html`<div class="plot${needsMargin && ' labelled'}"><svg height="${PLOT_HEIGHT}" role="img" aria-label="${description}">${grid}
+    <svg viewBox="0 0 100 ${PLOT_HEIGHT}" preserveAspectRatio="none" width="100%" height="${PLOT_HEIGHT}">${behind}${drawn}</svg>
     ${vertical}${marked}${labels}</svg></div>`;
 }

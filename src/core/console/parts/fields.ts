@@ -24,7 +24,11 @@ export interface FormInput {
   readonly faults: FormValues;
 }
 
-export const WHY_FIELD: FormField = { name: 'why', label: 'Why?', help: 'Optional, for the audit trail.' };
+export const WHY_FIELD: FormField = {
+  name: 'why',
+  label: 'Reason',
+  help: 'Optional. It is recorded in the audit trail.',
+};
 
 /** `Max moves` for `maxMoves`. */
 export function labelOf(name: string): string {

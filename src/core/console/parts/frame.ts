@@ -1,5 +1,6 @@
 /** The frame around every page: navigation, search, the freeze button, and notices about the whole installation. */
 
+import { zoneName } from '../../../common/format.ts';
 import { formatPermission } from '../../http/permissions.ts';
 import { assetPath } from '../assets.ts';
 import type { Section } from '../console-module.ts';
@@ -58,13 +59,13 @@ export function frame(visit: Visit, content: HtmlContent, outcome: FormOutcome |
       <form class="find" role="search" action="/search">
         ${icon('search')}<input type="search" name="q" aria-label="Search everything" placeholder="Hypervisor, job, run, server or owner"><kbd>/</kbd>
       </form>
-      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long">${zone}</span></span>
+      <span class="now"><span class="live" role="img" aria-label="Live"></span>${hourAndMinute(now, zone)}<span class="long" title="${zone}">${zoneName(now, zone)}</span></span>
       ${mayChange(visit) && html`<a class="button" href="${formPath(visit, { form: 'freeze' })}" data-ask>${icon('pause')}Freeze</a>`}
     </header>
     <main id="main">
       <div id="announcer" class="unseen" role="status"></div>
       <div id="not-live" role="status" hidden>
-        ${notice('needs', html`<strong>Not live since <time data-zone="${zone}"></time>.</strong> The daemon or its Redis does not respond, so this page may be out of date. Trying again.`)}
+        ${notice('needs', html`<strong>Live updates stopped at <time data-zone="${zone}"></time>.</strong> The daemon or Redis is not responding, so this page may be out of date. It will reconnect automatically.`)}
       </div>
       ${outcome && html`<div id="outcome" role="status" tabindex="-1" autofocus>${notice(outcome.tone ?? 'done', outcome.text, undo)}</div>`}
       <div id="content" class="col" data-live data-needs="${overview.needs.length}">${notices(visit)}${content}</div>
@@ -91,7 +92,7 @@ function brand(subtitle: string | undefined): Html {
 function navigation({ overview: { needs } }: Visit, sections: readonly Section[], current: string): Html[] {
   const count =
     needs.length > 0 &&
-    html`<span class="count">${needs.length}<span class="unseen"> waiting for you</span></span>`;
+    html`<span class="count">${needs.length}<span class="unseen"> needing attention</span></span>`;
   return sections.map(
     ([path, title, shape, shortcut]) =>
       html`<a href="${path}" data-key="${shortcut}"${path === current && html` aria-current="page"`}>${icon(shape)}${title}${path === '/' && count}</a>`,
@@ -101,11 +102,11 @@ function navigation({ overview: { needs } }: Visit, sections: readonly Section[]
 function notices(visit: Visit): HtmlContent {
   const { mode, why, since } = visit.overview.mode;
   const frozen = html`<strong>${mode === 'halt' ? 'Halted' : 'Frozen'}${since && ` since ${when(since, visit)}`}</strong>
-    (${why}). No job starts anything disruptive.`;
+    (${why}). All disruptive work is paused.`;
   const demo = html`<strong>This cloud is simulated, so nothing can break.</strong> Open ${link('/hypervisors', 'a hypervisor')},
-    preview and start ${link('/jobs', 'a job')}, or press Freeze. Its machines are much faster than real ones.`;
+    preview and start ${link('/jobs', 'a job')}, or press Freeze. The simulated machines are much faster than real ones.`;
   return [
-    mode !== '' && notice('needs', frozen, confirmButton(visit, { form: 'thaw', label: 'Thaw' })),
+    mode !== '' && notice('needs', frozen, confirmButton(visit, { form: 'thaw', label: 'Lift the freeze' })),
     visit.demoToken !== undefined && visit.path === '/' && notice('running', demo),
   ];
 }

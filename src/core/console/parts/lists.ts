@@ -28,7 +28,7 @@ export function pager(here: Location, total: number, name = 'from'): HtmlContent
   const to = Math.min(from + PAGE_SIZE, total);
   if (from === 0 && to === total) return undefined;
   return html`<div class="pager">
-    <small>${from < to ? `${from + 1}–${to} of ${total}` : `${total} in all`}</small>
+    <small>${from < to ? `${from + 1}–${to} of ${total}` : `${total} in total`}</small>
     ${from > 0 && linkButton(hereWith(here, { [name]: Math.max(0, from - PAGE_SIZE) }), 'Previous')}
     ${to < total && linkButton(hereWith(here, { [name]: to }), 'Next')}
   </div>`;
@@ -62,8 +62,8 @@ export function filterForm(action: string, controls: HtmlContent, button = 'Filt
   return html`<form class="tools" action="${action}">${controls}<button>${button}</button></form>`;
 }
 
-export function searchBox({ query }: Location, label: string): Html {
-  return html`<input type="search" name="q" value="${query.q}" maxlength="200" aria-label="${label}" placeholder="${label}">`;
+export function searchBox({ query }: Location, label: string, name = 'q'): Html {
+  return html`<input type="search" name="${name}" value="${query[name]}" maxlength="200" aria-label="${label}" placeholder="${label}">`;
 }
 
 /** `choices` maps values to labels. */

@@ -1,4 +1,4 @@
-/** The cards under "Needs you". No answer is highlighted, so that a page never leans towards disruption. */
+/** The cards under "Needs attention". No answer is highlighted, so that a page never leans towards disruption. */
 import type { OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
@@ -20,7 +20,7 @@ export function needsSection(visit: Visit, needs: readonly OperatorNeed[]): Html
     MAX_CARDS,
   );
   return html`<section class="section">
-    <h2>Needs you <small>${needs.length}</small>${groups.length < needs.length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
+    <h2>Needs attention <small>${needs.length}</small>${groups.length < needs.length && html`<small>${link('/needs', 'Show all')}</small>`}</h2>
     ${groups.map(([first, ...others]) => needCard(visit, first!, others))}
   </section>`;
 }
@@ -41,7 +41,7 @@ export function needCard(visit: Visit, need: OperatorNeed, alike: readonly Opera
       forms.map((form) => confirmButton(visit, form)),
       source &&
         source[1] !== visit.path &&
-        html`<a class="button wide" href="${source[1]}">${source[1].startsWith('/runs/') ? 'Open the run' : `Open ${source[0]}`}</a>`,
+        html`<a class="button wide" href="${source[1]}">${source[1].startsWith('/runs/') ? 'View run' : `View ${source[0]}`}</a>`,
       forms[0] && whoMay(visit, forms[0].subject),
     )}
   </div></article>`;

@@ -59,7 +59,7 @@ export function optionFields(
       placeholder: usual === '[]' || usual === '{}' ? '' : usual,
       ...(choices && {
         select: [
-          ['', usual && `as configured: ${usual}`],
+          ['', usual && `As configured (${usual})`],
           ...choices.map((choice) => [choice, choice] as const),
         ],
       }),

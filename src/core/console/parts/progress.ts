@@ -12,7 +12,7 @@ export function progressParts({ modules, overview }: Visit, run: RunBrief): Badg
   return (
     ofModule ?? [
       { tone: 'running', word: `of ${total} ${unit}`, count: done },
-      { tone: 'next', word: 'to go', count: total - done },
+      { tone: 'next', word: 'remaining', count: total - done },
     ]
   );
 }

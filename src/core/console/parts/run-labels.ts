@@ -71,10 +71,9 @@ export function runLine(run: RunBrief): string {
 }
 
 function fullLine(run: RunBrief): string {
-  const { error, failedStep, waiting, headline = '', progress } = run;
-  if (error !== undefined)
-    return failedStep === undefined ? asSentence(error) : `${withShortUuids(failedStep)}: ${error}`;
-  if (waiting !== undefined && !waitsForChild(run)) return `Waits for ${waiting.for}`;
+  const { error, waiting, headline = '', progress } = run;
+  if (error !== undefined) return asSentence(error);
+  if (waiting !== undefined && !waitsForChild(run)) return `Waiting for ${waiting.for}`;
   return progress && run.endedAt === undefined ? formatProgress(progress) : headline;
 }
 

@@ -57,7 +57,7 @@ export async function currentSteps(
 export async function stopNotice(visit: Visit, run: RunBrief): Promise<HtmlContent> {
   const { cancel, endedAt } = run;
   if (endedAt !== undefined) return undefined;
-  if (cancel !== undefined) return notice('held', `Stopping after its cleanup (${cancel}).`);
+  if (cancel !== undefined) return notice('held', `This run will stop after its cleanup (${cancel}).`);
   const request = await runViewOf(visit.modules, run.job).stopRequest?.(visit, run);
   return request && notice('held', request);
 }
@@ -70,9 +70,7 @@ export function reportDetails(visit: Visit, { sheet, lines = [] }: Omit<Report, 
 /** `parameter`: the name of its offset in the query string. */
 export function sheetTable(visit: Visit, { columns, rows }: Sheet, parameter = 'rows'): Html {
   const cell = (value: Sheet['rows'][number][number]): string =>
-    typeof value === 'object' && value !== null
-      ? when(value.at, visit)
-      : shortened(String(value ?? '–'), 400);
+    typeof value === 'object' && value !== null ? when(value.at, visit) : shortened(String(value ?? ''), 400);
   // The first cell names a row, which a number alone does not.
   const isNumbered = columns[0] === '#' && columns.length > 1;
   const titles = columns.slice(Number(isNumbered)).map(capitalised);
@@ -95,7 +93,7 @@ export function notesTable(visit: Visit, notes: readonly Note[]): Html {
     badge(verdict),
     richText(shortened(why, 400)),
   ];
-  return paged(visit, 'notes', sorted, (some) => table(['About', 'State', 'Why'], some.map(row)));
+  return paged(visit, 'notes', sorted, (some) => table(['Subject', 'State', 'Reason'], some.map(row)));
 }
 
 /** The page that explains a subject such as `owner ann@example.org`. */

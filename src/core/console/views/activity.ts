@@ -22,9 +22,10 @@ import { when } from '../parts/times.ts';
 import type { ConsoleDownload, ConsolePage, Visit } from '../visit.ts';
 
 const FRONT_ENDS: Readonly<Record<string, string>> = {
-  cli: 'command line',
+  cli: 'Command line',
+  console: 'Console',
   api: 'API',
-  link: 'link in a mail',
+  link: 'Link in a mail',
 };
 
 export async function activityPage(visit: Visit): Promise<ConsolePage> {
@@ -45,7 +46,9 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
   ]);
   const body = [
     heading('Activity', {
-      lead: query.run ? `Who did what to ${query.run}.` : 'Who did what in the last year, and why.',
+      lead: query.run
+        ? `The audit trail of the run ${query.run}.`
+        : 'The audit trail shows who did what during the last year.',
       aside: buttons(linkButton(withQuery('/activity.csv', { ...query, cursor: '' }), 'Export CSV')),
     }),
     filterForm('/activity', [
@@ -54,8 +57,8 @@ export async function activityPage(visit: Visit): Promise<ConsolePage> {
       searchBox(visit, 'Name, action or reason'),
     ]),
     rows.length === 0
-      ? empty('No matching entries on this page.')
-      : card('Newest first', table(['Who did what', 'When', 'Via', 'Why'], rows)),
+      ? empty('No entries on this page match the filter.')
+      : card('Recent activity', table(['Action', 'When', 'Source', 'Reason'], rows)),
     next && buttons(linkButton(hereWith(visit, { cursor: next }), 'Older entries')),
   ];
   return { title: 'Activity', body };
@@ -75,7 +78,7 @@ function matchingEntries(
 ): ReturnType<typeof LIST_ACTIVITY.run> {
   const { who, run, q: search } = visit.query;
   if (!LIST_ACTIVITY.query?.safeParse({ cursor }).success)
-    throw new Problem('not-found', 'This is not a page of the activity list');
+    throw new Problem('not-found', 'This page of the activity list does not exist');
   return LIST_ACTIVITY.run(
     { by: who === 'me' ? visit.by : undefined, all: who === 'all', run, search, limit, cursor },
     visit,

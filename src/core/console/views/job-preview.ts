@@ -25,7 +25,7 @@ export async function previewCard(visit: Visit, preview: RunDetails): Promise<Ht
     report?.sheet || report?.lines?.length
       ? reportDetails(visit, report)
       : notes.length > 0 && notesTable(visit, notes),
-    html`<div class="body">${buttons(await nextStep(visit, preview), link(pathTo('runs', id), 'All details of the dry run'))}</div>`,
+    html`<div class="body">${buttons(await nextStep(visit, preview), link(pathTo('runs', id), 'View the dry run'))}</div>`,
   ];
   return card('What it would do', content, html`<small>as of ${whenWithDistance(createdAt, visit)}</small>`);
 }
@@ -48,7 +48,7 @@ async function changes(visit: Visit, preview: RunDetails): Promise<HtmlContent> 
 async function nextStep(visit: Visit, preview: RunDetails): Promise<HtmlContent> {
   if (!isOver(preview.state)) return linkButton(hereWith(visit, {}), 'Refresh');
   const started = await startedFrom(visit, preview);
-  if (started !== undefined) return linkButton(pathTo('runs', started), 'Started: open the run');
+  if (started !== undefined) return linkButton(pathTo('runs', started), 'View the run that was started');
   const obstacle = whyNotStartable(visit, preview);
   if (obstacle !== undefined) return html`<p>${obstacle}</p>`;
   const subject = { job: preview.job, preview: preview.id, before: visit.query.before };

@@ -10,6 +10,7 @@ import { confirmButton, formPath, instantButton, mayChange, postForm, whoMay } f
 import {
   badge,
   buttons,
+  capitalised,
   card,
   columns,
   definitions,
@@ -66,13 +67,13 @@ export async function jobsPage(visit: Visit): Promise<ConsolePage> {
   const { used, others } = Object.groupBy(listed.toSorted(), (name) =>
     config.jobs[name]?.armed || config.jobs[name]?.schedule ? 'used' : 'others',
   );
-  const lead = 'Open a job to preview what it would do, and to start it.';
+  const lead = 'Select a job to preview and start it. Only armed jobs can make changes.';
   return {
     title: 'Jobs',
     body: [
       heading('Jobs', { lead }),
-      await list('Armed or scheduled', ['Job', 'Latest runs', 'Schedule', 'May change'], used),
-      await list('Neither armed nor scheduled', ['Job', 'Latest runs'], others),
+      await list('Armed or scheduled jobs', ['Job', 'Latest runs', 'Next run', 'Mode'], used),
+      await list('Other jobs', ['Job', 'Latest runs'], others),
     ],
   };
 }
@@ -86,9 +87,9 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
   const schedule = (await readSchedules(visit))(name);
   const facts = definitions('pairs', {
     Name: html`<code>${name}</code>`,
-    Schedule: schedule.text,
+    'Next run': schedule.text,
     Window: config.jobs[name]?.window,
-    'May change': scopeOf(visit, name),
+    Mode: scopeOf(visit, name),
   });
   const needs = visit.overview.needs.filter(
     ({ run, source }) => jobOfRun(run ?? '') === name || source?.[1] === visit.path,
@@ -98,7 +99,7 @@ export async function jobPage(visit: Visit): Promise<ConsolePage> {
     card('About this job', facts),
     card(
       'Latest runs',
-      latest.length === 0 ? remark('It has not run yet.') : runList(visit, latest, 'time'),
+      latest.length === 0 ? remark('This job has not run yet.') : runList(visit, latest, 'time'),
       link(withQuery('/runs', { job: name }), 'All runs'),
     ),
   ];
@@ -121,7 +122,7 @@ async function readSchedules(
   const ahead = engine.cron.forecast(now, 1);
   return (job) => {
     const cron = config.jobs[job]?.schedule;
-    if (cron === undefined) return { text: 'none' };
+    if (cron === undefined) return { text: 'Not scheduled' };
     const pause = paused.find((one) => one.job === job);
     if (pause !== undefined)
       return {
@@ -133,7 +134,10 @@ async function readSchedules(
       };
     const next = ahead.find((one) => one.job === job);
     return {
-      text: withDetail(next ? when(next.at, { now, zone }) : 'never due', html`<code>${cron}</code>`),
+      text: withDetail(
+        next ? capitalised(when(next.at, { now, zone })) : 'Never',
+        html`<code>${cron}</code>`,
+      ),
       button: confirmButton(visit, { form: 'pause', label: 'Pause the schedule', subject: { job } }),
     };
   };
@@ -141,9 +145,9 @@ async function readSchedules(
 
 function scopeOf({ config }: Visit, job: string): string {
   const armed = config.jobs[job]?.armed ?? false;
-  if (armed === false) return 'nothing by itself: not armed';
-  if (config.dryRun) return 'nothing: dryRun is true';
-  return armed === true ? 'everything' : formatArmed(armed);
+  if (armed === false) return 'Dry runs only (not armed)';
+  if (config.dryRun) return 'Dry runs only (dryRun is true)';
+  return armed === true ? 'Armed' : `Armed for ${formatArmed(armed)}`;
 }
 
 function latestResults(runs: readonly RunBrief[]): HtmlContent {
@@ -164,7 +168,7 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
     const rows = all.map(({ label, placeholder, help }) => [label, html`<code>${placeholder}</code>`, help]);
     return card('Options', [
       remark(isBarred ? `You ${formatRestriction(job)}.` : whoMay(visit, { job })),
-      rows.length > 0 && table(['Option', 'Value', 'Meaning'], rows),
+      rows.length > 0 && table(['Option', 'Value', 'Description'], rows),
     ]);
   }
   const fields = await settableFields(visit, job);
@@ -189,10 +193,11 @@ async function optionsCard(visit: Visit, job: string, preview: RunDetails | unde
     ${fields.length === 0 && html`<p class="quiet">There are no options to set.</p>`}
     ${shown.map((field) => formField(field, { values, faults: {} }))}
     ${more.length > 0 && html`<details id="more-options"><summary>More options <small>${more.length}</small></summary>${groups}</details>`}
-    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A dry run: nothing is changed.</small>`)}
+    ${buttons(preview ? html`<button>Preview again</button>` : html`<button class="first">Preview</button>`, html`<small>A preview is a dry run. It changes nothing.</small>`)}
   </div>`;
   const hint =
-    fields.length > 0 && html`<small>Empty fields stay as configured. Write lists as [a, b].</small>`;
+    fields.length > 0 &&
+    html`<small>Empty fields keep their configured values. Write lists as [a, b].</small>`;
   return card(
     'Options',
     postForm(visit, formPath(visit, { form: 'preview', subject: { job } }), controls),

@@ -1,13 +1,14 @@
 /** A run on many hosts as a grid of hosts and steps, next to the output of one host. */
 import { formatCount } from '../../../common/format.ts';
 import { formatLogMessage } from '../../actions/format-log.ts';
+import { searchFor } from '../../actions/listing.ts';
 import { searchLog } from '../../actions/search-log.ts';
 import type { JournalEntry } from '../../engine/job.ts';
 import { badge, captioned, card, remark, shortened } from '../parts/blocks.ts';
 import type { HostGrid, HostRow } from '../parts/host-grid.ts';
 import { type Html, type HtmlContent, html } from '../parts/html.ts';
 import { icon, type Tone } from '../parts/icons.ts';
-import { hereWith, paged } from '../parts/lists.ts';
+import { filterForm, hereWith, paged, searchBox } from '../parts/lists.ts';
 import { clockTime, timeBetween } from '../parts/times.ts';
 import type { Visit } from '../visit.ts';
 
@@ -20,15 +21,23 @@ const RESULTS: Readonly<Record<JournalEntry['state'], readonly [Tone, string]>> 
   skipped: ['skipped', 'Skipped'],
   failed: ['failed', 'Failed'],
   unknown: ['needs', 'Unknown'],
-  begun: ['running', 'Begun'],
+  begun: ['running', 'Started'],
 };
 
 export async function hostsSection(visit: Visit, run: string, grid: HostGrid): Promise<Html> {
-  const selected = grid.hosts.find(({ name }) => name === visit.query.host) ?? grid.hosts[0]!;
-  return html`<div class="cols halves">${gridCard(visit, grid, selected)}${await outputCard(visit, run, selected)}</div>`;
+  const matches = searchFor(visit.query.filter ?? '');
+  const shown = grid.hosts.filter(({ name }) => matches(name));
+  const selected = grid.hosts.find(({ name }) => name === visit.query.host) ?? shown[0] ?? grid.hosts[0]!;
+  return html`<div class="cols halves">${gridCard(visit, grid, shown, selected)}${await outputCard(visit, run, selected)}</div>`;
 }
 
-function gridCard(visit: Visit, { steps, hosts }: HostGrid, selected: HostRow): Html {
+/** The totals of the steps count all hosts, whereas the rows are those in `shown`. */
+function gridCard(
+  visit: Visit,
+  { steps, hosts }: HostGrid,
+  shown: readonly HostRow[],
+  selected: HostRow,
+): Html {
   const head = steps.map((step) => {
     const begun = hosts
       .flatMap((host) => host.steps.get(step) ?? [])
@@ -43,7 +52,7 @@ function gridCard(visit: Visit, { steps, hosts }: HostGrid, selected: HostRow): 
         ? html`<td colspan="${steps.length}" class="quiet">${shortened(host.why)}</td>`
         : steps.map((step) => html`<td>${cell(host.steps.get(step))}</td>`)
     }</tr>`;
-  const byState = Map.groupBy(hosts, ({ word }) => word);
+  const byState = Map.groupBy(shown, ({ word }) => word);
   const matrix = (some: readonly HostRow[]): Html => {
     const groups = [...Map.groupBy(some, ({ word }) => word)].map(
       ([word, members]) => html`<tbody>
@@ -52,7 +61,11 @@ function gridCard(visit: Visit, { steps, hosts }: HostGrid, selected: HostRow): 
     );
     return html`<table class="matrix${steps.length > MAX_WORDED_STEPS && ' dense'}"><thead><tr><th scope="col">Host</th>${head}</tr></thead>${groups}</table>`;
   };
-  return card(captioned('Hosts', hosts.length), paged(visit, 'hosts', hosts, matrix));
+  return card(
+    captioned('Hosts', shown.length < hosts.length ? `${shown.length} of ${hosts.length}` : hosts.length),
+    shown.length === 0 ? remark('No host matches the filter.') : paged(visit, 'hosts', shown, matrix),
+    filterForm(visit.path, searchBox(visit, 'Host name', 'filter')),
+  );
 }
 
 function cell(step: JournalEntry | undefined): Html {
@@ -82,7 +95,7 @@ async function outputCard(visit: Visit, run: string, host: HostRow): Promise<Htm
       });
     return html`<details class="step"${name === shown && ' open'}>
       <summary><span class="named">${icon(tone)}${name}</span><small>${word}${took && ` after ${took}`}</small></summary>
-      ${items.length === 0 ? remark(step.why ?? 'No output is on record.') : html`<div class="log" tabindex="0" role="group" aria-label="Output of ${name}"><ol>${items}</ol></div>`}
+      ${items.length === 0 ? remark(step.why ?? 'This step produced no output.') : html`<div class="log" tabindex="0" role="group" aria-label="Output of ${name}"><ol>${items}</ol></div>`}
     </details>`;
   });
   const content = [

@@ -24,8 +24,8 @@ export async function logCard(visit: Visit, id: string, labelOf: (key: string) =
   const some = children.slice(from, from + CHILD_RUNS).toReversed();
   const filter = { text, errors: errors !== undefined, limit: LINES };
   const { lines, complete } = await searchLog(visit.engine, id, filter, some);
-  const scope = html`This covers child runs ${from + 1}–${from + some.length} of ${children.length}, counted from the latest.
-    ${from + some.length < children.length && html`${link(`${hereWith(visit, { logs: from + CHILD_RUNS })}#log`, 'Continue with earlier ones')}.`}`;
+  const scope = html`This log includes child runs ${from + 1}–${from + some.length} of ${children.length}, starting with the latest.
+    ${from + some.length < children.length && html`${link(`${hereWith(visit, { logs: from + CHILD_RUNS })}#log`, 'Show earlier child runs')}.`}`;
   const items = lines.map((line) => {
     const child = typeof line.run === 'string' && line.run.slice(id.length + 1);
     const message = formatLogMessage(line);
@@ -36,7 +36,7 @@ export async function logCard(visit: Visit, id: string, labelOf: (key: string) =
   const onlyErrors = html`<label class="tick"><input type="checkbox" name="errors"${errors && ' checked'}>Only warnings and errors</label>`;
   const content = [
     items.length === 0
-      ? remark(text || errors ? 'No line matches.' : 'The log is empty.')
+      ? remark(text || errors ? 'No lines match the filter.' : 'The log is empty.')
       : html`<div class="log" tabindex="0" role="group" aria-label="Log, newest last"><ol>${items}</ol></div>`,
     some.length < children.length && remark(scope),
     remark([!complete && 'Earlier lines are not shown. ', link(`${path}/log`, 'Download the whole log')]),

@@ -56,8 +56,8 @@ import { logCard } from './run-log.ts';
 const STEP_BADGES: Readonly<Record<StepView['state'], Badge>> = {
   failed: { tone: 'failed', word: 'failed' },
   unknown: { tone: 'needs', word: 'outcome unknown' },
-  begun: { tone: 'running', word: 'begun' },
-  done: { tone: 'done', word: 'done' },
+  begun: { tone: 'running', word: 'started' },
+  done: { tone: 'done', word: 'succeeded' },
   skipped: { tone: 'done', word: 'skipped' },
 };
 
@@ -77,7 +77,7 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     own.trail && [' / ', own.trail],
     run.parent && [' / ', link(pathTo('runs', run.parent), parent ? runTitle(engine, parent) : 'Parent run')],
   ];
-  const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>Dry run: nothing is changed.</strong> `}${error ? report?.headline : runLine(run)}`;
+  const lead = html`${badge(runBadge(run))} ${!run.acting && html`<strong>This is a dry run, so it changes nothing.</strong> `}${error ? report?.headline : runLine(run)}`;
   // A campaign that failed because of its hypervisors already has a card for each.
   const isOnCards = needs.some(({ tone, lines, run: of }) =>
     of === id ? lines.some((line) => line === error && line.length < 400) : tone === 'failed' && !failedStep,
@@ -96,11 +96,12 @@ export async function runPage(visit: Visit): Promise<ConsolePage> {
     notes.length > 0 &&
       folded(visit, 'notes', html`Notes <small>${notes.length}</small>`, notesTable(visit, notes)),
     run.steps.length > 0 && stepsCard(visit, run, labelOf),
+    optionsCard(visit, run),
     await logCard(visit, id, labelOf),
   ];
   const side = [
+    own.side,
     aboutCard(visit, run, isOnCards && !needs.some((need) => need.run === id)),
-    optionsCard(visit, run),
     await activityCard(visit, id),
   ];
   return {
@@ -155,7 +156,8 @@ async function childrenCard(visit: Visit, parent: string): Promise<HtmlContent> 
     withDetail(runLine(child), steps.get(child.id)),
     formatRuntime(child, visit.now),
   ];
-  const list = (some: readonly RunBrief[]): Html => table(['Run', 'State', 'Result', 'Took'], some.map(row));
+  const list = (some: readonly RunBrief[]): Html =>
+    table(['Run', 'State', 'Result', 'Duration'], some.map(row));
   return card(html`Child runs <small>${all.length}</small>`, [
     others.length > 0 && paged(visit, 'children', others, list),
     done.length > 0 &&
@@ -172,7 +174,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunDetails, labelOf: (key: 
   const sorted = steps.toSorted((a, b) => byUrgency(STEP_BADGES[a.state], STEP_BADGES[b.state]));
   const row = (step: StepView): HtmlContent[] => [
     withDetail(html`<span title="${step.key}">${labelOf(step.key)}</span>`, shortened(step.why ?? '', 400)),
-    withDetail(badge(STEP_BADGES[step.state]), step.tries > 1 && formatCount(step.tries, 'try', 'tries')),
+    withDetail(badge(STEP_BADGES[step.state]), step.tries > 1 && formatCount(step.tries, 'attempt')),
     clockTime(step.startedAt, visit.zone),
     (step.endedAt ?? !endedAt) && formatRuntime(step, visit.engine.clock.now()),
   ];
@@ -183,7 +185,7 @@ function stepsCard(visit: Visit, { steps, endedAt }: RunDetails, labelOf: (key: 
     visit,
     'steps',
     summary,
-    paged(visit, 'steps', sorted, (some) => table(['Step', 'State', 'Began', 'Took'], some.map(row))),
+    paged(visit, 'steps', sorted, (some) => table(['Step', 'State', 'Started', 'Duration'], some.map(row))),
   );
 }
 
@@ -191,28 +193,34 @@ function aboutCard(visit: Visit, run: RunDetails, withError: boolean): Html {
   const { engine, now } = visit;
   const facts = definitions('pairs', {
     Job: engine.jobs.has(run.job) ? link(pathTo('jobs', run.job), jobTitle(engine, run.job)) : run.job,
-    'Started by': startedBy(run),
-    Mode: run.acting ? 'makes changes' : 'dry run',
+    'Started by': run.parent ? link(pathTo('runs', run.parent), 'Parent run') : startedBy(run),
+    Mode: run.acting ? 'Real run' : 'Dry run',
     Progress: run.progress && formatProgress(run.progress),
-    'Waits until': run.waiting?.until && when(run.waiting.until, visit),
+    'Waiting until': run.waiting?.until && when(run.waiting.until, visit),
     'Cancelled by': run.cancel,
-    Error: withError && run.error,
-    Ended: run.endedAt && when(run.endedAt, visit),
-    Took: formatRuntime(run, now),
+    Error: withError && asSentence(run.error ?? ''),
+    Finished: run.endedAt && when(run.endedAt, visit),
+    Duration: formatRuntime(run, now),
     Resumed: run.resumes > 0 && formatCount(run.resumes, 'time'),
     Daemon: run.owner,
   });
   return card('About this run', [facts, remark(html`<code class="copy">${run.id}</code>`)]);
 }
 
-function optionsCard({ engine }: Visit, { job, options }: RunDetails): HtmlContent {
+function optionsCard(visit: Visit, { job, options }: RunDetails): HtmlContent {
+  const { engine } = visit;
   const texts = Object.entries(optionTexts(nonDefaultOptions(options, engine.jobs.get(job)?.job.options)));
   const values = Object.fromEntries(
     texts.map(([name, text]) => [name, html`<code>${shortened(text, 400)}</code>`]),
   );
   return (
     texts.length > 0 &&
-    card('Options', definitions('pairs', values), html`<small>other than defaults</small>`)
+    folded(
+      visit,
+      'options',
+      html`Options <small>${texts.length} changed from the default</small>`,
+      definitions('pairs', values),
+    )
   );
 }
 
@@ -225,6 +233,6 @@ async function activityCard(visit: Visit, run: string): Promise<HtmlContent> {
   }));
   return (
     items.length > 0 &&
-    card('What people did', itemList(items), next && link(withQuery('/activity', { run }), 'Show all'))
+    card('Activity', itemList(items), next && link(withQuery('/activity', { run }), 'Show all'))
   );
 }

@@ -70,15 +70,15 @@ export async function runsPage(visit: Visit): Promise<ConsolePage> {
     filters(visit),
     open.length > 0 &&
       card(
-        html`Open <small>${open.length}</small>`,
+        html`Active runs <small>${open.length}</small>`,
         await runTable(visit, pinned),
         open.length > OPEN_SHOWN && link('/runs?state=waiting', 'All waiting runs'),
       ),
-    others.length > 0 && card('Newest first', await runTable(visit, others)),
+    others.length > 0 && card('Recent runs', await runTable(visit, others)),
     open.length + others.length === 0 &&
       empty(
         isFiltered || query.cursor
-          ? `No ${query.cursor ? 'older ' : ''}matching runs.`
+          ? `No ${query.cursor ? 'older ' : ''}runs match the filter.`
           : 'No job has run yet.',
       ),
     next && buttons(linkButton(hereWith(visit, { cursor: writeCursor(next) }), 'Older runs')),
@@ -129,7 +129,7 @@ function filters(visit: Visit): Html {
   return filterForm('/runs', [
     filterSelect(visit, 'job', { '': 'All jobs', ...Object.fromEntries(jobs) }),
     filterSelect(visit, 'state', { '': 'Any state', ...Object.fromEntries(states) }),
-    filterSelect(visit, 'mode', { '': 'Real and dry', real: 'Real runs', dry: 'Dry runs' }),
+    filterSelect(visit, 'mode', { '': 'Any mode', real: 'Real runs', dry: 'Dry runs' }),
     filterSelect(visit, 'period', {
       '': 'Any time',
       day: 'Last 24 hours',
@@ -144,14 +144,14 @@ async function runTable(visit: Visit, runs: readonly RunBrief[]): Promise<Html> 
   const rows = runs.map(async (run) => [
     withDetail(
       link(pathTo('runs', run.id), runTitle(visit.engine, run)),
-      `${run.acting ? '' : 'Dry run, '}${when(run.createdAt, visit)}, by ${startedBy(run)}`,
+      `${run.acting ? 'Started' : 'Dry run started'} ${when(run.createdAt, visit)} by ${startedBy(run)}`,
     ),
     badge(runBadge(run)),
     [withDetail(runLine(run), steps.get(run.id)), await foldedChildren(visit, run.id)],
     formatRuntime(run, visit.now),
     canResume(run) && confirmButton(visit, { form: 'resume', label: 'Resume', subject: { run: run.id } }),
   ]);
-  return html`<div class="runs">${table(['Run', 'State', 'Result', 'Took', 'Actions'], await Promise.all(rows))}</div>`;
+  return html`<div class="runs">${table(['Run', 'State', 'Result', 'Duration', 'Actions'], await Promise.all(rows))}</div>`;
 }
 
 async function foldedChildren({ engine }: Visit, id: string): Promise<HtmlContent> {

@@ -23,7 +23,7 @@ export const searchPage: PageHandler = async (visit) => {
   const cards = text === '' ? [] : (await results(visit, text)).filter(Boolean);
   const nothing = empty(
     `Nothing matches "${shortened(text, 80)}".`,
-    'Search finds what jobs have seen in the cloud. Owners are known only while their servers have findings.',
+    'You can search for hypervisors and servers that a job has seen, and for owners whose servers have open findings.',
   );
   const form = filterForm('/search', searchBox(visit, 'Hypervisor, job, run, server or owner'), 'Search');
   return {

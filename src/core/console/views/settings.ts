@@ -77,8 +77,8 @@ function connectionsCard(visit: Visit): Html {
     withDetail(detail, fix),
   ]);
   const pending = check
-    ? 'The check is running; it can take a few minutes.'
-    : 'Not checked yet. The check only reads: Redis, each cloud, SSH, mail, feeds and monitoring.';
+    ? 'The check is running. It can take a few minutes.'
+    : 'The connections have not been checked yet. The check tests Redis, each cloud, SSH, mail, feeds and monitoring, and changes nothing.';
   const actions = buttons(
     instantButton(visit, { form: 'check-connections', label: 'Check connections' }),
     visit.config.operators.mail.length > 0 &&
@@ -102,8 +102,8 @@ async function breakersCard(visit: Visit): Promise<Html> {
   return card(
     'Breakers',
     rows.length === 0
-      ? remark('No breaker has ever opened.')
-      : table(['Breaker', 'State', 'Why', 'Actions'], rows),
+      ? remark('A breaker stops a job after repeated failures. None has opened so far.')
+      : table(['Breaker', 'State', 'Reason', 'Actions'], rows),
   );
 }
 
@@ -123,11 +123,11 @@ async function sessionsCard(visit: Visit): Promise<Html> {
     when(usedAt, visit),
     when(createdAt, visit),
     id === visit.visitor.session?.id
-      ? html`<small>this browser</small>`
+      ? html`<small>This browser</small>`
       : instantButton(visit, { form: 'end-session', label: 'End session', subject: { id } }),
   ];
   const list = paged(visit, 'from', sessions, (some) =>
-    table(['Who', 'Last used', 'Signed in', 'Actions'], some.map(row)),
+    table(['User', 'Last used', 'Signed in', 'Actions'], some.map(row)),
   );
   return card('Sessions', sessions.length === 0 ? remark('Nobody is signed in.') : list);
 }
@@ -138,10 +138,10 @@ async function installationCard({ engine, config, zone }: Visit): Promise<Html> 
   );
   const facts = definitions('pairs', {
     Version: version(),
-    Daemons: daemons.length === 0 ? 'none is executing runs' : daemons,
+    Daemons: daemons.length === 0 ? 'No daemon is running.' : daemons,
     Redis: engine.redisName,
-    Configuration: config.file ? html`<code>${config.file}</code>` : 'defaults',
-    Changes: config.dryRun ? 'none (dryRun: true)' : 'by armed jobs',
+    Configuration: config.file ? html`<code>${config.file}</code>` : 'Default settings',
+    Mode: config.dryRun ? 'Dry runs only (dryRun is true)' : 'Armed jobs can make changes.',
     'Time zone': zone,
   });
   return card('Installation', facts);
@@ -153,8 +153,8 @@ function browserCard(visit: Visit): Html {
   );
   const facts = definitions('pairs', {
     Theme: visit.visitor.session && postForm(visit, '/theme', themes),
-    Search: html`<kbd>/</kbd>`,
-    'Go to': html`<kbd>g</kbd>, then the first letter of a page; <kbd>e</kbd> for Releases`,
+    Search: html`Press <kbd>/</kbd>.`,
+    'Go to': html`Press <kbd>g</kbd> and then the first letter of a page (<kbd>e</kbd> for Releases).`,
   });
   return card('This browser', facts);
 }

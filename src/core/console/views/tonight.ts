@@ -1,7 +1,6 @@
 /** The start page: what needs a person, what is running, how the night has gone, and what comes next. */
 
 import { formatCount } from '../../../common/format.ts';
-import { MINUTE_MS } from '../../../common/time/duration.ts';
 import type { WindowState } from '../../../common/time/window.ts';
 import { formatProgress } from '../../actions/describe-runs.ts';
 import { pausedSchedules } from '../../actions/schedules.ts';
@@ -28,14 +27,12 @@ import { needCard, needsSection } from '../parts/need-cards.ts';
 import { progressParts } from '../parts/progress.ts';
 import { childName, jobTitle, runBadge, runLine, runTitle } from '../parts/run-labels.ts';
 import { currentSteps, runList, stopNotice, urgentFirst } from '../parts/run-lists.ts';
-import { type TimeAxis, timeline } from '../parts/timeline.ts';
 import { hourAndMinute, when, whenWithDistance } from '../parts/times.ts';
 import type { ConsolePage, Visit } from '../visit.ts';
 
 /** Entries of each list on this page. */
 const SHOWN = 6;
 const RUNS_PER_JOB = 8;
-const TIMELINE_MS = 12 * 60 * MINUTE_MS;
 
 export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const { open, needs } = visit.overview;
@@ -45,21 +42,20 @@ export async function tonightPage(visit: Visit): Promise<ConsolePage> {
   const window = mainWindow(visit.config, visit.modules, visit.engine.clock.now());
   const needed =
     needs.length === 0
-      ? 'Nothing needs you.'
-      : `${formatCount(needs.length, 'thing needs', 'things need')} you.`;
+      ? 'Nothing needs attention.'
+      : `${formatCount(needs.length, 'item needs', 'items need')} attention.`;
   const lead = html`<strong>${needed}</strong> ${describeRunning(visit, running)}${waits.length > 0 && `, and ${formatCount(waits.length, 'run is', 'runs are')} waiting`}.`;
   const main = [
     await Promise.all(running.slice(0, SHOWN).map((run) => runningCard(visit, run))),
     recent.length === 0 && open.size === 0 && firstDay(visit),
     await Promise.all(visit.modules.map(async (module) => module.startCard?.(visit))),
-    timelineCard(visit, recent, window),
     resultsCard(visit, recent),
   ];
   const side = [
     visit.modules.map((module) => module.startPage?.(visit)),
     waits.length > 0 &&
       card(
-        'Waiting, nothing to do',
+        'Waiting',
         runList(visit, waits.slice(0, SHOWN)),
         waits.length > SHOWN && link('/runs?state=waiting', 'Show all'),
       ),
@@ -85,12 +81,12 @@ function describeRunning({ engine }: Visit, [run, ...others]: readonly RunBrief[
 export async function needsPage(visit: Visit): Promise<ConsolePage> {
   const { needs } = visit.overview;
   const cards = paged(visit, 'from', needs, (some) => some.map((need) => needCard(visit, need)));
-  const list = html`<section class="section"><h2>The most urgent first</h2>${cards}</section>`;
+  const list = html`<section class="section"><h2>Most urgent first</h2>${cards}</section>`;
   return {
-    title: 'Needs you',
+    title: 'Needs attention',
     body: [
-      heading('Needs you', { trail: link('/', 'Tonight') }),
-      needs.length === 0 ? empty('Nothing needs you.') : list,
+      heading('Needs attention', { trail: link('/', 'Tonight') }),
+      needs.length === 0 ? empty('Nothing needs attention.') : list,
     ],
   };
 }
@@ -109,8 +105,8 @@ function windowFacts({ engine, zone }: Visit, { current, next }: WindowState): H
   return definitions('facts', {
     'Maintenance window': current
       ? `${hourAndMinute(current.opensAt, zone)}–${hourAndMinute(current.backBy, zone)}`
-      : 'closed',
-    'Work may start until': current && whenWithDistance(current.startBy, here),
+      : 'Closed',
+    'New work can start until': current && whenWithDistance(current.startBy, here),
     Opens: !current && next && whenWithDistance(next.opensAt, here),
   });
 }
@@ -139,33 +135,8 @@ async function runningCard(visit: Visit, run: RunBrief): Promise<Html> {
 function firstDay({ engine, modules }: Visit): Html {
   const job = mainJobOf(modules) ?? '';
   const href = engine.jobs.has(job) ? pathTo('jobs', job) : '/jobs';
-  const button = html`<a class="button first" href="${href}">See what a night would do</a>`;
+  const button = html`<a class="button first" href="${href}">Preview a night</a>`;
   return empty('No job has run yet.', 'A dry run shows what a job would do, and changes nothing.', button);
-}
-
-function timelineCard(
-  visit: Visit,
-  recent: readonly RunBrief[],
-  window: WindowState | undefined,
-): HtmlContent {
-  const now = visit.now.getTime();
-  // Runs have real times, so the window of a simulated clock does not fit them.
-  const opening = visit.engine.clock.isReal && window?.current;
-  const earliest = opening ? opening.opensAt.getTime() : now - TIMELINE_MS;
-  const runs = recent.filter(
-    ({ acting, trigger, endedAt }) =>
-      (acting || trigger.kind === 'cron') && (!endedAt || Date.parse(endedAt) > earliest),
-  );
-  if (runs.length === 0) return undefined;
-  const from = Math.max(earliest, Date.parse(runs.at(-1)!.createdAt));
-  const axis: TimeAxis = opening
-    ? { from: opening.opensAt, to: opening.backBy, startBy: opening.startBy }
-    : { from: new Date(from), to: new Date(from + Math.max(4 * MINUTE_MS, 1.1 * (now - from))) };
-  return card(
-    'Timeline',
-    timeline(visit, runs, axis),
-    opening && html`<small>Grey: nothing new starts</small>`,
-  );
 }
 
 /** The latest finished run of each job, preferring one that made changes. */
@@ -196,7 +167,7 @@ async function nextCard({ engine, control, zone }: Visit): Promise<Html> {
       };
     });
   return card(
-    'Next',
+    'Scheduled next',
     items.length === 0 ? remark('No job has a schedule.') : itemList(items),
     link('/jobs', 'All jobs'),
   );

@@ -36,13 +36,13 @@ export const whyPage: PageHandler = async (visit) => {
 export async function noteCard(visit: Visit, { note, run, at }: SubjectNote): Promise<Html> {
   const { verdict, why, until, evidence } = note;
   const content = [
-    html`<p class="body">${badge(verdictBadge(verdict))} ${richText(asSentence(why))}${until && `; until ${when(until, visit)}`}</p>`,
+    html`<p class="body">${badge(verdictBadge(verdict))} ${richText(asSentence(why))}${until && ` This applies until ${when(until, visit)}.`}</p>`,
     reportDetails(visit, note),
     evidence && html`<p class="body lines">${shortened(evidence, 8000)}</p>`,
   ];
   const isKept = (await visit.engine.runs.state(run)) !== undefined;
   return card(
-    'Latest note',
+    'Status',
     content,
     isKept ? link(pathTo('runs', run), when(at, visit)) : html`<small>${when(at, visit)}</small>`,
   );

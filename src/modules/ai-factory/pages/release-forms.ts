@@ -12,10 +12,10 @@ const forms: ConsoleForms = {
       return {
         title: `Confirm the checksum of ${version}`,
         details:
-          'The next run of watch-announcements checks the bundle against it. Take it from a source that you trust, not from the announcement.',
+          'The next run of watch-announcements will check the bundle against this checksum. Take it from a source that you trust, not from the announcement.',
         fields: actionFields(CONFIRM_RELEASE, {
           sha256: { label: 'SHA-256' },
-          why: { label: 'Where is it from?' },
+          why: { label: 'Where did you get the checksum?' },
         }),
         button: 'Confirm the checksum',
         async submit({ sha256, why = NO_REASON }) {

@@ -2,8 +2,10 @@
 import { formatList } from '../../../common/format.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
 import {
+  asSentence,
   badge,
   buttons,
+  capitalised,
   card,
   definitions,
   empty,
@@ -23,6 +25,7 @@ import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { listReleases } from '../actions/releases.ts';
 import { type ReleaseState, releaseKey } from '../releases/release-record.ts';
 import type { ReleaseView } from '../releases/release-report.ts';
+import { hasBundle } from '../releases/release-state.ts';
 
 const TONES: Readonly<Record<ReleaseState, Tone>> = {
   announced: 'next',
@@ -44,19 +47,19 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
     withDetail(link(pathOf(release), releaseKey(release)), kindOf(release)),
     stateOf(release),
     when(release.announcedAt, visit),
-    richText(release.toDo),
+    richText(asSentence(release.toDo)),
     buttons(pending.includes(release) && updateButton(visit, release), checksumButton(visit, release)),
   ];
   const list =
     releases.length === 0
       ? empty(
-          'No release is known.',
+          'No releases have been announced yet.',
           'The job watch-announcements reads announcements and verifies their bundles.',
         )
       : card(
           'All releases',
           paged(visit, 'from', releases, (some) =>
-            table(['Release', 'State', 'Announced', 'To do', 'Actions'], some.map(row)),
+            table(['Release', 'State', 'Announced', 'Next step', 'Actions'], some.map(row)),
           ),
         );
   return {
@@ -68,16 +71,16 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
 function releaseCard(visit: Visit, release: ReleaseView): Html {
   const { why, plan, cves, toDo } = release;
   const facts = definitions('pairs', {
-    Bundle: html`${stateOf(release)} ${why}`,
-    Downtime: plan?.said ?? 'not known yet',
-    Approval: plan && (plan.needsApproval ? 'an operator has to agree to the update' : 'not needed'),
+    State: html`${stateOf(release)} ${asSentence(why)}`,
+    Downtime: plan ? capitalised(plan.said) : 'Not known yet',
+    Approval: plan && (plan.needsApproval ? 'An operator must approve the update.' : 'Not needed'),
     Fixes: cves.length > 0 && formatList(cves, 8),
-    'To do': richText(toDo),
+    'Next step': richText(asSentence(toDo)),
   });
   const actions = buttons(
     updateButton(visit, release),
     checksumButton(visit, release),
-    linkButton(pathOf(release), 'Evidence and plan'),
+    linkButton(pathOf(release), 'View details'),
     whoMay(visit),
   );
   return card(
@@ -95,7 +98,8 @@ function updateButton(visit: Visit, { plan, version }: ReleaseView): HtmlContent
 }
 
 function checksumButton(visit: Visit, release: ReleaseView): HtmlContent {
-  const isOpen = release.state !== 'verified' && release.state !== 'withdrawn' && !release.acted;
+  const isOpen =
+    hasBundle(release) && release.state !== 'verified' && release.state !== 'withdrawn' && !release.acted;
   return (
     isOpen &&
     confirmButton(visit, {
@@ -111,7 +115,7 @@ function stateOf({ state }: ReleaseView): Html {
 }
 
 function kindOf({ level, security }: ReleaseView): string {
-  return security ? `${level}, with security fixes` : level;
+  return `${capitalised(level)} release${security ? ' with security fixes' : ''}`;
 }
 
 function pathOf(release: ReleaseView): string {

@@ -61,6 +61,8 @@ export function backlogOf(question: CampaignQuestion, nextRun: number): Backlog 
   const { holds, admission, fleet } = question;
   const { order, waits, held } = planReboots({
     ...question,
+    // The settled fleet has enabled the hypervisors that are waiting, which must not look like somebody's interference.
+    waiting: {},
     limit: Number.POSITIVE_INFINITY,
     maxWaiting: Number.POSITIVE_INFINITY,
     notice: question.notice && { ...question.notice, noticeHours: 0 },

@@ -1,4 +1,5 @@
 /** The record of a night. It is kept after the runs that wrote it have been deleted. */
+import { formatCount } from '../../../common/format.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { type CampaignResult, partsOf } from '../campaign/reboot-report.ts';
@@ -103,7 +104,13 @@ export function notRebootedIn({ plan, outcomes, limit, stopped }: CampaignResult
     ['skipped', [...ended('held'), ...held]],
     ['unknown', unchecked.map(({ name, cause }) => ({ name, why: cause }))],
     ['postponed', plan.order.map(({ name }) => ({ name, why: unreached }))],
-    ['postponed', plan.later.map((name) => ({ name, why: `The limit is ${limit} per run` }))],
+    [
+      'postponed',
+      plan.later.map((name) => ({
+        name,
+        why: `The campaign reached its limit of ${formatCount(limit, 'hypervisor')} per run`,
+      })),
+    ],
   ];
   const listed = new Set([...ended('done'), ...ended('skipped')].map(({ name }) => name));
   return byState.flatMap(([state, all]) => {

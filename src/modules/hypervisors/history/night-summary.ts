@@ -85,7 +85,7 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
   const left = notRebooted.flatMap(({ names }) => names).length;
   const troubles = [
     ...(retried === 0 ? [] : [`${retried} needed a retry.`]),
-    ...(failed === 0 ? [] : [`${formatCount(failed, 'move')} failed.`]),
+    ...(failed === 0 ? [] : [`${formatCount(failed, 'migration')} failed.`]),
   ];
   return [
     {
@@ -97,14 +97,14 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
     {
       label: 'Live migrations',
       value: String(migrated + retried),
-      note: troubles.join(' ') || (migrated === 0 ? '' : 'All succeeded at the first attempt.'),
+      note: troubles.join(' ') || (migrated === 0 ? '' : 'None needed a retry.'),
     },
     {
       label: 'Servers stopped',
       value: String(stopped + cold),
       note:
         stopped + cold === 0
-          ? 'Nightshift shut down no servers.'
+          ? 'No server was shut down.'
           : `${stopped} for a reboot and ${cold} for a cold migration.`,
     },
   ];

@@ -10,7 +10,7 @@ import {
   shortDay,
   stackedBar,
 } from '../../../core/console/parts/charts.ts';
-import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
+import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import type { ForecastRecord } from '../forecast/forecast-record.ts';
 import { type NightTotals, nightOf } from '../history/night-record.ts';
 
@@ -38,28 +38,8 @@ export function burnDownCard(
   // A forecast from before the last of these nights does not know what happened in it.
   const forecast =
     latestForecast && nightOf(latestForecast.at, zone) >= last.date ? latestForecast : undefined;
-  const actual: DayPoint[] = [
-    [addDays(first.date, -1), first.left + first.rebooted],
-    ...nights.map(({ date, left }) => [date, left] as const),
-  ];
-  const latest = actual.at(-1)!;
-  const finish = forecast?.finishAt && last.left > 0 && nightOf(forecast.finishAt, zone);
-  const end: DayPoint | undefined = finish && finish > last.date ? [finish, forecast.blocked] : undefined;
-  const plot = dayPlot({
-    description: `The number of hypervisors that need a reboot went from ${actual[0]![1]} to ${last.left}.`,
-    lines: [
-      { mark: 'actual', area: 'area', points: actual },
-      ...(end ? [{ mark: 'likely', points: [latest, end] }] : []),
-    ],
-    dots: [
-      ...actual.slice(0, -1).map((point) => ({ point })),
-      { point: latest, mark: 'latest', label: `${last.left} left` },
-      ...(end ? [{ point: end }] : []),
-    ],
-    limit: forecast?.deadline ? { day: nightOf(forecast.deadline, zone), label: 'Deadline' } : undefined,
-  });
-  const keys = legend({ actual: 'Actual', likely: end !== undefined && 'Forecast' }, 'line');
   const blocked = Math.min(forecast?.blocked ?? 0, last.left);
+  const chart = burnDownChart(nights, { forecast, blocked, zone });
   const done = last.hypervisors - last.left;
   const parts = [
     ['finished', done],
@@ -71,27 +51,81 @@ export function burnDownCard(
       ? 'No hypervisor is known to need a reboot.'
       : `${last.left} of ${last.hypervisors} hypervisors still ${last.left === 1 ? 'needs' : 'need'} a reboot.`;
   const rows = nights.map(({ date, rebooted, left }) => [shortDay(date), rebooted, left]);
-  return card(captioned('Campaign', 'Hypervisors left after each night'), [
-    html`<div class="split"><div>${plot}<div class="under">${keys}</div></div><div class="aside">
+  return card(captioned('Campaign', 'Hypervisors that needed a reboot after each night'), [
+    html`<div class="split">${chart}<div class="aside">
       <div><p class="total">${total}</p>${stackedBar(parts, last.hypervisors)}</div>
       ${last.left > 0 && outlook(forecast, zone)}
     </div></div>`,
-    asTable(table(['Night', 'Rebooted', 'Left'], rows)),
+    asTable(table(['Night', 'Rebooted', 'Remaining'], rows)),
   ]);
+}
+
+function burnDownChart(
+  nights: readonly CountedNight[],
+  { forecast, blocked, zone }: { forecast: ForecastRecord | undefined; blocked: number; zone: string },
+): Html {
+  const start: DayPoint = [addDays(nights[0]!.date, -1), nights[0]!.left + nights[0]!.rebooted];
+  const results = nights.map(({ date, left }): DayPoint => [date, left]);
+  const latest = results.at(-1)!;
+  // The count stays level on the nights without a campaign.
+  const actual = results.flatMap((point, i): DayPoint[] => [
+    [addDays(point[0], -1), (results[i - 1] ?? start)[1]],
+    point,
+  ]);
+  const endAt = (at: string | null | undefined): DayPoint | undefined =>
+    at && latest[1] > blocked && nightOf(at, zone) > latest[0] ? [nightOf(at, zone), blocked] : undefined;
+  const [end, slowEnd] = [endAt(forecast?.finishAt), endAt(forecast?.latestFinishAt)];
+  const range = slowEnd &&
+    slowEnd[0] !== end?.[0] && [latest, end ?? ([latest[0], blocked] as const), slowEnd];
+  const limit = forecast?.deadline ? { day: nightOf(forecast.deadline, zone), label: 'Deadline' } : undefined;
+  const lastDay = [end?.[0], slowEnd?.[0], limit?.day].reduce<string>(
+    (a, b = '') => (b > a ? b : a),
+    latest[0],
+  );
+  const undated: DayPoint[] | false = blocked > 0 &&
+    lastDay > latest[0] && [
+      [latest[0], 0],
+      [latest[0], blocked],
+      [lastDay, blocked],
+      [lastDay, 0],
+    ];
+  const plot = dayPlot({
+    description: `The number of hypervisors that need a reboot went from ${start[1]} to ${latest[1]}.`,
+    areas: [
+      ...(range ? [{ mark: 'range', points: range }] : []),
+      ...(undated ? [{ mark: 'undated', points: undated }] : []),
+    ],
+    lines: [
+      { mark: 'actual', area: 'area', points: actual },
+      ...(end ? [{ mark: 'likely', points: [latest, end] }] : []),
+    ],
+    dots: [
+      ...[start, ...results.slice(0, -1), ...(end ? [end] : [])].map((point) => ({ point })),
+      { point: latest, mark: 'latest', label: `${latest[1]} left` },
+    ],
+    limit,
+  });
+  const lines = legend({ actual: 'Actual', likely: end !== undefined && 'Forecast' }, 'line');
+  const areas = legend({ range: !!range && 'If drains are slow', undated: undated && 'No date yet' });
+  return html`<div>${plot}<div class="under together">${lines}${(range || undated) && areas}</div></div>`;
 }
 
 function outlook(forecast: ForecastRecord | undefined, zone: string): HtmlContent {
   if (forecast === undefined)
     return html`<p><strong>There is no current forecast.</strong> Nightshift makes one after each scheduled campaign.</p>`;
-  const { remaining, blocked, finishAt, deadline, onTime } = forecast;
+  const { remaining, blocked, finishAt, latestFinishAt, deadline, onTime } = forecast;
   const day = (at: string): string => formatDay(new Date(at), zone);
+  const basis =
+    finishAt && latestFinishAt && day(latestFinishAt) !== day(finishAt)
+      ? `If drains are slow or fail, it may take until ${day(latestFinishAt)}.`
+      : 'The forecast is based on the schedule and on earlier reboots.';
   return [
     finishAt &&
       remaining > blocked &&
-      html`<p><strong>${remaining - blocked} more should be done by ${day(finishAt)}.</strong> The forecast is based on the schedule and on earlier reboots.</p>`,
+      html`<p><strong>${remaining - blocked} more should be done by ${day(finishAt)}.</strong> ${basis}</p>`,
     blocked > 0 &&
-      html`<p><strong>${formatCount(blocked, 'hypervisor has', 'hypervisors have')} no date yet.</strong> Somebody has to act first.</p>`,
+      html`<p><strong>${formatCount(blocked, 'hypervisor has', 'hypervisors have')} no date yet.</strong> ${blocked === 1 ? 'It' : 'They'} cannot be rebooted until an operator or a server owner acts.</p>`,
     deadline &&
-      html`<p><strong>The deadline is ${day(deadline)}.</strong> The campaign is ${onTime ? 'on time' : 'not on time'}.</p>`,
+      html`<p><strong>The deadline is ${day(deadline)}.</strong> The campaign is ${onTime ? 'on track to meet it' : 'not on track to meet it'}.</p>`,
   ];
 }

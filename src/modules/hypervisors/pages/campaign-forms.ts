@@ -7,6 +7,7 @@ import { type FormField, WHY_FIELD } from '../../../core/console/parts/fields.ts
 import type { ConsentRequest } from '../../openstack/owners/linked-mail.ts';
 import { OWNER_QUESTIONS } from '../../openstack/owners/tables.ts';
 import { STOP_CAMPAIGN } from '../actions/campaigns.ts';
+import { findServers } from '../actions/servers.ts';
 import { CAMPAIGN_JOB } from '../forecast/forecast-record.ts';
 
 const WHEN_FIELD: FormField = {
@@ -17,26 +18,26 @@ const WHEN_FIELD: FormField = {
     [
       'after',
       'After the current hypervisor',
-      'Hypervisors in progress are finished, and no further one is started.',
+      'Nightshift will finish the hypervisors that are in progress, and start no others.',
     ],
     [
       'now',
       'Now',
-      'A hypervisor that is being drained goes back into service without a reboot. Moved servers stay where they are.',
+      'A hypervisor that is being drained will return to service without a reboot. Migrated servers will stay where they are.',
     ],
   ],
 };
 
 const CONSENT_FIELD: FormField = {
   name: 'answer',
-  label: 'The answer of the owner',
+  label: "The owner's answer",
   radios: [
     [
       'yes',
-      'It may be stopped',
-      'After the notice period it is stopped for the reboot, and then started again.',
+      'The server may be shut down',
+      'After the notice period, Nightshift will shut it down for the reboot and then start it again.',
     ],
-    ['no', 'It must keep running', 'It is not stopped.'],
+    ['no', 'The server must keep running', 'Nightshift will not shut it down.'],
   ],
 };
 
@@ -51,7 +52,7 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       async submit({ when, why }) {
         if (when === 'now') return stopNow.submit({ why });
         await perform(visit, STOP_CAMPAIGN, { params: { id: run.id }, body: { why } });
-        return { text: 'The run starts no further hypervisor.' };
+        return { text: 'The campaign will not start another hypervisor.' };
       },
     };
   }),
@@ -61,10 +62,11 @@ export const CAMPAIGN_FORMS: ConsoleForms = {
       const [run, server] = [subjectOf(visit, 'run'), subjectOf(visit, 'server')];
       const request = (await visit.control.rows<ConsentRequest>(OWNER_QUESTIONS)).get(server);
       if (request?.run !== run) return nothingChanged('The run is not waiting for the owner of this server.');
+      const [known] = (await findServers(visit.control, ({ id }) => id === server, 1)).servers;
       return {
-        title: 'What did the owner answer?',
-        facts: [`Server ${server} on ${request.hypervisor} cannot be moved: ${request.why}`],
-        details: 'The first answer counts and cannot be taken back.',
+        title: `What did the owner of ${known?.name || server} answer?`,
+        facts: [`The server ${server} on ${request.hypervisor} cannot be live-migrated: ${request.why}`],
+        details: 'Only the first answer counts, and it cannot be changed.',
         fields: [CONSENT_FIELD, { ...WHY_FIELD, label: 'How did they answer?' }],
         button: 'Record the answer',
         submit: ({ answer, why }) => giveAnswer(visit, run, `stop ${server}`, { answer, why }),

@@ -18,6 +18,6 @@ export function campaignProgress(
     ...countBadges(ended),
     { tone: 'held', word: 'not rebooted', count: others },
     ...countBadges(open),
-    { tone: 'next', word: 'to go', count: Math.max(0, total - ended.length - others - open.length) },
+    { tone: 'next', word: 'remaining', count: Math.max(0, total - ended.length - others - open.length) },
   ];
 }

@@ -58,7 +58,7 @@ export function fleetMap(tiles: readonly LoadedTile[], fleet: readonly FleetTile
     return card(
       zone === '' ? 'No zone' : `Zone ${zone}`,
       content,
-      html`<small>${countPatched(members)} of ${members.length} patched${memory && `, ${memory} of the memory in use`}</small>`,
+      html`<small>${countPatched(members)} of ${members.length} are patched${memory && `, and ${memory} of the memory is in use`}.</small>`,
     );
   });
   return html`<div class="zones">${zones}</div>`;
@@ -81,7 +81,7 @@ function unit(tile: LoadedTile): Html {
     ? html`<small>${capitalised(formatCount(load.servers, 'server'))}</small>
       <svg class="meter" aria-hidden="true"><rect width="${percent(load.used.ramMb, load.capacity.ramMb)}" height="100%"/></svg>
       <small>${memoryUse([tile])}<span class="unseen"> of the memory is in use</span></small>`
-    : html`<small class="wide">Load unknown</small>`;
+    : html`<small class="wide">Usage unknown</small>`;
   return html`<li><a class="unit is-${tone}" href="${pathTo('hypervisors', name)}"><b>${shortName(name)}</b>${badge(tile)}${usage}</a></li>`;
 }
 

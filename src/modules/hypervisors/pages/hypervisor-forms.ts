@@ -24,7 +24,8 @@ const forms: ConsoleForms = {
       return {
         title: `Claim ${hypervisor}?`,
         facts: old ? [`This replaces the claim of ${old.by}: ${old.reason}`] : [],
-        details: 'Jobs leave it alone until the claim ends. Work that has already begun on it continues.',
+        details:
+          'Jobs will skip this hypervisor until your claim ends. Work that has already started on it will continue.',
         fields: actionFields(CLAIM_HYPERVISOR, { until: { initial: '1d' } }),
         button: `Claim ${hypervisor}`,
         async submit({ until, reason = NO_REASON }) {
@@ -50,8 +51,8 @@ const forms: ConsoleForms = {
           `Drained by ${found.by}: ${found.reason}`,
           ...(found.problem === null ? [] : [found.problem]),
           found.state === 'draining'
-            ? 'Servers are still being moved; ending it now cancels that.'
-            : 'It is enabled if it passes its checks.',
+            ? 'Servers are still being migrated. Ending the maintenance now cancels the drain.'
+            : 'The hypervisor will be enabled if it passes its checks.',
         ],
         fields: actionFields(UNDRAIN_HYPERVISOR, {
           at: { label: 'When', placeholder: 'now' },
@@ -59,8 +60,8 @@ const forms: ConsoleForms = {
             label: 'Devices, units and clock',
             help: undefined,
             select: [
-              ['', 'must be as before'],
-              ['true', 'may have changed'],
+              ['', 'Must be the same as before'],
+              ['true', 'May have changed'],
             ],
           },
         }),
@@ -69,7 +70,7 @@ const forms: ConsoleForms = {
           const body = { at, why, acceptChanges: acceptChanges === 'true' };
           await perform(visit, UNDRAIN_HYPERVISOR, { params: { hypervisor }, body });
           return {
-            text: `The maintenance of ${hypervisor} ${at === undefined ? 'is ending' : 'has a new end'}.`,
+            text: `The maintenance of ${hypervisor} ${at === undefined ? 'is ending' : 'will end at the new time'}.`,
           };
         },
       };
@@ -82,13 +83,15 @@ const forms: ConsoleForms = {
       const orphans = holdsAmong(await recordedOrphans(visit.engine)).filter(
         (one) => one.hypervisor === hypervisor,
       );
-      if (orphans.length === 0) return nothingChanged(`${hypervisor} is not orphaned.`);
+      if (orphans.length === 0)
+        return nothingChanged(`No lost or killed run has left changes on ${hypervisor}.`);
       return {
         title: `Return ${hypervisor} to service?`,
         facts: orphans.map(whatIsHeld),
-        details: 'Make sure that nobody is working on it. These changes are undone if it passes its checks.',
+        details:
+          'Make sure that nobody is working on the hypervisor. If it passes its checks, Nightshift will undo these changes.',
         fields: actionFields(RETURN_ORPHAN),
-        button: 'Check and return it',
+        button: 'Check and return to service',
         async submit({ why }) {
           const { run } = await perform(visit, RETURN_ORPHAN, { params: { hypervisor }, body: { why } });
           return { text: `${hypervisor} is being checked.`, next: pathTo('runs', run) };
@@ -105,7 +108,7 @@ const forms: ConsoleForms = {
         title: `End the claim on ${hypervisor}?`,
         // Without facts, one press of Undo ends a claim, which must then be one's own.
         facts: claim.by === visit.by ? [] : [`${claim.by} has claimed it: ${claim.reason}`],
-        details: 'Jobs may drain and reboot it again.',
+        details: 'Jobs will be able to drain and reboot this hypervisor again.',
         fields: actionFields(UNCLAIM_HYPERVISOR),
         button: 'End the claim',
         async submit({ why }) {

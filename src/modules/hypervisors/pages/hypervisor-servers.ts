@@ -1,5 +1,4 @@
 /** The capacity of one hypervisor and the servers on it, as a job last read them from the cloud. */
-import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import { capitalised, captioned, card, figures, remark, table } from '../../../core/console/parts/blocks.ts';
 import { legend, stackedBar } from '../../../core/console/parts/charts.ts';
@@ -42,9 +41,9 @@ export function capacityCard(
       ),
     }));
   return card(
-    captioned('Capacity in use', `Read from the cloud ${when(at, visit)}`),
+    captioned('Capacity in use', `Updated ${when(at, visit)}`),
     figures(shown),
-    pinned.length > 0 && legend({ pinned: 'Servers with a migration obstacle', drain: 'Other use' }),
+    pinned.length > 0 && legend({ pinned: 'Cannot be live-migrated', drain: 'Other servers' }),
   );
 }
 
@@ -71,7 +70,7 @@ export function serverCards(visit: Visit, hypervisor: string, servers: readonly 
     return (
       all &&
       card(
-        captioned(title, formatCount(all.length, 'server')),
+        captioned(title, all.length),
         paged(
           visit,
           parameter,
@@ -84,10 +83,10 @@ export function serverCards(visit: Visit, hypervisor: string, servers: readonly 
   return [
     servers.length === 0 &&
       card('Servers', remark('This hypervisor had no servers when a job last read the cloud.')),
-    list(['pinned', 'Servers with a migration obstacle', 'Obstacle'], pinned, (server) => server.pinned),
+    list(['pinned', 'Servers that cannot be live-migrated', 'Reason'], pinned, (server) => server.pinned),
     list(['servers', pinned ? 'Other servers' : 'Servers', 'Status'], others, ({ status }) =>
       capitalised(status.toLowerCase()),
     ),
-    list(['moved', 'Moved away since', 'Now on'], moved, (server) => hypervisorLink(server.hypervisor)),
+    list(['moved', 'Recently migrated away', 'Now on'], moved, (server) => hypervisorLink(server.hypervisor)),
   ];
 }

@@ -6,6 +6,7 @@ import {
   asSentence,
   badge,
   buttons,
+  captioned,
   card,
   columns,
   definitions,
@@ -13,14 +14,13 @@ import {
   link,
   remark,
   shortened,
-  table,
 } from '../../../core/console/parts/blocks.ts';
 import { type DatedEvent, eventList } from '../../../core/console/parts/events.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { needsSection } from '../../../core/console/parts/need-cards.ts';
 import { richText } from '../../../core/console/parts/report-lines.ts';
-import { runList } from '../../../core/console/parts/run-lists.ts';
+import { runList, sheetTable } from '../../../core/console/parts/run-lists.ts';
 import { when } from '../../../core/console/parts/times.ts';
 import { noteCard } from '../../../core/console/views/why.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
@@ -38,9 +38,11 @@ import { claimOn } from '../maintenance/claims.ts';
 import { DRAIN_JOB } from '../maintenance/maintenance.ts';
 import { LAST_SEEN, type SeenHypervisor } from '../probe/last-seen.ts';
 import { REBOOTS, type RebootRecord } from '../reboot/reboot-record.ts';
-import { fleetTiles } from './fleet-tiles.ts';
+import { type FleetTile, fleetTiles } from './fleet-tiles.ts';
+import { rolesCard } from './hypervisor-roles.ts';
 import { capacityCard, serverCards } from './hypervisor-servers.ts';
 import { serverLink } from './links.ts';
+import { readNextSteps } from './next-step.ts';
 
 const REBOOT_TONES = { done: 'done', failed: 'failed', 'given back': 'held' } as const;
 
@@ -55,7 +57,7 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     );
     throw new Problem(
       'not-found',
-      `No job has seen a hypervisor ${name}${meant ? `; did you mean ${meant}?` : ''}`,
+      `No job has seen a hypervisor named ${name}${meant ? `. Did you mean ${meant}?` : ''}`,
     );
   }
   const note = await engine.runs.why(`hypervisor ${name}`);
@@ -92,23 +94,18 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     Claimed: claim && `by ${claim.by} until ${when(claim.until, visit)}: ${claim.reason}`,
     Zone: tile.zone,
     Aggregates: tile.aggregates.join(', '),
-    'Host roles': tile.roles,
     'Running kernel': tile.kernel ?? 'Unknown',
     'Next kernel': seen?.answer?.need === 'yes' && seen.answer.next !== tile.kernel && seen.answer.next,
-    'New servers': seen?.disabled === undefined ? 'Accepted' : 'Not accepted',
+    'In Nova': seen?.disabled === undefined ? 'Enabled' : 'Disabled',
     'Last boot': tile.bootedAt && when(tile.bootedAt, visit),
     'Last seen': when(tile.seenAt, visit),
   });
+  const owners = run && (await ownersCard(visit, run.id, { servers, story }));
+  // Notes of other runs may be out of date, so they are only part of the history.
+  const isNoteShown = !owners && note && note.run === tile.run && addsTo(note.note, tile.why);
   const main = [
-    run &&
-      card(
-        'Current run',
-        runList(visit, [run]),
-        confirmButton(visit, { form: 'stop', label: 'Stop', subject: { run: run.id } }),
-      ),
-    // Notes of other runs may be out of date, so they are only part of the history.
-    note && note.run === tile.run && addsTo(note.note, tile.why) && (await noteCard(visit, note)),
-    run && (await consentCard(visit, run.id, servers)),
+    await nextStepCard(visit, tile),
+    isNoteShown && (await noteCard(visit, note)),
     load && serverCards(visit, name, servers),
     await historyCard(visit, name, story),
   ];
@@ -120,7 +117,8 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
     }),
     needsSection(visit, needs),
     load && capacityCard(visit, load, servers),
-    columns(main, card('About this hypervisor', facts)),
+    owners,
+    columns(main, [rolesCard(seen?.roles), card('About this hypervisor', facts)]),
   ];
   return { title: name, body };
 }
@@ -129,30 +127,44 @@ function addsTo({ why, until, sheet, lines = [], evidence }: Note, known: string
   return !why.includes(known) || [until, sheet, lines[0], evidence].some((part) => part !== undefined);
 }
 
-async function consentCard(visit: Visit, run: string, servers: readonly KnownServer[]): Promise<HtmlContent> {
+async function nextStepCard(visit: Visit, tile: FleetTile): Promise<HtmlContent> {
+  if (tile.state === 'up-to-date') return undefined;
+  const run = visit.overview.open.get(tile.run ?? '');
+  const nextStepOf = await readNextSteps(visit);
+  return card(
+    'What happens next',
+    [html`<p class="body">${nextStepOf(tile)}</p>`, run && runList(visit, [run])],
+    run && confirmButton(visit, { form: 'stop', label: 'Stop the run', subject: { run: run.id } }),
+  );
+}
+
+/** The owners whom `run` has asked for permission to shut down their servers, with the answers that the run has seen. */
+async function ownersCard(
+  visit: Visit,
+  run: string,
+  { servers, story }: { readonly servers: readonly KnownServer[]; readonly story: SubjectNote | undefined },
+): Promise<HtmlContent> {
   const requests = [...(await visit.control.rows<ConsentRequest>(OWNER_QUESTIONS))].filter(
     ([, request]) => request.run === run,
   );
-  const rows = requests.map(async ([server, { deadline }]) => {
+  if (requests.length === 0) return undefined;
+  const answers = requests.map(async ([server]) => {
+    const name = servers.find(({ id }) => id === server)?.name || server;
     const noted = await visit.control.answerTo(run, `stop ${server}`);
-    const button = confirmButton(visit, {
-      form: 'consent',
-      label: 'Record an answer',
-      subject: { run, server },
-    });
-    return [
-      serverLink(servers.find(({ id }) => id === server) ?? { id: server, name: '' }),
-      when(deadline, visit),
-      noted ? `${noted.by} recorded ${noted.answer}` : button,
-    ];
+    return noted
+      ? html`<p>${noted.by} recorded the answer "${noted.answer}" for ${serverLink({ id: server, name })}.</p>`
+      : confirmButton(visit, {
+          form: 'consent',
+          label: `Record an answer for ${name}`,
+          subject: { run, server },
+        });
   });
-  return (
-    rows.length > 0 &&
-    card(
-      'Owners asked to agree to a stop',
-      table(['Server', 'Answer by', 'Actions'], await Promise.all(rows)),
-    )
-  );
+  const deadline = requests.map(([, request]) => request.deadline).toSorted()[0]!;
+  const sheet = story?.run === run && story.note.sheet;
+  return card(captioned('Owners asked to allow a shutdown', `Answers are due by ${when(deadline, visit)}.`), [
+    sheet && sheetTable(visit, sheet, 'owners'),
+    html`<div class="body">${buttons(await Promise.all(answers), whoMay(visit, { run }))}</div>`,
+  ]);
 }
 
 async function historyCard(visit: Visit, name: string, story: SubjectNote | undefined): Promise<Html> {
@@ -178,6 +190,6 @@ async function historyCard(visit: Visit, name: string, story: SubjectNote | unde
   const events = [...byPeople, ...byRuns];
   return card(
     'History',
-    events.length === 0 ? remark('Nothing is on record yet.') : eventList(visit, events),
+    events.length === 0 ? remark('Nothing has happened to this hypervisor yet.') : eventList(visit, events),
   );
 }

@@ -63,8 +63,8 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
       body: [
         heading(title),
         empty(
-          'No job has read the cloud yet.',
-          `Every run of ${CAMPAIGN_JOB} or audit-cloud fills this page.`,
+          'No hypervisors have been found yet.',
+          `They will appear after the first run of ${CAMPAIGN_JOB} or audit-cloud. A dry run is enough.`,
           refresh,
         ),
       ],
@@ -100,11 +100,11 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
     ),
     chips(visit, 'state', [['', html`All <b>${all.length}</b>`], ...states]),
     shown.length > MAX_TILES &&
-      html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to see its hypervisors.</p>`,
-    shown.length === 0 ? empty('No hypervisor matches.') : fleetMap(shown, fleet),
-    defragmentation && defragmentationCard(visit, defragmentation),
-    html`<div class="zones">${await forecastCard(visit)}${kernelsCard(all)}</div>`,
+      html`<p class="quiet">Each cell is a hypervisor, filled to show its memory use. Select a row to list its hypervisors.</p>`,
+    shown.length === 0 ? empty('No hypervisors match the filter.') : fleetMap(shown, fleet),
     shown.length > 0 && listCard(visit, shown),
+    html`<div class="zones">${await forecastCard(visit)}${kernelsCard(all)}</div>`,
+    defragmentation && defragmentationCard(visit, defragmentation),
   ];
   return { title, body };
 }
@@ -112,13 +112,17 @@ export async function hypervisorsPage(visit: Visit): Promise<ConsolePage> {
 async function forecastCard(visit: Visit): Promise<Html> {
   const forecast = await latestForecast(visit.control);
   if (forecast === undefined)
-    return card('Forecast', remark('None yet. One is made after each scheduled campaign.'));
+    return card(
+      'Forecast',
+      remark('There is no forecast yet. Nightshift makes one after each scheduled campaign.'),
+    );
   const content = [
     html`<p class="body"><strong>${forecast.headline.replace(/^Forecast: /, '')}</strong></p>`,
     forecast.lines.length > 0 && reportLines(forecast.lines.slice(0, FORECAST_LINES)),
-    forecast.lines.length > FORECAST_LINES && remark(html`All of it: <code>nightshift forecast</code>`),
+    forecast.lines.length > FORECAST_LINES &&
+      remark(html`To see the whole forecast, run <code>nightshift forecast</code>.`),
   ];
-  return card('Forecast', content, link(pathTo('runs', forecast.run), when(forecast.at, visit)));
+  return card('Forecast', content, html`<small>Updated ${when(forecast.at, visit)}</small>`);
 }
 
 function kernelsCard(tiles: readonly FleetTile[]): Html {
@@ -137,6 +141,7 @@ const RICH_CELLS: Readonly<Record<string, (tile: FleetTile) => HtmlContent>> = {
   why: ({ why }) => richText(asSentence(shortened(why))),
 };
 
+/** Folded until the visitor filters, sorts or pages. */
 function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
   const { sort = 'state' } = visit.query;
   const row = (tile: FleetTile): HtmlContent[] =>
@@ -150,5 +155,7 @@ function listCard(visit: Visit, tiles: readonly FleetTile[]): Html {
   const orders = [...ORDERS.keys()].map((key) =>
     key === sort ? html`<b>${key}</b>` : link(`${hereWith(visit, { sort: key, from: '' })}#list`, key),
   );
-  return html`<div id="list">${card('List', list, html`<span class="tools">Sort by ${orders}</span>`)}</div>`;
+  const isOpen = Object.keys(visit.query).length > 0;
+  return html`<details class="card" id="list"${isOpen && ' open'}><summary>Show the map as a table</summary>
+    <p class="body tools">Sort by ${orders}</p>${list}</details>`;
 }

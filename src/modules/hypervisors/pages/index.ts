@@ -18,7 +18,7 @@ import { type FleetTile, fleetTiles, MAX_TILES, tileGrid } from './fleet-tiles.t
 import { hypervisorPage } from './hypervisor.ts';
 import { hypervisorsPage } from './hypervisors.ts';
 import { nightLink } from './links.ts';
-import { MOVES_VIEW } from './moves-card.ts';
+import { MOVES_VIEW, movesCsv } from './moves-card.ts';
 import { readNeeds } from './needs.ts';
 import { latestNightCard, nightPage, nightsPage } from './night.ts';
 import { OPTION_GROUPS } from './option-groups.ts';
@@ -36,6 +36,7 @@ export default {
   pages: {
     '/hypervisors': hypervisorsPage,
     '/hypervisors/:name': hypervisorPage,
+    '/runs/:id/migrations.csv': movesCsv,
     '/servers/:id': serverPage,
     '/nights': nightsPage,
     '/nights/:date': nightPage,
@@ -64,7 +65,9 @@ export default {
       progress: (run, overview) => campaignProgress(run, fleetTiles(overview)),
       async stopRequest({ control }, { id }) {
         const request = await control.row<StopRequest>(STOP_REQUESTS, id);
-        return request && `Stopping after the current hypervisor (${request.by}: ${request.why}).`;
+        return (
+          request && `This campaign will stop after the current hypervisor (${request.by}: ${request.why}).`
+        );
       },
     },
   },

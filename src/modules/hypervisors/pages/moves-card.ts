@@ -7,16 +7,19 @@ import {
   badge,
   captioned,
   card,
+  link,
   shortened,
   table,
   withDetail,
 } from '../../../core/console/parts/blocks.ts';
 import { percent } from '../../../core/console/parts/charts.ts';
+import { csvDownload } from '../../../core/console/parts/csv-download.ts';
 import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { paged } from '../../../core/console/parts/lists.ts';
 import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
-import type { Visit } from '../../../core/console/visit.ts';
+import type { ConsoleDownload, Visit } from '../../../core/console/visit.ts';
 import { isOver } from '../../../core/engine/runs/runs.ts';
+import { findRunDetails } from '../../../core/http/find-run.ts';
 import { type MoveOutcome, movesIn, type StoryMove } from '../history/story-moves.ts';
 import { hypervisorLink, serverLink } from './links.ts';
 
@@ -29,7 +32,7 @@ const BADGES: Readonly<Record<MoveOutcome, Badge>> = {
   cold: { tone: 'done', word: 'cold-migrated' },
   stopped: { tone: 'held', word: 'shut down' },
   gone: { tone: 'skipped', word: 'no longer running' },
-  stayed: { tone: 'skipped', word: 'not moved' },
+  stayed: { tone: 'skipped', word: 'not migrated' },
 };
 
 export function gib(mb: number): string {
@@ -75,7 +78,29 @@ export function movesCard(visit: Visit, moves: readonly StoryMove[]): HtmlConten
       sorted,
       (some) => html`<div class="tight moves">${table(titles, some.map(row))}</div>`,
     ),
+    link(`${visit.path}/migrations.csv`, 'Export CSV'),
   );
+}
+
+export async function movesCsv(visit: Visit): Promise<ConsoleDownload> {
+  const { id, state } = await findRunDetails(visit, visit.params.id ?? '');
+  const rows = movesIn(await visit.engine.runs.journal(id), isOver(state)).map((move) => {
+    const { name, source, destination, ramMb, from, to, outcome } = move;
+    const cells = [name, move.id, source, destination, ramMb, from, to, BADGES[outcome].word, remarkOn(move)];
+    return cells.map((cell) => String(cell ?? ''));
+  });
+  const columns = [
+    'server',
+    'id',
+    'source',
+    'destination',
+    'memory (MiB)',
+    'started',
+    'ended',
+    'outcome',
+    'details',
+  ];
+  return csvDownload('migrations.csv', columns, async () => ({ rows, next: undefined }));
 }
 
 function remarkOn({ why, attempts = [] }: StoryMove): string {
@@ -84,7 +109,7 @@ function remarkOn({ why, attempts = [] }: StoryMove): string {
     .map(({ to, status }) =>
       to === undefined
         ? 'Nova refused an earlier attempt.'
-        : `An attempt to move it to ${to} ${status === 'cancelled' ? 'was aborted' : 'failed'}.`,
+        : `An attempt to migrate it to ${to} ${status === 'cancelled' ? 'was aborted' : 'failed'}.`,
     )
     .join(' ');
 }

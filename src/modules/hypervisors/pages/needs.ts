@@ -25,7 +25,7 @@ async function orphanNeeds(engine: Engine): Promise<OperatorNeed[]> {
     tone: 'failed',
     headline: `${hypervisor} was left behind by a lost or killed run`,
     lines: orphans.map(whatIsHeld),
-    otherwise: 'no run undoes these changes.',
+    otherwise: 'These changes will stay in place.',
     ...(orphans[0]?.command && { command: orphans[0].command }),
     since: orphans[0]?.since,
     source: [hypervisor, pathTo('hypervisors', hypervisor)],
@@ -47,10 +47,10 @@ async function hypervisorNeeds(
     const claim = claimOn(claims, name);
     return {
       tone: 'failed',
-      headline: `${name} was left out of service`,
+      headline: `${name} failed and is out of service`,
       lines: [why, ...(claim ? [`Claimed by ${claim.by}: ${claim.reason}`] : [])],
       cause: `${claim?.by} ${why.replaceAll(name, '').replaceAll(/\d+/g, '')}`,
-      otherwise: `${name} stays disabled and takes no new servers.`,
+      otherwise: `${name} will stay disabled, and no new servers will be placed on it.`,
       since: briefs.get(run)?.endedAt,
       run,
       command: `nightshift why ${name}`,
@@ -67,9 +67,9 @@ async function maintenanceNeeds(engine: Engine): Promise<OperatorNeed[]> {
   const stuck = (await listMaintenances(engine)).filter(({ state }) => state === 'needs you');
   return stuck.map(({ hypervisor, run, by, reason, problem }) => ({
     tone: 'needs',
-    headline: `The maintenance of ${hypervisor} needs you`,
+    headline: `The maintenance of ${hypervisor} needs attention`,
     lines: [problem ?? '', `Drained by ${by}: ${reason}`],
-    otherwise: `${hypervisor} stays disabled and takes no new servers.`,
+    otherwise: `${hypervisor} will stay disabled, and no new servers will be placed on it.`,
     run,
     source: [hypervisor, pathTo('hypervisors', hypervisor)],
     forms: [{ form: 'undrain', label: 'End the maintenance', subject: { hypervisor, job: DRAIN_JOB } }],

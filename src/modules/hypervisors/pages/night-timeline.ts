@@ -1,7 +1,7 @@
 /** The timeline of a night: one row for each hypervisor, with its migrations, its reboot and its checks. */
-import { formatDuration, formatList } from '../../../common/format.ts';
+import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
-import { MINUTE_MS } from '../../../common/time/duration.ts';
+import { MINUTE_MS, SECOND_MS } from '../../../common/time/duration.ts';
 import { wallClockAt } from '../../../common/time/local-time.ts';
 import { type Badge, badge, link, table } from '../../../core/console/parts/blocks.ts';
 import { asTable, legend, percent } from '../../../core/console/parts/charts.ts';
@@ -9,7 +9,7 @@ import { type Html, type HtmlContent, html } from '../../../core/console/parts/h
 import { byUrgency } from '../../../core/console/parts/icons.ts';
 import { pathTo } from '../../../core/console/parts/links.ts';
 import { PAGE_SIZE, paged } from '../../../core/console/parts/lists.ts';
-import { hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
+import { clockTime, hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { CampaignEntry, DefragmentEntry, MoveSpan, RebootEntry } from '../history/night-record.ts';
 import type { Phase } from '../history/reboot-story.ts';
@@ -17,13 +17,16 @@ import { hasMoved } from '../history/story-moves.ts';
 
 /** More migrations than this in a row are drawn as one block. */
 const MAX_BLOCKS = 60;
-const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
+const TICK_STEPS_MS = [
+  ...[1, 2, 5, 10, 15, 30].map((seconds) => seconds * SECOND_MS),
+  ...[1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440].map((minutes) => minutes * MINUTE_MS),
+];
 const MAX_TICKS = 8;
 
 const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
   done: { tone: 'done', word: 'rebooted' },
   failed: { tone: 'failed', word: 'failed' },
-  'given back': { tone: 'held', word: 'returned' },
+  'given back': { tone: 'held', word: 'returned to service' },
   running: { tone: 'running', word: 'in progress' },
 };
 
@@ -92,9 +95,7 @@ export function timeTicks(
     : [work.from, work.to];
   const isWide = 2 * (work.to - work.from) >= closes - opens;
   const [from, to] = isWide ? [Math.min(opens, work.from), Math.max(closes, work.to)] : [work.from, work.to];
-  const step =
-    TICK_MINUTES.map((minutes) => minutes * MINUTE_MS).find((ms) => ms * MAX_TICKS >= to - from) ??
-    Math.ceil((to - from) / MAX_TICKS);
+  const step = TICK_STEPS_MS.find((ms) => ms * MAX_TICKS >= to - from) ?? Math.ceil((to - from) / MAX_TICKS);
   const first = from - (wallClockAt(from, zone) % step);
   return Array.from({ length: Math.max(1, Math.ceil((to - first) / step)) + 1 }, (_, i) => first + i * step);
 }
@@ -116,10 +117,11 @@ export function nightTimeline(
       html`<rect class="closed" x="${x(lateFrom)}" width="${percent(start + span - lateFrom, span)}" height="100%"/>`,
     ticks.map((at) => html`<line class="grid" x1="${x(at)}" x2="${x(at)}" y2="100%"/>`),
   ];
+  const timeOf = ticks[1]! - start < MINUTE_MS ? clockTime : hourAndMinute;
   const labels = ticks.map((at, i) => {
     const edge = i === 0 ? 'start' : i === ticks.length - 1 && 'end';
     const isMiddle = i === Math.floor(ticks.length / 2);
-    return html`<text${!edge && !isMiddle && html` class="minor"`} x="${x(at)}" y="20" text-anchor="${edge || 'middle'}">${hourAndMinute(new Date(at), visit.zone)}</text>`;
+    return html`<text${!edge && !isMiddle && html` class="minor"`} x="${x(at)}" y="20" text-anchor="${edge || 'middle'}">${timeOf(new Date(at), visit.zone)}</text>`;
   });
   const item = (row: TimelineRow): Html => {
     const { name, href, entry, from, to, bars } = row;
@@ -168,7 +170,7 @@ function noteOn(entry: RebootEntry | DefragmentEntry): string | false {
   if (reboot.state === 'failed') return 'The reboot failed';
   if (drain.state === 'failed') return 'The drain was not completed';
   const retried = entry.moves.filter(([, , outcome]) => outcome === 'retried').length;
-  return retried > 0 && `${retried} needed a retry`;
+  return retried > 0 && `${formatCount(retried, 'migration was', 'migrations were')} retried`;
 }
 
 function timelineTable({ zone }: Visit, rows: readonly TimelineRow[]): Html {

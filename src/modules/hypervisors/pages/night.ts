@@ -25,11 +25,13 @@ import { hourAndMinute } from '../../../core/console/parts/times.ts';
 import type { ConsolePage, Visit } from '../../../core/console/visit.ts';
 import { Problem } from '../../../core/http/problem.ts';
 import { latestForecast } from '../actions/campaigns.ts';
+import type { HypervisorStatus } from '../campaign/hypervisor-status.ts';
 import { type NotRebooted, nightOf } from '../history/night-record.ts';
 import { NOT_REBOOTED_WORDS, nightFigures, nightHeadline, nightTitle } from '../history/night-summary.ts';
 import { burnDownCard, nightsOfCampaign } from './burn-down.ts';
 import { defragmentationCard } from './defragmentation.ts';
 import { hypervisorLinks, nightLink } from './links.ts';
+import { readNextSteps } from './next-step.ts';
 import { nightTimeline } from './night-timeline.ts';
 import { type Night, readNight, readNights } from './read-night.ts';
 
@@ -63,7 +65,7 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
     ),
   });
   if (entries.length === 0)
-    return { title, body: [head, empty('No maintenance is on record for this night.')] };
+    return { title, body: [head, empty('No maintenance was recorded for this night.')] };
 
   const window = windowOf(night);
   const time = (at: string): string => hourAndMinute(at, visit.zone);
@@ -80,11 +82,11 @@ export async function nightPage(visit: Visit): Promise<ConsolePage> {
       card(
         captioned(
           'Timeline',
-          window && `Maintenance window: ${time(window.opensAt)} to ${time(window.backBy)}`,
+          window && `The maintenance window is from ${time(window.opensAt)} to ${time(window.backBy)}.`,
         ),
         nightTimeline(visit, rows, window),
       ),
-    notRebootedCard(visit, summary.notRebooted),
+    await notRebootedCard(visit, summary.notRebooted, next === undefined),
     campaigns.length > 0 && burnDownCard(nightsOfCampaign(nights, date), forecast, visit.zone),
     entries.map((entry) => entry.kind === 'defragment' && defragmentationCard(visit, entry)),
   ];
@@ -106,30 +108,43 @@ function timeUsed({ zone }: Visit, night: Night): Figure[] {
       label: window ? 'Window used' : 'Duration',
       value: formatDuration(to - from),
       of: window && `of ${formatDuration(Date.parse(window.backBy) - Date.parse(window.opensAt))}`,
-      note: summary.inProgress.length > 0 ? `Work began at ${start}.` : `Work ran from ${start} to ${end}.`,
+      note: summary.inProgress.length > 0 ? `Work started at ${start}.` : `Work ran from ${start} to ${end}.`,
     },
   ];
 }
 
-function notRebootedCard(visit: Visit, groups: readonly NotRebooted[]): HtmlContent {
-  const row = ({ names, state, why }: NotRebooted): HtmlContent[] => [
-    hypervisorLinks(names),
-    badge({ tone: TONES[state], word: NOT_REBOOTED_WORDS[state] }),
-    richText(asSentence(shortened(why, 600))),
-  ];
+/** The next step follows from the present state of a hypervisor, so only the latest night shows it. */
+async function notRebootedCard(
+  visit: Visit,
+  groups: readonly NotRebooted[],
+  isLatest: boolean,
+): Promise<HtmlContent> {
   const count = groups.flatMap(({ names }) => names).length;
-  return (
-    count > 0 &&
-    card(
-      captioned('Not rebooted', formatCount(count, 'hypervisor')),
-      paged(
-        visit,
-        'left',
-        groups,
-        (some) =>
-          html`<div class="reasons">${table(['Hypervisor', 'State', 'Details'], some.map(row))}</div>`,
-      ),
-    )
+  if (count === 0) return undefined;
+  const nextStepOf = await readNextSteps(visit);
+  const present = new Map<string, HypervisorStatus>(
+    isLatest ? visit.overview.hypervisors.map((one) => [one.name, one]) : [],
+  );
+  const kindOf = (name: string): string => {
+    const { label, state, run } = present.get(name) ?? {};
+    return state === 'up-to-date' ? state : `${label} ${state} ${run}`;
+  };
+  const alike = groups.flatMap((group) =>
+    [...Map.groupBy(group.names, kindOf).values()].map((names) => ({ ...group, names })),
+  );
+  const row = ({ names, state, why }: NotRebooted): HtmlContent[] => {
+    const status = present.get(names[0] ?? '');
+    return [
+      hypervisorLinks(names),
+      badge({ tone: TONES[state], word: NOT_REBOOTED_WORDS[state] }),
+      richText(asSentence(shortened(why, 600))),
+      status && nextStepOf(status),
+    ];
+  };
+  const titles = ['Hypervisor', 'State', 'Reason', 'Next step'];
+  return card(
+    captioned('Not rebooted', formatCount(count, 'hypervisor')),
+    paged(visit, 'left', alike, (some) => html`<div class="reasons">${table(titles, some.map(row))}</div>`),
   );
 }
 
@@ -143,14 +158,14 @@ export async function nightsPage(visit: Visit): Promise<ConsolePage> {
       body: [
         heading(title),
         empty(
-          'No night is on record yet.',
-          'A night gets its page when Nightshift first works on a hypervisor.',
+          'No nights have been recorded yet.',
+          'A night appears here as soon as Nightshift has worked on a hypervisor.',
         ),
       ],
     };
   const list = paged(visit, 'from', newest, (some) =>
     table(
-      ['Night', 'Rebooted by campaigns', 'Left afterwards'],
+      ['Night', 'Hypervisors rebooted', 'Still needing a reboot'],
       some.map(([date, { rebooted, left }]) => [nightLink(date), rebooted, left]),
     ),
   );

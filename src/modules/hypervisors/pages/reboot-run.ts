@@ -4,20 +4,23 @@ import { shortName } from '../../../common/names.ts';
 import type { RunSections } from '../../../core/console/console-module.ts';
 import {
   asSentence,
+  type Badge,
   badge,
   capitalised,
   captioned,
   card,
+  itemList,
   shortened,
   table,
 } from '../../../core/console/parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { icon, type Tone } from '../../../core/console/parts/icons.ts';
-import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
+import { clockTime, hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { isOver, type RunDetails } from '../../../core/engine/runs/runs.ts';
 import { nightOf } from '../history/night-record.ts';
+import { type Precaution, precautionsIn } from '../history/precautions.ts';
 import { type Phase, type PhaseName, type RebootStory, rebootStory } from '../history/reboot-story.ts';
 import { hasMoved } from '../history/story-moves.ts';
 import { nightLink } from './links.ts';
@@ -31,15 +34,23 @@ const PHASE_TONES: Readonly<Record<Phase['state'], Tone>> = {
   skipped: 'skipped',
 };
 
-/** What it means that these checks have passed. Their own evidence is only an id or a time. */
-const PASSED = new Map([
-  ['answers', 'The host answers over SSH.'],
-  ['new boot', 'The boot ID has changed.'],
-  ['same service', 'Nova has the same compute service as before.'],
-  ['same hypervisor', 'Nova sees the same hypervisor as before.'],
-  ['heartbeat', 'The compute service has reported twice since the reboot.'],
-  ['service up', 'Nova shows the compute service as up.'],
+/** By the name of a check: its label, and the sentence that is shown instead of its terse evidence if it has passed. */
+const CHECKS = new Map<string, readonly [label: string, passed: (saw: string) => string]>([
+  ['answers', ['SSH', () => 'The host answers over SSH.']],
+  ['new boot', ['New boot', () => 'The boot ID has changed.']],
+  ['kernel', ['Kernel', (saw) => `The host is running ${saw}.`]],
+  ['same service', ['Service identity', () => 'Nova has the same compute service as before.']],
+  ['same hypervisor', ['Hypervisor identity', () => 'Nova sees the same hypervisor as before.']],
+  ['heartbeat', ['Heartbeat', () => 'The compute service has reported twice since the reboot.']],
+  ['service up', ['Compute service', () => 'Nova shows the compute service as up.']],
 ]);
+
+const PRECAUTION_BADGES: Readonly<Record<Precaution['state'], Badge>> = {
+  'in place': { tone: 'waits', word: 'Not ended' },
+  undone: { tone: 'done', word: 'Ended' },
+  kept: { tone: 'done', word: 'Done' },
+  failed: { tone: 'failed', word: 'Failed' },
+};
 
 export async function rebootSections(
   visit: Visit,
@@ -53,6 +64,7 @@ export async function rebootSections(
     trail: drain.from && nightLink(nightOf(drain.from, visit.zone)),
     wide: [phasesCard(visit, story), movesCard(visit, story.moves)],
     main: checksCard(story),
+    side: precautionsCard(visit, precautionsIn(journal)),
   };
 }
 
@@ -74,7 +86,7 @@ function describePhase(name: PhaseName, story: RebootStory): string | undefined 
   const { state } = story.phases[name];
   if (state === 'pending') return undefined;
   if (state === 'skipped')
-    return name === 'enable' ? 'This run did not enable it.' : 'This phase did not run.';
+    return name === 'enable' ? 'This run did not enable the hypervisor.' : 'This phase did not run.';
   const failed = story.checks.filter(({ ok }) => !ok).map((check) => check.name);
   const texts = {
     disable: {
@@ -94,8 +106,11 @@ function describePhase(name: PhaseName, story: RebootStory): string | undefined 
     },
     checks: {
       done: `All ${story.checks.length} checks passed.`,
-      running: 'They start as soon as the hypervisor answers.',
-      failed: failed.length === 0 ? 'The checks did not pass.' : `Failed: ${formatList(failed, 3)}.`,
+      running: 'The checks start as soon as the hypervisor answers.',
+      failed:
+        failed.length === 0
+          ? 'The checks did not pass.'
+          : `The ${formatList(failed, 3)} ${failed.length === 1 ? 'check' : 'checks'} failed.`,
     },
     enable: {
       done: 'Nova can place servers here again.',
@@ -119,15 +134,26 @@ function describeDrain({ moves, phases }: RebootStory): string {
       `${formatCount(moved.length, 'server was', 'servers were')} migrated${targets.length > 0 ? ` to ${formatList(targets, 3)}` : ''}.`,
     stopped > 0 && `${formatCount(stopped, 'server was', 'servers were')} shut down.`,
   ];
-  return sentences.filter(Boolean).join(' ') || 'No running server had to be moved.';
+  return sentences.filter(Boolean).join(' ') || 'No running server had to be migrated.';
+}
+
+function precautionsCard({ zone }: Visit, precautions: readonly Precaution[]): HtmlContent {
+  const items = precautions.map(({ title, state, from, to, why = '' }) => {
+    const { tone, word } = PRECAUTION_BADGES[state];
+    const times = to
+      ? `It was in place from ${hourAndMinute(from, zone)} to ${hourAndMinute(to, zone)}.`
+      : `This started at ${hourAndMinute(from, zone)}.`;
+    return { name: title, tone, aside: word, detail: asSentence(shortened(why)) || times };
+  });
+  return items.length > 0 && card('Also handled', itemList(items));
 }
 
 function checksCard({ checks }: RebootStory): HtmlContent {
   const passed = checks.filter(({ ok }) => ok).length;
   const rows = checks.map(({ name, ok, saw }) => [
-    capitalised(name),
+    CHECKS.get(name)?.[0] ?? capitalised(name),
     badge(ok ? { tone: 'done', word: 'passed' } : { tone: 'failed', word: 'failed' }),
-    (ok && PASSED.get(name)) || asSentence(shortened(saw, 600)),
+    (ok && CHECKS.get(name)?.[1](saw)) || asSentence(shortened(saw, 600)),
   ]);
   return (
     rows.length > 0 &&

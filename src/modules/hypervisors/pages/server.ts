@@ -45,7 +45,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     Hypervisor: hypervisorLink(hypervisor),
     Memory: gib(server.ramMb),
     vCPUs: server.vcpus,
-    'Migration obstacle': server.pinned,
+    'Cannot be live-migrated': server.pinned,
     'Last seen': when(at, visit),
   });
   const hasFindings = visit.modules.some(({ subjects }) => subjects?.server !== undefined);
@@ -53,10 +53,15 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
     heading(name || id, {
       trail: [link('/hypervisors', 'Hypervisors'), ' / ', hypervisorLink(hypervisor)],
       lead: html`<strong>This server was on ${hypervisor} when Nightshift last saw it.</strong> ${lastMove(visit, server)}`,
-      aside: hasFindings && buttons(linkButton(subjectPath(`server ${id}`), 'Patch state and owner')),
+      aside: hasFindings && buttons(linkButton(subjectPath(`server ${id}`), 'View patch status')),
     }),
     columns(
-      card('History', events.length === 0 ? remark('No move is on record.') : eventList(visit, events)),
+      card(
+        'History',
+        events.length === 0
+          ? remark('Nightshift has not migrated or stopped this server.')
+          : eventList(visit, events),
+      ),
       card('About this server', [facts, remark(html`<code class="copy">${id}</code>`)]),
     ),
   ];

@@ -18,12 +18,12 @@ import { ERASE_PERSON, EXPORT_PERSON } from '../actions/person.ts';
 import { ACCEPT_REPLY, DECLINE_REPLY, listReplies, oncePerAnswer } from '../actions/replies.ts';
 
 const EXEMPTION_FIELDS = actionFields(EXEMPT, {
-  server: { label: 'Server id', help: undefined },
-  project: { label: 'Project id' },
-  image: { label: 'Image id' },
+  server: { label: 'Server ID', help: undefined },
+  project: { label: 'Project ID' },
+  image: { label: 'Image ID' },
   cve: {
     label: 'Finding',
-    help: 'A CVE, security-updates, reboot-required or not-reporting. Fill in at least one of these four; all that you fill in must match.',
+    help: 'Enter a CVE, security-updates, reboot-required or not-reporting. Fill in at least one of these four fields. A finding is exempt only if it matches all of them.',
   },
   until: { initial: '2w' },
 });
@@ -52,7 +52,7 @@ const forms: ConsoleForms = {
       return {
         title: 'End this exemption?',
         facts: [key, `Approved by ${found.approvedBy}: ${found.reason}`],
-        details: 'Owners get notices about it again.',
+        details: 'Owners will be notified about these findings again.',
         fields: actionFields(UNEXEMPT),
         button: 'End the exemption',
         async submit({ why }) {
@@ -72,22 +72,22 @@ const forms: ConsoleForms = {
       const accepts = visit.query.verdict === 'accept';
       const granted =
         reply.answer === 'more-time'
-          ? 'The findings in the notice are exempt until that date.'
-          : 'This records that you will stop the server; Nightshift does not stop it.';
+          ? 'The findings in the notice will be exempt until that date.'
+          : 'This records that you will stop the server. Nightshift will not stop it for you.';
       return {
         title: `${accepts ? 'Accept' : 'Decline'} the reply of ${reply.from}?`,
         facts: [
           `${reply.group?.names ?? reply.server.name}: ${reply.summary}`,
           ...(reply.comment ? [`Comment: ${reply.comment}`] : []),
         ],
-        details: accepts ? granted : 'The owner gets notices about this server again.',
+        details: accepts ? granted : 'The owner will be notified about this server again.',
         fields: accepts ? actionFields(ACCEPT_REPLY) : actionFields(DECLINE_REPLY),
         button: accepts ? 'Accept the reply' : 'Decline the reply',
         async submit({ why }) {
           if (accepts) await perform(visit, ACCEPT_REPLY, { params: { id }, body: { why } });
           else await perform(visit, DECLINE_REPLY, { params: { id }, body: { why: why ?? NO_REASON } });
           return {
-            text: `${accepts ? 'Accepted' : 'Declined'}. The next run of patch-compliance tells the owner.`,
+            text: `You ${accepts ? 'accepted' : 'declined'} the reply. The next run of patch-compliance will tell the owner.`,
           };
         },
       };
@@ -98,7 +98,7 @@ const forms: ConsoleForms = {
       const address = subjectOf(visit, 'address');
       return {
         title: `Send mail to ${address} again?`,
-        details: 'Past bounces are ignored; a new one blocks the address again.',
+        details: 'Past bounces will be ignored. A new bounce will block the address again.',
         fields: actionFields(CLEAR_ADDRESS),
         button: 'Resume mail',
         async submit({ why = NO_REASON }) {
@@ -113,18 +113,18 @@ const forms: ConsoleForms = {
       const params = { address: subjectOf(visit, 'address') };
       const { tables } = await perform(visit, EXPORT_PERSON, { params });
       return {
-        title: `Erase ${params.address}?`,
+        title: `Erase the personal data of ${params.address}?`,
         facts: Object.entries(tables).map(
           ([table, rows]) => `Records in ${table}: ${Object.keys(rows).length}`,
         ),
         details:
-          'Runs, logs and mails keep the address until their retention ends. If the person still owns servers, new records are created.',
+          'Runs, logs and mails keep the address until their retention ends. If the person still owns servers, Nightshift will create new records.',
         fields: actionFields(ERASE_PERSON),
         typeToConfirm: params.address,
-        button: 'Erase this person',
+        button: 'Erase personal data',
         async submit({ why = NO_REASON }) {
           await perform(visit, ERASE_PERSON, { params, body: { why } });
-          return { text: `${params.address} was erased.`, next: '/compliance/owners' };
+          return { text: `The personal data of ${params.address} was erased.`, next: '/compliance/owners' };
         },
       };
     },
@@ -136,8 +136,9 @@ export default forms;
 /** Without a `finding`, the form asks what to exempt. */
 function exemption(visit: Visit, finding?: FormValues): FormConfirmation {
   return {
-    title: 'Suspend patch notices?',
-    details: 'Owners get no notices about this until the exemption ends. You are recorded as its approver.',
+    title: 'Add an exemption?',
+    details:
+      'Owners will not be notified about the matching findings until the exemption ends. You will be recorded as the approver.',
     fields: EXEMPTION_FIELDS.filter(
       ({ name }) => finding === undefined || name === 'until' || name === 'reason',
     ),

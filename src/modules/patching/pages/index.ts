@@ -11,14 +11,18 @@ import { onJobClock } from '../../../core/console/visit.ts';
 import { OWNER_KEY } from '../../openstack/fleet/owners.ts';
 import { listFindings } from '../actions/findings.ts';
 import { listOwners } from '../actions/owners.ts';
-import { findingsPage } from './compliance.ts';
+import { findingsPage } from './findings.ts';
 import { replyNeeds } from './needs.ts';
+import { overviewPage } from './overview.ts';
 import { addressesPage, exemptionsPage, noticePage, ownersPage, repliesPage } from './owners.ts';
 import { patchReportCsv, patchReportPage } from './patch-report.ts';
+import { trendCsv } from './trend.ts';
 
 export default {
   pages: {
-    '/compliance': onJobClock(findingsPage),
+    '/compliance': onJobClock(overviewPage),
+    '/compliance/trend.csv': trendCsv,
+    '/compliance/findings': onJobClock(findingsPage),
     '/compliance/owners': onJobClock(ownersPage),
     '/compliance/notice': onJobClock(noticePage),
     '/compliance/replies': onJobClock(repliesPage),
@@ -39,7 +43,7 @@ export default {
         ),
     },
     server: {
-      trail: link('/compliance', 'Findings'),
+      trail: link('/compliance/findings', 'Findings'),
       details: (name) => !name.includes(' ') && ownerCard(name),
     },
   },
@@ -76,7 +80,7 @@ function ownerCard(server: string): Html {
   return card(
     'Set the owner',
     remark(
-      html`The cloud is the record of who owns a server. To change it: <code class="copy">${command}</code>`,
+      html`The owner is stored in the metadata of the server. To change it, run: <code class="copy">${command}</code>`,
     ),
   );
 }

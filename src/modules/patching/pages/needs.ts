@@ -16,9 +16,9 @@ export async function replyNeeds({ control }: Engine): Promise<OperatorNeed[]> {
     {
       tone: 'needs',
       headline,
-      lines: [`About ${formatList([...new Set(open.map(({ server }) => server.name))], 5)}.`],
+      lines: [`This concerns ${formatList([...new Set(open.map(({ server }) => server.name))], 5)}.`],
       since: open.map(({ at }) => at).toSorted()[0],
-      otherwise: 'no extra time is granted, and no server is stopped.',
+      otherwise: 'No extra time will be granted, and no server will be stopped.',
       command: 'nightshift replies',
       source: ['the replies', '/compliance/replies'],
       forms: [],

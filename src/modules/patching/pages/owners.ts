@@ -1,6 +1,6 @@
 /** The compliance pages about people: owners, their next notices and replies, exemptions, and undeliverable addresses. */
 import { messageOf, PermanentError } from '../../../common/errors.ts';
-import { formatList } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { UserError } from '../../../common/user-error.ts';
 import { confirmButton } from '../../../core/console/parts/actions.ts';
 import {
@@ -38,15 +38,16 @@ export async function ownersPage(visit: Visit): Promise<ConsolePage> {
     ),
     servers,
     when(firstDue, visit),
-    withDetail(lastNotified ? when(lastNotified, visit) : 'not yet', held),
+    withDetail(lastNotified ? when(lastNotified, visit) : 'Not yet', held),
     linkButton(withQuery('/compliance/notice', { owner: email }), 'Next notice'),
   ]);
   const content = [
     total === 0
-      ? remark('No owners to list.')
-      : table(['Owner', 'Findings', 'Servers', 'First due', 'Notified', 'Actions'], rows),
+      ? remark('No owners with open findings were found.')
+      : table(['Owner', 'Findings', 'Servers', 'Earliest due date', 'Last notified', 'Actions'], rows),
     pager(visit, total),
-    unowned > 0 && remark(`Servers with findings but no known owner: ${unowned}.`),
+    unowned > 0 &&
+      remark(`${formatCount(unowned, 'server has', 'servers have')} findings but no known owner.`),
   ];
   const search = filterForm(visit.path, searchBox(visit, 'Address, name or project'));
   return complianceTab(visit, 'Owners', card(html`Owners <small>${total}</small>`, content, search));
@@ -102,14 +103,14 @@ export async function repliesPage(visit: Visit): Promise<ConsolePage> {
         confirmButton(visit, { form: 'reply', label: 'Decline', subject: { id } }),
     ),
   ];
-  const none = `No owner has replied.${visit.config.http.publicUrl ? '' : ' Mails have reply links once http.publicUrl is set.'}`;
+  const none = `No owner has replied yet.${visit.config.http.publicUrl ? '' : ' To add reply links to mails, set http.publicUrl.'}`;
   const list = paged(visit, 'from', replies, (some) =>
     table(['Server', 'Decision', 'Answer', 'Actions'], some.map(row)),
   );
   return complianceTab(
     visit,
     'Replies',
-    card('Replies of owners', replies.length === 0 ? remark(none) : list),
+    card('Replies from owners', replies.length === 0 ? remark(none) : list),
   );
 }
 
@@ -123,9 +124,11 @@ export async function exemptionsPage(visit: Visit): Promise<ConsolePage> {
   ];
   const content = [
     exemptions.length > 0 &&
-      paged(visit, 'from', exemptions, (some) => table(['Exempt', 'Until', 'Why', 'Actions'], some.map(row))),
+      paged(visit, 'from', exemptions, (some) =>
+        table(['Applies to', 'Until', 'Reason', 'Actions'], some.map(row)),
+      ),
     remark([
-      exemptions.length === 0 && 'None. ',
+      exemptions.length === 0 && 'No exemptions have been added. ',
       'Exemptions in the configuration file are not listed here.',
     ]),
   ];
@@ -145,11 +148,14 @@ export async function addressesPage(visit: Visit): Promise<ConsolePage> {
     confirmButton(visit, { form: 'clear-address', label: 'Resume mail', subject: { address } }),
   ];
   const list = paged(visit, 'from', addresses, (some) =>
-    table(['Address', 'State', 'Why', 'Actions'], some.map(row)),
+    table(['Address', 'State', 'Reason', 'Actions'], some.map(row)),
   );
   return complianceTab(
     visit,
     'Bounces',
-    card('Undeliverable addresses', addresses.length === 0 ? remark('None.') : list),
+    card(
+      'Undeliverable addresses',
+      addresses.length === 0 ? remark('No addresses are blocked because of bounces.') : list,
+    ),
   );
 }

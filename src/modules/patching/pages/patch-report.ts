@@ -58,7 +58,7 @@ function summaryCard(visit: Visit, summary: HtmlContent): HtmlContent {
   const fields = html`
     <input type="search" name="period" value="${period}" aria-label="Period" placeholder="Period">
     <input type="search" name="project" value="${project}" aria-label="Project" placeholder="All projects">`;
-  const text = html`<p class="body">${summary}<small>Periods are written as ${PERIOD_FORMATS}.</small></p>`;
+  const text = html`<p class="body">${summary}<small>Write a period as ${PERIOD_FORMATS}.</small></p>`;
   return card('Report', text, filterForm(visit.path, fields, 'Show'));
 }
 
@@ -68,6 +68,9 @@ function tableCard(visit: Visit, report: PatchReport, table: ReportTable): HtmlC
     withQuery('/compliance/report.csv', { ...queryOf(visit), table }),
     'Export CSV',
   );
-  const content = sheet.rows.length === 0 ? remark('None.') : sheetTable(visit, sheet, table);
+  const content =
+    sheet.rows.length === 0
+      ? remark('There is nothing to report for this period.')
+      : sheetTable(visit, sheet, table);
   return card(REPORT_TITLES[table], content, download);
 }

@@ -73,7 +73,21 @@ export function countByRuleAndAge(groups: readonly FindingGroup[], now: Date): F
 }
 
 /** `open` includes the overdue findings. Exempt findings count as neither. */
-export type DailyCounts = { readonly open: number; readonly overdue: number };
+export type DailyCounts = {
+  readonly open: number;
+  readonly overdue: number;
+  /** The finding that appeared on the most servers on that day. It explains a jump in the trend. */
+  readonly mostCommonNew?: string;
+};
+
+/** `day` is a date in UTC. Undefined if no finding was first seen on it. */
+export function mostCommonNewFinding(servers: Iterable<EvaluatedServer>, day: string): string | undefined {
+  const counts = new Map<string, number>();
+  for (const { findings } of servers)
+    for (const { id, since, standing } of findings)
+      if (standing !== 'resolved' && since.startsWith(day)) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return [...counts].toSorted(([a, ofA], [b, ofB]) => ofB - ofA || compareText(a, b))[0]?.[0];
+}
 
 export function dailyCounts(groups: readonly FindingGroup[], now: Date): DailyCounts {
   const sum = (state: FindingState): number =>

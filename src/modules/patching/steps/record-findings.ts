@@ -18,7 +18,12 @@ import {
   recordedServer,
   type ServerSpans,
 } from '../findings/finding-records.ts';
-import { dailyCounts, type FindingTotals, groupFindings } from '../reports/finding-counts.ts';
+import {
+  dailyCounts,
+  type FindingTotals,
+  groupFindings,
+  mostCommonNewFinding,
+} from '../reports/finding-counts.ts';
 import { rowEvaluator } from '../reports/server-status.ts';
 import {
   closedTable,
@@ -109,7 +114,9 @@ async function writeTotals({ table, now }: StepScope, { servers, counts }: PollE
     groups: groupFindings(servers.values()),
   };
   if (JSON.stringify(totals) !== JSON.stringify(stored)) table(PATCH_TOTALS).set(TOTALS_ROW, totals);
-  const [day, today] = [now().toISOString().slice(0, 10), dailyCounts(totals.groups, now())];
+  const day = now().toISOString().slice(0, 10);
+  const mostCommonNew = mostCommonNewFinding(servers.values(), day);
+  const today = { ...dailyCounts(totals.groups, now()), ...(mostCommonNew && { mostCommonNew }) };
   if (JSON.stringify(today) !== JSON.stringify(await table(PATCH_DAILY_COUNTS).get(day)))
     table(PATCH_DAILY_COUNTS).set(day, today);
 }

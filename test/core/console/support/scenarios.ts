@@ -43,15 +43,15 @@ export function defineShortScenarios(setting: Setting): void {
     kim.taps = 0;
 
     await kim.tap('Freeze');
-    await kim.tap('Stop new work');
+    await kim.tap('Pause all work');
 
     await kim.sees('Frozen since');
     expect(kim.taps).toBe(2);
     expect(await site.redis.hget('{nightshift}:meta', 'mode')).toBe('freeze');
     await kim.audit();
-    await kim.tap('Thaw…');
-    await kim.tap('Thaw all jobs');
-    await kim.sees('Nothing is frozen now');
+    await kim.tap('Lift the freeze…');
+    await kim.tap('Lift the freeze');
+    await kim.sees('The freeze is lifted');
   });
 
   it('signs in through OpenID Connect, with the permissions of the group', async () => {
@@ -106,7 +106,7 @@ export function defineLongScenarios(setting: Setting): void {
     second!.kernels = [second!.boot.kernel];
     await start();
 
-    await kim.sees('Nothing was started, because the facts have changed');
+    await kim.sees('Nothing was started, because the plan has changed');
     await kim.sees('New: 1 hypervisor needs a reboot');
     expect(await realRuns()).toHaveLength(before.runs);
     await kim.audit();
@@ -150,10 +150,10 @@ export function defineLongScenarios(setting: Setting): void {
     const { site, variant } = setting();
     const kim = await signedInAt(setting, '/');
     await kim.tap('Freeze');
-    await kim.page.getByLabel('Why?').fill('storage is slow');
+    await kim.page.getByLabel('Reason').fill('storage is slow');
 
     await site.killDaemon();
-    if (variant.script) await kim.sees('Not live since');
+    if (variant.script) await kim.sees('Live updates stopped');
     await site.startDaemon();
     if (variant.script) {
       const id = await site.run('restart-switch', 'waiting');
@@ -161,7 +161,7 @@ export function defineLongScenarios(setting: Setting): void {
       await kim.page.locator('#not-live').waitFor({ state: 'hidden' });
       await site.api('POST', `/runs/${id}/cancel`);
     }
-    await kim.tap('Stop new work');
+    await kim.tap('Pause all work');
 
     await kim.sees('kim: storage is slow');
     await site.api('POST', '/thaw');

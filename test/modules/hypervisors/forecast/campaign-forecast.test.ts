@@ -38,10 +38,11 @@ interface Given {
   readonly servers?: readonly Server[];
   readonly by?: string;
   readonly lives?: Lives;
+  readonly waiting?: Readonly<Record<string, { run: string; since: string }>>;
 }
 
 /** Eight hypervisors in two zones, ten minutes each, four a night, from Tue 24 Nov. */
-function forecast({ options: given, holds, servers = [], lives = {}, by = '25T12:00' }: Given) {
+function forecast({ options: given, holds, servers = [], lives = {}, waiting = {}, by = '25T12:00' }: Given) {
   const options = Options.parse({ limit: 100, ...given });
   const hypervisors = Array.from({ length: 8 }, (_, i) => hypervisor(`hv${i}`, { zone: `az${i % 2}` }));
   const [now, deadline] = [at('24T08:00'), at(by)];
@@ -51,7 +52,7 @@ function forecast({ options: given, holds, servers = [], lives = {}, by = '25T12
       fleet: { takenAt: '', hypervisors, servers, groups: [] },
       needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
       armed: true,
-      waiting: {},
+      waiting,
       lives,
       devices: undefined,
       policy: options,
@@ -146,6 +147,13 @@ describe('the forecast', () => {
     expect(forecast({ servers, by: '30T12:00' }).lines.join()).toContain(
       'to spare, except for 1 blocked hypervisor)',
     );
+  });
+
+  it('says that a hypervisor is blocked by its servers while a run is waiting for them', () => {
+    const servers = [server('gpu', 'hv0', { pinned: 'virtual GPU' })];
+    const waiting = { hv0: { run: 'reboot-hypervisors~1~hv0', since: iso('23T22:00') } };
+
+    expect(forecast({ servers, waiting }).lines).toContainEqual(expect.stringMatching(/hv0: .*virtual GPU/));
   });
 
   it('estimates waits from the lifetimes of servers, and names the options that are too low', () => {

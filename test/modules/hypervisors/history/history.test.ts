@@ -10,6 +10,7 @@ import {
   rebootEntry,
 } from '../../../../src/modules/hypervisors/history/night-record.ts';
 import { nightHeadline, summariseNight } from '../../../../src/modules/hypervisors/history/night-summary.ts';
+import { precautionsIn } from '../../../../src/modules/hypervisors/history/precautions.ts';
 import { rebootStory } from '../../../../src/modules/hypervisors/history/reboot-story.ts';
 import { whereIs } from '../../../../src/modules/hypervisors/history/server-records.ts';
 import stepLabels from '../../../../src/modules/hypervisors/history/step-labels.ts';
@@ -131,6 +132,46 @@ describe('the story of a reboot', () => {
   });
 });
 
+describe('the precautions of a reboot', () => {
+  const ceph = (...unflagged: string[]): Step[] => [
+    { key: 'look at ceph for hv1', value: { unflagged } },
+    { key: 'prepare ceph for hv1' },
+  ];
+  const holdOff: Step = { key: 'hold off nagios for hv1' };
+
+  it.each<[string, Step[], string[]]>([
+    [
+      'a flag that was cleared',
+      [...ceph('hv1'), { key: 'restore ceph for hv1' }],
+      ['Ceph noout flag: undone'],
+    ],
+    ['a flag that is still set', ceph('hv1'), ['Ceph noout flag: in place']],
+    ['no flag if somebody else had set it', [...ceph(), { key: 'restore ceph for hv1' }], []],
+    [
+      'a silence that could not be ended',
+      [{ key: 'silence hv1' }, { key: 'unsilence hv1', state: 'failed' }],
+      ['Alertmanager silence: failed'],
+    ],
+    ['a hold-off that was refused', [{ ...holdOff, state: 'skipped' }], ['Hold-off "nagios": failed']],
+    [
+      'a hold-off that another hypervisor still needs',
+      [holdOff, { key: 'let go nagios for hv1', state: 'skipped' }],
+      ['Hold-off "nagios": in place'],
+    ],
+    [
+      'routers that stay where they were moved',
+      [
+        { key: 'look at routers for hv1', value: [{ router: 'r' }] },
+        { key: 'prepare routers for hv1' },
+        { key: 'restore routers for hv1' },
+      ],
+      ['Routers moved to other hosts: kept'],
+    ],
+  ])('show %s', (_, steps, shown) => {
+    expect(precautionsIn(journalOf(...steps)).map(({ title, state }) => `${title}: ${state}`)).toEqual(shown);
+  });
+});
+
 describe('a night', () => {
   it.each([
     ['2026-11-24T22:00:00Z', 'UTC', '2026-11-24'],
@@ -173,6 +214,7 @@ describe('a night', () => {
 
   it.each([
     ['22:05', '22:40', ['22:05', '22:40']],
+    ['22:05', '22:06', ['22:05', '22:06']],
     ['20:20', '23:10', ['20:00', '23:30']],
   ])('with work from %s to %s has an axis over %j', (from, to, ends) => {
     const window = { opensAt: at('20:00'), startBy: at('23:00'), backBy: at('23:30') };
@@ -201,6 +243,7 @@ it.each([
 
 it.each([
   ['2026-11-24', '3 more should be done by Fri 27 Nov 2026.'],
+  ['2026-11-24', 'it may take until Sun 29 Nov 2026.'],
   ['2026-11-25', 'There is no current forecast.'],
 ])('shows a forecast from the night of 24 November after the night of %s as "%s"', (date, text) => {
   const counts = { remaining: 4, blocked: 1, daysLeft: 3, deadline: null, onTime: null };
@@ -208,6 +251,7 @@ it.each([
     ...counts,
     at: at('23:00'),
     finishAt: '2026-11-27T23:00:00Z',
+    latestFinishAt: '2026-11-29T23:00:00Z',
     run: 'r',
     headline: '',
     lines: [],

@@ -36,7 +36,7 @@ describe('the night, after a later dry run', () => {
 
     expect(text).toMatch(/Disable: done.*Drain: done.*Reboot: done.*Checks: done.*Enable: done/);
     expect(text).toMatch(/web-298 ?hv3.*Migrated/);
-    expect(text).toMatch(/Kernel ?Passed ?6\.1\.0-28/);
+    expect(text).toMatch(/Kernel ?Passed ?The host is running 6\.1\.0-28/);
     expect(text).toContain('Live-migrate web-298');
     expect(text).toContain('Check Placement records of hv1');
   });
@@ -45,8 +45,27 @@ describe('the night, after a later dry run', () => {
     const { text } = await kim.open(`/runs/${campaign}~hv2`);
 
     expect(text).toMatch(/Reboot: done.*Checks: failed.*Enable: skipped/);
-    expect(text).toContain('Failed: kernel.');
-    expect(text).toMatch(/Kernel ?Failed ?kernel 6\.1\.0-18 runs, 6\.1\.0-28 was expected/);
+    expect(text).toContain('The kernel check failed.');
+    expect(text).toMatch(/Kernel ?Failed ?Kernel 6\.1\.0-18 runs, 6\.1\.0-28 was expected/);
+  });
+
+  it('names the next step for each hypervisor that was not rebooted', async () => {
+    const night = await kim.open(nightPath);
+
+    expect(night.text).toMatch(
+      /hv2 ?Failed.*Fix the cause, then resume the run\..*hv4 ?Blocked.*Nightshift will wait/,
+    );
+    expect((await night.follow('resume the run')).text).toContain(
+      'Nightshift will retry the step "Wait for hv2 and run its checks"',
+    );
+    expect((await kim.open('/hypervisors/hv4')).text).toMatch(/What happens next.*Nightshift will wait/);
+  });
+
+  it('exports the migrations of a reboot, without letting a name run as a formula', async () => {
+    const { html: csv } = await (await kim.open(`/runs/${campaign}~hv1`)).follow('Export CSV');
+
+    expect(csv).toMatch(/^web-298,a,hv1,hv3,\d+,.*,migrated,$/m);
+    expect(csv).toMatch(/^"'=<img src=""x"">",b,hv1,/m);
   });
 
   it('still shows the hypervisor as rebooted on the map', async () => {
@@ -76,7 +95,7 @@ describe('the night, after a later dry run', () => {
   });
 
   it.each([
-    ['/nights/2001-01-01', 200, 'No maintenance is on record for this night.'],
+    ['/nights/2001-01-01', 200, 'No maintenance was recorded for this night.'],
     ['/nights/2026-02-30', 404, 'named by the date of its evening'],
     ['/nights/yesterday', 404, 'named by the date of its evening'],
     ['/servers/z', 404, 'was not on any hypervisor'],
@@ -97,7 +116,9 @@ describe('a server', () => {
   });
 
   it('is listed on its hypervisor, with its obstacle', async () => {
-    expect((await kim.open('/hypervisors/hv4')).text).toMatch(/migration obstacle.*gpu-308.*PCI passthrough/);
+    expect((await kim.open('/hypervisors/hv4')).text).toMatch(
+      /cannot be live-migrated.*gpu-308.*PCI passthrough/,
+    );
   });
 
   it.each([
@@ -125,6 +146,13 @@ describe('a run on many hosts', () => {
     expect((await page.follow('web3')).text).toMatch(/Output from web3 ?read ?Succeeded/);
   });
 
+  it.each([
+    ['WEB3', /Hosts 1 of 3.*Output from web3/],
+    ['db', /No host matches the filter/],
+  ])('can be filtered by the part of a host name "%s"', async (filter, shown) => {
+    expect((await kim.open(`/runs/${site.hostsRun}?filter=${filter}`)).text).toMatch(shown);
+  });
+
   it('names the failed host on its card, which can be dismissed', async () => {
     const start = await kim.open('/');
     expect(start.text).toContain('Check certificates failed on web2');
@@ -138,7 +166,7 @@ describe('a run on many hosts', () => {
 
   it('is retried on the failed host in two clicks from its page', async () => {
     const confirmation = await (await kim.open(`/runs/${site.hostsRun}`)).follow('Retry failed hosts…');
-    expect(confirmation.text).toContain('The job runs again on web2');
+    expect(confirmation.text).toContain('The job will run again on web2');
 
     expect((await confirmation.press('Retry failed hosts')).text).toContain('The retry has started.');
   });

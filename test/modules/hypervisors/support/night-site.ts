@@ -37,7 +37,7 @@ function fakeCloud(): FakeCloud {
     ['hv1', 'hv2', 'hv3', 'hv4'].map((name) => hypervisor(name)),
     [
       server('a', 'hv1', { name: 'web-298' }),
-      server('b', 'hv1', { name: '<img src="x">' }),
+      server('b', 'hv1', { name: '=<img src="x">' }),
       server('c', 'hv4', { name: 'gpu-308', pinned: 'PCI passthrough' }),
       server('d', 'hv3', { name: 'twin' }),
       server('e', 'hv3', { name: 'twin' }),

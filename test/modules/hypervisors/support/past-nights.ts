@@ -116,6 +116,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
     remaining: left,
     blocked: 2,
     finishAt: at(3 * 24 * 60),
+    latestFinishAt: at(6 * 24 * 60),
     daysLeft: 3,
     deadline: at(8 * 24 * 60),
     onTime: false,
@@ -132,6 +133,7 @@ export function pastNights(size: number, date: string): Record<string, Record<st
         zone: `az${1 + Math.floor((i * (size > 99 ? 4 : 2)) / size)}`,
         aggregates: [`rack-${1 + Math.floor(i / rackSize)}`],
         servers: servers[names[i]!]!.length,
+        roles: [{ name: 'ceph', label: 'Ceph OSDs' }],
         answer: { need: i % 3 === 0 ? 'no' : 'yes', why: `${kernels.running} runs`, at: at(0), ...kernels },
       };
     }),
@@ -170,7 +172,11 @@ export function pastNights(size: number, date: string): Record<string, Record<st
     [PATCH_DAILY_COUNTS]: Object.fromEntries(
       offsets.map((offset) => [
         day(offset),
-        { open: 24 - (offset % 25), overdue: 5 - Math.trunc(offset / 8) } satisfies DailyCounts,
+        {
+          open: 48 - ((offset + 60) % 25),
+          overdue: 5 - Math.trunc(offset / 8),
+          mostCommonNew: `CVE-2026-${1060 + offset}`,
+        } satisfies DailyCounts,
       ]),
     ),
   };

@@ -70,7 +70,7 @@ describe('a run', () => {
     await look(process);
 
     expect(Object.fromEntries(await process.engine.control.rows(PATCH_DAILY_COUNTS))).toEqual({
-      '2026-11-20': { open: 2, overdue: 0 },
+      '2026-11-20': { open: 2, overdue: 0, mostCommonNew: 'CVE-1' },
       '2026-11-23': { open: 2, overdue: 0 },
     });
   });

@@ -1,0 +1,75 @@
+/** What will happen to a hypervisor next, or what an operator has to do, according to its present state. */
+import { pausedSchedules } from '../../../core/actions/schedules.ts';
+import { formPath, mayChange } from '../../../core/console/parts/actions.ts';
+import { link } from '../../../core/console/parts/blocks.ts';
+import type { FormLink } from '../../../core/console/parts/form-values.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
+import { pathTo } from '../../../core/console/parts/links.ts';
+import { when } from '../../../core/console/parts/times.ts';
+import type { Visit } from '../../../core/console/visit.ts';
+import type { HypervisorStatus } from '../campaign/hypervisor-status.ts';
+import { CAMPAIGN_JOB } from '../forecast/forecast-record.ts';
+import { DRAIN_JOB } from '../maintenance/maintenance.ts';
+
+/** Returns a function that gives the next step for one or more hypervisors in the same state. */
+export async function readNextSteps(visit: Visit): Promise<(status: HypervisorStatus) => HtmlContent> {
+  const nextCampaign = await describeNextCampaign(visit);
+  return ({ name, state, label, run: id = '' }) => {
+    const run = visit.overview.open.get(id);
+    const endMaintenance = (text: string): HtmlContent =>
+      formLink(visit, { form: 'undrain', label: text, subject: { hypervisor: name, job: DRAIN_JOB } });
+    const canResume = visit.overview.needs.some(
+      (need) => need.run === id && need.forms.some(({ form }) => form === 'resume'),
+    );
+    switch (label) {
+      case 'failed':
+        if (run?.job === DRAIN_JOB)
+          return html`Fix the cause, then ${endMaintenance('end the maintenance')}.`;
+        return canResume
+          ? html`Fix the cause, then ${formLink(visit, { form: 'resume', label: 'resume the run', subject: { run: id } })}.`
+          : 'Fix the cause, then enable the hypervisor in Nova.';
+      case 'down':
+        return 'Find out why the compute service is not reporting to Nova.';
+      case 'in-progress':
+        return html`Wait for ${link(pathTo('runs', id), 'the current run')} to finish.`;
+      case 'in-maintenance':
+        return html`${endMaintenance('End the maintenance')} when the work is done.`;
+      case 'blocked':
+        return run?.waiting?.until
+          ? `Nightshift will wait for the servers or their owners until ${when(run.waiting.until, visit)}.`
+          : html`Ask the owners to shut down or delete the servers that cannot be migrated. ${nextCampaign}`;
+      case 'disabled':
+        return 'Enable it in Nova when it is ready for service.';
+      case 'skipped':
+        return state === 'claimed'
+          ? 'Jobs will skip it until the claim ends.'
+          : html`Each campaign checks whether the reason still applies. ${nextCampaign}`;
+      case 'unknown':
+      case 'needs-reboot':
+        return nextCampaign;
+      case 'rebooted':
+      case 'up-to-date':
+        return 'No reboot is needed any more.';
+    }
+  };
+}
+
+async function describeNextCampaign({ engine, config, control, zone }: Visit): Promise<HtmlContent> {
+  const now = engine.clock.now();
+  const campaign = (text: string): HtmlContent => link(pathTo('jobs', CAMPAIGN_JOB), text);
+  const next = engine.cron.forecast(now, 1).find(({ job }) => job === CAMPAIGN_JOB);
+  if (next === undefined) return 'No campaign is scheduled, so you have to start one yourself.';
+  const isPaused = (await pausedSchedules(control, now)).some(
+    ({ job, until }) => job === CAMPAIGN_JOB && (until === undefined || next.at < until),
+  );
+  if (isPaused) return html`The schedule of ${campaign('the campaign')} is paused.`;
+  const isDryRun = config.dryRun || !config.jobs[CAMPAIGN_JOB]?.armed;
+  return html`The ${campaign('next campaign')} starts ${when(next.at, { now, zone })}${isDryRun && ', but only as a dry run'}.`;
+}
+
+/** Words in a sentence that open a confirmation. They are plain text for people who may not use it. */
+function formLink(visit: Visit, target: FormLink): HtmlContent {
+  return mayChange(visit, target.subject)
+    ? html`<a href="${formPath(visit, target)}" data-ask>${target.label}</a>`
+    : target.label;
+}

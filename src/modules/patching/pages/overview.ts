@@ -1,0 +1,68 @@
+/** The first compliance page: the trend of findings, and the projects with the most work to do. */
+import { formatCount } from '../../../common/format.ts';
+import { byName } from '../../../common/names.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
+import { badge, captioned, card, link, remark, table } from '../../../core/console/parts/blocks.ts';
+import { type HtmlContent, html } from '../../../core/console/parts/html.ts';
+import { withQuery } from '../../../core/console/parts/links.ts';
+import type { PageHandler, Visit } from '../../../core/console/visit.ts';
+import { projectOf, readOpenFindings, type ServerWithFindings } from '../actions/open-findings.ts';
+import { type DailyCounts, findingStateAt } from '../reports/finding-counts.ts';
+import { PATCH_DAILY_COUNTS } from '../tables.ts';
+import { complianceTab, FINDINGS_PATH } from './compliance.ts';
+import { trendCard } from './trend.ts';
+
+const MAX_PROJECTS = 10;
+
+export const overviewPage: PageHandler = async (visit) => {
+  // Bookmarks of filtered findings may still have this path.
+  if (Object.keys(visit.query).length > 0) return { redirect: withQuery(FINDINGS_PATH, visit.query) };
+  const trend = trendCard(await visit.control.rows<DailyCounts>(PATCH_DAILY_COUNTS), visit.now);
+  return complianceTab(visit, 'Compliance', [trend, await projectsCard(visit)]);
+};
+
+/** Exempt findings are not counted. */
+function totalsOf(servers: readonly ServerWithFindings[], now: Date) {
+  const totals = { ...projectOf(servers[0]!), servers: 0, open: 0, overdue: 0, overdueMs: 0 };
+  for (const { findings } of servers) {
+    const open = findings.filter((finding) => findingStateAt(finding, now) !== 'exempt');
+    totals.servers += Number(open.length > 0);
+    totals.open += open.length;
+    for (const { due } of open.filter((finding) => findingStateAt(finding, now) === 'overdue')) {
+      totals.overdue += 1;
+      totals.overdueMs = Math.max(totals.overdueMs, now.getTime() - Date.parse(due));
+    }
+  }
+  return totals;
+}
+
+async function projectsCard(visit: Visit): Promise<HtmlContent> {
+  const { servers } = await readOpenFindings(visit);
+  const projects = [...Map.groupBy(servers, ({ projectId }) => projectId).values()]
+    .map((members) => totalsOf(members, visit.now))
+    .filter(({ open }) => open > 0)
+    .toSorted((a, b) => b.overdue - a.overdue || b.open - a.open || byName(a.name, b.name));
+  const rows = projects
+    .slice(0, MAX_PROJECTS)
+    .map((project) => [
+      link(withQuery(FINDINGS_PATH, { project: project.id }), project.name),
+      project.servers,
+      project.open,
+      project.overdue > 0 && badge({ tone: 'failed', word: `${project.overdue} overdue` }),
+      project.overdue > 0 &&
+        (project.overdueMs < DAY_MS
+          ? 'Less than a day'
+          : formatCount(Math.floor(project.overdueMs / DAY_MS), 'day')),
+    ]);
+  const titles = ['Project', 'Affected servers', 'Open findings', 'Overdue', 'Longest overdue'];
+  return card(
+    captioned(
+      'Open findings by project',
+      projects.length > MAX_PROJECTS && `Top ${MAX_PROJECTS} of ${projects.length}`,
+    ),
+    rows.length === 0
+      ? remark('There are no open findings.')
+      : html`<div class="tight">${table(titles, rows)}</div>`,
+    link(FINDINGS_PATH, 'View all findings'),
+  );
+}

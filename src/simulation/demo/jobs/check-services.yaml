@@ -1,0 +1,19 @@
+# A job of the demo. It fails on two hosts at first, which you can retry in the console or with `nightshift job retry`.
+summary: Check that the OpenStack services are running on the enabled hypervisors
+
+targets:
+  from: hypervisors
+  where: { up: true, enabled: true }
+  pool: 8
+  maxFailed: 25%
+
+steps:
+  - name: compute
+    ssh: [systemctl, is-active, nova-compute]
+    effect: read
+  - name: network
+    ssh: [sh, -c, systemctl is-active ovn-controller || systemctl is-active neutron-openvswitch-agent]
+    effect: read
+  - name: libvirt
+    ssh: [systemctl, is-active, libvirtd]
+    effect: read

@@ -1,0 +1,83 @@
+/**
+ * `npm run screenshots`: starts the demo, waits for its night, and writes the manual's pictures of the console to
+ * docs/images. It needs Debian's Chromium and takes a few minutes. Install fonts-inter to get the same typeface.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { chromium, type Page } from 'playwright-core';
+
+const ROOT = join(import.meta.dirname, '..');
+const WIDTH = 1280;
+/** Slower than the demo's default, so that the timeline shows the machines rather than Nightshift's own overhead. */
+const PACE = 10;
+
+interface Picture {
+  /** The links that lead to its page from the start page. */
+  readonly links: readonly (string | RegExp)[];
+  /** It ends below the card with this title. */
+  readonly lastCard: string;
+}
+
+const PICTURES: Readonly<Record<string, Picture>> = {
+  night: { links: ['View the night'], lastCard: 'Campaign' },
+  reboot: { links: ['View the night', /^hv\d+$/], lastCard: 'Migrations' },
+  hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
+  hosts: { links: ['Runs', 'Check services'], lastCard: 'Hosts' },
+};
+
+/** Resolves when the night is over. The demo keeps running after that only on a terminal, which `script` provides. */
+async function playDemo(cleanup: AsyncDisposableStack): Promise<string> {
+  const home = mkdtempSync(join(tmpdir(), 'nightshift-screenshots-'));
+  cleanup.defer(() => rmSync(home, { recursive: true, force: true }));
+  const command = `stty cols 300 rows 50; exec "$NODE" src/nightshift.js demo --pace ${PACE}`;
+  const demo = spawn('script', ['-qec', command, '/dev/null'], {
+    cwd: ROOT,
+    env: { ...process.env, NODE: process.execPath, NIGHTSHIFT_DEMO_IN: home },
+  });
+  const ended = once(demo, 'close');
+  cleanup.defer(async () => {
+    if (demo.exitCode === null) demo.stdin.write('\u0003');
+    await ended;
+  });
+  let output = '';
+  const url = Promise.withResolvers<string>();
+  demo.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += stripVTControlCharacters(text);
+    if (output.includes('Ctrl-C stops it')) url.resolve(/console +(http:\S+)/.exec(output)?.[1] ?? '');
+  });
+  return Promise.race([
+    url.promise,
+    ended.then(() => Promise.reject(new Error(`The demo ended early:\n${output}`))),
+  ]);
+}
+
+async function takePicture(page: Page, name: string, { links, lastCard }: Picture): Promise<void> {
+  await page.goto('/');
+  for (const link of links) await page.getByRole('link', { name: link, exact: true }).first().click();
+  const card = page.locator('.card', {
+    has: page.getByRole('heading', { name: new RegExp(`^${lastCard}`) }),
+  });
+  await card.waitFor();
+  await page.addStyleTag({ content: 'body { font-family: Inter, system-ui, sans-serif; }' });
+  await page.evaluate('scrollTo(0, 0)');
+  const { y, height } = (await card.boundingBox())!;
+  await page.setViewportSize({ width: WIDTH, height: Math.ceil(y + height) + 20 });
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: join(ROOT, 'docs/images', `${name}.png`) });
+  console.log(`Wrote docs/images/${name}.png`);
+}
+
+await using cleanup = new AsyncDisposableStack();
+console.log('Playing a night in the demo. This takes a few minutes.');
+const baseURL = await playDemo(cleanup);
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-lcd-text'] });
+cleanup.defer(() => browser.close());
+const page = await browser.newPage({ baseURL, viewport: { width: WIDTH, height: 800 }, bypassCSP: true });
+await page.goto('/sign-in');
+await page.getByRole('button', { name: 'Sign in' }).click();
+await page.locator('#content').waitFor();
+for (const [name, picture] of Object.entries(PICTURES)) await takePicture(page, name, picture);

@@ -7,12 +7,12 @@ import { reportCompliance } from '../src/modules/patching/steps/report-complianc
 
 export default defineJob({
   title: 'Check patch compliance',
-  summary: 'Tell the owners of unpatched servers what to do, and by when',
+  summary: 'Notify the owners of unpatched servers of what to fix and by when',
   options: PatchOptions,
 
   async run(ctx) {
     // Two runs that evaluate the same rows would overwrite each other's results.
-    await ctx.lease('patch notices', 'evaluates servers and mails their owners');
+    await ctx.lease('patch notices', 'evaluates servers and notifies their owners');
     const polls = createPollCache(ctx);
     const evaluated = await evaluateServers(ctx, polls);
     const notified = await notifyOwners(ctx, polls, evaluated);

@@ -19,13 +19,15 @@ const Options = z.strictObject({
   mailbox: z
     .string()
     .default('bounces')
-    .describe('Mailbox that receives bounces, by its name in `mailboxes`; empty: only refusals are read'),
+    .describe(
+      'Name of the mailbox that receives bounces, as configured under `mailboxes`. If this is empty, only addresses that the mail relay rejected are processed',
+    ),
 });
 
 type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
-  summary: 'Mark undeliverable mail addresses, from what bounced and what was refused',
+  summary: 'Mark mail addresses as undeliverable after bounces and rejections',
   options: Options,
 
   async run(ctx) {
@@ -50,7 +52,7 @@ function bouncesOf(ctx: Ctx): BouncesToRead | undefined {
   if (name === '') return undefined;
   if (ctx.bounces === undefined)
     throw new PermanentError(
-      '`mail.bounces` is not configured, so no mailbox receives bounces: set it to the address of that mailbox, or pass mailbox=""',
+      '`mail.bounces` is not configured, so no mailbox receives bounces. Set it to the address of your bounce mailbox, or set the option mailbox="" to process only rejections by the relay',
     );
   return { name, mailbox: ctx.mailbox(name), ours: ctx.bounces };
 }

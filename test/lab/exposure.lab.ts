@@ -106,7 +106,7 @@ it.skipIf(NETWORK_AGENTS.length === 0)('follows each kind of path through a real
     unfiltered: 'reachable from the Internet on all ports',
     ipv6: 'reachable from the Internet on port 22',
     partners: 'reachable from parts of the Internet on port 22',
-    standby: 'it may hold the virtual IP 10.9.0.200',
+    standby: 'the server may hold the virtual IP 10.9.0.200',
     trunk: 'reachable from the Internet on port 443',
     forwarded: 'reachable from the Internet on port 8443',
   };

@@ -71,8 +71,8 @@ it('notifies the creator of a server, or the contact of its project, or operator
   expect(namesIn(textTo('lead@gamma.example'))).toEqual(['vm03', 'vm06']);
   expect(textTo('alice@alpha.example')).toContain('in your project alpha need attention');
   expect(textTo('alice@alpha.example')).toContain(idOf('vm01'));
-  expect(textTo(OPERATORS)).toMatch(/server vm02 .*neither its creator nor its project has an address/);
-  expect(textTo(OPERATORS)).toMatch(/server vm05 .*neither its creator nor its project has an address/);
+  expect(textTo(OPERATORS)).toMatch(/server vm02 .*neither its creator nor its project has a mail address/);
+  expect(textTo(OPERATORS)).toMatch(/server vm05 .*neither its creator nor its project has a mail address/);
 
   const why = await site.nightshift('why', 'owner', 'alice@alpha.example');
   expect(why.out).toContain('owner alice@alpha.example: told since');

@@ -5,7 +5,13 @@ import type { ConfigOf, SchemaContext } from '../../core/config/schema.ts';
 import { file, Word } from '../../core/config/schema-parts.ts';
 
 export default function configKeys(site: SchemaContext) {
-  return { clouds: cloudsSchema(site).default({}) };
+  return {
+    clouds: cloudsSchema(site)
+      .default({})
+      .describe(
+        'OpenStack clouds by name. Nightshift manages the only cloud, or the one named `main`. Default: the cloud from the OS_* variables or clouds.yaml',
+      ),
+  };
 }
 
 declare module '../../core/config/schema.ts' {
@@ -13,7 +19,12 @@ declare module '../../core/config/schema.ts' {
 }
 
 function cloudsSchema(site: SchemaContext) {
-  const cloud = z.strictObject({ cloud: Word, file: file(site).optional() });
+  const cloud = z.strictObject({
+    cloud: Word.describe('Name of the cloud in clouds.yaml'),
+    file: file(site)
+      .optional()
+      .describe('Path of clouds.yaml. Default: the locations that the `openstack` client searches'),
+  });
   return z.record(z.string(), cloud).superRefine((clouds, ctx) => {
     if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
     ctx.addIssue({

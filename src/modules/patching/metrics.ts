@@ -7,12 +7,12 @@ export default async function readMetrics(gauge: AddGauge, engine: Engine, now: 
   const { findings = [], servers = {} } = (await readFindingCounts(engine.control, now)) ?? {};
   gauge(
     'findings',
-    'Unresolved patch findings',
+    'Number of unresolved patch findings',
     findings.map(({ count, ...labels }) => [labels, count]),
   );
   gauge(
     'servers',
-    'Servers by patch compliance',
+    'Number of servers by patch compliance state',
     Object.entries<number>(servers).map(([state, count]) => [{ state }, count]),
   );
 }

@@ -12,7 +12,7 @@ import { MACHINES, type Machine } from './machines.ts';
 const SETTINGS = { timezone: 'Europe/London', complete: true, staleMs: 7 * 86_400_000 };
 
 const EARLIER_REPORT =
-  'findings an hour or more older than their machine’s latest line are ignored: "twice.example"';
+  'ignored findings that are at least an hour older than the latest line for the same host: "twice.example"';
 
 function folder(): string {
   return mkdtempSync(join(tmpdir(), 'nightshift-drop-'));

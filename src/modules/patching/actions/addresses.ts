@@ -15,7 +15,7 @@ import {
 
 const AddressSchema = z
   .object({ address: z.string(), ...DeliveryProblemSchema.shape })
-  .meta({ id: 'Address', description: 'A mail address that bounced a mail or filed a complaint' });
+  .meta({ id: 'Address', description: 'A mail address that bounced a mail or reported it as spam' });
 type ShownAddress = RecordOf<typeof AddressSchema>;
 
 export const LIST_ADDRESSES = defineAction({
@@ -24,12 +24,11 @@ export const LIST_ADDRESSES = defineAction({
   result: z.array(AddressSchema),
   run: (_, { control }) => listAddresses(control),
   description:
-    'Lists addresses that refused or bounced a mail or filed a complaint, newest first. Addresses that bounced get no ' +
-    'more mail; operators are told what could not be sent.',
+    'Lists addresses that rejected or bounced a mail, or reported it as spam, newest first. Addresses that bounced receive no more mail, and operators are notified of the mail that could not be sent.',
   print(addresses) {
     if (addresses.length === 0) return ['No undeliverable addresses.'];
     const rows = addresses.map(({ address, state, since, why }) => [address, state, { at: since }, why]);
-    const hint = "To resume mail to one: nightshift address clear ADDRESS --reason '…'";
+    const hint = "To resume mail to an address, run: nightshift address clear ADDRESS --reason '…'";
     return [{ columns: ['address', 'state', 'since', 'why'], rows }, '', hint];
   },
 });
@@ -41,8 +40,9 @@ export const CLEAR_ADDRESS = defineAction({
   body: z.strictObject({ why: Why.describe('What was wrong and how it was fixed') }),
   result: AddressSchema,
   run: (input, { control, by, now }) => clearAddress(control, { ...input, by }, now),
-  description: 'Resumes mail to an address. Past bounces are ignored; a new bounce blocks it again.',
-  print: ({ address, why }) => [`${address} will get mail again: ${why}.`],
+  description:
+    'Resumes sending mail to an address. Past bounces are ignored, but a new bounce blocks the address again.',
+  print: ({ address, why }) => [`${address} will receive mail again: ${why}.`],
 });
 
 /** All marked addresses, the latest first. */
@@ -71,5 +71,5 @@ async function clearAddress(
 function notMarkedMessage(address: string, marked: readonly string[]): string {
   const meant = didYouMean(address, marked);
   const hint = meant === undefined ? 'nothing was changed' : `did you mean ${meant}?`;
-  return `${JSON.stringify(address)} is not marked; ${hint}`;
+  return `${JSON.stringify(address)} is not marked as undeliverable; ${hint}`;
 }

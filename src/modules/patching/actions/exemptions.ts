@@ -26,7 +26,7 @@ const Id = z.string().min(1).max(300);
 
 const ExemptionSchema = z
   .object({
-    key: z.string().describe('Key with which the exemption is ended'),
+    key: z.string().describe('The key to use when ending the exemption'),
     server: z.string().optional(),
     project: z.string().optional(),
     image: z.string().optional(),
@@ -36,18 +36,26 @@ const ExemptionSchema = z
     at: Timestamp,
     until: Timestamp,
     ended: z.object({ by: z.string(), why: z.string(), at: Timestamp }).optional(),
-    note: z.string().optional().describe('Only when it is created: why it has no effect at present'),
+    note: z
+      .string()
+      .optional()
+      .describe('Why the exemption currently has no effect. Only returned when the exemption is created'),
   })
-  .meta({ id: 'Exemption', description: 'What is exempt from patch notices; all given ids must match' });
+  .meta({
+    id: 'Exemption',
+    description: 'An exemption from patch notices. It applies to findings that match all of its IDs',
+  });
 type ShownExemption = RecordOf<typeof ExemptionSchema>;
 
 const ExemptionBody = z
   .strictObject({
-    server: Id.optional().describe('Ids; if several are given, all must match'),
+    server: Id.optional().describe(
+      'Server ID. If you combine server, project, image and cve, all of them must match',
+    ),
     project: Id.optional(),
     image: Id.optional(),
     cve: Id.optional().describe(
-      'Or the id of another finding: security-updates, reboot-required, not-reporting',
+      'A CVE, or another finding ID such as security-updates, reboot-required or not-reporting',
     ),
     until: timeField('When the exemption ends'),
     reason: z.string().trim().min(1).max(1000).describe('Shown to operators, and to owners in their notices'),
@@ -62,7 +70,11 @@ const ExemptionBody = z
 
 export const EXEMPT = defineAction({
   id: 'exempt',
-  route: ['POST', '/exemptions', 'Suspend patch notices for a while; the token is recorded as the approver'],
+  route: [
+    'POST',
+    '/exemptions',
+    'Suspend patch notices until a given time. The name of the token is recorded as the approver',
+  ],
   body: ExemptionBody,
   result: ExemptionSchema,
   async run({ until, reason, ...subject }, context) {
@@ -72,9 +84,7 @@ export const EXEMPT = defineAction({
     return { ...made, ...(note !== undefined && { note }) };
   },
   description:
-    'Suspends patch notices until the given time for a server, project, image or finding (CVE). If several are given, ' +
-    'all must match. Servers with findings can be given by name. If a name is ambiguous, prefix it with server:, ' +
-    'project:, image: or cve:. You are recorded as the approver.',
+    'Suspends patch notices for a server, project, image or finding (CVE) until the given time. If you give several of these, all of them must match. You can refer to a server by name if it has findings. If a name is ambiguous, prefix it with server:, project:, image: or cve:. You are recorded as the approver.',
   epilog: "Example: nightshift exempt web-1 CVE-2026-1234 --until 2w --reason 'release on Friday'",
   flags: { server: false, project: false, image: false, cve: false },
   async resolve(words, { until, reason }, context) {
@@ -89,40 +99,40 @@ export const EXEMPT = defineAction({
     return { ...subject, until, reason };
   },
   print: ({ key, until, reason, approvedBy, note }, { zone }) => [
-    `Exempt until ${formatInstant(new Date(until), zone)}: ${key} (${reason}; ${approvedBy}). Owners get no notices about it until then.`,
+    `Exempt until ${formatInstant(new Date(until), zone)}: ${key} (${reason}; approved by ${approvedBy}). Owners will not receive notices about it until then.`,
     ...(note === undefined ? [] : [`Note: ${note}.`]),
-    `To end it sooner: nightshift unexempt ${key}`,
+    `To end the exemption earlier, run: nightshift unexempt ${key}`,
   ],
 });
 
 export const UNEXEMPT = defineAction({
   id: 'unexempt',
-  route: ['DELETE', '/exemptions/:key', 'End an exemption now, no matter who made it'],
+  route: ['DELETE', '/exemptions/:key', 'End an exemption now, regardless of who created it'],
   params: z.object({ key: z.string().min(1) }),
   body: ReasonBody,
   result: ExemptionSchema,
   run: (input, { control, by, now }) => unexempt(control, { ...input, by }, now),
   description:
-    'Ends an exemption now, no matter who made it. Time already exempted does not count against the owner.',
+    'Ends an exemption now, regardless of who created it. The time that was already exempt does not count against the owner.',
   async resolve(words, { why }, { control }) {
     // Either as it was given to `exempt`, or the key that `exemptions` lists.
     const subject = exemptSubjectFrom(words, await nameable(control));
     return { key: 'faults' in subject ? words.join(' ') : exemptionKey(subject), why };
   },
   print: ({ key, approvedBy, reason }) => [
-    `No longer exempt: ${key} (${approvedBy} had allowed it: ${reason}).`,
+    `No longer exempt: ${key} (${reason}; approved by ${approvedBy}).`,
   ],
 });
 
 export const LIST_EXEMPTIONS = defineAction({
   id: 'exemptions',
-  route: ['GET', '/exemptions', 'List current exemptions, soonest end first'],
+  route: ['GET', '/exemptions', 'List current exemptions, sorted by end date'],
   result: z.array(ExemptionSchema),
   run: (_, { control, now }) => listExemptions(control, now),
   description:
-    'Lists current exemptions that were made by command or API. Those in the configuration file are not listed.',
+    'Lists the current exemptions that were created with `nightshift exempt`, the web console or the API. Exemptions in the configuration file are not listed.',
   print(exemptions) {
-    if (exemptions.length === 0) return ['Nothing is exempt.'];
+    if (exemptions.length === 0) return ['There are no exemptions.'];
     const rows = exemptions.map(({ key, until, approvedBy, reason }) => [
       key,
       { at: until },
@@ -189,7 +199,7 @@ async function whyWithoutEffect(
   const { cases = [] } = (await control.row<ServerHistory>(PATCH_CASES, server)) ?? {};
   const open = cases.filter(({ resolvedAt }) => resolvedAt === undefined).map(({ id }) => plainName(id));
   if (open.length === 0 || open.some((id) => id.toLowerCase() === cve.toLowerCase())) return undefined;
-  return `this server has no open finding ${cve}; it has ${formatList(open, 5)}`;
+  return `${cve} is not an open finding on this server, which currently has ${formatList(open, 5)}`;
 }
 
 /** Servers with findings, which people may refer to by name. */
@@ -203,8 +213,8 @@ function shown([key, { exemption, ...rest }]: readonly [string, ExemptionRow]): 
 }
 
 function notExemptMessage(key: string, current: readonly string[]): string {
-  if (current.length === 0) return 'nothing is exempt; nothing was changed';
+  if (current.length === 0) return 'there are no exemptions; nothing was changed';
   const meant = didYouMean(key, current);
   const there = current.map((one) => `"${one}"`).join(', ');
-  return `nothing is exempt as "${key}"; ${meant === undefined ? `exempt are ${there}` : `did you mean "${meant}"?`}`;
+  return `there is no exemption "${key}"; ${meant === undefined ? `the current exemptions are ${there}` : `did you mean "${meant}"?`}`;
 }

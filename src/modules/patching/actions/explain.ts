@@ -32,7 +32,7 @@ export default async function explainPatching(
   if (owner === undefined && found === undefined && noun !== 'server') return undefined;
   if (when.invalidJobs?.includes(POLICY_JOB))
     when.warn?.(
-      `The options of ${POLICY_JOB} in the configuration are not valid; dates below use the default policy.`,
+      `The options of ${POLICY_JOB} in the configuration are not valid, so the dates below use the default policy.`,
     );
   const { latest, findingsOf, ownerOf } = await readOwnerRecords(engine, when);
   if (owner !== undefined) {

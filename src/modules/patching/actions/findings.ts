@@ -40,32 +40,32 @@ import { readNoticeLog } from './read-notice-log.ts';
 
 const FindingSchema = z
   .object({
-    id: z.string().describe('A CVE or advisory, security-updates, reboot-required or not-reporting'),
+    id: z.string().describe('A CVE, an advisory ID, security-updates, reboot-required or not-reporting'),
     kind: z.enum(['advisory', 'updates', 'reboot', 'silence']),
     state: z.enum(FINDING_STATES),
     since: Timestamp,
     due: Timestamp,
     exemptUntil: Timestamp.optional(),
-    rule: z.string().describe('The rule of the policy that set the due date'),
-    exploited: z.boolean().describe('Whether it is known to be exploited'),
+    rule: z.string().describe('The policy rule that set the due date'),
+    exploited: z.boolean().describe('Whether the vulnerability is known to be exploited'),
     exposure: z.enum(['exposed', 'internal', 'unknown']),
     exposureDetail: z.string().optional().describe('The open ports of the server, or why they are unknown'),
     server: Named,
     project: Named,
-    owner: z.string().optional().describe('A mail address; absent if no owner was found'),
+    owner: z.string().optional().describe('The mail address of the owner. Absent if no owner was found'),
     lastNotified: Timestamp.optional(),
   })
   .meta({ id: 'Finding' });
 export type ListedFinding = RecordOf<typeof FindingSchema>;
 
 const FindingList = z.object({
-  total: z.int().describe('Matches on all pages'),
+  total: z.int().describe('Total number of matches across all pages'),
   findings: z.array(FindingSchema),
 });
 const FindingQuery = z.strictObject({
   project: ProjectFilter,
   owner: Filter.describe('Only servers of the owner with this mail address'),
-  search: Filter.describe('Part of a server, project, owner or CVE'),
+  search: Filter.describe('Text to search for in servers, projects, owners and CVEs'),
   state: z.enum(FINDING_STATES).optional().describe('Only findings in this state'),
   ...PAGE_FIELDS,
 });
@@ -76,7 +76,7 @@ export const LIST_FINDINGS = defineAction({
   query: FindingQuery,
   result: FindingList,
   run: listFindings,
-  description: 'Lists what the latest run of patch-compliance found, earliest due date first.',
+  description: 'Lists the open findings from the latest run of patch-compliance, earliest due date first.',
   flags: { owner: { placeholder: 'address' } },
   print({ total, findings }, _, query) {
     if (total === 0) return ['No findings to list.'];
@@ -139,7 +139,9 @@ export async function warnIfNeverPolled(
   { control, now }: FindingsContext,
 ): Promise<string | undefined> {
   const isKnown = total > 0 || (await readFindingCounts(control, now)) !== undefined;
-  return isKnown ? undefined : 'No poll is on record. To take one: nightshift run patch-compliance';
+  return isKnown
+    ? undefined
+    : 'No patch feed has been read yet. To read one, run: nightshift run patch-compliance';
 }
 
 function listed(

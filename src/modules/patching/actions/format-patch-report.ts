@@ -61,7 +61,7 @@ export function summarizeReport({ from, to, recordedSince, total }: PatchReport,
   const day = (instant: string) => formatDay(new Date(instant), zone);
   const period = `${day(from)} to ${day(to)}`;
   if (recordedSince === null)
-    return [`${period}: no records. They begin with the next run of patch-compliance.`];
+    return [`${period}: there are no records yet. Recording starts with the next run of patch-compliance.`];
   const gap = `Records begin on ${day(recordedSince)}; findings closed before then are missing.`;
   return [
     `${period}: ${formatCount(total.found, 'new finding')}, ${total.patched} patched, ${total.open} open at the end (${total.overdue} overdue).`,
@@ -104,6 +104,6 @@ function sheetOf<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): Sh
 function formatTimes({ patched, patchedLate, medianDays, p90Days }: PatchStatistics): string[] {
   if (patched === 0) return [];
   return [
-    `Days to patch: median ${medianDays}, nine in ten within ${p90Days}. Patched on time: ${patched - patchedLate} of ${patched}.`,
+    `The median time to patch was ${formatCount(medianDays ?? 0, 'day')}, and 90% were patched within ${formatCount(p90Days ?? 0, 'day')}. ${patched - patchedLate} of ${patched} met the deadline.`,
   ];
 }

@@ -9,9 +9,9 @@ const ADDRESS = {
 
 const REPLY = {
   name: 'reply',
-  summary: 'accept or decline the reply of an owner',
+  summary: "accept or decline an owner's reply",
   description:
-    'Accepts or declines a reply that `nightshift replies` lists. The next run of patch-compliance tells the owner.',
+    'Accepts or declines a reply from `nightshift replies`. The next run of patch-compliance notifies the owner.',
 };
 
 const PERSON = {
@@ -58,7 +58,7 @@ const actions: ActionList = {
     },
     {
       usage: 'replies',
-      summary: 'list the replies of server owners',
+      summary: 'list replies from server owners',
       load: async () => (await import('./replies.ts')).LIST_REPLIES,
     },
     {

@@ -72,5 +72,5 @@ export function inProject<Server extends InProject>(
   if (ids.size > 0) return servers.filter(({ projectId }) => ids.has(projectId));
   const meant = didYouMean(project, [...new Set(servers.map((server) => projectOf(server).name))]);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
-  throw new InvalidField('project', `"${project}" has no findings, or is not a project${hint}`);
+  throw new InvalidField('project', `"${project}" is not a project, or has no findings${hint}`);
 }

@@ -23,9 +23,9 @@ const OwnerSchema = z
     email: z.string(),
     name: z.string().optional(),
     projects: Strings,
-    servers: z.int().describe('Servers with findings'),
+    servers: z.int().describe('Number of servers with findings'),
     overdue: z.int(),
-    open: z.int().describe('Findings that are neither overdue nor exempt'),
+    open: z.int().describe('Number of findings that are neither overdue nor exempt'),
     exempt: z.int(),
     firstDue: Timestamp,
     lastNotified: Timestamp.optional(),
@@ -35,13 +35,13 @@ const OwnerSchema = z
 type ListedOwner = RecordOf<typeof OwnerSchema>;
 
 const OwnerList = z.object({
-  total: z.int().describe('Matches on all pages'),
+  total: z.int().describe('Total number of matches across all pages'),
   owners: z.array(OwnerSchema),
-  unowned: z.int().describe('Servers with findings whose owner was not found'),
+  unowned: z.int().describe('Number of servers that have findings but no known owner'),
 });
 const OwnerQuery = z.strictObject({
   project: ProjectFilter,
-  search: Filter.describe('Part of an address, name or project'),
+  search: Filter.describe('Text to search for in mail addresses, names and projects'),
   ...PAGE_FIELDS,
 });
 

@@ -16,21 +16,21 @@ export const PATCH_REPORT = defineAction({
   id: 'patchReport',
   route: ['GET', '/patch-report', 'Report time to patch, overdue findings and exemptions for a period'],
   query: PatchReportQuery.extend({
-    csv: z.enum(REPORT_TABLES).optional().describe('Print one whole table as CSV'),
+    csv: z.enum(REPORT_TABLES).optional().describe('Print all rows of one table as CSV'),
   }),
   // The API has a route of its own for CSV.
   request: PatchReportQuery,
   result: PatchReportSchema,
   run: readPatchReport,
   description:
-    'Reports by project how fast findings were patched in a period, which were overdue at its end, and what was exempt until when.',
+    'Reports, for each project, how quickly findings were patched during a period. Also lists the findings that were overdue at the end of the period, and the exemptions that applied.',
   epilog: 'Example: nightshift patch-report --period 2026-Q4 --csv projects > 2026-Q4.csv',
   flags: { csv: { placeholder: 'table' } },
   print(report, { zone }, { csv }) {
     if (csv !== undefined) return reportCsv(report, csv).trimEnd().split('\n');
     const tables = REPORT_TABLES.filter((table) => report[table].length > 0).flatMap((table) => {
       const more = report[table].length - PRINTED_ROWS;
-      const hint = more > 0 ? [`and ${more} more; for all, add --csv ${table}`] : [];
+      const hint = more > 0 ? [`and ${more} more; add --csv ${table} to see all rows`] : [];
       return ['', REPORT_TITLES[table], reportSheet(report, table, PRINTED_ROWS), ...hint];
     });
     return [...summarizeReport(report, zone), ...tables];

@@ -15,7 +15,9 @@ import { PERSONAL_TABLES, rowsAbout, withoutAddress } from '../reports/person-ro
 const PersonSchema = z
   .object({
     address: z.string(),
-    tables: z.record(z.string(), z.record(z.string(), AnyJson)).describe('By table and key'),
+    tables: z
+      .record(z.string(), z.record(z.string(), AnyJson))
+      .describe('The records, by table name and key'),
   })
   .meta({ id: 'Person', description: 'Every stored record that contains a mail address' });
 type Person = RecordOf<typeof PersonSchema>;
@@ -29,8 +31,7 @@ export const EXPORT_PERSON = defineAction({
   result: PersonSchema,
   run: ({ address }, { control }) => exportPerson(control, address),
   description:
-    'Shows every stored record that contains the address: servers owned, notices, delivery problems and exemptions. ' +
-    '--json prints the records as stored.',
+    'Shows every stored record that contains the address, including owned servers, notices, delivery problems and exemptions. Add --json to print the records exactly as they are stored.',
   print(person) {
     const rows = rowsOf(person);
     if (rows.length === 0) return [`No data is stored about ${person.address}.`];
@@ -40,7 +41,7 @@ export const EXPORT_PERSON = defineAction({
 
 export const ERASE_PERSON = defineAction({
   id: 'erasePerson',
-  route: ['POST', '/people/:address/erase', 'Erase a person from all tables; responds with the deleted data'],
+  route: ['POST', '/people/:address/erase', 'Erase a person from all tables, and return the deleted data'],
   params,
   body: z.strictObject({ why: Why.describe('Recorded in the audit log') }),
   result: PersonSchema,

@@ -40,8 +40,8 @@ function aboutOf(
 ): string[] {
   const when = at > now ? `no earlier than ${formatInstant(at, zone)}` : 'by the next run';
   return [
-    `If nothing changes, it will be sent ${when}: ${why}.`,
-    ...(held === undefined ? [] : [`In the latest run: ${held.verdict}, ${held.why}.`]),
-    'Packages, operating systems, addresses and project names are missing here; they are added when the notice is sent.',
+    `If nothing changes, this notice will be sent ${when}: ${why}.`,
+    ...(held === undefined ? [] : [`The latest run did not notify this owner: ${held.why}.`]),
+    'This preview omits packages, operating systems, addresses and project names. They are added when the notice is sent.',
   ];
 }

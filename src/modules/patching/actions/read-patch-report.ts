@@ -33,10 +33,12 @@ export const PatchReportSchema = z
     from: Timestamp,
     to: Timestamp,
     recordedSince: Timestamp.nullable().describe(
-      'Findings closed earlier are missing; null before the first poll',
+      'When the records begin. Findings that were closed earlier are missing. Null before the first poll',
     ),
     total: PatchStatisticsSchema,
-    projects: z.array(Named.extend(PatchStatisticsSchema.shape)).describe('Most overdue findings first'),
+    projects: z
+      .array(Named.extend(PatchStatisticsSchema.shape))
+      .describe('Statistics for each project, sorted by number of overdue findings'),
     overdue: z
       .array(
         z.object({
@@ -46,22 +48,26 @@ export const PatchReportSchema = z
           since: Timestamp,
           due: Timestamp,
           daysOverdue: z.number(),
-          closedAt: Timestamp.optional().describe('If it was closed after the period'),
+          closedAt: Timestamp.optional().describe(
+            'Set if the finding was closed after the end of the period',
+          ),
         }),
       )
-      .describe('At the end of the period, earliest due date first'),
+      .describe('Findings that were overdue at the end of the period, earliest due date first'),
     exemptions: z
       .array(
         z.object({
           subject: z.string(),
-          project: Named.optional().describe('Absent if it is not limited to a project with findings'),
+          project: Named.optional().describe(
+            'Absent unless the exemption is limited to a project that has findings',
+          ),
           until: Timestamp,
           ended: z.boolean(),
           approvedBy: z.string(),
           reason: z.string(),
         }),
       )
-      .describe('In force at some time in the period, earliest end first'),
+      .describe('Exemptions that were in force at any time during the period, sorted by end date'),
   })
   .meta({ id: 'PatchReport' });
 export type PatchReport = RecordOf<typeof PatchReportSchema>;

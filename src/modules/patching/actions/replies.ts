@@ -34,13 +34,15 @@ const ReplySchema = z
       run: z.string().optional(),
     }),
     answer: z.enum(ANSWERS),
-    time: Timestamp.optional().describe('more-time: until when; may-stop: from when'),
+    time: Timestamp.optional().describe(
+      'For more-time, the requested deadline. For may-stop, the earliest time at which the server may be stopped',
+    ),
     comment: z.string(),
     summary: z.string().describe('The answer as a sentence'),
     needsDecision: z.boolean(),
     group: z
       .object({
-        id: z.string().describe('Accepts or declines all of them'),
+        id: z.string().describe('Use this ID to accept or decline all replies in the group'),
         servers: z.int(),
         names: z.string(),
       })
@@ -50,23 +52,27 @@ const ReplySchema = z
       .object({ verdict: z.enum(['accepted', 'declined']), by: z.string(), why: z.string(), at: Timestamp })
       .optional(),
   })
-  .meta({ id: 'Reply', description: 'The answer of an owner about one server' });
+  .meta({ id: 'Reply', description: "An owner's reply about one server" });
 export type ShownReply = RecordOf<typeof ReplySchema>;
 
 const params = z.object({ id: z.string().min(1).max(100) });
-const OWNER_IS_TOLD = 'The next run of patch-compliance tells the owner.';
+const OWNER_IS_TOLD = 'The next run of patch-compliance will notify the owner.';
 
 export const LIST_REPLIES = defineAction({
   id: 'replies',
-  route: ['GET', '/replies', 'List the replies of owners: those to decide first, then the newest'],
+  route: [
+    'GET',
+    '/replies',
+    'List replies from owners. Replies that need a decision come first, then the newest',
+  ],
   result: z.array(ReplySchema),
   run: (_, context) => listReplies(context),
   description:
-    'Lists what owners have answered by the links in patch notices and in requests to stop a server for a reboot.',
+    'Lists the replies that owners have sent through the links in patch notices and in requests to stop a server for a reboot.',
   print(replies, { config }) {
     if (replies.length === 0) {
       const hint =
-        config.http.publicUrl === undefined ? ' Mails have reply links once http.publicUrl is set.' : '';
+        config.http.publicUrl === undefined ? ' To add reply links to mails, set http.publicUrl.' : '';
       return [`No owner has replied.${hint}`];
     }
     return [
@@ -87,20 +93,20 @@ export const ACCEPT_REPLY = defineAction({
   async run({ id, why = '' }, context) {
     const replies = await findReplies(id, context);
     const [reply] = replies;
-    if (!needsDecision(reply, context.now)) throw refusal(id, 'needs no decision, or its date has passed');
+    if (!needsDecision(reply, context.now))
+      throw refusal(id, 'does not need a decision, or its date has already passed');
     if (reply.answer === 'more-time') await grantTime(replies, context);
     return decide(replies, { verdict: 'accepted', why }, context);
   },
   description:
-    'For "more time", exempts the findings of the notice until the requested date. For "you may stop it", records ' +
-    'that you will do so: Nightshift stops no server because of missing patches.',
+    'Accepting "more time" exempts the findings in the notice until the requested date. Accepting "you may stop it" only records that you will stop the server yourself. Nightshift never stops a server because of missing patches.',
   print({ answer, server, time = '', group }, { zone }) {
     const when = formatInstant(new Date(time), zone);
     if (group !== undefined) {
       const outcome =
         answer === 'more-time'
           ? `now have until ${when}`
-          : `may be stopped from ${when}; \`nightshift replies --json\` has their ids`;
+          : `may be stopped from ${when}; \`nightshift replies --json\` lists their IDs`;
       return [`${group.names} ${outcome}.`, OWNER_IS_TOLD];
     }
     return [
@@ -114,7 +120,7 @@ export const ACCEPT_REPLY = defineAction({
 
 export const DECLINE_REPLY = defineAction({
   id: 'declineReply',
-  route: ['POST', '/replies/:id/decline', 'Decline a reply, so that its owner gets notices again'],
+  route: ['POST', '/replies/:id/decline', 'Decline a reply, so that the owner receives notices again'],
   params,
   body: z.strictObject({ why: Why.describe('Shown to the owner') }),
   result: ReplySchema,
@@ -122,12 +128,15 @@ export const DECLINE_REPLY = defineAction({
     const replies = await findReplies(id, context);
     const [reply] = replies;
     if (reply.topic === 'reboot' && reply.answer !== 'not-mine')
-      throw refusal(id, 'is about a reboot, which only its owner can agree to');
+      throw refusal(id, 'is about stopping a server for a reboot, which only the owner can decide');
     return decide(replies, { verdict: 'declined', why }, context);
   },
   description:
-    'Declines a reply to a patch notice, or "not my server". Its owner gets notices about the server again.',
-  print: (reply) => [`Declined: ${reply.from} gets notices about ${serversOf(reply)} again.`, OWNER_IS_TOLD],
+    'Declines a reply to a patch notice, or any "not my server" reply. The owner then receives notices about the server again.',
+  print: (reply) => [
+    `Declined: ${reply.from} will receive notices about ${serversOf(reply)} again.`,
+    OWNER_IS_TOLD,
+  ],
 });
 
 export async function listReplies(context: ActionContext): Promise<ShownReply[]> {
@@ -157,7 +166,8 @@ async function findReplies(id: string, { control }: ActionContext): Promise<Repl
   const all = await control.rows<OwnerReply>(OWNER_REPLIES);
   const [reply = all.get(id), ...others] =
     groupReplies(all.values()).find((group) => group.id === id)?.replies ?? [];
-  if (reply === undefined) throw new RefusedError(`there is no reply ${id}; see: nightshift replies`);
+  if (reply === undefined)
+    throw new RefusedError(`there is no reply ${id}; to list the replies, run: nightshift replies`);
   const isRevocable = reply.answer === 'may-stop' && reply.decision?.verdict === 'accepted';
   if (reply.decision && !isRevocable)
     throw refusal(id, `was already ${reply.decision.verdict} by ${reply.decision.by}`);
@@ -210,5 +220,5 @@ function rowOf(reply: ShownReply) {
   const { id, at, from, summary, comment, decision, needsDecision } = reply;
   const decided = decision === undefined ? null : `${decision.verdict} by ${decision.by}`;
   const answer = comment === '' ? summary : `${summary}: "${comment}"`;
-  return [id, { at }, serversOf(reply), from, needsDecision ? 'needs you' : decided, answer];
+  return [id, { at }, serversOf(reply), from, needsDecision ? 'needs a decision' : decided, answer];
 }

@@ -48,7 +48,7 @@ export async function readRows(
   async function* watched(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of inSlices(chunks)) {
       bytes += chunk.length;
-      if (bytes > MOST_BYTES) throw new Error(`it is larger than ${MOST_BYTES} bytes`);
+      if (bytes > MOST_BYTES) throw new Error(`the file is larger than ${MOST_BYTES} bytes`);
       last = chunk.at(-1) ?? last;
       yield chunk;
     }

@@ -7,11 +7,11 @@ const ANY_CVE = /CVE-\d{4}-\d+/i;
 
 /** Keeps only the scores of `wanted`, because the file has several hundred thousand. */
 export function parseEpss(text: string | undefined, wanted: ReadonlySet<string>): EpssScores {
-  if (text === undefined) throw new Error('it does not exist');
+  if (text === undefined) throw new Error('the file does not exist');
   const separator = HEADER.exec(text)?.[1];
   if (separator === undefined || !ANY_CVE.test(text))
     throw new Error(
-      `expected rows with the columns cve and epss, but it begins with ${quoteValue(text.slice(0, 60))}`,
+      `expected rows with the columns cve and epss, but the file begins with ${quoteValue(text.slice(0, 60))}`,
     );
   const scores: Record<string, number> = {};
   for (const line of text.split(/[\r\n]+/)) {

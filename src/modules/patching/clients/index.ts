@@ -51,5 +51,7 @@ function feedsOf({ feeds, timezone }: Config, now?: () => Date): ReadonlyMap<str
 function feedNamed(name: string, feeds: ReadonlyMap<string, PatchFeed>): PatchFeed {
   const feed = feeds.get(name);
   if (feed !== undefined) return feed;
-  throw new PermanentError(`\`feeds\` has no ${name}: ${didYouMeanMessage('feed', name, [...feeds.keys()])}`);
+  throw new PermanentError(
+    `The feed ${name} is not configured under \`feeds\`: ${didYouMeanMessage('feed', name, [...feeds.keys()])}`,
+  );
 }

@@ -73,7 +73,9 @@ const CLOCK_SKEW_MS = 5 * MINUTE_MS;
 /** A warning if the newest report is later than the poll. */
 export function futureFault(newest: string | undefined, takenAt: string): string[] {
   if (newest === undefined || Date.parse(newest) <= Date.parse(takenAt) + CLOCK_SKEW_MS) return [];
-  return [`the newest report is from ${newest}, which is in the future: is \`timezone\` correct?`];
+  return [
+    `the newest report is from ${newest}, which is in the future; check \`timezone\` in the feed settings`,
+  ];
 }
 
 function isoOf(instant: number): string | undefined {

@@ -6,7 +6,7 @@ export async function readBytes(source: AsyncIterable<Buffer>, most: number): Pr
   let size = 0;
   for await (const chunk of source) {
     size += chunk.length;
-    if (size > most) throw new Error(`it is larger than ${most} bytes`);
+    if (size > most) throw new Error(`the file is larger than ${most} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -26,7 +26,8 @@ export default defineTestDoubles({
 });
 
 function feedOf(name: string, hosts: z.output<typeof ReportedHost>[] | undefined, at: string): PatchFeed {
-  if (hosts === undefined) throw new PermanentError(`\`feeds\` of the test has no ${name}`);
+  if (hosts === undefined)
+    throw new PermanentError(`The feed ${name} is not defined under \`feeds\` in the test`);
   return {
     name,
     poll: async () => ({ feed: name, takenAt: at, complete: true, warnings: [], listsClean: true, hosts }),

@@ -100,14 +100,14 @@ async function readLocal(path: string, signal: AbortSignal): Promise<Buffer | un
 
 /** Only the JSON form has a date and a count, which prove that it is current and whole. */
 function parseCatalog(text: string | undefined): KevList {
-  if (text === undefined) throw new Error('it does not exist');
+  if (text === undefined) throw new Error('the file does not exist');
   const { dateReleased, count, vulnerabilities } = parseJson(
     text,
     Catalog,
     'known_exploited_vulnerabilities.json',
   );
   if (vulnerabilities.length < count)
-    throw new Error(`it has only ${vulnerabilities.length} of its ${count} entries`);
+    throw new Error(`the catalog contains only ${vulnerabilities.length} of its ${count} entries`);
   const cves: Record<string, string | null> = {};
   const invalid: string[] = [];
   for (const { cveID, dueDate } of vulnerabilities) {
@@ -119,7 +119,7 @@ function parseCatalog(text: string | undefined): KevList {
     if (cves[cveID] === null && dueDate !== '') invalid.push(`dueDate ${quoteValue(dueDate)} of ${cveID}`);
   }
   const leftOut = formatList(invalid, 3);
-  if (Object.keys(cves).length === 0) throw new Error(`it has no valid entry: ${leftOut}`);
+  if (Object.keys(cves).length === 0) throw new Error(`the catalog has no valid entries: ${leftOut}`);
   return { releasedAt: dateReleased, cves, ...(invalid.length > 0 && { leftOut }) };
 }
 
@@ -138,7 +138,7 @@ function parseJson<T>(text: string, schema: z.ZodType<T>, expected: string): T {
     if (parsed.success) return parsed.data;
     why = `${parsed.error.issues[0]?.path.join('.') || 'its content'} is missing or invalid`;
   } catch (error) {
-    why = `it is cut off or not JSON (it begins with "${inOneLine(text.slice(0, 100), 30)}"): ${inOneLine(messageOf(error))}`;
+    why = `the file is cut off or not JSON (it begins with "${inOneLine(text.slice(0, 100), 30)}"): ${inOneLine(messageOf(error))}`;
   }
   throw new Error(`expected ${expected}, but ${why}`);
 }

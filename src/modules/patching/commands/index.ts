@@ -5,7 +5,7 @@ const commands: CommandList = {
   patch: [
     {
       usage: 'preview-feed <file>',
-      summary: 'show how the export of a scanner is read',
+      summary: 'show how Nightshift reads a scanner export',
       afterNoun: 'preview',
       load: async () => (await import('./preview-feed.ts')).definePreviewFeed,
     },

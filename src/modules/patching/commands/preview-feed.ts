@@ -18,8 +18,7 @@ import { type FeedPreview, formatPreview, previewForPrograms } from '../reports/
 export function definePreviewFeed(command: Command): void {
   command
     .description(
-      'Reads a file or a folder as a feed of the type `drop` would. Shows its layout, which hosts match a server, ' +
-        'the ratings of the findings, and what was ignored. Stores nothing and sends no mail.',
+      'Reads a scanner export, or a folder of exports, in the same way as a feed of type `drop`. Shows the detected layout, which hosts match a server, the severity of the findings, and what was ignored. This command stores nothing and sends no mail.',
     )
     .option('--feed <name>', 'use the settings of this feed, such as its layout and time zone')
     .action(async (file: string, { feed }: { readonly feed?: string }, self: Command) => {

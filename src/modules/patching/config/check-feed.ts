@@ -7,5 +7,7 @@ export default function checkFeed({ jobs, feeds }: Config): string[] {
   const feed = jobs['patch-compliance']?.options.feed;
   if (typeof feed !== 'string' || Object.hasOwn(feeds, feed)) return [];
   const hint = didYouMeanMessage('feed', feed, Object.keys(feeds));
-  return [`Runs of patch-compliance will fail, because \`feeds\` has no ${feed}: ${hint}`];
+  return [
+    `Runs of patch-compliance will fail, because the feed ${feed} is not configured under \`feeds\`: ${hint}`,
+  ];
 }

@@ -4,7 +4,16 @@ import { feedsSchema } from '../clients/feed-types.ts';
 import { vulnerabilitiesSchema } from './vulnerabilities.ts';
 
 export default function configKeys(site: SchemaContext) {
-  return { feeds: feedsSchema(site).default({}), vulnerabilities: vulnerabilitiesSchema(site).optional() };
+  return {
+    feeds: feedsSchema(site)
+      .default({})
+      .describe(
+        'Patch feeds by name. A feed is a source of findings for the job patch-compliance. Each feed has exactly one type: `pakiti`, `prometheus` or `drop`',
+      ),
+    vulnerabilities: vulnerabilitiesSchema(site)
+      .optional()
+      .describe('Public data about vulnerabilities, which patch-compliance uses to set risk-based deadlines'),
+  };
 }
 
 declare module '../../../core/config/schema.ts' {

@@ -10,9 +10,17 @@ export function vulnerabilitiesSchema(site: ResolveContext) {
     .min(1)
     .transform((given) => (isUrl(given) ? given : locate(given, site)));
   return z.strictObject({
-    kev: place.optional(),
-    epss: place.optional(),
-    assessments: place.optional(),
-    ca: path(site).optional(),
+    kev: place
+      .optional()
+      .describe('URL or path of CISA’s catalog of known exploited vulnerabilities (KEV), in JSON format'),
+    epss: place
+      .optional()
+      .describe('URL or path of FIRST’s daily CSV file of EPSS scores. The file may be compressed with gzip'),
+    assessments: place
+      .optional()
+      .describe('URL or path of the root directory of CISA’s Vulnrichment repository'),
+    ca: path(site)
+      .optional()
+      .describe('Path of a PEM file with an additional certificate authority to trust for these URLs'),
   });
 }

@@ -95,7 +95,7 @@ export function createHostMatcher(
       if (match !== undefined) return match;
     }
     for (const text of shortNames(name)) {
-      const match = onlyOne(withName(text), [], `are called ${text}`);
+      const match = onlyOne(withName(text), [], `are named ${text}`);
       if (match?.is === 'server') return checkedByAddress(host, known.get(match.id)!);
       if (match !== undefined) return match;
     }
@@ -118,7 +118,7 @@ function checkedByAddress(host: ReportedHost, server: MatchableServer): Match {
   return {
     is: 'ambiguous',
     candidates: [id],
-    why: `it has the name of that server, but the address ${other}`,
+    why: `the host has the name of that server, but a different address, ${other}`,
   };
 }
 

@@ -60,7 +60,7 @@ export function withoutSilenced(placed: MatchedHosts, { unheard }: FeedOutage, f
   const doubts = new Map(placed.doubts);
   for (const id of unheard) {
     hosts.delete(id);
-    doubts.set(id, `${feed} has had no report from it for long, nor from most others`);
+    doubts.set(id, `${feed} has had no recent reports from this server or from most others`);
   }
   return { ...placed, hosts, doubts };
 }

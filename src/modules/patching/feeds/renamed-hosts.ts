@@ -8,7 +8,7 @@ import type { ReportedHost } from './patch-feed.ts';
 const ACTIVE_MS = 3 * DAY_MS;
 /** New names kept per server. */
 const MAX_NAMES = 3;
-const WHY = 'it appeared with the same finding when the server left the list';
+const WHY = 'this host appeared with the same finding when the server disappeared from the list';
 
 /**
  * The possible new names of each missing server: hosts that match no server, have one of its open findings, and

@@ -121,10 +121,10 @@ export function breakerFor(feed: string, shorter: FeedShrinkage, now: Date): Bre
 }
 
 function formatShorter(feed: string, { before, still, silentMs, symptom }: FeedShrinkage): string {
-  const sizes = `${plainName(feed)} lists ${formatCount(still, 'host')}, and listed ${before} before`;
-  if (symptom === 'cut off') return `${sizes}; those at the end are missing, so the list may be cut off`;
+  const sizes = `${plainName(feed)} lists ${formatCount(still, 'host')}, compared with ${before} before`;
+  if (symptom === 'cut off') return `${sizes}; the last hosts are missing, so the list may be cut off`;
   if (symptom === 'older')
-    return `${plainName(feed)} lists only older reports than before, so the list may be an old copy`;
+    return `${plainName(feed)} contains only reports that are older than those in the previous list, so the list may be an old copy`;
   if (symptom !== undefined) return sizes;
   if (silentMs !== undefined)
     return `${plainName(feed)} has had no report from ${before - still} of ${formatCount(before, 'server')} for ${formatDuration(silentMs)}`;

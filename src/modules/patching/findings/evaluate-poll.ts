@@ -43,7 +43,7 @@ import { nextHistory } from './update-history.ts';
 
 /** Servers evaluated before control is given back. */
 const BATCH_SIZE = 500;
-const UNRATED = 'it has a finding whose rating is missing or not understood';
+const UNRATED = 'the server has a finding whose rating is missing or not recognized';
 
 /**
  * Evaluates every server with one more poll of one feed. `next` holds only the rows that the poll changes; evaluating
@@ -200,13 +200,13 @@ function unaskedIn(servers: readonly EvaluatedServer[]): string[] {
     );
     return counts.length === 0
       ? []
-      : [`owners are not asked about ${findings} on ${formatCount(counts.length, 'server')} ${what}`];
+      : [`owners are not notified of ${findings} on ${formatCount(counts.length, 'server')} ${what}`];
   };
   return [
     ...line('awaitingFix', 'for which no fix is available'),
     ...line(
       'unrated',
-      'whose rating is missing or not understood; a rule with `severity: [unknown]` would match',
+      'whose rating is missing or not recognized; to include them, add a rule with `severity: [unknown]`',
     ),
   ];
 }
@@ -229,7 +229,7 @@ function whyNotEvaluated(
   { look: { now, policy }, turn: { minAgeMs } }: EvaluationContext,
 ): string | undefined {
   const ageMs = now.getTime() - Date.parse(createdAt);
-  return ageMs < minAgeMs ? `it is younger than ${policy.minServerAge}` : undefined;
+  return ageMs < minAgeMs ? `the server is younger than ${policy.minServerAge}` : undefined;
 }
 
 function whyDoubted(
@@ -238,9 +238,9 @@ function whyDoubted(
   { doubts }: EvaluationContext,
 ): string | undefined {
   if (own.length > 0) return undefined;
-  if (AT_REST.has(status)) return 'it is not running, so it cannot report';
+  if (AT_REST.has(status)) return 'the server is not running, so it cannot report';
   return status === 'UNKNOWN'
-    ? 'its cell does not respond, so it cannot be matched to a feed'
+    ? 'the Nova cell of the server is not responding, so the server cannot be matched to a host in the feed'
     : doubts.get(id);
 }
 
@@ -253,9 +253,11 @@ function whyUnknown(
   if (heard === 'yes') return undefined;
   if (host?.scanFailed) return `the scanner of ${poll.feed} could not log in`;
   if (heard === 'no')
-    return host === undefined ? `${poll.feed} does not list it` : `${poll.feed} lists it without a report`;
-  if (!poll.complete) return `${poll.feed} gave an incomplete list, and it is not in it`;
+    return host === undefined
+      ? `${poll.feed} does not list the server`
+      : `${poll.feed} lists the server without a report`;
+  if (!poll.complete) return `${poll.feed} returned an incomplete list that does not include the server`;
   // Its findings are no longer listed, although the feed still checks for them.
   if (findings.length > 0 && findings.every(({ outcome }) => outcome !== 'withdrawn')) return undefined;
-  return `${poll.feed} lists only servers with findings: it has none, or it does not report`;
+  return `${poll.feed} lists only servers with findings, so this server either has none or is not reporting`;
 }

@@ -39,9 +39,9 @@ const UPDATE_COMMANDS: readonly (readonly [os: RegExp, command: string])[] = [
 
 const OUTSIDE_SYSTEM =
   'Update or reconfigure the affected software. Updating the operating system may not be enough';
-const WITHOUT_FIX = 'Where no fix exists yet, remove or disable the affected software, or ask us for advice';
+const WITHOUT_FIX = 'If no fix exists yet, remove or disable the affected software, or ask us for advice';
 const SCANNER_LOGIN =
-  'Our scanner could not log in to the server. Check that its account and its access still work';
+  'Our scanner could not log in to the server. Check that the scanner account still exists and can log in';
 
 /** `os`: as the machine reports it, such as `Rocky Linux 9.3`. `reporter`: the program that sends its reports. */
 export function remediesFor(

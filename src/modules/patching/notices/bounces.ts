@@ -54,11 +54,12 @@ export function readBounce({ raw, receivedAt }: ReceivedBounce, mailbox: BounceM
   const mail = originalId(parts, mailbox);
   const reader = readerOf(unicodeFields(whole), mailbox);
   const context = { mail, reader, at: dateOf(whole, receivedAt) };
-  if (whole.type !== 'multipart/report') return { ignored: 'it is not a report' };
-  if (mail === undefined && reader === undefined) return { ignored: 'it names none of our mails' };
+  if (whole.type !== 'multipart/report') return { ignored: 'the mail is not a delivery report' };
+  if (mail === undefined && reader === undefined)
+    return { ignored: 'the report does not refer to a mail from Nightshift' };
   if (kind === 'delivery-status') return readReport(parts, context);
   if (kind === 'feedback-report') return readComplaint(parts, context, mailbox);
-  return { ignored: `it is a report of another kind (${quoteReply(kind ?? 'none')})` };
+  return { ignored: `the report has an unsupported type (${quoteReply(kind ?? 'none')})` };
 }
 
 interface BounceContext {
@@ -70,12 +71,14 @@ interface BounceContext {
 
 function readReport(parts: readonly MimePart[], { mail, reader, at }: BounceContext): BounceReading {
   const status = parts.find(({ type }) => /^message\/(global-)?delivery-status$/.test(type));
-  if (status === undefined) return { ignored: 'it has no delivery status' };
+  if (status === undefined) return { ignored: 'the report has no delivery status' };
   const [, ...blocks] = fieldBlocks(status, MAX_RECIPIENTS + 1);
   const failed = blocks.filter((block) => is(block, 'action', 'failed'));
   if (failed.length === 0) {
     const actions = new Set(blocks.map((block) => quoteReply(first(block, 'action')).toLowerCase()));
-    return { ignored: `nothing failed (${[...actions].slice(0, 3).join(', ') || 'it names no recipient'})` };
+    return {
+      ignored: `no delivery failed (${[...actions].slice(0, 3).join(', ') || 'the report names no recipient'})`,
+    };
   }
   const seen: AddressProblem[] = [];
   const overLimit: ReturnedMail[] = [];
@@ -92,7 +95,7 @@ function readReport(parts: readonly MimePart[], { mail, reader, at }: BounceCont
   }
   if (seen.length > 0) return { seen };
   if (overLimit.length > 0) return { ignored: 'the sender was over its quota', overLimit };
-  return { ignored: 'the failure may be temporary, or it names no recipient' };
+  return { ignored: 'the failure may be temporary, or the report names no recipient' };
 }
 
 /** The mails that did not reach their readers, whether or not the address is at fault. */
@@ -109,14 +112,15 @@ function readComplaint(
 ): BounceReading {
   const feedback = parts.find(({ type }) => type === 'message/feedback-report');
   const report = feedback && fieldBlocks(feedback, 1)[0];
-  if (report === undefined) return { ignored: 'it has no feedback report' };
+  if (report === undefined) return { ignored: 'the mail has no feedback report' };
   const kind = first(report, 'feedback-type').toLowerCase();
-  if (!COMPLAINTS.has(kind)) return { ignored: `it is feedback, but not a complaint (${quoteReply(kind)})` };
+  if (!COMPLAINTS.has(kind))
+    return { ignored: `the feedback report is not a complaint (${quoteReply(kind)})` };
   const named = [...(report.get('original-rcpt-to') ?? []), ...(report.get('removal-recipient') ?? [])];
   const from = readerIn(ours, addressIn(first(report, 'original-mail-from')) ?? '');
   const address = from ?? reader ?? named.map(addressIn).find((one) => one !== undefined);
-  if (address === undefined) return { ignored: 'it names no recipient' };
-  const why = `a complaint (${quoteReply(kind)}) came through ${quoteReply(first(report, 'user-agent') || 'a mail system')}`;
+  if (address === undefined) return { ignored: 'the report names no recipient' };
+  const why = `a complaint (${quoteReply(kind)}) was received from ${quoteReply(first(report, 'user-agent') || 'a mail system')}`;
   return {
     seen: [
       { address, state: 'complained', at, why, source: 'complaint', ...(mail !== undefined && { mail }) },

@@ -53,11 +53,13 @@ export function openMailBreaker(
   const complained = seen.filter(({ state }) => state === 'complained').length;
   const bounced = seen.filter(({ state }) => state === 'bounced' || state === 'doubtful').length + refused;
   const why = [
-    isOver(bounced, bouncedPercent) ? `${bounced} did not arrive (${bouncedPercent} % may)` : '',
-    isOver(complained, complainedPercent) ? `${complained} were unwanted (${complainedPercent} % may)` : '',
+    isOver(bounced, bouncedPercent) ? `${bounced} bounced (the limit is ${bouncedPercent}%)` : '',
+    isOver(complained, complainedPercent)
+      ? `${complained} drew a spam complaint (the limit is ${complainedPercent}%)`
+      : '',
   ].filter((part) => part !== '');
   if (why.length === 0) return undefined;
-  const among = `of ${formatCount(total, 'mail')} to owners within ${formatCount(days, 'day')}`;
+  const among = `of ${formatCount(total, 'mail')} sent to owners within ${formatCount(days, 'day')}`;
   return { state: 'open', since: now.toISOString(), why: `${among}, ${why.join(' and ')}` };
 
   function isOver(count: number, percent: number): boolean {

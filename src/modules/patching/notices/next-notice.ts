@@ -43,7 +43,7 @@ export function nextNotice(
   about: { readonly policy: Policy; readonly zone: string; readonly now: Date; readonly askedAt: string },
 ): NextNotice | { readonly none: string } {
   let at = about.now;
-  let why = 'nothing is asked';
+  let why = 'the owner has no open findings';
   for (let holds = 0; holds < MAX_HOLDS; holds += 1) {
     const round = roundAt(at, owner, about);
     const [decision] = decideNotices(round).owners;

@@ -102,7 +102,7 @@ function inQuietHours(
   const isQuiet = from < to ? from <= time && time < to : from <= time || time < to;
   if (!isQuiet) return undefined;
   const until = new Date(atTime(dayOf(wall) + (time < to ? 0 : DAY_MS), to, zone));
-  return { hold: 'quiet hours', why: `quiet hours until ${formatInstant(until, zone)}`, until };
+  return { hold: 'quiet hours', why: `quiet hours last until ${formatInstant(until, zone)}`, until };
 }
 
 function beforeDigest(

@@ -34,7 +34,7 @@ export function decideOn(drafts: readonly Draft[], turn: DraftContext): NoticeDe
     if ('hold' in decided && decided.hold === 'undelivered') return { ...rest, ...decided };
     if ('hold' in decided) return { ...rest, ...decided, ...rowOf(draft, draft.row, clock) };
     if (countsToday && left <= 0) {
-      const why = `${maxOwnersPerDay} owners were written to today, and others are more urgent`;
+      const why = `the daily limit of ${formatCount(maxOwnersPerDay, 'owner')} was used up by more urgent notices`;
       return { ...rest, hold: 'too many', why, ...rowOf(draft, draft.row, clock) };
     }
     if (countsToday) left -= 1;
@@ -54,12 +54,12 @@ function kindFor(
   if (draft.news.length === 0) return draft.idle;
   const bounced = unreachable.get(mailKey(draft.to.email));
   if (bounced !== undefined)
-    return { hold: 'bounced', why: `mail to ${draft.to.email} does not arrive: ${bounced}` };
+    return { hold: 'bounced', why: `mail to ${draft.to.email} cannot be delivered: ${bounced}` };
   if (broken !== undefined) return { hold: 'broken', why: broken };
   const critical = draft.news.filter((one) => one.critical);
   const sent = sentToday(draft, clock);
   const kind = sent.length === 0 ? heaviest(draft.news) : extraKind(critical, sent, turn);
-  if (kind === undefined) return { hold: 'sent', why: 'a notice was sent today' };
+  if (kind === undefined) return { hold: 'sent', why: 'a notice was already sent today' };
   const closed = clock.closed(critical.length > 0 ? 'critical' : 'usual');
   return closed ?? { kind, why: formatNews(draft.news) };
 }

@@ -41,7 +41,7 @@ export function afterDelivery(
       continue;
     }
     const period = Object.values(row.sent).toSorted().at(-1) ?? '';
-    const what = state === 'waiting' ? 'is still waiting in the outbox' : 'was refused';
+    const what = state === 'waiting' ? 'is still waiting in the outbox' : 'was rejected';
     log.set(key, withoutNotice(row, postedAt));
     undelivered.set(key, {
       isWaiting: state === 'waiting' && now.getTime() - Date.parse(postedAt) < LONGEST_WAIT_MS,

@@ -161,7 +161,8 @@ function nextOf(triggers: readonly NoticeTrigger[]): NextEvent | undefined {
 function whyIdle(triggers: readonly NoticeTrigger[], outside: number): Draft['idle'] {
   const count = (quiet: string) => triggers.filter((one) => 'quiet' in one && one.quiet === quiet).length;
   const [grace, hidden, exempt] = [count('grace'), count('not shown'), count('exempt')];
-  if (grace > 0) return { hold: 'grace', why: `${formatCount(grace, 'finding')} told already` };
+  if (grace > 0)
+    return { hold: 'grace', why: `no reminder is due for ${formatCount(grace, 'open finding')}` };
   const answered = count('answered');
   if (answered > 0)
     return { hold: 'answered', why: `the owner has replied about ${formatCount(answered, 'finding')}` };
@@ -170,8 +171,12 @@ function whyIdle(triggers: readonly NoticeTrigger[], outside: number): Draft['id
       hold: 'not shown',
       why: `the latest report does not show ${formatCount(hidden, 'open finding')}`,
     };
-  if (exempt > 0) return { hold: 'exempt', why: `${formatCount(exempt, 'finding')} exempt` };
+  if (exempt > 0)
+    return { hold: 'exempt', why: `${formatCount(exempt, 'finding is', 'findings are')} exempt` };
   if (outside > 0)
-    return { hold: 'pilot', why: `${formatCount(outside, 'server')} outside the projects of the pilot` };
-  return { hold: 'nothing', why: 'nothing is asked' };
+    return {
+      hold: 'pilot',
+      why: `${formatCount(outside, 'server is', 'servers are')} outside the projects that the job is armed for`,
+    };
+  return { hold: 'nothing', why: 'the owner has no open findings' };
 }

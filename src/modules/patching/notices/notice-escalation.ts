@@ -72,11 +72,13 @@ function contactDraft(
       const told = toldTimesOf(row, server.id, finding.id);
       if (told !== undefined && Date.parse(told.at) >= last) return [];
       const critical = finding.rule?.critical === true;
-      return [{ kind: 'contact', critical, finding: finding.id, server: server.name, why: 'is escalated' }];
+      return [
+        { kind: 'contact', critical, finding: finding.id, server: server.name, why: 'has been escalated' },
+      ];
     }),
   );
   const servers = reached.map(([owned, open]): NoticeServer => ({ ...owned, open, resolved: [] }));
-  const idle = { hold: 'grace', why: 'was told' } as const;
+  const idle = { hold: 'grace', why: 'the contact has already been notified' } as const;
   return { key, to, before, row, servers: servers.toSorted(worstFirst), news, idle };
 }
 

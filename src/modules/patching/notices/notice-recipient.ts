@@ -31,15 +31,15 @@ export function recipientFor(
   services: Policy['services'],
 ): Recipient {
   const found = owners[server.id];
-  if (found === undefined) return { nobody: 'neither its creator nor its project has an address' };
+  if (found === undefined) return { nobody: 'neither its creator nor its project has a mail address' };
   const disowns = (one: Owner | undefined) => isDisowned(repliesOf(server.id, one));
   const owner = isService(found, services) || disowns(found) ? contacts[server.projectId] : found;
   if (disowns(owner ?? found)) return { nobody: `${(owner ?? found).email} replied "not my server"` };
   if (owner === undefined || isService(owner, services))
-    return { nobody: `${found.name} created it, and for whom is not known` };
+    return { nobody: `the service ${found.name} created it for an unknown user` };
   if (!isAddress(owner.email)) return { nobody: 'its owner has no valid mail address' };
   const why = unreachable.get(mailKey(owner.email));
-  return why === undefined ? { owner } : { nobody: `mail to ${owner.email} does not arrive: ${why}` };
+  return why === undefined ? { owner } : { nobody: `mail to ${owner.email} cannot be delivered: ${why}` };
 }
 
 /** An owner named in the server's metadata is never a service. */

@@ -46,20 +46,20 @@ export function triggerOf(
     );
   if (told === undefined) {
     const moments = own.map(({ at }) => clock.stepAt(at, due, clock.at));
-    if (moments.some((at) => at <= now)) return { news: 'first', why: 'was not told before' };
+    if (moments.some((at) => at <= now)) return { news: 'first', why: 'is new' };
     return quiet('grace', now, [{ at: Math.min(...moments), what: 'reminder' }]);
   }
   const reached = own.filter((step) => isNew(step, finding, { told, clock }));
-  if (reached.some(isEscalation)) return { news: 'escalated', why: 'is escalated' };
+  if (reached.some(isEscalation)) return { news: 'escalated', why: 'has been escalated' };
   if (worseAt !== undefined && worseAt > told.at)
-    return { news: 'worse', why: 'is due sooner than was told' };
-  if (reopenedAt !== undefined && reopenedAt > told.at) return { news: 'worse', why: 'came back' };
+    return { news: 'worse', why: 'now has an earlier deadline' };
+  if (reopenedAt !== undefined && reopenedAt > told.at) return { news: 'worse', why: 'has reappeared' };
   if (reached.length > 0) return { news: 'reminder', why: 'is due soon' };
   // Rows store whole seconds.
   if (answeredUntil >= Date.parse(told.at) + 1000)
     return { news: 'reminder', why: 'is still listed after a reply' };
   const remindAt = clock.remindAt(rule!.remind, told.at);
-  if (remindAt !== undefined && remindAt <= now) return { news: 'reminder', why: 'was told long enough ago' };
+  if (remindAt !== undefined && remindAt <= now) return { news: 'reminder', why: 'is due for a reminder' };
   return quiet('grace', now, [
     ...(remindAt === undefined ? [] : [{ at: remindAt, what: 'reminder' } as const]),
     ...own.map((step) => ({

@@ -12,13 +12,15 @@ export const DeliveryProblemSchema = z.object({
    * `doubtful`: a mail was rejected, but not because of the address. `complained`: a reader reported a mail as
    * unwanted. `clear`: a person has cleared the address.
    */
-  state: z.enum(['bounced', 'complained', 'doubtful', 'clear']).describe('Mail goes to all but `bounced`'),
+  state: z
+    .enum(['bounced', 'complained', 'doubtful', 'clear'])
+    .describe('Only addresses in the state `bounced` are blocked'),
   /** Problems from before an address was cleared are ignored. */
   since: Timestamp,
   why: z.string(),
   source: z.enum(['refusal', 'bounce', 'complaint', 'person']),
-  mail: z.string().optional().describe('Message-ID of the mail in question'),
-  by: z.string().optional().describe('Who cleared it'),
+  mail: z.string().optional().describe('Message-ID of the mail that caused the problem'),
+  by: z.string().optional().describe('Who cleared the address'),
 });
 export type DeliveryProblem = RecordOf<typeof DeliveryProblemSchema>;
 

@@ -25,13 +25,13 @@ interface Opening extends Pick<IngressRule, 'protocol' | 'ports'> {
 type OpeningsByGroup = ReadonlyMap<string, readonly (Opening & Pick<IngressRule, 'ipVersion'>)[]>;
 
 const UNFILTERED: Opening = { protocol: 'any', ports: ALL_PORTS, restricted: false };
-const HIDDEN_GROUP = 'Neutron does not show all of its security groups and address groups';
+const HIDDEN_GROUP = 'Neutron does not show all security groups and address groups of the server';
 const INTERNAL: Exposure = { state: 'internal' };
-const NO_PORTS: Exposure = { state: 'unknown', why: 'Neutron shows none of its ports' };
-const STOPPED: Exposure = { state: 'unknown', why: 'it is not running, but has open ports' };
+const NO_PORTS: Exposure = { state: 'unknown', why: 'Neutron shows no ports for the server' };
+const STOPPED: Exposure = { state: 'unknown', why: 'the server is not running, but has open ports' };
 const BALANCED: Exposure = {
   state: 'unknown',
-  why: 'it may be behind a public load balancer of its project',
+  why: 'the server may be behind a public load balancer in its project',
 };
 
 export function computeExposure(topology: NetworkTopology, settings: ExposureSettings): ExposureLookup {

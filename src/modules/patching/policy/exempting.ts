@@ -46,7 +46,7 @@ export function exemptSubjectFrom(
     if ('fault' in read) faults.push(read.fault);
     else if (subject[read.noun] !== undefined)
       faults.push(
-        `${word}: ${subject[read.noun]} is already the ${read.noun}, and an exemption takes only one`,
+        `${word}: ${subject[read.noun]} is already given as the ${read.noun}; an exemption can have only one`,
       );
     else subject[read.noun] = read.id;
   }

@@ -44,9 +44,9 @@ function serverLookup(servers: readonly Server[], projectNames: Readonly<Record<
 }
 
 function faultOf({ server }: Exemption, found: readonly Server[]): string | undefined {
-  if (found.length === 0) return 'no server matches it';
+  if (found.length === 0) return 'no server matches the exemption';
   if (server !== undefined && found.length > 1)
-    return `${formatCount(found.length, 'server')} have this name; give the id, or add the project`;
+    return `${formatCount(found.length, 'server')} have this name; use the server ID, or add the project`;
   const { size } = new Set(found.map(({ projectId }) => projectId));
-  return size > 1 ? `${formatCount(size, 'project')} have this name; give the id` : undefined;
+  return size > 1 ? `${formatCount(size, 'project')} have this name; use the project ID` : undefined;
 }

@@ -14,30 +14,40 @@ export const ExemptionSchema = z
       .string()
       .min(1)
       .optional()
-      .describe('An id or a unique name; if several of these are given, all must match'),
-    project: z.string().min(1).optional().describe('An id or a unique name'),
-    image: z.string().min(1).optional().describe('Id of the image that a server was created from'),
+      .describe(
+        'ID or unique name of the exempt server. If you combine `server`, `project`, `image` and `cve`, all of them must match',
+      ),
+    project: z.string().min(1).optional().describe('ID or unique name of the exempt project'),
+    image: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('ID of an image. Servers that were created from this image are exempt'),
     cve: z
       .string()
       .min(1)
       .optional()
-      .describe('Or the id of another finding: security-updates, reboot-required, not-reporting'),
-    reason: z.string().trim().min(1),
-    approvedBy: z.string().trim().min(1),
+      .describe(
+        'The exempt CVE, or another finding ID such as security-updates, reboot-required or not-reporting',
+      ),
+    reason: z.string().trim().min(1).describe('Reason for the exemption. Operators and owners can see it'),
+    approvedBy: z.string().trim().min(1).describe('Name of the person who approved the exemption'),
     until: z
       .string()
       .superRefine((until, ctx) => {
         if (endOf(until, 'UTC') === undefined)
           ctx.addIssue({
             code: 'custom',
-            message: `${quoteValue(until)} is not a valid end; use ${END_FORMS}`,
+            message: `${quoteValue(until)} is not a valid end date; use ${END_FORMS}`,
           });
       })
-      .describe('2026-12-31, that day included, or 2026-12-31T17:00'),
+      .describe(
+        'When the exemption ends: a date such as 2026-12-31 (inclusive), or a time such as 2026-12-31T17:00',
+      ),
   })
   .superRefine(({ server, project, image, cve }, ctx) => {
     if (server ?? project ?? image ?? cve) return;
-    const message = 'is missing; name what is exempt: server, project, image or cve';
+    const message = 'is missing; an exemption needs at least one of server, project, image or cve';
     ctx.addIssue({ code: 'custom', path: ['server'], message });
   });
 
@@ -60,7 +70,7 @@ export type ExemptNames = { readonly server?: string; readonly project?: string 
 
 type ExemptableServer = Pick<Server, 'id' | 'projectId' | 'image'>;
 
-const END_FORMS = '2026-12-31 (that day included), 2026-12-31T17:00, or an instant in UTC';
+const END_FORMS = '2026-12-31 (inclusive), 2026-12-31T17:00 or 2026-12-31T17:00Z';
 /** How long before its end operators are reminded of an exemption. */
 const WARNED_MS = 7 * DAY_MS;
 

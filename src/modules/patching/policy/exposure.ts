@@ -22,18 +22,22 @@ const AnyPrefix = z.union([z.cidrv4(), z.cidrv6()]);
 const Prefixes = z
   .array(
     z.string().refine((text) => AnyPrefix.safeParse(text).success, {
-      error: 'is not a valid prefix (192.0.2.0/24, 2001:db8::/32)',
+      error: 'is not a valid CIDR range such as 192.0.2.0/24 or 2001:db8::/32',
     }),
   )
   .default([]);
 
 /** What Neutron cannot know about the network around the cloud. */
 export const ExposureSchema = z.strictObject({
-  trustedSources: Prefixes.describe('Public prefixes that do not count as the Internet, such as your campus'),
-  publicAddresses: Prefixes.describe(
-    'Private prefixes that the Internet reaches through NAT outside the cloud',
+  trustedSources: Prefixes.describe(
+    'Public IP ranges (CIDR) that do not count as the Internet, such as your campus network',
   ),
-  blockedAddresses: Prefixes.describe('Public prefixes that a firewall outside the cloud closes entirely'),
+  publicAddresses: Prefixes.describe(
+    'Private IP ranges (CIDR) that can be reached from the Internet through NAT outside the cloud',
+  ),
+  blockedAddresses: Prefixes.describe(
+    'Public IP ranges (CIDR) that a firewall outside the cloud blocks completely',
+  ),
 });
 export type ExposureSettings = z.output<typeof ExposureSchema>;
 

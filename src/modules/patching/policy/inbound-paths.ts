@@ -47,7 +47,7 @@ function routedPaths(topology: NetworkTopology, isPublic: IsPublic): InboundPath
     const possible = (address: string): InboundPath => ({
       port,
       address,
-      doubt: `Neutron does not show whether ${address} is routed to it`,
+      doubt: `Neutron does not show whether ${address} is routed to the server`,
     });
     return [
       ...port.fixedIps
@@ -100,7 +100,7 @@ function virtualIpPaths({ ports }: NetworkTopology, paths: readonly InboundPath[
       [...kinds.values()].map((path) => ({
         ...path,
         port,
-        doubt: `it may hold the virtual IP ${path.address}`,
+        doubt: `the server may hold the virtual IP ${path.address}`,
       })),
     );
   });

@@ -34,13 +34,20 @@ const Weekdays = z.array(z.enum(WEEKDAYS)).min(1);
 const TimeOfDay = form(timeFault);
 
 const EscalationSchema = z.strictObject({
-  at: form(offsetFault).describe('first: with the first notice; -2d, +0d, +3wd: days from the due date'),
-  to: z.array(z.enum(['owner', 'projectContacts', 'operators'])).min(1),
+  at: form(offsetFault).describe(
+    'When this step happens: `first` for the first notice, or an offset from the due date such as -2d, +0d or +3wd (working days)',
+  ),
+  to: z
+    .array(z.enum(['owner', 'projectContacts', 'operators']))
+    .min(1)
+    .describe('Who is notified at this step'),
   propose: z
     .array(z.enum(['lock', 'shelve', 'networkOff', 'reboot']))
     .min(1)
     .optional()
-    .describe('Actions on the server that operators are offered; none is taken automatically'),
+    .describe(
+      'Actions to suggest to operators, such as locking the server. Nightshift never takes these actions itself',
+    ),
 });
 
 const DEFAULT_ESCALATION: readonly z.input<typeof EscalationSchema>[] = [
@@ -52,61 +59,116 @@ const DEFAULT_ESCALATION: readonly z.input<typeof EscalationSchema>[] = [
 
 /** Idempotent: its output is valid input and parses to the same policy. */
 export const PolicySchema = z.strictObject({
-  timezone: form(zoneFault).optional().describe('Time zone of all days and times here; default: the site’s'),
+  timezone: form(zoneFault)
+    .optional()
+    .describe('Time zone for all dates and times in the policy. Default: the top-level `timezone`'),
   workday: z
-    .strictObject({ from: TimeOfDay.default('09:00'), to: TimeOfDay.default('17:00') })
+    .strictObject({
+      from: TimeOfDay.default('09:00').describe('Start of the working hours (HH:MM)'),
+      to: TimeOfDay.default('17:00').describe('End of the working hours (HH:MM)'),
+    })
     .superRefine((workday, ctx) => addFault(ctx, workdayFault(workday)))
-    .prefault({}),
-  workingDays: Weekdays.default([...WORKWEEK]),
-  holidays: z.array(form(daysFault)).default([]).describe('2026-12-25, or 2026-12-24..2027-01-02'),
+    .prefault({})
+    .describe('Working hours. Deadlines that are given in days fall at the end of the working hours'),
+  workingDays: Weekdays.default([...WORKWEEK]).describe('Days of the week that count as working days'),
+  holidays: z
+    .array(form(daysFault))
+    .default([])
+    .describe('Dates or date ranges that are not working days, such as 2026-12-25 or 2026-12-24..2027-01-02'),
   clockStart: ClockStart.default('firstSeen').describe(
-    'advisory: when it was published or tagged, if the feed says so, but not before the server was created',
+    'When the grace period starts. `firstSeen`: when a poll first shows the finding. `advisory`: when the advisory was published or tagged, if the feed has that date, but never before the server was created',
   ),
-  preset: z.enum(PRESET_NAMES).optional().describe('Ready-made rules, which follow those in `rules`'),
+  preset: z
+    .enum(PRESET_NAMES)
+    .optional()
+    .describe('A built-in set of rules. Your own `rules` are checked first'),
   rules: z
     .array(RuleSchema)
     .min(1)
     .optional()
-    .describe('The first rule that matches a finding applies; a finding without a matching rule is ignored'),
+    .describe(
+      'Rules that give findings a deadline. The first matching rule applies. Findings that match no rule are ignored',
+    ),
   kev: z
     .array(z.string().min(1))
     .default([])
-    .describe('CVEs known to be exploited, in addition to vulnerabilities.kev'),
-  exposure: ExposureSchema.prefault({}),
-  minServerAge: Span.default('7d').describe('Younger servers are ignored'),
+    .describe('CVEs to treat as known to be exploited, in addition to the catalog in `vulnerabilities.kev`'),
+  exposure: ExposureSchema.prefault({}).describe(
+    'Describes the network outside the cloud, to determine which servers the Internet can reach',
+  ),
+  minServerAge: Span.default('7d').describe(
+    'Servers younger than this, such as 12h or 7d, are not evaluated',
+  ),
   escalation: z
     .array(EscalationSchema)
     .min(1)
-    .default(() => DEFAULT_ESCALATION.map((step) => EscalationSchema.parse(step))),
+    .default(() => DEFAULT_ESCALATION.map((step) => EscalationSchema.parse(step)))
+    .describe('Escalation steps: who is notified about an open finding, and when'),
   digest: z
     .strictObject({
-      at: TimeOfDay.default('09:00').describe('Time of day from which digests are sent'),
-      days: Weekdays.default([...WORKWEEK]),
-      criticalImmediately: z.boolean().default(true),
+      at: TimeOfDay.default('09:00').describe(
+        'Earliest time of day at which digests are sent (HH:MM). Schedule the job at or after this time',
+      ),
+      days: Weekdays.default([...WORKWEEK]).describe('Days of the week on which digests are sent'),
+      criticalImmediately: z
+        .boolean()
+        .default(true)
+        .describe(
+          'Send notices for rules with `critical: true` in the next run, without waiting for the digest',
+        ),
     })
-    .prefault({}),
-  quietHours: z
-    .strictObject({ from: TimeOfDay, to: TimeOfDay, exceptCritical: z.boolean().default(false) })
-    .optional(),
-  exemptions: z.array(ExemptionSchema).default([]),
-  resolve: z
-    .strictObject({ afterCompletePolls: z.int().min(1).max(100).default(2) })
     .prefault({})
-    .describe('Number of consecutive complete polls without a finding after which it is resolved'),
+    .describe('When owners receive their daily digest, a single notice about all of their servers'),
+  quietHours: z
+    .strictObject({
+      from: TimeOfDay.describe('Start of the quiet hours (HH:MM)'),
+      to: TimeOfDay.describe('End of the quiet hours (HH:MM)'),
+      exceptCritical: z
+        .boolean()
+        .default(false)
+        .describe('Send notices for rules with `critical: true` even during quiet hours'),
+    })
+    .optional()
+    .describe('Time of day during which no notices are sent'),
+  exemptions: z
+    .array(ExemptionSchema)
+    .default([])
+    .describe('Temporary exemptions from the policy. You can also add exemptions with `nightshift exempt`'),
+  resolve: z
+    .strictObject({
+      afterCompletePolls: z
+        .int()
+        .min(1)
+        .max(100)
+        .default(2)
+        .describe('Number of consecutive complete polls that must lack a finding before it is closed'),
+    })
+    .prefault({})
+    .describe('When a finding is closed'),
   reopenKeepsClock: Span.default('14d').describe(
-    'A finding that returns within this time keeps its due date',
+    'A closed finding that reappears within this time, such as 14d, keeps its original due date',
   ),
   hosts: z
     .record(z.string().min(1), z.string().min(1))
     .default({})
-    .describe('Server ids by host name in a feed, for hosts that cannot be matched otherwise'),
+    .describe(
+      'Maps host names in the feed to server IDs, for hosts that cannot be matched automatically. Use `none` for a host that is not a server in this cloud',
+    ),
   services: z
     .strictObject({
-      users: z.array(z.string().min(1)).default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila']),
-      projects: z.array(z.string().min(1)).default(['service', 'services']),
+      users: z
+        .array(z.string().min(1))
+        .default(['octavia', 'trove', 'magnum', 'heat', 'sahara', 'manila'])
+        .describe('Keystone user names of the services'),
+      projects: z
+        .array(z.string().min(1))
+        .default(['service', 'services'])
+        .describe('Names of the projects that belong to the services'),
     })
     .prefault({})
-    .describe('Names of service users and projects, which create servers for others and read no mail'),
+    .describe(
+      'OpenStack services that create servers on behalf of users. Notices about their servers go to the project contact',
+    ),
 });
 
 export type Policy = z.output<typeof PolicySchema>;

@@ -13,58 +13,99 @@ export const Span = form(durationFault);
 
 /** All given conditions must match. Without any, every finding matches, except `not-reporting` and those without a fix. */
 const MatchSchema = z.strictObject({
-  tags: NonEmptyTexts.optional().describe('The finding has one of these tags from the feed'),
+  tags: NonEmptyTexts.optional().describe('Matches findings that have one of these tags in the feed'),
   severity: z
     .array(z.enum(SEVERITIES))
     .min(1)
     .optional()
-    .describe('The scanner’s rating, else by CVSS score, else by its worst tag; unknown: none is understood'),
-  scoreMin: z.number().min(0).max(10).optional().describe('Minimum CVSS score'),
-  epssMin: z.number().min(0).max(1).optional().describe('Minimum EPSS probability, by vulnerabilities.epss'),
+    .describe(
+      'Matches findings with one of these severities. The severity comes from the scanner’s rating, the CVSS score or the most severe tag, in that order. It is `unknown` if none of them is recognized',
+    ),
+  scoreMin: z.number().min(0).max(10).optional().describe('Matches findings with at least this CVSS score'),
+  epssMin: z
+    .number()
+    .min(0)
+    .max(1)
+    .optional()
+    .describe(
+      'Matches CVEs with at least this EPSS probability, such as 0.1. Requires `vulnerabilities.epss`. Findings without a score do not match',
+    ),
   fixAvailable: z
     .boolean()
     .optional()
-    .describe('false: the vendor has no fix. Only such a rule gives these findings a deadline'),
-  kev: z.boolean().optional().describe('Whether the finding is known to be exploited'),
+    .describe(
+      'Set to false to match findings for which the vendor has published no fix. No other rule matches these findings',
+    ),
+  kev: z
+    .boolean()
+    .optional()
+    .describe(
+      'Matches by whether the CVE is known to be exploited, according to `vulnerabilities.kev` or `policy.kev`',
+    ),
   exposed: z
     .boolean()
     .optional()
-    .describe('Whether the Internet can reach the server; true if that is unknown'),
+    .describe(
+      'Matches by whether the server can be reached from the Internet. A server whose exposure is unknown counts as exposed',
+    ),
   automatable: z
     .array(z.enum(['yes', 'no', 'unknown']))
     .min(1)
     .optional()
-    .describe('Whether attacks can be automated, by vulnerabilities.assessments'),
+    .describe('Matches by whether attacks can be automated, according to `vulnerabilities.assessments`'),
   impact: z
     .array(z.enum(['total', 'partial', 'unknown']))
     .min(1)
     .optional()
-    .describe('How much control an attacker gains, by vulnerabilities.assessments'),
-  package: NonEmptyTexts.optional().describe('Package name; * matches anything'),
-  rebootRequired: z.boolean().optional().describe('Whether only a reboot is missing'),
+    .describe('Matches by how much control an attacker gains, according to `vulnerabilities.assessments`'),
+  package: NonEmptyTexts.optional().describe('Matches findings in one of these packages. `*` is a wildcard'),
+  rebootRequired: z
+    .boolean()
+    .optional()
+    .describe('Matches by whether the fix is already installed and only needs a reboot'),
   pendingSecurity: z
     .literal(true)
     .optional()
-    .describe('Security updates are pending, with or without an advisory'),
-  notReportingFor: Span.optional().describe('The server has not reported for this long: 7d'),
+    .describe('Matches servers that have pending security updates, with or without an advisory'),
+  notReportingFor: Span.optional().describe(
+    'Matches servers that have not reported to the feed for this long, such as 7d',
+  ),
 });
 
 export const ClockStart = z.enum(['advisory', 'firstSeen']);
 
 export const RuleSchema = z.strictObject({
-  name: z.string().min(1).max(100).optional().describe('Shown in lists and metrics; default: its conditions'),
-  match: MatchSchema,
+  name: z
+    .string()
+    .min(1)
+    .max(100)
+    .optional()
+    .describe('Name of the rule in lists and metrics. Default: a summary of its conditions'),
+  match: MatchSchema.describe('Conditions that a finding must meet. All given conditions must be true'),
   grace: form((text) => (graceHours(text) === undefined ? graceFault(text) : undefined)).describe(
-    '7d: calendar days, 5wd: working days, 12h: hours',
+    'Time that the owner has to fix the finding, such as 12h (hours), 7d (calendar days), 2w (weeks) or 5wd (working days)',
   ),
-  kevDueDate: z.boolean().optional().describe('The due date in CISA’s catalog applies if it is earlier'),
-  triage: z.boolean().optional().describe('Owners are also asked to look for signs of a break-in'),
-  clockStart: ClockStart.optional().describe('Overrides the policy’s clockStart'),
-  remind: form(remindFault).default('weekly').describe('daily, weekly, 3d, 2wd or never'),
+  kevDueDate: z
+    .boolean()
+    .optional()
+    .describe(
+      'Use the due date from CISA’s KEV catalog if it is earlier. If that date has passed, the finding is due on the next day',
+    ),
+  triage: z.boolean().optional().describe('Also ask the owner to check the server for signs of a break-in'),
+  clockStart: ClockStart.optional().describe(
+    'When the grace period of this rule starts. Overrides `policy.clockStart`',
+  ),
+  remind: form(remindFault)
+    .default('weekly')
+    .describe(
+      'How often the owner is reminded: daily, weekly, never, or an interval such as 3d or 2wd (working days)',
+    ),
   critical: z
     .boolean()
     .default(false)
-    .describe('Not delayed by digests, nor by quiet hours with exceptCritical'),
+    .describe(
+      'Send notices without waiting for the daily digest. With `quietHours.exceptCritical`, they are also sent during quiet hours',
+    ),
 });
 
 /** The number in `12h`; undefined for a grace period in days. */

@@ -53,12 +53,12 @@ export function currentKev(stored: KevList | undefined, read: KevList, now: Date
 /** The text does not change from day to day, so that operators get it once. */
 export function whyKevIsStale({ releasedAt }: KevList, now: Date): string | undefined {
   if (now.getTime() - Date.parse(releasedAt) <= STALE_MS) return undefined;
-  return `the list of exploited vulnerabilities is from ${formatDay(new Date(releasedAt), 'UTC')}; check that the source in vulnerabilities.kev is still updated`;
+  return `the list of exploited vulnerabilities is from ${formatDay(new Date(releasedAt), 'UTC')}; check that the source in vulnerabilities.kev is still being updated`;
 }
 
 export function whyEpssIsStale({ scoredAt }: EpssScores, now: Date): string | undefined {
   if (scoredAt === undefined || now.getTime() - Date.parse(scoredAt) <= STALE_MS) return undefined;
-  return `the EPSS scores are from ${formatDay(new Date(scoredAt), 'UTC')}; check that the source in vulnerabilities.epss is still updated`;
+  return `the EPSS scores are from ${formatDay(new Date(scoredAt), 'UTC')}; check that the source in vulnerabilities.epss is still being updated`;
 }
 
 /** Returns a test for CVEs in the list or in the policy's own `kev`. */

@@ -25,10 +25,10 @@ export type MarkingResult = {
 };
 
 const STATES = {
-  bounced: 'no longer get mail',
-  complained: 'complained, and still get mail',
-  doubtful: 'rejected one mail, and still get mail',
-  clear: 'work again',
+  bounced: 'will no longer receive mail',
+  complained: 'reported a mail as spam, but will still receive mail',
+  doubtful: 'rejected one mail, but will still receive mail',
+  clear: 'will receive mail again',
 } as const satisfies Record<DeliveryProblem['state'], string>;
 const SHOWN = 50;
 
@@ -77,9 +77,9 @@ export function mergeMarkingResults(lessons: readonly MarkingResult[]): MarkingR
 /** The run's report. */
 export function describeMarkingResult({ marked, mails, ignored }: MarkingResult) {
   const ignoredMails = Object.values(ignored).reduce((sum, count) => sum + count, 0);
-  const ignoredNote = ignoredMails === 0 ? '' : ` ${ignoredMails} of them name no address.`;
+  const ignoredNote = ignoredMails === 0 ? '' : ` Ignored ${formatCount(ignoredMails, 'mail')}.`;
   return {
-    headline: `${formatCount(mails, 'mail')} read, ${formatCount(marked.length, 'address', 'addresses')} marked.${ignoredNote}`,
+    headline: `Read ${formatCount(mails, 'mail')} and marked ${formatCount(marked.length, 'address', 'addresses')}.${ignoredNote}`,
     ...(marked.length > 0 && {
       sheet: {
         columns: ['address', 'state', 'since', 'why'],
@@ -98,7 +98,10 @@ export function addressMail(
   const groups = Object.entries(STATES).flatMap(([state, what]) => {
     const group = marked.filter((mark) => mark.state === state);
     if (group.length === 0) return [];
-    const rest = group.length > SHOWN ? [`  and ${group.length - SHOWN} more: nightshift addresses`] : [];
+    const rest =
+      group.length > SHOWN
+        ? [`  and ${group.length - SHOWN} more. To list all of them, run: nightshift addresses`]
+        : [];
     const lines = group.slice(0, SHOWN).map(({ address, since, why, mail }) => {
       const about = mail === undefined ? '' : `, mail ${mail}`;
       return `  ${address}  ${why} (${formatInstant(new Date(since), zone)}${about})`;
@@ -109,7 +112,7 @@ export function addressMail(
     subject: `[nightshift] ${formatDay(now, zone)}: ${formatCount(marked.length, 'mail address has', 'mail addresses have')} delivery problems`,
     text: [
       ...groups,
-      'What was meant for them is reported to you instead. When an address works again:',
+      'Notices that cannot be delivered appear in your reports instead. When an address works again, run:',
       ...new Set(marked.slice(0, SHOWN).map(({ address }) => `  ${clearCommand(address)}`)),
       '',
     ].join('\n'),

@@ -65,31 +65,31 @@ const MAX_REASON_LENGTH = 200;
 const STATE_LABELS: readonly (readonly [ComplianceState, string])[] = [
   ['compliant', 'compliant'],
   ['vulnerable', 'vulnerable'],
-  ['outdated', 'with updates to install'],
-  ['reboot-pending', 'to be rebooted'],
+  ['outdated', 'with pending updates'],
+  ['reboot-pending', 'waiting for a reboot'],
   ['not-reporting', 'not reporting'],
   ['unknown', 'unknown'],
 ];
 
 const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
-  grace: 'told already',
+  grace: 'not due for a reminder',
   exempt: 'exempt',
-  answered: 'replied by link',
-  'not shown': 'not shown by the latest report',
-  pilot: 'outside the pilot',
-  sent: 'had a notice today',
-  digest: 'wait for a run at the time of digests (policy.digest)',
-  'quiet hours': 'wait for the end of quiet hours',
-  bounced: 'mail does not arrive',
-  undelivered: 'with a notice that the relay has not accepted',
-  'too many': 'wait because others are worse',
-  broken: 'held by a breaker',
+  answered: 'already replied',
+  'not shown': 'with findings that the latest report does not show',
+  pilot: 'outside the armed projects',
+  sent: 'already notified today',
+  digest: 'waiting for the next digest (policy.digest)',
+  'quiet hours': 'waiting for the end of quiet hours',
+  bounced: 'with an undeliverable address',
+  undelivered: 'with a notice that the mail relay has not accepted',
+  'too many': 'over the daily limit (maxOwnersPerDay)',
+  broken: 'stopped by a circuit breaker',
 };
 
 const PROPOSAL_LABELS = {
   lock: 'lock it',
   shelve: 'shelve it',
-  networkOff: 'cut its network',
+  networkOff: 'disconnect it from the network',
   reboot: 'reboot it',
 } as const;
 
@@ -125,13 +125,15 @@ export function describeCompliance(day: ComplianceDay): ComplianceReport {
     lines: [
       ...(needs.length === 0 ? [] : ['Needs you', ...needs.map((line) => `  ${line}`)]),
       `${before === undefined ? 'first report' : `since ${formatDay(new Date(before.at), zone)}`}  ${formatChange(counts, before)}`,
-      ...(counts.leftAlone === 0 ? [] : [`left alone  ${formatCount(counts.leftAlone, 'young server')}`]),
-      `${day.acting ? 'queued' : 'would be told'}  ${formatSent([...notices.owners, ...notices.contacts])}`,
+      ...(counts.leftAlone === 0
+        ? []
+        : [`skipped  ${formatCount(counts.leftAlone, 'server')} younger than policy.minServerAge`]),
+      `${day.acting ? 'queued' : 'would be sent'}  ${formatSent([...notices.owners, ...notices.contacts])}`,
       ...formatHeld(notices.owners),
       ...(day.nobody.length === 0
         ? []
         : [
-            `no server here  ${formatCount(day.nobody.length, 'host')} of ${day.feed}: ${namesOf(day.nobody)}`,
+            `unmatched  no server was found for ${formatCount(day.nobody.length, 'host')} in ${day.feed}: ${namesOf(day.nobody)}`,
           ]),
       ...(day.riskWarnings ?? []).map((warning) => `deadlines  ${plainName(warning, 2 * MAX_REASON_LENGTH)}`),
       ...day.warnings
@@ -173,32 +175,32 @@ function formatNeeds({
 function needsOf(day: ComplianceDay): string[] {
   const { notices, doubted, ambiguous, unowned, bounced, undelivered = [], ending, zone } = day;
   return [
-    ...(doubted === undefined ? [] : [`nothing counts as resolved: ${doubted}`]),
+    ...(doubted === undefined ? [] : [`No findings are being closed: ${doubted}`]),
     ...listed(notices.operators, (one) => formatEscalated(one, zone)),
     ...listed(ambiguous, ({ host, candidates, why }) => {
       const servers = formatList(
         candidates.map((id) => plainName(id)),
         3,
       );
-      return `host ${plainName(host)} may be ${servers} (${plainName(why, MAX_REASON_LENGTH)}): no owner is notified until policy.hosts maps it to a server id, or to none`;
+      return `Host ${plainName(host)} could be server ${servers} (${plainName(why, MAX_REASON_LENGTH)}). No owner is notified until you map the host to a server ID, or to "none", in policy.hosts.`;
     }),
     ...listed(unowned, ({ id, name, why }) => {
       const server = serverName({ id: plainName(id), name: plainName(name) });
-      return `nobody is told of server ${server}: ${plainName(why, MAX_REASON_LENGTH)} (its property ${OWNER_KEY} can name an address)`;
+      return `No owner can be notified about server ${server}: ${plainName(why, MAX_REASON_LENGTH)}. Set the server property ${OWNER_KEY} to the owner's mail address.`;
     }),
     ...listed(bounced, ({ address, why }) => {
-      const good = `when it does again: ${clearCommand(address)}`;
-      return `mail to ${plainName(address)} does not arrive: ${plainName(why, MAX_REASON_LENGTH)} (${good})`;
+      const good = `When the address works again, run: ${clearCommand(address)}`;
+      return `Mail to ${plainName(address)} cannot be delivered: ${plainName(why, MAX_REASON_LENGTH)}. ${good}`;
     }),
     ...listed(
       undelivered,
       ({ address, why }) =>
-        `${plainName(address)} has not been told: ${plainName(why, 2 * MAX_REASON_LENGTH)}`,
+        `${plainName(address)} has not been notified: ${plainName(why, 2 * MAX_REASON_LENGTH)}`,
     ),
     ...listed(ending, ({ exemption, endsAt }) => {
       const { reason, approvedBy, until: _, ...about } = exemption;
       const what = Object.entries(about).map(([noun, name = '']) => `${noun} ${plainName(name)}`);
-      return `exemption of ${what.join(', ')} ends ${formatInstant(endsAt, zone)} (${plainName(reason, MAX_REASON_LENGTH)}; ${plainName(approvedBy)})`;
+      return `The exemption for ${what.join(', ')} ends on ${formatInstant(endsAt, zone)} (${plainName(reason, MAX_REASON_LENGTH)}; approved by ${plainName(approvedBy)})`;
     }),
   ];
 }
@@ -214,10 +216,10 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
   const ideas = propose.map((one) => PROPOSAL_LABELS[one]);
   const could =
     ideas.length === 0
-      ? `; contact the owner, or grant time: nightshift exempt ${asTyped([server.id])} --until 1w --reason '…'`
-      : `; could be done: ${ideas.join(', ')}`;
+      ? `. Contact the owner, or grant more time: nightshift exempt ${asTyped([server.id])} --until 1w --reason '…'`
+      : `. You can ${ideas.join(' or ')}.`;
   const name = serverName({ id: server.id, name: plainName(server.name) });
-  return `server ${name} of ${plainName(owner.email)}: ${names}${due}${could}`;
+  return `Server ${name} (owner ${plainName(owner.email)}) still has ${names}${due}${could}`;
 }
 
 function formatChange(
@@ -261,7 +263,7 @@ function formatHeld(owners: readonly NoticeDecision[]): string[] {
   if (held.size === 0) return [];
   const count = [...held.values()].reduce((sum, each) => sum + each.length, 0);
   const parts = [...held].map(([hold, each]) => `${each.length} ${HOLD_LABELS[hold]}`);
-  return [`not told  ${formatCount(count, 'owner')}: ${parts.join(', ')}`];
+  return [`not notified  ${formatCount(count, 'owner')}: ${parts.join(', ')}`];
 }
 
 function sentIn(decisions: readonly NoticeDecision[]) {
@@ -275,5 +277,5 @@ function namesOf(names: readonly string[]): string {
 
 function listed<T>(all: readonly T[], format: (one: T) => string): string[] {
   const more = all.length - MAX_LINES;
-  return [...all.slice(0, MAX_LINES).map(format), ...(more > 0 ? [`and ${more} more like these`] : [])];
+  return [...all.slice(0, MAX_LINES).map(format), ...(more > 0 ? [`and ${more} more of this kind`] : [])];
 }

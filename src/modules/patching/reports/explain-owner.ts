@@ -35,15 +35,15 @@ export interface PatchExplanation {
   readonly lines: readonly string[];
 }
 
-const COLUMNS = ['finding', 'is', 'first seen', 'due', 'told first', 'told last'];
+const COLUMNS = ['finding', 'state', 'first seen', 'due', 'first notified', 'last notified'];
 const MAX_ROWS = 200;
 const NEXT_LABELS: Readonly<Record<NoticeKind, string>> = {
   first: 'a first notice',
   reminder: 'a reminder',
-  worse: 'a notice that it is more urgent',
+  worse: 'a notice that a finding has become more urgent',
   escalated: 'an escalation',
-  resolved: 'a notice that it is resolved',
-  contact: 'a notice to the contact',
+  resolved: 'a notice that the findings are closed',
+  contact: 'a notice to the project contact',
 };
 const KIND_ORDER = ['open', 'exempt', 'resolved'];
 
@@ -77,7 +77,7 @@ export function explainServer(
   const parts = [
     first === undefined
       ? ''
-      : `${formatCount(open.length, 'finding')} open, the first due ${formatInstant(new Date(first), zone)}`,
+      : `${formatCount(open.length, 'open finding')}, with the earliest deadline on ${formatInstant(new Date(first), zone)}`,
     exempt.length === 0 ? '' : `${exempt.length} exempt`,
     open.length + exempt.length > 0 ? '' : 'all findings are resolved',
   ].filter((part) => part !== '');
@@ -93,7 +93,7 @@ export function explainServer(
         ({ id, exempt: by }) => `${plainName(id)} is exempt: ${by?.reason ?? ''} (${by?.approvedBy ?? ''})`,
       ),
       ...(owner === undefined
-        ? ['Nobody is notified about it: its owner is not known.']
+        ? ['No notices are sent about this server, because its owner is unknown.']
         : [formatOwner(owner, server, zone), ...linesOf(owner, zone)]),
     ],
   };
@@ -113,10 +113,10 @@ function verdictOf(
   const [first] = open.map(({ finding }) => finding.due).toSorted();
   if (first === undefined)
     return of('exempt').length > 0
-      ? { verdict: 'exempt', why: `${formatCount(of('exempt').length, 'finding')} exempt` }
+      ? { verdict: 'exempt', why: `${formatCount(of('exempt').length, 'finding is', 'findings are')} exempt` }
       : { verdict: 'nothing asked', why: 'all findings are resolved' };
   const told = open.flatMap(({ id, finding }) => (notices && toldTimesOf(notices, id, finding.id)) ?? []);
-  const why = `${formatCount(open.length, 'finding')} open, the first due ${formatInstant(new Date(first), zone)}`;
+  const why = `${formatCount(open.length, 'open finding')}, with the earliest deadline on ${formatInstant(new Date(first), zone)}`;
   const [since] = told.map((each) => each.first).toSorted();
   return since === undefined ? { verdict: 'not told', why } : { verdict: 'told', why, since };
 }
@@ -147,17 +147,21 @@ function rowsOf({ id, findings }: KnownServer, notices: NoticeRow | undefined) {
 function linesOf({ standing: { by }, next, notices, mark }: KnownOwner, zone: string): string[] {
   const sent = Object.entries(notices?.sent ?? {}).map(([kind, day]) => `${kind} ${dayIn(day)}`);
   const source = {
-    metadata: 'the server names this address',
-    user: 'this user created the server',
-    project: 'this is the contact of its project',
+    metadata: 'the metadata of the server',
+    user: 'the Keystone user who created the server',
+    project: 'the contact of the project',
   };
   return [
-    `Address known because ${source[by]}.`,
-    `Notices written last: ${sent.length === 0 ? 'none' : sent.join(', ')}.`,
-    ...(mark === undefined || mark.state === 'clear' ? [] : [`Its address ${mark.state}: ${mark.why}.`]),
+    `The address comes from ${source[by]}.`,
+    `Latest notices: ${sent.length === 0 ? 'none' : sent.join(', ')}.`,
+    ...(mark === undefined || mark.state === 'clear'
+      ? []
+      : [`The address is marked as ${mark.state}: ${mark.why}.`]),
     ...(next === undefined
       ? []
-      : [`Next if nothing changes: ${NEXT_LABELS[next.kind]} on ${formatInstant(next.at, zone)}.`]),
+      : [
+          `If nothing changes, the owner will receive ${NEXT_LABELS[next.kind]} on ${formatInstant(next.at, zone)}.`,
+        ]),
   ];
 }
 

@@ -57,7 +57,7 @@ export function formatPreview(preview: FeedPreview): (string | Sheet)[] {
       'Rows that are not findings',
       [...skipped].map(([why, count]) => `${formatCount(count, 'row')}: ${why}`),
     ),
-    ...list('The file is incomplete, so it would close no finding', faults),
+    ...list('The file is incomplete, so it would not close any findings', faults),
     ...list('Notes', notes),
   ];
 }
@@ -65,8 +65,8 @@ export function formatPreview(preview: FeedPreview): (string | Sheet)[] {
 function formatMatching(matching: FeedPreview['matching']): string {
   if ('why' in matching) return `The hosts were not matched to servers: ${matching.why}`;
   const { matched, ambiguous, nobody } = matching.matched;
-  const unclear = ambiguous.length === 0 ? '' : `, unclear: ${ambiguous.length}`;
-  return `Hosts that match a server: ${matched}, no server: ${nobody.length}${unclear}.`;
+  const unclear = ambiguous.length === 0 ? '' : ` Ambiguous: ${ambiguous.length}.`;
+  return `Hosts that match a server: ${matched}. Hosts that match no server: ${nobody.length}.${unclear}`;
 }
 
 /** Hosts without a server come first. */
@@ -79,7 +79,7 @@ function sheetOf({ hosts, matching }: FeedPreview): Sheet {
     if ('why' in matching) return [];
     const [id, doubt] = [serverOf.get(host), doubts.get(hostName(host))];
     if (id !== undefined) return [plainName(matching.names.get(id) ?? id)];
-    return [doubt === undefined ? 'none' : `unclear: ${plainName(doubt, MOST_TEXT)}`];
+    return [doubt === undefined ? 'none' : `ambiguous: ${plainName(doubt, MOST_TEXT)}`];
   };
   const rows = hosts
     .toSorted((a, b) => Number(serverOf.has(a)) - Number(serverOf.has(b)))

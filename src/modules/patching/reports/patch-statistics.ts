@@ -10,14 +10,18 @@ const Days = z.number().nullable();
 
 export const PatchStatisticsSchema = z.object({
   openAtStart: z.int(),
-  found: z.int().describe('Including findings that came back'),
+  found: z.int().describe('Findings that were opened during the period, including reopened findings'),
   patched: z.int(),
-  patchedLate: z.int().describe('Those of `patched` that were overdue by then'),
-  closedOtherwise: z.int().describe('Withdrawn, or the server was deleted or reports again'),
-  open: z.int().describe('At the end of the period, including exempt and overdue findings'),
-  overdue: z.int().describe('At the end of the period'),
-  medianDays: Days.describe('Time to patch; null if nothing was patched'),
-  p90Days: Days.describe('Nine in ten were patched within this time'),
+  patchedLate: z.int().describe('Patched findings that were already overdue when they were patched'),
+  closedOtherwise: z
+    .int()
+    .describe('Findings that were withdrawn, or whose server was deleted or started reporting again'),
+  open: z
+    .int()
+    .describe('Findings that were open at the end of the period, including exempt and overdue findings'),
+  overdue: z.int().describe('Findings that were overdue at the end of the period'),
+  medianDays: Days.describe('Median number of days to patch. Null if nothing was patched'),
+  p90Days: Days.describe('Number of days within which 90% of the patched findings were patched'),
   maxDays: Days,
 });
 export type PatchStatistics = RecordOf<typeof PatchStatisticsSchema>;

@@ -17,7 +17,8 @@ export function parsePeriod(
 ): ReportPeriod | { readonly fault: string } {
   const tomorrow = (Math.floor(wallClockAt(now.getTime(), zone) / DAY_MS) + 1) * DAY_MS;
   const [start, end] = midnightsOf(text.trim().toLowerCase(), tomorrow);
-  if (Number.isNaN(start + end)) return { fault: `"${text}" is not a valid period; write ${PERIOD_FORMATS}` };
+  if (Number.isNaN(start + end))
+    return { fault: `"${text}" is not a valid period; use a format such as ${PERIOD_FORMATS}` };
   if (end <= start) return { fault: `"${text}" ends before it begins` };
   if (start >= tomorrow) return { fault: `"${text}" is in the future` };
   return {

@@ -63,7 +63,7 @@ export type PollSummary = {
 
 /** Rows written per step, so that the Redis script stays short. */
 const ROWS_AT_ONCE = 5000;
-const NO_HOSTS = 'the list is empty: no machine has a finding, or none reports to this feed';
+const NO_HOSTS = 'the list is empty: either no host has a finding, or no host reports to this feed';
 const MAX_WARNINGS = 20;
 const MAX_WARNING_LENGTH = 300;
 

@@ -72,7 +72,7 @@ function pilotOf(
   if (typeof armed === 'boolean') return undefined;
   if ('aggregates' in armed)
     throw new PermanentError(
-      'mails to owners can be limited to projects, not to aggregates: arm the job with `armed: { projects: [...] }`, or with true',
+      'Patch notices can be limited to projects, but not to aggregates. Set `armed: { projects: [...] }` or `armed: true` for this job.',
     );
   return new Set(ids.filter((id) => armed.projects.some((name) => isCalled(id, name))));
 }

@@ -7,19 +7,23 @@ const Address = z.string().refine(isAddress, { error: 'is not a valid mail addre
 const Percent = z.number().min(0).max(100);
 
 export const PatchOptions = z.strictObject({
-  feed: z.string().min(1).describe('Name of the patch feed in `feeds`'),
+  feed: z.string().min(1).describe('Name of the patch feed to read, as configured under `feeds`'),
   project: z
     .string()
     .min(1)
     .optional()
-    .describe('Send mail only about servers of this project (id or name); all servers are evaluated'),
+    .describe(
+      'Send notices only about servers in this project (ID or name). All servers are still evaluated',
+    ),
   only: z
     .string()
     .min(1)
     .optional()
-    .describe('Send mail only to this owner (address) or about this server (id); all servers are evaluated'),
+    .describe(
+      'Send notices only to this owner (mail address) or about this server (ID). All servers are still evaluated',
+    ),
   to: Address.optional().describe(
-    'Send all notices to this address instead; owners then do not count as told',
+    'Send all notices to this address instead of to the owners, as a test. The owners do not count as notified',
   ),
   maxOwnersPerDay: z
     .int()
@@ -27,22 +31,29 @@ export const PatchOptions = z.strictObject({
     .max(100_000)
     .default(50)
     .describe(
-      'Maximum number of owners who get mail on one day, the most urgent first and reminders last; the others follow on later days',
+      'Maximum number of owners who are notified per day. Urgent notices are sent first and reminders last. The remaining owners are notified on later days',
     ),
   stopAt: z
     .strictObject({
-      days: z.int().min(1).max(90).default(14),
+      days: z
+        .int()
+        .min(1)
+        .max(90)
+        .default(14)
+        .describe('Number of days over which bounces and complaints are counted'),
       mails: z
         .int()
         .min(1)
         .default(20)
-        .describe('Minimum number of mails within those days; with fewer, mails are never stopped'),
-      bouncedPercent: Percent.default(10),
-      complainedPercent: Percent.default(2),
+        .describe('Minimum number of mails sent in that period before the limits apply'),
+      bouncedPercent: Percent.default(10).describe('Maximum percentage of mails that may bounce'),
+      complainedPercent: Percent.default(2).describe(
+        'Maximum percentage of mails that may be reported as spam',
+      ),
     })
     .prefault({})
     .describe(
-      'Limits for bounces and complaints; above them no owner gets mail until a person closes the breaker',
+      'Limits for bounces and spam complaints. Above a limit, all notices stop until an operator runs `nightshift reset-breaker patch-notices`',
     ),
   doubtAt: z
     .strictObject({
@@ -50,20 +61,26 @@ export const PatchOptions = z.strictObject({
         .int()
         .min(1)
         .default(10)
-        .describe('The percentage applies to lists of at least this many servers'),
-      vanishedPercent: Percent.default(50).describe('100 trusts every list, even an empty one'),
+        .describe(
+          'Minimum number of servers that the previous list must have had for `vanishedPercent` to apply',
+        ),
+      vanishedPercent: Percent.default(50).describe(
+        'Maximum percentage of servers that may disappear between two polls. Set it to 100 to trust every list, even an empty one',
+      ),
     })
     .prefault({})
     .describe(
-      'The feed is suspicious if this share of the servers that it listed before is missing or silent at once: nothing counts as resolved, and nobody is asked about servers that do not report, until a person confirms the list',
+      'When to distrust a feed because many servers disappear from it or stop reporting at once. Until an operator confirms the list, no findings are closed and owners are not notified about missing reports',
     ),
   keepDays: z
     .int()
     .min(30)
     .max(4000)
     .default(400)
-    .describe('How long trends, closed findings and ended exemptions are kept'),
-  policy: PolicySchema.prefault({}).describe('The patch policy'),
+    .describe('Number of days to keep trends, closed findings and expired exemptions'),
+  policy: PolicySchema.prefault({}).describe(
+    'The patch policy: which findings get a deadline, and who is notified when',
+  ),
 });
 
 export type PatchSettings = z.output<typeof PatchOptions>;

@@ -55,7 +55,7 @@ async function readKev(ctx: Ctx, { table, signal, now, warn }: Scope): Promise<K
     if (stored !== undefined) table(PATCH_KEV).delete(KEV_ROW);
     const { preset } = ctx.options.policy;
     if (preset !== undefined && matchesOn(ctx, 'kev'))
-      warn(`${preset} needs the list of exploited vulnerabilities: set vulnerabilities.kev`);
+      warn(`${preset} needs the list of exploited vulnerabilities; set vulnerabilities.kev`);
     return undefined;
   }
   try {
@@ -64,11 +64,11 @@ async function readKev(ctx: Ctx, { table, signal, now, warn }: Scope): Promise<K
     const stale = whyKevIsStale(list, now());
     if (stale !== undefined) warn(stale);
     if (list.leftOut !== undefined)
-      warn(`vulnerabilities.kev: invalid or ambiguous values are left out: ${list.leftOut}`);
+      warn(`vulnerabilities.kev: ignored invalid or ambiguous values: ${list.leftOut}`);
     return list;
   } catch (error) {
     if (signal.aborted || stored === undefined) throw error;
-    warn(`${messageOf(error)}; the last good list is used`);
+    warn(`${messageOf(error)}; using the last list that was read successfully`);
     return stored;
   }
 }
@@ -93,7 +93,7 @@ async function readEpss(
     return epss;
   } catch (error) {
     if (signal.aborted || stored === undefined) throw error;
-    warn(`${messageOf(error)}; the last good scores are used`);
+    warn(`${messageOf(error)}; using the last scores that were read successfully`);
     return stored;
   }
 }
@@ -106,7 +106,9 @@ async function readAssessments(
   if (!matchesOn(ctx, 'automatable') && !matchesOn(ctx, 'impact')) return new Map();
   const read = ctx.vulnerabilities?.assessment;
   if (read === undefined) {
-    warn('automation and impact of all CVEs count as unknown: set vulnerabilities.assessments');
+    warn(
+      'vulnerabilities.assessments is not set, so `automatable` and `impact` are unknown for all CVEs',
+    );
     return new Map();
   }
   const rows = new Map(await table(PATCH_ASSESSMENTS).all<AssessmentRow>());
@@ -128,10 +130,10 @@ async function readAssessments(
   const known = new Map(
     [...rows].flatMap(([cve, row]) => (row.assessment ? [[cve, row.assessment] as const] : [])),
   );
-  if (failures.length > 0) warn(`${failures.toSorted()[0]}; stored assessments are used`);
+  if (failures.length > 0) warn(`${failures.toSorted()[0]}; using the stored assessments`);
   else if (known.size === 0 && rows.size > 0)
     warn(
-      'vulnerabilities.assessments has none of the CVEs found; check that it names the root of the repository',
+      'vulnerabilities.assessments contains none of the CVEs in the feed; check that it points to the root directory of the repository',
     );
   return known;
 }

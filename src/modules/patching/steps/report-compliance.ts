@@ -23,7 +23,7 @@ import { deleteOldRecords } from './record-findings.ts';
 type Ctx = Context<PatchSettings>;
 
 /** Lines about events. The other lines describe lasting conditions and are mailed only when they change. */
-const EVENT_LINE = /^(?:since|first report|left alone|queued|told|would be told|not told) /;
+const EVENT_LINE = /^(?:since|first report|skipped|queued|would be sent|not notified) /;
 
 /**
  * Reports the run, and mails operators if anything is new. A dry run started by hand sends no mail and stores
@@ -59,7 +59,7 @@ export async function reportCompliance(
     lines,
     ...(listed.length > 0 && {
       sheet: {
-        columns: [ctx.acting ? 'written to' : 'would be written to', 'about', 'servers', 'why'],
+        columns: [ctx.acting ? 'recipient' : 'would be sent to', 'notice', 'servers', 'why'],
         rows: listed.map(({ to, kind, servers, why }) => [to, kind, servers, why]),
       },
     }),
@@ -67,18 +67,20 @@ export async function reportCompliance(
 }
 
 function mailOf({ acting, runId }: Ctx, { outlook, sent }: Notified, lines: readonly string[]) {
-  const whole = [...lines, `All of it: nightshift show ${runId}`];
+  const whole = [...lines, `For the full report, run: nightshift show ${runId}`];
   const posted = acting ? `${formatCount(sent.length, 'notice')} queued` : 'dry run';
   return complianceMail({ ...outlook.report, lines: whole }, posted);
 }
 
 function formatKept({ count, why }: NonNullable<Notified['kept']>): string {
-  return `held  ${formatCount(count, 'notice')}: ${why}`;
+  return `postponed  ${formatCount(count, 'notice')}: ${why}`;
 }
 
 function formatMode({ acting, options: { to } }: Ctx, toSend: number): string[] {
   if (!acting) return toSend === 0 ? [] : ['dry run  none of these notices was sent'];
-  return to === undefined ? [] : [`redirected  all of these notices went to ${to}; nobody counts as told`];
+  return to === undefined
+    ? []
+    : [`redirected  all of these notices went to ${to}; the owners do not count as notified`];
 }
 
 async function deleteExpired({ options }: Ctx, { table, now }: StepScope): Promise<void> {

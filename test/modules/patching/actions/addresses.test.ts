@@ -6,7 +6,7 @@ let testServer: TestServer;
 const row = {
   state: 'complained',
   since: '2026-11-24T23:12:00.000Z',
-  why: 'a complaint (abuse) came through a mail system',
+  why: 'a complaint (abuse) was received from a mail system',
   source: 'complaint',
 } as const;
 beforeAll(async () => {

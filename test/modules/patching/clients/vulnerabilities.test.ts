@@ -38,7 +38,7 @@ it('loses only invalid and ambiguous values, and names them', async () => {
 it.each([
   [{ count: null }, CVE, /, but count is missing or invalid$/],
   [{ dateReleased: 'today' }, CVE, /, but dateReleased is missing or invalid$/],
-  [{}, 'unknown', /: it has no valid entry: cveID "UNKNOWN"$/],
+  [{}, 'unknown', /: the catalog has no valid entries: cveID "UNKNOWN"$/],
 ])('refuses %j with the entry %s in one sentence', async (head, cveID, message) => {
   await expect(read(head, { cveID })).rejects.toThrow(message);
 });

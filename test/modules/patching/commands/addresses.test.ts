@@ -34,7 +34,9 @@ it('addresses lists undeliverable addresses with reasons, and address clear resu
   expect(shown.out).toMatch(
     /alice@site\.example\s+bounced\s+Tue 24 Nov 2026 23:12 UTC\s+550 5\.1\.1 no such user/,
   );
-  expect(shown.out).toContain("To resume mail to one: nightshift address clear ADDRESS --reason '…'");
+  expect(shown.out).toContain(
+    "To resume mail to an address, run: nightshift address clear ADDRESS --reason '…'",
+  );
   expect(cleared.out).toBe('alice@site.example will get mail again: she moved back.\n');
   expect(after.out).toBe('No undeliverable addresses.\n');
   expect(row).toMatchObject({ state: 'clear', source: 'person', by: 'kim', why: 'she moved back' });
@@ -48,7 +50,9 @@ it('address clear requires a reason and a marked address', async () => {
   const twice = await site.nightshift('address', 'clear', 'alice@site.example', '--reason', 'x');
 
   expect(unsaid.err).toContain("required option '--reason <text>'");
-  expect(slip.err).toContain('"alise@site.example" is not marked; did you mean alice@site.example?');
-  expect(twice.err).toContain('"alice@site.example" is not marked; nothing was changed');
+  expect(slip.err).toContain(
+    '"alise@site.example" is not marked as undeliverable; did you mean alice@site.example?',
+  );
+  expect(twice.err).toContain('"alice@site.example" is not marked as undeliverable; nothing was changed');
   expect([unsaid.exit, slip.exit, twice.exit]).toEqual([2, 2, 2]);
 });

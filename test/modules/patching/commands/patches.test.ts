@@ -24,7 +24,7 @@ it('why owner shows findings, dates and notices; why server does so for one serv
     'owner alice@alpha.example: told since Fri 20 Nov 2026 09:00 UTC, 1 finding open, the first due Fri 4 Dec 2026',
   );
   expect(owner.out).toMatch(/web\s+CVE-2026-1\s+open\s+Fri 20 Nov 2026 .*Fri 4 Dec 2026 .*Fri 27 Nov 2026/);
-  expect(owner.out).toContain('Notices written last: first 2026-11-20, reminder 2026-11-27.');
+  expect(owner.out).toContain('Latest notices: first 2026-11-20, reminder 2026-11-27.');
   expect(server.out).toContain('server web id-o…: not patched, 1 finding open, the first due Fri 4 Dec 2026');
   expect(server.out).toContain('Its owner alice@alpha.example: told.');
   expect(nobodys.out).toContain('Nobody is notified about it');
@@ -63,7 +63,7 @@ it('exempt reports all errors together, and changes nothing', async () => {
   expect(wrong.err).toContain('wep: no server with findings has this name; did you mean web?');
   expect(wrong.err).toContain('--until: "someday" is not a valid time');
   expect(twice.err).toContain('server:b: id-of-web is already the server');
-  expect(none.err).toContain('nothing is exempt; nothing was changed');
+  expect(none.err).toContain('there are no exemptions; nothing was changed');
   expect([wrong.exit, twice.exit, none.exit]).toEqual([2, 2, 2]);
   expect(await site.redis.exists('{nightshift}:table:exemptions')).toBe(0);
 });

@@ -353,15 +353,15 @@ describe('the state of a server', () => {
     expect(why(only)).toEqual({
       id: 'web',
       state: 'unknown',
-      unknown: 'pakiti lists only servers with findings: it has none, or it does not report',
+      unknown: 'pakiti lists only servers with findings, so this server either has none or is not reporting',
       findings: [],
     });
     expect(why({ ...only, complete: false })?.unknown).toBe(
-      'pakiti gave an incomplete list, and it is not in it',
+      'pakiti returned an incomplete list that does not include the server',
     );
-    expect(why({ ...only, listsClean: true })?.unknown).toBe('pakiti does not list it');
+    expect(why({ ...only, listsClean: true })?.unknown).toBe('pakiti does not list the server');
     expect(why(everybody(0, [host('db', [], { lastReport: reported }), host('web')]))?.unknown).toBe(
-      'exporters lists it without a report',
+      'exporters lists the server without a report',
     );
   });
 
@@ -398,7 +398,7 @@ describe('the state of a server', () => {
     expect(young.servers.get('web')).toEqual({
       id: 'web',
       state: 'unknown',
-      leftAlone: 'it is younger than 7d',
+      leftAlone: 'the server is younger than 7d',
       findings: [],
     });
     expect([young.next.size, young.counts.leftAlone]).toEqual([0, 1]);
@@ -447,7 +447,7 @@ describe('a server that does not report', () => {
     const later = clean.see(everybody(9, [host('db', [], { securityUpdates: 0 })]));
     expect(later.servers.get('web')).toMatchObject({
       state: 'unknown',
-      unknown: 'it is not running, so it cannot report',
+      unknown: 'the server is not running, so it cannot report',
     });
     // After a restart, the period starts again.
     const running = { servers: servers('web', 'db') };

@@ -186,7 +186,7 @@ describe('an exemption in the policy', () => {
   });
 
   it.each([
-    ['no server matches it', {}],
+    ['no server matches the exemption', {}],
     ['2 servers have this name', { web: 'shop', app: 'shop' }],
   ])('has no effect, and says so, if %s', (why, names) => {
     const evaluation = evaluate({ server: 'shop' }, names);

@@ -67,10 +67,10 @@ describe('formatStatus', () => {
     const young = servers('web').map((each) => ({ ...each, createdAt: FIRST_POLL.toISOString() }));
 
     expect(standing(shown(0), { servers: young })).toBe(
-      'has an unknown state: it is younger than 7d, so it is left alone',
+      'has an unknown state: the server is younger than 7d, so it is left alone',
     );
     expect(standing(poll(FIRST_POLL, [], { listsClean: true }))).toBe(
-      'has an unknown state: pakiti does not list it',
+      'has an unknown state: pakiti does not list the server',
     );
   });
 });

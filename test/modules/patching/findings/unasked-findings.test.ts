@@ -40,7 +40,7 @@ describe('a finding', () => {
 
   it('without a fix is reported to operators', () => {
     expect(evaluate(finding('CVE-1', { noFix: true }), SERIOUS).warnings).toEqual([
-      'owners are not asked about 1 finding on 1 server for which no fix is available',
+      'owners are not notified of 1 finding on 1 server for which no fix is available',
     ]);
   });
 

@@ -183,8 +183,8 @@ describe('a run', () => {
     expect(run.report).toMatchObject({
       lines: expect.arrayContaining(['would be told  1 notice: 1 first']),
       sheet: {
-        columns: ['would be written to', 'about', 'servers', 'why'],
-        rows: [['alice@alpha.example', 'first', 1, 'CVE-1 on web was not told before']],
+        columns: ['would be sent to', 'notice', 'servers', 'why'],
+        rows: [['alice@alpha.example', 'first', 1, 'CVE-1 on web is new']],
       },
     });
     expect(run.report?.lines).toContain('dry run  none of these notices was sent');
@@ -307,7 +307,7 @@ describe('recipients of notices', () => {
   it('get their notice even after it was redirected to somebody else', async () => {
     const run = await look(process, { options: { to: 'kim@example.org' } });
     expect(run.report?.lines).toContain(
-      'redirected  all of these notices went to kim@example.org; nobody counts as told',
+      'redirected  all of these notices went to kim@example.org; the owners do not count as notified',
     );
     expect(await rowsOf(process, 'patch-notices')).toEqual({});
 
@@ -329,7 +329,9 @@ describe('recipients of notices', () => {
     const run = await look(process);
 
     expect(owners()).toHaveLength(1);
-    expect(run.report?.lines?.join('\n')).toContain('mail to bob@beta.example does not arrive: no such user');
+    expect(run.report?.lines?.join('\n')).toContain(
+      'mail to bob@beta.example cannot be delivered: no such user',
+    );
   });
 
   it('exclude owners of exempt findings until the exemption ends', async () => {
@@ -381,7 +383,7 @@ describe('bounced mails', () => {
     expect(breakers).toMatchObject({
       'patch-notices': {
         state: 'open',
-        why: 'of 1 mail to owners within 14 days, 1 did not arrive (40 % may)',
+        why: 'of 1 mail sent to owners within 14 days, 1 did not arrive (40 % may)',
       },
     });
 

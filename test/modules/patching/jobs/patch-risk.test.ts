@@ -139,7 +139,7 @@ describe('deadlines', () => {
     const { report } = await runOn(8);
 
     expect(broken.requests.map(({ url }) => url)).toEqual([`/2024/1xxx/${CVE}.json`]);
-    expect(report?.lines?.join('\n')).toContain('stored assessments are used');
+    expect(report?.lines?.join('\n')).toContain('using the stored assessments');
     expect(await dueDays()).toContain('db 12-04');
   });
 

@@ -188,7 +188,7 @@ describe('a mail that marks no address', () => {
     {
       title: 'a failure after days of trying',
       raw: report({ status: STATUS.replaceAll('5.1.1', '4.4.1').replaceAll('550', '450') }),
-      why: 'the failure may be temporary, or it names no recipient',
+      why: 'the failure may be temporary, or the report names no recipient',
     },
     {
       title: 'a report without a status',
@@ -198,19 +198,19 @@ describe('a mail that marks no address', () => {
     {
       title: "a report about somebody else's mail",
       raw: report({ original: ours }),
-      why: 'it names none of our mails',
+      why: 'the report does not refer to a mail from Nightshift',
     },
     {
       title: 'a mail from a person',
       raw: `From: ann@site.example\nTo: ${VERP}\nSubject: I am ill\n\nHello\n`,
-      why: 'it is not a report',
+      why: 'the mail is not a delivery report',
     },
     {
       title: 'a read receipt',
       raw: report({ kind: 'disposition-notification' }),
-      why: 'it is a report of another kind (disposition-notification)',
+      why: 'the report has an unsupported type (disposition-notification)',
     },
-    { title: 'nothing', raw: '', why: 'it is not a report' },
+    { title: 'nothing', raw: '', why: 'the mail is not a delivery report' },
   ])('is $title', ({ raw, why }) => {
     expect(read(raw)).toEqual({ ignored: why });
   });
@@ -231,7 +231,7 @@ Original-Rcpt-To: <hidden@site.example>
           address: 'alice@site.example',
           state: 'complained',
           at: '2026-11-27T09:30:00.000Z',
-          why: 'a complaint (abuse) came through SomeGenerator/1.0',
+          why: 'a complaint (abuse) was received from SomeGenerator/1.0',
           source: 'complaint',
           mail: ID,
         },
@@ -251,7 +251,7 @@ Original-Rcpt-To: <hidden@site.example>
     const status = feedback.replace('abuse', 'not-spam');
 
     expect(read(report({ kind: 'feedback-report', status }))).toEqual({
-      ignored: 'it is feedback, but not a complaint (not-spam)',
+      ignored: 'the feedback report is not a complaint (not-spam)',
     });
   });
 });

@@ -35,7 +35,7 @@ describe('recipientFor', () => {
   });
 
   it.each([
-    { known: {}, why: 'neither its creator nor its project has an address' },
+    { known: {}, why: 'neither its creator nor its project has a mail address' },
     {
       known: { owners: { web: octavia } },
       why: 'octavia created it, and for whom is not known',
@@ -57,7 +57,7 @@ describe('recipientFor', () => {
         owners: { web: { ...alice, email: 'Alice@alpha.example' } },
         unreachable: new Map([['alice@alpha.example', 'no such user']]),
       },
-      why: 'mail to Alice@alpha.example does not arrive: no such user',
+      why: 'mail to Alice@alpha.example cannot be delivered: no such user',
     },
   ])('returns nobody, because $why', ({ known, why }) => {
     expect(answerable(known)).toEqual({ nobody: why });

@@ -41,7 +41,7 @@ describe('one owner', () => {
       thread: [],
       period: '20261120',
     });
-    expect(decision.why).toBe(`${CVE} on web was not told before, and 1 more finding`);
+    expect(decision.why).toBe(`${CVE} on web is new, and 1 more finding`);
   });
 
   it.each([
@@ -282,7 +282,7 @@ describe('mail to some owners', () => {
 
     expect(alice).toMatchObject({
       hold: 'bounced',
-      why: 'mail to alice@alpha.example does not arrive: 550 no such user',
+      why: 'mail to alice@alpha.example cannot be delivered: 550 no such user',
     });
   });
 

@@ -103,7 +103,7 @@ describe('the policy', () => {
       'exemptions[0].until: is missing',
     ]);
     expect(faults({ exemptions: [{ ...exemption, server: undefined }] })).toEqual([
-      'exemptions[0].server: is missing; name what is exempt: server, project, image or cve',
+      'exemptions[0].server: is missing; an exemption needs at least one of server, project, image or cve',
     ]);
   });
 
@@ -111,7 +111,7 @@ describe('the policy', () => {
     'rejects an exemption until "%s"',
     (until) => {
       expect(faults({ exemptions: [{ ...exemption, until }] })).toEqual([
-        `exemptions[0].until: ${JSON.stringify(until)} is not a valid end; use 2026-12-31 (that day included), 2026-12-31T17:00, or an instant in UTC`,
+        `exemptions[0].until: ${JSON.stringify(until)} is not a valid end date; use 2026-12-31 (inclusive), 2026-12-31T17:00 or 2026-12-31T17:00Z`,
       ]);
     },
   );

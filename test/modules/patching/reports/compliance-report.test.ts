@@ -65,7 +65,7 @@ describe('the report', () => {
       headline: '2 servers: 2 vulnerable. Findings: 2 open, 1 of them overdue, 0 exempt.',
       lines: [
         'Needs you',
-        `  server web web… of alice@alpha.example: ${CVE}, due Sun 22 Nov 2026 17:00 GMT; could be done: lock it, cut its network`,
+        `  server web web… of alice@alpha.example: ${CVE}, due Sun 22 Nov 2026 17:00 GMT; could be done: lock it, disconnect it from the network`,
         'since Fri 20 Nov 2026  1 finding opened, 0 resolved, +1 vulnerable, -1 unknown, +1 overdue',
         'queued  1 notice: 1 first',
       ],
@@ -106,7 +106,7 @@ describe('the report', () => {
     expect(subject).toBe('[nightshift] Fri 20 Nov 2026: dry run, 0 overdue, 16 need you');
     for (const line of [
       'may be web and db (both are called so): no owner is notified until policy.hosts maps it',
-      '  and 2 more like these',
+      '  and 2 more of this kind',
       'when it does again: nightshift address clear --help)',
       'exemption of server web ends Tue 24 Nov 2026 23:59 GMT',
       'no server here  30 hosts of pakiti: host-0, host-1',

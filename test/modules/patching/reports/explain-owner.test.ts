@@ -40,8 +40,8 @@ describe('the explanation of an owner', () => {
       why: '1 finding open, the first due Fri 4 Dec 2026 17:00 GMT',
       since: '2026-11-20T09:00:00Z',
       lines: [
-        'Address known because this user created the server.',
-        'Notices written last: first 2026-11-20.',
+        'The address comes from the Keystone user who created the server.',
+        'Latest notices: first 2026-11-20.',
         'Next if nothing changes: a reminder on Fri 27 Nov 2026 09:00 GMT.',
       ],
     });
@@ -52,7 +52,7 @@ describe('the explanation of an owner', () => {
 
     expect(explainOwner({ standing: { ...STANDING, held } }, [web()], ZONE)).toMatchObject({
       ...held,
-      lines: ['Address known because this user created the server.', 'Notices written last: none.'],
+      lines: ['The address comes from the Keystone user who created the server.', 'Latest notices: none.'],
     });
     expect(explainOwner({ standing: STANDING }, [web()], ZONE)).toMatchObject({ verdict: 'not told' });
     expect(explainOwner({ standing: STANDING }, [], ZONE)).toMatchObject({ verdict: 'nothing asked' });
@@ -81,7 +81,7 @@ describe('the explanation of a server', () => {
 
   it('says that nobody is notified if there is no owner', () => {
     expect(explainServer(web(), undefined, ZONE).lines).toEqual([
-      'Nobody is notified about it: its owner is not known.',
+      'No notices are sent about this server, because its owner is unknown.',
     ]);
   });
 });

@@ -35,7 +35,7 @@ export function collectHosts(order: readonly string[], lineIs: 'finding' | 'repo
         if (ids.size > host.findings.length) outdated.push(quoteValue(hostName(host)));
         return host;
       });
-      const note = `findings an hour or more older than their machine’s latest line are ignored: ${formatList(outdated, 3)}`;
+      const note = `ignored findings that are at least an hour older than the latest line for the same host: ${formatList(outdated, 3)}`;
       return { hosts, notes: outdated.length === 0 ? [] : [note] };
     },
   };

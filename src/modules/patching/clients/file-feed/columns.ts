@@ -66,7 +66,7 @@ export function mapFields(
     const first = fields.indexOf(field);
     return first === at
       ? []
-      : [`${where}: ${quoteValue(names[first])} already gives \`${field}\`; rename one of them`];
+      : [`${where}: ${quoteValue(names[first])} is already used for \`${field}\`; rename one of them`];
   });
   return { fields, faults };
 }

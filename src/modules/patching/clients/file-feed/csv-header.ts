@@ -53,19 +53,23 @@ export function findHeader(head: string, layouts: readonly Layout[]): CsvHeader 
   if (header === undefined || knownIn(header) === 0) {
     const start = quoteValue(head.trim().split(/[\r\n]/, 1)[0]);
     throw unknownLayout(
-      `it has no header of a known scanner, nor one with a column host, serverId or addresses; it begins with ${start}`,
+      `the header matches no known scanner and has no column named host, serverId or addresses; the file begins with ${start}`,
     );
   }
   const has = (field: string) => header.fields.includes(field);
   const faults = [
     ...header.faults.slice(0, 10),
-    ...(NAMING_FIELDS.some(has) ? [] : ['there must be a column host, serverId or addresses']),
-    ...(FINDING_FIELDS.some(has) && !has('id') ? ['there must be a column id that names the findings'] : []),
+    ...(NAMING_FIELDS.some(has) ? [] : ['a column named host, serverId or addresses is required']),
+    ...(FINDING_FIELDS.some(has) && !has('id')
+      ? ['a column named id is required to identify the findings']
+      : []),
   ];
   if (faults.length > 0) throw new DropError(faults.join('; '), { retryable: false });
   const rating = unreadRating(header);
   if (rating !== undefined)
-    throw unknownLayout(`its layout is not known, and its column ${quoteValue(rating)} may hold the ratings`);
+    throw unknownLayout(
+      `the layout of the file is not recognized, and the column ${quoteValue(rating)} may contain severity ratings that would be lost`,
+    );
   return header;
 }
 

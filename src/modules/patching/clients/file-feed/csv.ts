@@ -120,13 +120,15 @@ function faultIn(cells: readonly string[], header: CsvHeader): string | undefine
   // In a row that fits the header, a comment or a link may mention a CVE.
   const isSuspect = id === -1 || cells.length !== names.length;
   return isSuspect && cells.some((cell) => ANY_CVE.test(cell) && !cell.includes('://'))
-    ? 'has a CVE outside the column id'
+    ? 'has a CVE in a column other than id'
     : undefined;
 }
 
 function overflowIn(cells: readonly string[], header: CsvHeader): string | undefined {
   const isTooWide = cells.slice(header.names.length).some((cell) => cell.trim() !== '');
-  return isTooWide ? `${widthFault(cells, header)}: quote cells that contain the separator` : undefined;
+  return isTooWide
+    ? `${widthFault(cells, header)}; put quotes around cells that contain the separator`
+    : undefined;
 }
 
 function widthFault(cells: readonly string[], { names }: CsvHeader): string {

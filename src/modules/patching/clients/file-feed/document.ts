@@ -34,7 +34,9 @@ export async function readDocument(root: unknown, tools: LineReader): Promise<Fe
   const unfinished = conditionOf(layout.unfinished)(whole);
   const lines = collector.finish([
     ...(total > count
-      ? [`it has only ${count} of ${formatCount(total, 'finding')}: export all pages at once`]
+      ? [
+          `the export contains only ${count} of ${formatCount(total, 'finding')}; export all pages into one file`,
+        ]
       : []),
     ...(unfinished === undefined ? [] : [`the scan or the export did not finish: ${unfinished}`]),
   ]);

@@ -51,7 +51,7 @@ type SourceSettings = Omit<FileFeedSettings, 'complete' | 'staleMs' | 'tags'> & 
 
 const MOST_WORDS = 1000;
 /** Without this error, all machines would count as silent. */
-const NO_MACHINES = 'the file lists no machines, although it should include clean ones';
+const NO_MACHINES = 'the file lists no hosts, although this feed should also list hosts without findings';
 
 /** Content of a source, and when it was written. */
 interface FeedContent extends FeedLines {
@@ -143,7 +143,7 @@ async function readUrl(
 /** The text does not change from day to day, so that operators are alerted only once. */
 function formatStale({ place, timezone, staleMs }: FileFeedSettings, writtenAt: number): string {
   const since = formatInstant(new Date(writtenAt), timezone);
-  return `${formatPlace(place)}: it has not been updated since ${since}, and \`staleAfter\` is ${formatDuration(staleMs)}: is the program that writes it still running?`;
+  return `${formatPlace(place)}: the file has not been updated since ${since}, and \`staleAfter\` is ${formatDuration(staleMs)}. Check that the program that writes the file is still running`;
 }
 
 function formatPlace(place: FileFeedSource): string {

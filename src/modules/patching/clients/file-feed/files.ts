@@ -27,7 +27,7 @@ async function readFile(path: string, tools: LineReader, signal: AbortSignal): P
   const told = await readLines(source, { ...tools, file }).finally(() => source.destroy());
   const after = await stat(path);
   const isSame = (['ino', 'size', 'mtimeMs'] as const).every((key) => before[key] === after[key]);
-  const changed = isSame ? [] : ['it was changed while it was being read'];
+  const changed = isSame ? [] : ['the file changed while it was being read'];
   return { ...told, faults: [...told.faults, ...changed], writtenAt: before.mtimeMs };
 }
 
@@ -38,7 +38,7 @@ async function readFolder(folder: string, tools: LineReader, signal: AbortSignal
     .filter((entry) => !entry.isDirectory() && !entry.name.startsWith('.'))
     .map(({ name }) => name);
   if (names.length > MOST_FILES)
-    throw new DropError(`it has more than ${MOST_FILES} files`, { retryable: false });
+    throw new DropError(`the folder has more than ${MOST_FILES} files`, { retryable: false });
   const files: FileLines[] = [];
   const faults: string[] = [];
   for (const name of names.toSorted()) {
@@ -52,7 +52,8 @@ async function readFolder(folder: string, tools: LineReader, signal: AbortSignal
     }
   }
   if (files.length === 0) {
-    const why = names.length === 0 ? 'it contains no files' : `none of its files can be read: ${faults[0]}`;
+    const why =
+      names.length === 0 ? 'the folder contains no files' : `no file in the folder can be read: ${faults[0]}`;
     throw new DropError(why, { retryable: true });
   }
   const skipped = new Map<string, number>();
@@ -65,7 +66,9 @@ async function readFolder(folder: string, tools: LineReader, signal: AbortSignal
     faults:
       faults.length === 0
         ? []
-        : [`${formatCount(faults.length, 'problem')} in its files: ${formatList(faults, MOST_NAMED)}`],
+        : [
+            `${formatCount(faults.length, 'problem')} in the files of the folder: ${formatList(faults, MOST_NAMED)}`,
+          ],
     notes: [...new Set(files.flatMap(({ notes }) => notes))].slice(0, MOST_NAMED),
     allCurrent: true,
     ...(files.some(({ countsOnly }) => countsOnly) && { countsOnly: true }),

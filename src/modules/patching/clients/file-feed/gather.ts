@@ -39,7 +39,7 @@ export interface LineReader {
 export type LineCollector = ReturnType<typeof lineCollector>;
 
 export const CUT_OFF =
-  'its last line has no newline, so the file may be cut off; if it is whole, end it with a line break';
+  'the last line does not end with a newline, so the file may be cut off; if the file is complete, add a newline at the end';
 /** A line that has one but no finding is not proof of a clean machine. */
 export const ANY_CVE = /\bCVE-\d/i;
 const MOST_FAULTS = 3;
@@ -53,7 +53,7 @@ export function lineCollector({ zone, dateOrder, order }: LineReader, format: La
   const skipped = new Map<string, number>();
   const [lines, essentials, details] = [omissions('line'), omissions('essential value'), omissions('value')];
   const ignored = new Set<string>();
-  const unnamed = `does not name a machine${typeof format === 'string' ? ': give host, serverId or addresses' : ''}`;
+  const unnamed = `does not identify a host${typeof format === 'string' ? '; set host, serverId or addresses' : ''}`;
   const orders = new Set<ReturnType<typeof orderIn>>();
   /** The lines from the first ambiguous date on. They are read at the end, when all dates are known. */
   const deferred: [where: string, record: HostRecord][] = [];
@@ -70,8 +70,7 @@ export function lineCollector({ zone, dateOrder, order }: LineReader, format: La
 
   function read(where: string, record: HostRecord): void {
     const findings = record.findings.filter((values) => !isResolved(values));
-    for (let n = findings.length; n < record.findings.length; n += 1)
-      skip('its status says that it is resolved');
+    for (let n = findings.length; n < record.findings.length; n += 1) skip('the status is resolved');
     const { host, lost } = readHost({ host: record.host, findings });
     if (host === undefined) return lines.add(where, lost[0]?.why ?? unnamed);
     // On a line without findings, an invalid value may be a finding in the wrong column.
@@ -99,7 +98,7 @@ export function lineCollector({ zone, dateOrder, order }: LineReader, format: La
       for (const [where, record] of deferred) read(where, record);
       const { hosts, notes } = collected.finish();
       if (hosts.length === 0 && lines.examples.length > 0)
-        throw new DropError(`none of its lines can be read: ${lines.examples.join('; ')}`, {
+        throw new DropError(`no line of the file can be read: ${lines.examples.join('; ')}`, {
           retryable: false,
         });
       const names = Array.from(ignored, (name) => quoteValue(name));
@@ -129,11 +128,11 @@ function notesOn(hosts: Poll['hosts']): string[] {
   return [
     ...(unclear.size === 0
       ? []
-      : [`these ratings are not understood, and count as severity unknown: ${formatList([...unclear], 5)}`]),
+      : [`these ratings are not recognized, so their severity is unknown: ${formatList([...unclear], 5)}`]),
     ...(failed === 0
       ? []
       : [
-          `the scanner could not log in to ${formatCount(failed, 'machine')}; if it is not meant to, set \`scanLogsIn: false\``,
+          `the scanner could not log in to ${formatCount(failed, 'machine')}; if your scans do not use credentials, set \`scanLogsIn: false\``,
         ]),
   ];
 }

@@ -1,3 +1,4 @@
+/** The feed type `drop`: a scanner export or patch list in a file, in a folder or at a URL. */
 import { z } from 'zod';
 import { revealCredentials } from '../../../../core/config/credentials.ts';
 import * as form from '../../../../core/config/forms.ts';
@@ -44,18 +45,58 @@ function sourceOf({ file, url, machineFiles }: z.output<ReturnType<typeof dropSc
 function dropSchema(site: ResolveContext) {
   return z
     .strictObject({
-      file: path(site).optional(),
-      url: webUrl(site).optional(),
-      machineFiles: path(site).optional(),
+      file: path(site)
+        .optional()
+        .describe(
+          'Path of a scanner export, or of a folder of exports. Set exactly one of `file`, `url` and `machineFiles`',
+        ),
+      url: webUrl(site)
+        .optional()
+        .describe(
+          'URL from which the export is downloaded. Use `env:` or `file:` if the URL contains a token',
+        ),
+      machineFiles: path(site)
+        .optional()
+        .describe(
+          'Path of a folder with one text file per server, as written by the Rundeck jobs for Pakiti',
+        ),
       ...signInKeys(site),
-      timezone: text(form.zoneFault).optional(),
-      tags: Tags,
-      dateOrder: z.enum(['dayFirst', 'monthFirst']).optional(),
-      layout: LayoutSchema.optional(),
-      scanLogsIn: z.boolean().optional(),
-      complete: z.boolean().default(true),
-      listsClean: z.boolean().optional(),
-      staleAfter: Span.prefault('7d'),
+      timezone: text(form.zoneFault)
+        .optional()
+        .describe(
+          'Time zone for times in the export that have no UTC offset. Default: the top-level `timezone`',
+        ),
+      tags: Tags.describe(
+        'Severity tags, from most to least severe. Default: EGI-Critical, Critical, EGI-High, High, Moderate, Medium, Low',
+      ),
+      dateOrder: z
+        .enum(['dayFirst', 'monthFirst'])
+        .optional()
+        .describe(
+          'How to read ambiguous dates such as 03/12/2026. Default: the order is detected from the other dates in the file',
+        ),
+      layout: LayoutSchema.optional().describe(
+        'Describes the columns or fields of an export that has no built-in layout',
+      ),
+      scanLogsIn: z
+        .boolean()
+        .optional()
+        .describe(
+          'Set to false if the scanner does not log in to servers by design. By default, a scan without a login counts as failed',
+        ),
+      complete: z
+        .boolean()
+        .default(true)
+        .describe('Set to false if the export lists only new findings. The feed then never closes a finding'),
+      listsClean: z
+        .boolean()
+        .optional()
+        .describe(
+          'Set to true if the export also lists servers without findings. A missing server then counts as not reporting',
+        ),
+      staleAfter: Span.prefault('7d').describe(
+        'Maximum age of the export, such as 12h, 7d or 2w. If the export is older, the run fails',
+      ),
     })
     .superRefine((given, ctx) => {
       exactlyOne(given, ['file', 'url', 'machineFiles'], ctx);
@@ -67,7 +108,7 @@ function dropSchema(site: ResolveContext) {
         ctx.addIssue({
           code: 'custom',
           path: ['listsClean'],
-          message: 'cannot be false: there is a file for each machine',
+          message: 'cannot be false with machineFiles, which always lists hosts without findings too',
         });
     })
     .transform(({ token, user, password, ca, staleAfter: staleMs, ...rest }) => ({

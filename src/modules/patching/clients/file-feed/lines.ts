@@ -33,7 +33,7 @@ async function readXml(chunks: AsyncIterable<Buffer>, tools: LineReader): Promis
   // An element that no layout mentions is not needed, and most of a report is such prose.
   const mentioned = new Set(JSON.stringify(tools.layouts).match(/[\w.-]+/g));
   const lines = await readDocument(await parseXml(chunks, mentioned), tools);
-  if (lines === undefined) throw unknownLayout('it is XML in an unknown layout');
+  if (lines === undefined) throw unknownLayout('the file is XML in an unknown layout');
   return lines;
 }
 
@@ -50,13 +50,13 @@ async function readJson(chunks: AsyncIterable<Buffer>, start: string, tools: Lin
     root = JSON.parse(bytes.toString());
   } catch (error) {
     if (isDocument)
-      throw new DropError(`it is cut off or not valid JSON: ${messageOf(error)}`, { retryable: false });
+      throw new DropError(`the file is cut off or not valid JSON: ${messageOf(error)}`, { retryable: false });
   }
   const lines = await readDocument(root, tools);
   if (lines !== undefined) return lines;
   if (!isDocument) return readNdjson(Readable.from([bytes]), tools);
   throw unknownLayout(
-    "it is JSON in an unknown layout (Nightshift's own format has one machine per line, as jq -c '.[]' does)",
+    "the file is JSON in an unknown layout (Nightshift's own format has one host per line; jq -c '.[]' converts a JSON array to it)",
   );
 }
 
@@ -75,9 +75,12 @@ async function readWorkbook(blocks: AsyncIterable<Buffer>, tools: LineReader): P
   const [list, other] = lists;
   if (list === undefined) throw errors[0];
   if (other !== undefined)
-    throw new DropError(`${lists.length} of its sheets look like lists of findings: keep only one`, {
-      retryable: false,
-    });
+    throw new DropError(
+      `${lists.length} sheets in the workbook look like lists of findings; keep only one of them`,
+      {
+        retryable: false,
+      },
+    );
   return {
     ...(await readCsv(Readable.from([Buffer.from(list.csv)]), list.header, tools)),
     endVerified: true,
@@ -87,7 +90,7 @@ async function readWorkbook(blocks: AsyncIterable<Buffer>, tools: LineReader): P
 /** The first chunk, and all chunks including it. */
 async function peek(chunks: AsyncGenerator<Buffer>): Promise<[Buffer, AsyncGenerator<Buffer>]> {
   const first = await chunks.next();
-  if (first.done === true) throw new DropError('it is empty', { retryable: true });
+  if (first.done === true) throw new DropError('the file is empty', { retryable: true });
   return [first.value, withFirst(first.value, chunks)];
 }
 

@@ -32,7 +32,8 @@ export interface MachineFiles extends FeedLines {
  */
 export async function readMachineFiles(folder: string, signal: AbortSignal): Promise<MachineFiles> {
   const names = (await filesIn(folder)).filter((name) => name.endsWith('.txt')).toSorted();
-  if (names.length === 0) throw new DropError('it contains no machine files (*.txt)', { retryable: true });
+  if (names.length === 0)
+    throw new DropError('the folder contains no machine files (*.txt)', { retryable: true });
   const files = await mapWithLimit(names, AT_ONCE, async (name) => {
     signal.throwIfAborted();
     return readMachine(folder, name);
@@ -40,7 +41,8 @@ export async function readMachineFiles(folder: string, signal: AbortSignal): Pro
   const read = files.flatMap((file) => ('fault' in file ? [] : [file]));
   const faults = files.flatMap((file) => ('fault' in file ? [file.fault] : []));
   const said = formatList(faults, 3);
-  if (read.length === 0) throw new DropError(`none of its files can be read: ${said}`, { retryable: true });
+  if (read.length === 0)
+    throw new DropError(`no file in the folder can be read: ${said}`, { retryable: true });
   return {
     hosts: read.flatMap(({ host }) => host ?? []),
     faults: faults.length === 0 ? [] : [`${formatCount(faults.length, 'machine file')} left out: ${said}`],
@@ -80,16 +82,17 @@ async function readMachine(folder: string, name: string): Promise<MachineFile> {
 
 /** Undefined if the machine does not report. Throws if the text is cut off or not a machine file. */
 function parseMachine(text: string): ReportedHost | undefined {
-  if (!text.endsWith('\n')) throw new Error('its last line has no newline, so the file may be cut off');
+  if (!text.endsWith('\n'))
+    throw new Error('the last line does not end with a newline, so the file may be cut off');
   const lines = text.split(/\r?\n/);
   const marker = lines.findIndex((line) => cleanCell(line) === MARKER);
   const head = pairsOf(marker === -1 ? lines : lines.slice(0, marker));
   const only = (key: string) => bounded(head.find(([name]) => name === key)?.[1]);
   const serverId = only('id');
-  if (serverId === undefined) throw new Error('it has no line id:');
-  if (!head.some(([key]) => key === LAST_OF_HEAD)) throw new Error(`it has no line ${LAST_OF_HEAD}:`);
+  if (serverId === undefined) throw new Error('the line "id:" is missing');
+  if (!head.some(([key]) => key === LAST_OF_HEAD)) throw new Error(`the line "${LAST_OF_HEAD}:" is missing`);
   if (marker === -1 && head.some(([key]) => ['kernel', 'package', 'CVE'].includes(key)))
-    throw new Error(`it has a report, but no line ${MARKER}`);
+    throw new Error(`the file has a report, but the line "${MARKER}" is missing`);
   if (marker === -1) return undefined;
 
   const [hostname, projectId] = [only('machine_name'), only('project_id')];

@@ -22,13 +22,12 @@ export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReade
     const text = line.trim();
     if (text === '') continue;
     const where = `line ${number}`;
-    if (told !== undefined)
-      gathered.fault(where, 'comes after the number of hosts, which must be the last line');
+    if (told !== undefined) gathered.fault(where, 'comes after the host count, which must be the last line');
     const value = parsed(text);
     isWhole = isEnded || value !== undefined;
     const hosts = countIn(value);
     if (value === undefined)
-      gathered.fault(where, `${quoteValue(text)} is not valid JSON; write one machine per line`);
+      gathered.fault(where, `${quoteValue(text)} is not valid JSON; write one JSON object per line`);
     else if (hosts !== undefined) told = hosts;
     else {
       const record = recordOf(value, (key) => gathered.ignore(key));
@@ -40,7 +39,9 @@ export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReade
   const isShort = told !== undefined && told !== count;
   const lines = gathered.finish([
     ...(isWhole || told !== undefined ? [] : [CUT_OFF]),
-    ...(isShort ? [`its last line says ${formatCount(told ?? 0, 'host')}, but there are ${count}`] : []),
+    ...(isShort
+      ? [`the last line announces ${formatCount(told ?? 0, 'host')}, but the file contains ${count}`]
+      : []),
   ]);
   return { ...lines, ...(told === count && { endVerified: true }) };
 }
@@ -51,7 +52,7 @@ function recordOf(line: unknown, ignore: (key: string) => void): HostRecord | { 
   const unknown: [key: string, value: unknown][] = [];
   const valuesOf = (value: unknown, known: readonly string[]): FieldValues => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      faults.push(`must be a mapping, not ${quoteValue(value)}`);
+      faults.push(`must be a JSON object, not ${quoteValue(value)}`);
       return {};
     }
     const entries: [string, unknown][] = Object.entries(value);
@@ -70,7 +71,7 @@ function recordOf(line: unknown, ignore: (key: string) => void): HostRecord | { 
     // A CVE, or a list of objects.
     const json = JSON.stringify(value);
     if (host.findings === undefined && (ANY_CVE.test(json) || json.startsWith('[{')))
-      faults.push(`key ${quoteValue(key)}: may hold findings, which belong under \`findings\``);
+      faults.push(`key ${quoteValue(key)}: may contain findings, which belong under \`findings\``);
     else ignore(key);
   }
   const [fault] = faults;

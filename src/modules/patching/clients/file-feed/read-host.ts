@@ -136,7 +136,7 @@ function readFindings(values: FieldValues, lost: LostValue[], parsers: ValuePars
     Boolean(details.score) ||
     (details.package ?? details.fixed ?? details.advisedAt ?? details.url) !== undefined;
   if (isDescribed && textOf(values.id) === '')
-    lost.push({ why: 'id: is missing, although a finding is described', isEssential: true });
+    lost.push({ why: 'id: is missing, although the row has other details of a finding', isEssential: true });
   return (field.parsed('id', parseIds, 'is garbled') ?? []).map((id) => ({ id, ...details }));
 }
 
@@ -155,7 +155,7 @@ function fieldReader(values: FieldValues, lost: LostValue[], { timeOf }: ValuePa
   return {
     lose,
     parsed,
-    text: (key: string) => parsed(key, bounded, 'is not a text'),
+    text: (key: string) => parsed(key, bounded, 'is not a string'),
     name: (key: string, most: number) =>
       parsed(key, (text) => (isGarbled(text) ? undefined : text.slice(0, most)), 'is garbled'),
     flag: (key: string) => parsed(key, parseFlag, 'is neither yes nor no'),
@@ -170,8 +170,8 @@ function fieldReader(values: FieldValues, lost: LostValue[], { timeOf }: ValuePa
 
 function timeFault(text: string): string {
   return orderIn(text) === 'either'
-    ? 'may have the day or the month first: set `dateOrder` of the feed to dayFirst or monthFirst'
-    : 'is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00';
+    ? 'is ambiguous; set `dateOrder` in the feed settings to dayFirst or monthFirst'
+    : 'is not a valid time; use a format such as 2026-11-27T06:00:00Z or 2026-11-27 06:00';
 }
 
 /** Any JSON value as a cell would have it. Empty if it is blank; undefined if no cell can hold it. */

@@ -23,9 +23,12 @@ export async function sheetsAsCsv(bytes: Buffer): Promise<string[]> {
   const parse = (name: string) => parseXml([Buffer.from(parts[name] ?? [])], ELEMENTS);
   const names = Object.keys(parts).filter((name) => SHEET.test(name));
   if (names.length === 0)
-    throw new DropError('it is a ZIP archive, but not an .xlsx workbook: unpack it, or save it as CSV', {
-      retryable: false,
-    });
+    throw new DropError(
+      'the file is a ZIP archive, not an .xlsx workbook; extract the archive, or export the scan as CSV',
+      {
+        retryable: false,
+      },
+    );
   const strings = elementsIn(await parse(STRINGS), 'sst', 'si').map(richText);
   const sheets: string[] = [];
   for (const name of names) {
@@ -48,7 +51,7 @@ function unpack(bytes: Buffer): Record<string, Uint8Array> {
         if (name !== STRINGS && !SHEET.test(name)) return false;
         size += originalSize;
         if (size > MOST_UNPACKED_BYTES)
-          throw new Error(`it unpacks to more than ${MOST_UNPACKED_BYTES} bytes`);
+          throw new Error(`its uncompressed size is more than ${MOST_UNPACKED_BYTES} bytes`);
         return true;
       },
     });

@@ -22,11 +22,12 @@ export async function parseXml(
   const parser = new Parser(
     {
       onopentag(tag, attributes) {
-        if (open.length > MOST_DEPTH) throw refused(`its elements are nested more than ${MOST_DEPTH} deep`);
+        if (open.length > MOST_DEPTH)
+          throw refused(`the XML elements are nested more than ${MOST_DEPTH} levels deep`);
         const [parent, name] = [open.at(-1), tag.slice(tag.indexOf(':') + 1)];
         if (parent === undefined || !wanted.has(name)) return void open.push(undefined);
         elements += 1;
-        if (elements > MOST_ELEMENTS) throw refused(`it has more than ${MOST_ELEMENTS} elements`);
+        if (elements > MOST_ELEMENTS) throw refused(`the file has more than ${MOST_ELEMENTS} XML elements`);
         const node: XmlNode = Object.create(null);
         for (const [key, value] of Object.entries(attributes)) node[`@${key}`] = value;
         const siblings = parent[name];
@@ -46,11 +47,11 @@ export async function parseXml(
   for await (const slice of inSlices(chunks)) {
     const text = decoder.write(slice);
     characters += text.length;
-    if (characters > MOST_CHARACTERS) throw refused(`it has more than ${MOST_CHARACTERS} characters`);
+    if (characters > MOST_CHARACTERS) throw refused(`the file has more than ${MOST_CHARACTERS} characters`);
     parser.write(text);
   }
   if (open.length > 1)
-    throw new DropError('it ends before its last closing tag, so it is cut off', { retryable: true });
+    throw new DropError('the file is cut off before the last closing XML tag', { retryable: true });
   return document;
 }
 

@@ -61,7 +61,8 @@ export function readExceptions(xml: string): Exception[] {
 
 /** Only the predefined entities of XML are expanded. A document that declares others is refused. */
 function elementsOf(xml: string, root: string, element: string): unknown[] {
-  if (/<!(DOCTYPE|ENTITY)/i.test(xml)) throw new Error('it declares XML entities, which is not allowed');
+  if (/<!(DOCTYPE|ENTITY)/i.test(xml))
+    throw new Error('the document declares XML entities, which is not allowed');
   const parser = new XMLParser({
     ignoreAttributes: true,
     parseTagValue: false,
@@ -69,6 +70,6 @@ function elementsOf(xml: string, root: string, element: string): unknown[] {
   });
   const document = parser.parse(xml, true) as Record<string, Record<string, unknown[]> | '' | undefined>;
   const inside = document[root];
-  if (inside === undefined) throw new Error(`it has no <${root}>`);
+  if (inside === undefined) throw new Error(`the element <${root}> is missing`);
   return inside === '' ? [] : (inside[element] ?? []);
 }

@@ -76,7 +76,7 @@ async function askAll(
   const doubts = [
     ...advice.faults.map((fault) => `the list may be cut off, and the dates of tags are unknown: ${fault}`),
     ...cut.got,
-    ...unverified.map((fault) => `nothing counts as resolved, because the list cannot be verified: ${fault}`),
+    ...unverified.map((fault) => `no findings are closed, because the list cannot be verified: ${fault}`),
   ];
   const checkpoint = checkpointOf(answers, request);
   return { listing, advice, exceptions, packages, doubts, checkpoint, withdrawn: withdrawn.got };
@@ -107,7 +107,7 @@ function pollOf(
       ...stale,
       ...futureFault(newest, takenAt),
       ...formatUnclear(listing),
-      ...exceptions.faults.map((fault) => `the exceptions are unknown: ${fault}`),
+      ...exceptions.faults.map((fault) => `the exceptions could not be read from Pakiti: ${fault}`),
       ...formatExceptions(exceptions.got),
       ...packages.faults,
     ],
@@ -134,12 +134,12 @@ async function askHosts(
       rows.take(cells);
     });
     if (isEmpty) throw emptyResponse(called, answer);
-    if (!isWhole) throw Object.assign(new Error('its last row is cut off'), { retryable: true });
+    if (!isWhole) throw Object.assign(new Error('the last row is cut off'), { retryable: true });
     return rows.listing();
   });
   // Pakiti returns all machines if it does not know the group.
   if (hostGroup !== undefined && listing.rows > 0 && listing.rows === listing.ofOthers) {
-    const why = `Pakiti lists no machine of the host group ${quoteValue(hostGroup)}, but ${formatCount(listing.rows, 'row')} of others, as it does for an unknown group`;
+    const why = `Pakiti returned no hosts of the host group ${quoteValue(hostGroup)}, but ${formatCount(listing.rows, 'row')} of other groups. This happens when the group does not exist; check \`hostGroup\``;
     throw new HttpError(why, { retryable: false, status: 200 });
   }
   return listing;
@@ -152,17 +152,17 @@ function staleFault(
 ): string[] {
   if (newest === undefined || Date.parse(takenAt) - Date.parse(newest) <= staleMs) return [];
   return [
-    `no machine has reported since ${formatInstant(new Date(newest), timezone)}: do reports reach the server?`,
+    `no host has reported since ${formatInstant(new Date(newest), timezone)}; check that reports are reaching the Pakiti server`,
   ];
 }
 
 function formatUnclear({ unclear }: Listing): string[] {
-  return unclear === 0 ? [] : [`${formatCount(unclear, 'row')} without a host or a CVE left out`];
+  return unclear === 0 ? [] : [`skipped ${formatCount(unclear, 'row')} without a host or a CVE`];
 }
 
 /** Pakiti leaves excepted packages out of its list. */
 function formatExceptions(exceptions: readonly { cve: string; package: string; reason: string }[]): string[] {
   if (exceptions.length === 0) return [];
   const said = exceptions.map(({ cve, package: name, reason }) => quoteValue(`${cve} in ${name}: ${reason}`));
-  return [`Pakiti has exceptions, which are not listed: ${formatList(said, 3)}`];
+  return [`Pakiti omits these findings because of its exceptions: ${formatList(said, 3)}`];
 }

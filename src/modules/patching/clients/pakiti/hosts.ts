@@ -104,7 +104,7 @@ export function readListing(hostGroup: string | undefined) {
   return {
     take,
     listing: (): Listing => {
-      if (tags.all.length > TAGS) throw new Error(`it has more than ${TAGS} tags`);
+      if (tags.all.length > TAGS) throw new Error(`the list has more than ${TAGS} tags`);
       return { hosts: [...hosts.values()], cves: cves.all, tags: tags.all, ...counts };
     },
   };
@@ -126,13 +126,13 @@ export function marksByCve(marks: readonly number[]): Map<number, number[]> {
 function assertNoPhpMessage([first = '']: readonly string[]): void {
   if (!/^(?:<b>|PHP )?(?:Deprecated|Notice|Warning|Fatal error|Parse error)(?:<\/b>)?:/.test(first)) return;
   const message = quoteValue(first.replaceAll(/<\/?b>/g, ''));
-  throw new Error(`PHP printed ${message} into it: set display_errors = Off on the Pakiti server`);
+  throw new Error(`PHP printed ${message} into the response; set display_errors = Off on the Pakiti server`);
 }
 
 function columnsOf(head: readonly string[]): readonly number[] {
   const missing = COLUMNS.filter((name) => !head.includes(name));
   if (missing.length > 0)
-    throw new Error(`it has no column ${missing.join(', ')}, so it is not Pakiti’s list`);
+    throw new Error(`the header lacks ${missing.join(', ')}, so this is not Pakiti’s host list`);
   return COLUMNS.map((name) => head.indexOf(name));
 }
 

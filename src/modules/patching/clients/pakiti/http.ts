@@ -52,7 +52,7 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
       signal.throwIfAborted();
       if (error instanceof HttpError) throw error;
       const isBrokenOff = isRetryable(error);
-      const why = isBrokenOff ? 'broke off' : 'is not valid';
+      const why = isBrokenOff ? 'was interrupted' : 'is not valid';
       const { status } = answer;
       throw new HttpError(`${called}: the response ${why}: ${inOneLine(messageOf(error))}`, {
         retryable: isBrokenOff,
@@ -85,7 +85,7 @@ async function assertData(called: string, answer: StreamedResponse, target: URL)
     // The query of a login page may hold a token.
     const where = inOneLine(`${location.origin}${location.pathname}`);
     const advice =
-      'redirects are not followed, so configure the final URL, or credentials if that is a login page';
+      'Nightshift does not follow redirects. Configure the final URL or, if this is a login page, the credentials';
     throw new HttpError(`${called} returned ${status}, a redirect to ${where}: ${advice}`, {
       retryable: false,
       status,
@@ -103,7 +103,7 @@ async function assertData(called: string, answer: StreamedResponse, target: URL)
 }
 
 export function emptyResponse(called: string, { status }: StreamedResponse): HttpError {
-  const why = 'returned an empty response, as Pakiti does when its database is down';
+  const why = 'returned an empty response, which usually means that the Pakiti database is down';
   return new HttpError(`${called} ${why}`, { retryable: true, status });
 }
 
@@ -111,7 +111,7 @@ export function emptyResponse(called: string, { status }: StreamedResponse): Htt
 function noAnswer(called: string, error: unknown, isAnonymous: boolean): HttpError {
   const failure = noResponse(called, error);
   if (isAnonymous && /^(ECONNRESET|EPIPE)$|ALERT/.test(codeOf(error)))
-    failure.message += ' (does it require a client certificate? set `cert` and `key`)';
+    failure.message += ' (if the server requires a client certificate, set `cert` and `key`)';
   return failure;
 }
 

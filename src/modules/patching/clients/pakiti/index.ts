@@ -39,20 +39,36 @@ function pakitiSchema(site: ResolveContext) {
   return z
     .strictObject({
       ...keys,
-      cert: path(site).optional(),
-      key: secret(site).optional(),
-      timezone: text(form.zoneFault).optional(),
-      tags: Tags,
-      hostGroup: Word.optional(),
-      staleAfter: Span.optional(),
-      packages: z.boolean().default(true),
+      cert: path(site)
+        .optional()
+        .describe('Path of a PEM client certificate, if the Pakiti server requires one'),
+      key: secret(site).optional().describe('Private key of the client certificate'),
+      timezone: text(form.zoneFault)
+        .optional()
+        .describe('Time zone of the Pakiti server. Default: the top-level `timezone`'),
+      tags: Tags.describe(
+        'Pakiti tags, from most to least severe. Default: EGI-Critical, Critical, EGI-High, High, Moderate, Medium, Low',
+      ),
+      hostGroup: Word.optional().describe(
+        'Read only the hosts in this Pakiti host group. Default: all hosts',
+      ),
+      staleAfter: Span.optional().describe(
+        'If no host has reported to Pakiti for this long (such as 12h or 2d), no findings are closed. Default: no limit',
+      ),
+      packages: z
+        .boolean()
+        .default(true)
+        .describe(
+          'Look up the affected package and the fixed version. This takes one request per CVE and operating system',
+        ),
     })
     .superRefine((given, ctx) => {
       apiFaults(given, ctx);
       const { url, cert, key } = given;
-      if (!cert !== !key) ctx.addIssue({ code: 'custom', path: ['cert'], message: 'goes together with key' });
+      if (!cert !== !key)
+        ctx.addIssue({ code: 'custom', path: ['cert'], message: 'must be set together with key' });
       if (cert && !url.startsWith('https:'))
-        ctx.addIssue({ code: 'custom', path: ['cert'], message: 'requires a URL with https://…' });
+        ctx.addIssue({ code: 'custom', path: ['cert'], message: 'requires an https:// URL' });
     })
     .transform(({ user, password, ca, cert, key, staleAfter: staleMs, ...rest }) => ({
       ...rest,

@@ -40,7 +40,7 @@ export async function readPackages(ask: PakitiApi, pairs: readonly CveOnSystem[]
   const said = first === undefined ? [] : [`the packages of some CVEs are unknown: ${first}`];
   if (pairs.length > asked.length)
     said.push(
-      `packages were looked up only for the ${asked.length} most frequent of ${pairs.length} CVEs and systems`,
+      `packages were looked up only for the ${asked.length} most frequent of ${pairs.length} combinations of CVE and operating system`,
     );
   return { got, faults: said };
 }
@@ -77,7 +77,7 @@ const HEADER = 'CVE,Os,Package name,Operator,Package version';
  */
 function readPackage(csv: string, cve: string): Package | undefined {
   const [head, ...lines] = csv.split(/\r?\n/);
-  if (head !== HEADER) throw new Error(`it does not begin with ${HEADER}`);
+  if (head !== HEADER) throw new Error(`the first line is not ${HEADER}`);
   const affected = lines
     .filter((line) => line.startsWith(`${cve},`))
     .flatMap((line) => {

@@ -43,7 +43,7 @@ export async function findCut(
     const isSuperseded = listed !== undefined && listed.lastReport > last.lastReport;
     if (!isSuperseded && !cvesOf(listed, listing).includes(id))
       return [
-        `the list is cut off: it lacks ${id} on ${quoteValue(last.hostname)}, which a query for that CVE finds`,
+        `the list is cut off: ${id} on ${quoteValue(last.hostname)} is missing, although a separate query for that CVE finds it`,
       ];
   }
   return [];

@@ -56,7 +56,7 @@ export function openPrometheusFeed(name: string, settings: PrometheusFeedSetting
         takenAt,
         complete: warnings.length === 0,
         warnings: [
-          ...new Set(warnings.map((warning) => `Prometheus warns: ${quoteValue(warning)}`)),
+          ...new Set(warnings.map((warning) => `Prometheus returned a warning: ${quoteValue(warning)}`)),
           ...formatSilent(silent),
         ],
         listsClean: true,
@@ -122,11 +122,11 @@ function assertNotEmpty(
       : ` that matches \`targets\` (${quoteValue(formatMatchers(targets))})`;
   if (count === 0) throw new HttpError(`${at} has no target${chosen}`, { retryable: false });
   if (up === 0) {
-    const why = `${at} cannot reach any of ${formatCount(count, 'target')}: is its network working?`;
+    const why = `${at} cannot reach any of ${formatCount(count, 'target')}; check the network between Prometheus and the targets`;
     throw new HttpError(why, { retryable: true });
   }
   if (hosts > 0) return;
-  const why = `${at}: ${formatCount(up, 'machine')} up, but none has metrics about updates or reboots (${METRICS.apt}, ${METRICS.yum}, ${METRICS.reboot}): is a collector installed?`;
+  const why = `${at}: ${formatCount(up, 'machine is', 'machines are')} up, but none has metrics about updates or reboots (${METRICS.apt}, ${METRICS.yum}, ${METRICS.reboot}). Check that a collector for these metrics is installed`;
   throw new HttpError(why, { retryable: false });
 }
 
@@ -137,7 +137,7 @@ function formatSilent(silent: readonly ScrapedMachine[]): string[] {
   );
   const count = silent.length === 1 ? '1 machine is up but has' : `${silent.length} machines are up but have`;
   return [
-    `${count} no metrics about updates or reboots, so they count as not reporting: ${formatList(names, 5)}`,
+    `${count} no metrics about updates or reboots, which counts as not reporting: ${formatList(names, 5)}`,
   ];
 }
 

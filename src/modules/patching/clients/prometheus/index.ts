@@ -1,3 +1,4 @@
+/** The feed type `prometheus`: pending updates and reboots, as reported by node exporters. */
 import { z } from 'zod';
 import { revealCredentials } from '../../../../core/config/credentials.ts';
 import { apiFaults, apiKeys, signInOf, Word } from '../../../../core/config/schema-parts.ts';
@@ -19,21 +20,36 @@ function prometheusSchema(site: ResolveContext) {
   return z
     .strictObject({
       ...apiKeys(site),
-      targets: z.record(Label, Word).default({}),
+      targets: z
+        .record(Label, Word)
+        .default({})
+        .describe(
+          'Selects the Prometheus targets to read. Maps each label name to a regular expression that must match the whole value. Default: all targets',
+        ),
       labels: z
         .strictObject({
-          serverId: Label.default('instance_id'),
-          host: Label.default('instance_name'),
-          address: Label.default('instance'),
-          projectId: Label.optional(),
+          serverId: Label.default('instance_id').describe('Label that contains the server ID'),
+          host: Label.default('instance_name').describe('Label that contains the server name'),
+          address: Label.default('instance').describe(
+            'Label that contains the IP address, with or without a port',
+          ),
+          projectId: Label.optional().describe('Label that contains the project ID (not the project name)'),
         })
-        .prefault({}),
+        .prefault({})
+        .describe('Names of the Prometheus labels that identify a server'),
       securityOrigins: z
         .strictObject({
-          apt: z.array(Word).default(['*-security*']),
-          yum: z.array(Word).default(['*']),
+          apt: z
+            .array(Word)
+            .default(['*-security*'])
+            .describe('Patterns for the `origin` label of `apt_upgrades_pending`'),
+          yum: z
+            .array(Word)
+            .default(['*'])
+            .describe('Patterns for the `origin` label of `yum_upgrades_pending`'),
         })
-        .prefault({}),
+        .prefault({})
+        .describe('Package origins whose pending updates count as security updates. `*` is a wildcard'),
     })
     .superRefine(apiFaults)
     .transform(({ token, user, password, ca, ...rest }) => ({

@@ -169,8 +169,8 @@ describe('a CSV file', () => {
       names: ['a', 'b', 'd', 'e'],
     });
     expect(warnings).toEqual([
-      '1 line left out: row 4: does not name a machine: give host, serverId or addresses',
-      '1 essential value left out: row 5: lastReport: "yesterday" is not a valid time: write 2026-11-27T06:00:00Z, or 2026-11-27 06:00',
+      '1 line left out: row 4: does not identify a host; set host, serverId or addresses',
+      '1 essential value left out: row 5: lastReport: "yesterday" is not a valid time; use a format such as 2026-11-27T06:00:00Z or 2026-11-27 06:00',
       '2 values left out: row 2: score: "11" is not a number from 0 to 10; row 6: score: "x" is not a number from 0 to 10',
     ]);
   });
@@ -200,13 +200,13 @@ describe('a CSV file', () => {
     {
       what: 'that names no machine',
       text: 'id,tags\nCVE-1,High\n',
-      words: 'there must be a column host, serverId or addresses',
+      words: 'a column named host, serverId or addresses is required',
     },
     { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'it has no header' },
     {
       what: 'of which no row can be read',
       text: 'host,score,id\n,7,CVE-1\n',
-      words: 'none of its lines can be read: row 2',
+      words: 'no line of the file can be read: row 2',
     },
     { what: 'that is empty', text: '', words: 'it is empty' },
   ])('$what is refused whole', async ({ text, words }) => {
@@ -280,7 +280,7 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     ['host: "b\uFFFDro" is garbled', CLEAN.replace('ü', '\uFFFD')],
     ['id: "#REF!" is garbled', CLEAN.replace('CVE-2024-1001', '#REF!')],
     ['id: is missing', CLEAN.replace('CVE-2024-1001', '')],
-    ['has a CVE outside the column id', CLEAN.replace('id,tags,score', 'Issue,Risk,Points')],
+    ['has a CVE in a column other than id', CLEAN.replace('id,tags,score', 'Issue,Risk,Points')],
     ['is above the header', `a,,,,CVE-2024-1001,,\n${CLEAN}`],
     [
       'has a quote that is not closed',
@@ -381,7 +381,7 @@ describe('an NDJSON file', () => {
   it.each([
     { what: 'invalid JSON', bad: '{"host":', words: 'line 2: "{\\"host\\":" is not valid JSON' },
     { what: 'an unknown key', bad: '{"host":"b","lastReprot":"x"}', words: 'did you mean `lastReport`?' },
-    { what: 'no machine', bad: '{"os":"Debian"}', words: 'line 2: does not name a machine' },
+    { what: 'no machine', bad: '{"os":"Debian"}', words: 'line 2: does not identify a host' },
     { what: 'a list', bad: '[1]', words: 'line 2: must be a mapping' },
     {
       what: 'findings under another key',
@@ -452,7 +452,7 @@ describe('a file', () => {
     utimesSync(file, then, then);
 
     await expect(openFileFeed('scans', { ...SETTINGS, place: { file } }).poll(never)).rejects.toThrow(
-      `${file}: it has not been updated since Wed 27 Nov 2024 07:00 CET, and \`staleAfter\` is 7 days`,
+      `${file}: the file has not been updated since Wed 27 Nov 2024 07:00 CET, and \`staleAfter\` is 7 days`,
     );
   });
 
@@ -608,7 +608,7 @@ describe('a folder of machine files', () => {
   it.each([
     { what: 'cut off in the middle', text: 'id:x\nmachine_na', words: 'cut off' },
     { what: 'cut off in its first part', text: 'id:x\nmachine_name:b\n', words: 'it has no line email:' },
-    { what: 'of no machine', text: 'hello\n', words: 'it has no line id:' },
+    { what: 'of no machine', text: 'hello\n', words: 'the line "id:" is missing' },
     {
       what: 'garbled',
       text: `${HEAD.join('\n')}\nPAKITI INFO\nCVE:2017-15906\n`,
@@ -623,11 +623,11 @@ describe('a folder of machine files', () => {
   });
 
   it.each([
-    { what: 'holds no file', files: {}, words: 'it contains no machine files' },
+    { what: 'holds no file', files: {}, words: 'the folder contains no machine files' },
     {
       what: 'holds no file that can be read',
       files: { 'a.txt': 'x' },
-      words: 'none of its files can be read',
+      words: 'no file in the folder can be read',
     },
     { what: 'has no reporting machine', files: { 'a.txt': HEAD }, words: 'the file lists no machines' },
   ])('that $what is broken', async ({ files, words }) => {

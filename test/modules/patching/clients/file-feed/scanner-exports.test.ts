@@ -163,10 +163,10 @@ describe('the export of a scanner', () => {
 
   it.each<[string, string | Uint8Array]>([
     [
-      'its column "Risk Level" may hold the ratings',
+      'its column "Risk Level" may contain severity ratings that would be lost',
       'IP,CVE,CVSS,Risk Level\n192.0.2.1,CVE-2026-1001,5.0,High\n',
     ],
-    ['it is XML in an unknown layout', '<NexposeReport><nodes/></NexposeReport>'],
+    ['the file is XML in an unknown layout', '<NexposeReport><nodes/></NexposeReport>'],
     ['it is JSON in an unknown layout', '{\n"scannedCves": {}\n}'],
     ['it is cut off or not valid JSON', sample('trivy.json').slice(0, -20)],
     ['so it is cut off', sample('scan.nessus').slice(0, -40)],
@@ -201,7 +201,7 @@ describe('the export of a scanner', () => {
     expect([whole.complete, summary(whole)]).toEqual([true, ['db-1: ', 'web-1: CVE-2026-1001 critical']]);
     expect(await pollAt(dir)).toMatchObject({
       complete: false,
-      warnings: ['1 problem in its files: mail-1.json: it is empty'],
+      warnings: ['1 problem in the files of the folder: mail-1.json: it is empty'],
     });
   });
 });

@@ -117,7 +117,7 @@ describe('a poll of Pakiti', () => {
     server.except({ cve: 'CVE-2024-1086', package: 'kernel', reason: 'no user namespaces <here>' });
 
     expect((await poll(server)).warnings).toEqual([
-      'Pakiti has exceptions, which are not listed: "CVE-2024-1086 in kernel 0:1.0-1: no user namespaces <here>"',
+      'Pakiti omits these findings because of its exceptions: "CVE-2024-1086 in kernel 0:1.0-1: no user namespaces <here>"',
     ]);
   });
 
@@ -270,7 +270,7 @@ describe('a pitfall of Pakiti', () => {
 
     expect(told.complete).toBe(false);
     expect(told.warnings).toEqual([
-      expect.stringMatching(/^no machine has reported since \w{3} \d+ \w{3} \d{4} [\d:]{5} UTC: /),
+      expect.stringMatching(/^no host has reported since \w{3} \d+ \w{3} \d{4} [\d:]{5} UTC: /),
     ]);
     expect(await poll(server, { staleMs: 6 * 86_400_000 })).toMatchObject({ complete: true });
   });
@@ -483,7 +483,7 @@ describe('an incomplete response of Pakiti', () => {
     {
       what: 'is cut off at the end of a row',
       body: ROW.trimEnd(),
-      error: { retryable: true, message: expect.stringContaining('its last row is cut off') },
+      error: { retryable: true, message: expect.stringContaining('the last row is cut off') },
     },
     {
       what: 'ends with an error of PHP',

@@ -192,7 +192,7 @@ describe('a pitfall of Prometheus', () => {
     expect(told.hosts.map(({ hostname }) => hostname)).toEqual(['vm1']);
     expect(told.complete).toBe(true);
     expect(told.warnings).toEqual([
-      '1 machine is up but has no metrics about updates or reboots, so they count as not reporting: "vm\\n2"',
+      '1 machine is up but has no metrics about updates or reboots, which counts as not reporting: "vm\\n2"',
     ]);
   });
 
@@ -239,7 +239,7 @@ describe('a pitfall of Prometheus', () => {
     const told = await poll();
 
     expect(told).toMatchObject({ complete: false, hosts: [{ hostname: 'vm1' }] });
-    expect(told.warnings).toEqual(['Prometheus warns: "store-2: deadline exceeded"']);
+    expect(told.warnings).toEqual(['Prometheus returned a warning: "store-2: deadline exceeded"']);
   });
 
   it.each([

@@ -12,51 +12,86 @@ const Condition = z.record(Place, z.array(z.coerce.string().max(200))).optional(
 
 export const LayoutSchema = z
   .strictObject({
-    name: z.string().min(1).max(100).default('the layout of this feed'),
-    /** The places by which a file of this layout is recognized. */
-    has: z.array(Place).min(1),
-    /** The path to the machines, and from each of them to its findings. Without `findings`, each is one finding. */
-    machines: Place.optional(),
-    findings: Place.optional(),
-    /** Findings have further values in the entry of this list that has the same key. */
-    lookup: z.strictObject({ in: Place, key: Place }).optional(),
-    /** The number of findings that a paged answer would have if it were whole. */
-    total: Place.optional(),
-    unfinished: Condition,
-    /** A file is about one machine, which is named like the file unless `host` has a value. */
-    filePerMachine: z.boolean().optional(),
+    name: z
+      .string()
+      .min(1)
+      .max(100)
+      .default('custom layout')
+      .describe('Name of the layout, as shown by `nightshift patch preview`'),
+    has: z
+      .array(Place)
+      .min(1)
+      .describe(
+        'Fields that a file must contain for this layout to apply. A field is a column name, or a path in JSON or XML',
+      ),
+    machines: Place.optional().describe('Path to the list of hosts in a JSON or XML file'),
+    findings: Place.optional().describe(
+      'Path from each host to its findings. If this is not set, each entry under `machines` is one finding',
+    ),
+    lookup: z
+      .strictObject({
+        in: Place.describe('Path to the list'),
+        key: Place.describe('Field that has the same value in a finding and in its entry in the list'),
+      })
+      .optional()
+      .describe('A separate list with more details about each finding, such as a glossary'),
+    total: Place.optional().describe(
+      'Field with the total number of findings in a paginated export. A file with fewer findings is incomplete',
+    ),
+    unfinished: Condition.describe('Patterns, by field, that show that the scan did not finish'),
+    filePerMachine: z
+      .boolean()
+      .optional()
+      .describe(
+        'Each file describes one host. The file name is used as the host name if `host` has no value',
+      ),
 
-    host: Source,
-    addresses: Source,
-    os: Source,
-    /** Of several, the latest counts. */
-    lastReport: Source,
-    dateOrder: z.enum(['dayFirst', 'monthFirst']).optional(),
-    loginFailed: Condition,
+    host: Source.describe(
+      'Field with the host name. Wherever a list of fields is given, the first field with a value is used',
+    ),
+    addresses: Source.describe('Field with the IP addresses of the host'),
+    os: Source.describe('Field with the operating system'),
+    lastReport: Source.describe(
+      'Field with the time of the scan. If several fields are given, the latest time is used',
+    ),
+    dateOrder: z
+      .enum(['dayFirst', 'monthFirst'])
+      .optional()
+      .describe('How the scanner writes ambiguous dates such as 03/12/2026'),
+    loginFailed: Condition.describe(
+      'Patterns, by field, that show that the scanner could not log in to the host',
+    ),
 
-    /** Each CVE is a finding. A row without any is named by `id`. */
-    cve: Source,
-    id: Source,
-    title: Source,
-    rating: Source,
-    /** The meaning of ratings that are not words such as High or Important. */
-    ratings: z.record(z.string(), z.enum(['critical', 'high', 'medium', 'low'])).optional(),
-    score: Source,
-    package: Source,
-    installed: Source,
-    fixed: Source,
-    advisedAt: Source,
-    url: Source,
-    /** The row is information, or about something that is fixed. It still shows that the machine was scanned. */
-    skip: Condition,
-    noFix: Condition,
-    /** Only findings in packages of the operating system get an update command. Default: none does. */
-    systemPackage: Condition,
+    cve: Source.describe('Field with the CVE IDs. Each CVE becomes one finding'),
+    id: Source.describe(
+      'Field with the ID of a finding that has no CVE, or a template such as `acme-{Check}`',
+    ),
+    title: Source.describe('Field with the title of the finding'),
+    rating: Source.describe('Field with the severity rating'),
+    ratings: z
+      .record(z.string(), z.enum(['critical', 'high', 'medium', 'low']))
+      .optional()
+      .describe(
+        'Maps the scanner’s own ratings, such as P1, to severities. Common words such as High or Important need no mapping',
+      ),
+    score: Source.describe('Field with the CVSS score'),
+    package: Source.describe('Field with the name of the affected package'),
+    installed: Source.describe('Field with the installed version'),
+    fixed: Source.describe('Field with the version that fixes the finding'),
+    advisedAt: Source.describe('Field with the publication date of the advisory'),
+    url: Source.describe('Field with a link to details about the finding'),
+    skip: Condition.describe(
+      'Patterns, by field, for rows that are not findings, such as informational or fixed rows. These rows still show that the host was scanned',
+    ),
+    noFix: Condition.describe('Patterns, by field, that show that no fix is available'),
+    systemPackage: Condition.describe(
+      'Patterns, by field, that show that an operating system package is affected. Owners get an update command only for these findings',
+    ),
   })
   .superRefine(({ host, addresses, filePerMachine, cve, id }, ctx) => {
     if ((host ?? addresses) === undefined && !filePerMachine)
-      ctx.addIssue({ code: 'custom', message: 'needs host, addresses or filePerMachine' });
-    if ((cve ?? id) === undefined) ctx.addIssue({ code: 'custom', message: 'needs cve or id' });
+      ctx.addIssue({ code: 'custom', message: 'requires host, addresses or filePerMachine' });
+    if ((cve ?? id) === undefined) ctx.addIssue({ code: 'custom', message: 'requires cve or id' });
   });
 
 export type Layout = z.output<typeof LayoutSchema>;

@@ -66,7 +66,7 @@ it('names each missing right', async () => {
   const { out } = await siteOf('nightshift-reader').nightshift('check-config', '--connect');
   install(['placement', 'keystone']);
 
-  expect(out).toContain('10 rights are missing');
+  expect(out).toContain('10 permissions are missing');
   for (const rule of ['identity:get_user', 'placement:allocations:list', 'os_compute_api:os-services:update'])
     expect(out).toContain(rule);
 });
@@ -123,7 +123,7 @@ it('lets the drainer complete a campaign', async () => {
   const site = siteOf('nightshift-drainer');
 
   expect((await site.nightshift('check-config', '--connect')).out).toContain(
-    'may read, and may disable hypervisors',
+    'can read the cloud and disable hypervisors',
   );
   expect(await site.nightshift('run', 'reboot-hypervisors', '--go')).toMatchObject({ exit: 0 });
 

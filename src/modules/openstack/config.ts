@@ -29,7 +29,7 @@ function cloudsSchema(site: SchemaContext) {
     if (Object.keys(clouds).length < 2 || 'main' in clouds) return;
     ctx.addIssue({
       code: 'custom',
-      message: 'one of several clouds must be called `main`: the one that Nightshift manages',
+      message: 'if you configure several clouds, name the one that Nightshift manages `main`',
     });
   });
 }

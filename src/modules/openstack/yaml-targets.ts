@@ -41,7 +41,9 @@ async function listServers(
     const { id, name, projectId, status, metadata, tags = [] } = server;
     const address = addressOf(server, pattern);
     const noAddress =
-      address === undefined ? `it has no address${pattern === '*' ? '' : ` like ${pattern}`}` : undefined;
+      address === undefined
+        ? `the server has no IP address${pattern === '*' ? '' : ` that matches ${pattern}`}`
+        : undefined;
     return {
       target: {
         name: HOST_NAME.test(name) && uses.get(name)?.length === 1 ? name : id,
@@ -55,7 +57,7 @@ async function listServers(
         tag: tags,
         vars: metadata,
       },
-      unusable: status === 'ACTIVE' || status === 'MIGRATING' ? noAddress : `its status is ${status}`,
+      unusable: status === 'ACTIVE' || status === 'MIGRATING' ? noAddress : `the server status is ${status}`,
     };
   });
 }

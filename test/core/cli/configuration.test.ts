@@ -117,7 +117,7 @@ it.each([
   { feed: 'scan', err: '' },
   {
     feed: 'sacn',
-    err: 'Runs of patch-compliance will fail, because `feeds` has no sacn: unknown feed, did you mean `scan`?\n',
+    err: 'Runs of patch-compliance will fail, because the feed sacn is not configured under `feeds`: unknown feed, did you mean `scan`?\n',
   },
 ])('warns if the feed $feed of patch-compliance is not configured', async ({ feed, err }) => {
   site.write(

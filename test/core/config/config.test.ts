@@ -515,7 +515,7 @@ jobs:
     [
       'half a client certificate',
       'feeds: { p: { pakiti: { url: "https://p.example.org", cert: me.pem } } }',
-      'line 1 feeds.p.pakiti.cert: goes together with key',
+      'line 1 feeds.p.pakiti.cert: must be set together with key',
     ],
     [
       'an invalid Prometheus label',

@@ -44,7 +44,7 @@ it.each(MAIL_TEMPLATES)('signs every %s, says how to verify it, and uses no inte
       'The Example Cloud team',
       'support@example.org',
       links.verify,
-      'You receive this mail because',
+      'You are receiving this mail because',
     ])
       expect(text).toContain(words);
     expect(subject + text).not.toMatch(

@@ -55,7 +55,10 @@ describe('chooseReserved', () => {
 
     expect(keep).toEqual(['hv2', 'hv3']);
     expect(open).toEqual([
-      { name: 'hv10', why: 'no headroom: 1 hypervisor would be left in nova, but 1 may fail (keepEmpty)' },
+      {
+        name: 'hv10',
+        why: 'no headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
+      },
     ]);
   });
 });

@@ -180,28 +180,32 @@ describe('violations of the fleet’s rules', () => {
     ['a server is pinned', where('a1', { pinned: 'sriov' }), ['1 a1: a1 cannot be moved: sriov']],
     ['a server is not movable', where('a1', { movable: false }), ['1 a1: a1 cannot be moved']],
     ['a server is locked', where('x1', { locked: true }), ['2 x1: x1 is locked']],
-    ['a server needs another zone', where('x1', { az: 'b' }), ['2 x1: x1 stays in zone b, and hv2 is in a']],
+    [
+      'a server needs another zone',
+      where('x1', { az: 'b' }),
+      ['2 x1: x1 must stay in zone b, but hv2 is in a'],
+    ],
     [
       'the target is in another zone',
       where('hv2', { az: 'b' }, where('n1', { az: 'a' })),
-      ['1 n1: n1 stays in zone a, and hv2 is in b'],
+      ['1 n1: n1 must stay in zone a, but hv2 is in b'],
     ],
     [
       'the target is in another cell',
       where('hv2', { cell: 'c2' }),
       ['1 a1', '1 n1', '2 a2', '2 x1'].map(
-        (at) => `${at}: ${at.slice(2)} stays in cell c1, and hv2 is in c2`,
+        (at) => `${at}: ${at.slice(2)} must stay in cell c1, but hv2 is in c2`,
       ),
     ],
     [
       'the target is in an isolated aggregate',
       where('hv2', { aggregates: ['gpu'] }, where(['a1', 'a2', 'n1'], { aggregate: 'gpu' })),
-      ['2 x1: hv2 is in the isolated aggregate gpu, which x1 does not name'],
+      ['2 x1: hv2 is in the isolated aggregate gpu, which x1 is not assigned to'],
     ],
     [
       'a server needs an aggregate',
       where('hv2', { aggregates: ['ssd'] }, where('x1', { aggregate: 'nvme' })),
-      ['2 x1: x1 needs aggregate nvme, and hv2 is not in it'],
+      ['2 x1: x1 requires aggregate nvme, but hv2 is not in it'],
     ],
     [
       'a server needs a trait',
@@ -212,7 +216,7 @@ describe('violations of the fleet’s rules', () => {
       'the target has an older CPU',
       where('hv1', { cpu: ['AVX2', 'AVX512'] }),
       ['1 a1', '1 n1', '2 a2', '2 x1'].map(
-        (at) => `${at}: the CPU of hv2 lacks AVX512, which that of hv1 has`,
+        (at) => `${at}: the CPU of hv2 lacks AVX512, which the CPU of hv1 has`,
       ),
     ],
     ['memory is 1 MiB short', where('hv2', full), ['2 x1: no room on hv2 for x1: 0.1 GiB of memory missing']],
@@ -267,15 +271,15 @@ describe('violations of the fleet’s rules', () => {
   });
 
   it.each<[string, Given, string]>([
-    ['disabled', { enabled: false }, 'hv2 is disabled and takes nothing'],
-    ['down', { up: false }, 'hv2 is down and takes nothing'],
+    ['disabled', { enabled: false }, 'hv2 is disabled and cannot receive servers'],
+    ['down', { up: false }, 'hv2 is down and cannot receive servers'],
   ])('the target is %s', (_, more, why) => {
     expect(whys(where('hv2', more)).filter((line) => line.includes(why))).toHaveLength(4);
   });
 
   it('the source is down', () => {
     expect(whys(where('hv1', { up: false }))).toContain(
-      '1 a1: hv1 is down, so nothing can be migrated off it',
+      '1 a1: hv1 is down, so its servers cannot be migrated',
     );
   });
 
@@ -284,7 +288,7 @@ describe('violations of the fleet’s rules', () => {
 
     expect(whys(data, plan, { coolDownHours: 3 })).toEqual([]);
     expect(whys(data, plan, { coolDownHours: 4 })).toEqual([
-      '1 a1: a1 was moved 3 h ago and must stay for 4 h',
+      '1 a1: a1 was moved 3 h ago, and the cooldown is 4 h',
     ]);
   });
 });
@@ -320,7 +324,7 @@ describe('faults of a plan', () => {
 
   it.each<[string, DefragmentPlan, string]>([
     ['an unknown server', edit(0, 'a1', { server: 's9' }), '1 s9: no server has the id s9'],
-    ['an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: no hypervisor is called hv9'],
+    ['an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: there is no hypervisor named hv9'],
     ['a server that is elsewhere', edit(0, 'a1', { from: 'hv3' }), '1 a1: a1 is on hv1, not on hv3'],
     ['a move to where it is', edit(0, 'a1', { to: 'hv1' }), '1 a1: a1 is on hv1 already'],
     [
@@ -341,12 +345,12 @@ describe('faults of a plan', () => {
     [
       'too few cells',
       edit(0, 'n1', { toCells: [] }),
-      '1 n1: no room on hv2 for n1: it needs 1 cell, not none',
+      '1 n1: no room on hv2 for n1: the server needs 1 NUMA cell, but is assigned to none',
     ],
     [
       'cells for a server that needs none',
       edit(0, 'a1', { toCells: [0, 1] }),
-      '1 a1: no room on hv2 for a1: it needs no cells, not 0 and 1',
+      '1 a1: no room on hv2 for a1: the server needs no NUMA cells, but is assigned to 0 and 1',
     ],
     [
       'affinity that the next wave does not mend',

@@ -126,7 +126,7 @@ const RULES: readonly Rule[] = [
     ({ machine, now }) => now - (machine?.reports.at(-1)?.at.getTime() ?? 0) >= WEEK_MS,
   ],
   [
-    /^- (.+) has a (critical|serious) security hole \((.+)\)\.$/,
+    /^- (.+) has a (critical|serious) vulnerability \((.+)\)\.$/,
     (reading, name, severity, cve) => {
       reading.cve = cve;
       return (
@@ -166,11 +166,11 @@ const RULES: readonly Rule[] = [
     ),
   ],
   [
-    /^You receive this mail because you are the contact person of the project\.$/,
+    /^You are receiving this mail because you are the contact person of the project\.$/,
     ({ to, contact }) => to === contact,
   ],
   [
-    /^You receive this mail because you created (this server|these servers)\.$/,
+    /^You are receiving this mail because you created (this server|these servers)\.$/,
     ({ mentioned, to }, what) =>
       mentioned.every(({ owner }) => owner === to) && (mentioned.length === 1) === (what === 'this server'),
   ],

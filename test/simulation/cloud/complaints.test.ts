@@ -268,7 +268,7 @@ describe('complaints of operators', () => {
       },
     });
 
-    expect(says('hv01')).toMatch(/^held: no room/);
+    expect(says('hv01')).toMatch(/^held: no other hypervisor has /);
     expect(log).toEqual([]);
   });
 

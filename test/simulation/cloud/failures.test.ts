@@ -193,7 +193,7 @@ describe('complaints of operators', () => {
     });
 
     expect(says('hv01')).toMatch(/^done/);
-    expect(says('hv02')).toMatch(/^held: no room/);
+    expect(says('hv02')).toMatch(/^held: no other hypervisor has /);
     expect(all('cordoned')).toEqual(['hv01']);
   });
 

@@ -90,7 +90,7 @@ export async function needNode(session: Session, name: string): Promise<Node> {
       retryable: false,
     });
   if (node !== undefined) return node;
-  const advice = '`openstack hypervisor list` shows all of them';
+  const advice = 'run `openstack hypervisor list` to see the names';
   throw new OpenStackError(`Nova has no hypervisor ${name}; ${advice}`, { retryable: false });
 }
 
@@ -181,7 +181,7 @@ export function silentHosts(services: readonly Pick<NovaService, 'status' | 'hos
 export function silentCell(hosts: readonly string[]): OpenStackError {
   const some = hosts.toSorted().slice(0, 5).join(', ') + (hosts.length > 5 ? ' …' : '');
   return new OpenStackError(
-    `Nova gets no response from a cell with ${hosts.length} hosts (${some}), so its lists are incomplete; check that cell's database`,
+    `Nova gets no response from a cell with ${hosts.length} hosts (${some}), so Nova's lists are incomplete; check the database of that cell`,
     { retryable: true, silentHosts: hosts },
   );
 }

@@ -69,7 +69,7 @@ export function chooseMicroversion(
     );
   if (compare(offer.min, wanted.atMost) > 0)
     throw new OpenStackError(
-      `${service} supports microversions from ${offer.min} on, but Nightshift supports them only up to ${wanted.atMost}`,
+      `${service} requires microversion ${offer.min} or newer, but Nightshift supports microversions only up to ${wanted.atMost}`,
       { retryable: false },
     );
   return compare(offer.max, wanted.atMost) < 0 ? offer.max : wanted.atMost;

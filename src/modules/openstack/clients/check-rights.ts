@@ -28,7 +28,7 @@ const ActionList = z.object({ instanceActions: z.array(z.object({ request_id: z.
 /** `drains`: whether a job that disables hypervisors may act. */
 export function checkRights(session: Session, drains: boolean): Promise<Connection> {
   const fix =
-    'Install the files of config/policy in these services, as docs/guides/credentials.md describes.';
+    'Install the policy files from config/policy in these services. See docs/guides/credentials.md.';
   return runCheck({ name: 'OpenStack rights', address: 'the endpoints in the catalog', fix }, async () => {
     const trial = new Trial(session);
     await Promise.all([tryHypervisors(trial), tryServers(trial)]);
@@ -45,13 +45,13 @@ export function checkRights(session: Session, drains: boolean): Promise<Connecti
     if (trial.missing.size > 0)
       throw new Error(
         [
-          `${formatCount(trial.missing.size, 'right is', 'rights are')} missing:`,
+          `${formatCount(trial.missing.size, 'permission is', 'permissions are')} missing:`,
           ...[...trial.missing].toSorted(),
         ].join('\n'),
       );
     return mayDisable
-      ? 'may read, and may disable hypervisors; the rights to migrate, stop and start servers cannot be tried without using them'
-      : 'may read, and may not disable hypervisors';
+      ? 'can read the cloud and disable hypervisors; the permissions to migrate, stop and start servers cannot be tested safely'
+      : 'can read the cloud, but cannot disable hypervisors';
   });
 }
 
@@ -157,9 +157,7 @@ async function tryServers(trial: Trial): Promise<void> {
 
   const path = `/servers/${server.id}`;
   if ((await trial.statusOf({ service: 'compute', method: 'GET', path })) === 404) {
-    trial.missing.add(
-      "context_is_admin in Nova's policy, without which the servers of other projects are not found",
-    );
+    trial.missing.add("context_is_admin in Nova's policy (required to look up servers in other projects)");
     return;
   }
   const actionsPath = `${path}/os-instance-actions`;

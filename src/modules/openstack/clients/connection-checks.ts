@@ -131,7 +131,9 @@ async function checkNeutron(session: Session): Promise<Connection> {
   return runCheck({ ...check, fix }, async () => {
     const { length } = await listAgents(session);
     if (length === 0)
-      throw new Error('it lists no agents, which is also its answer to users without the right get_agent');
+      throw new Error(
+        'Neutron lists no agents, which also happens if the user lacks the get_agent permission',
+      );
     return formatCount(length, 'agent');
   });
 }
@@ -155,6 +157,6 @@ function serviceCheck(name: string, type: string): ConnectionTarget {
     ...KEYSTONE,
     name,
     address: `its endpoint in the catalog (\`interface\` or \`${type}_endpoint_override\` in clouds.yaml selects another)`,
-    fix: `Check that the user has the admin role or a role of config/policy, and that \`openstack catalog show ${type}\` lists a working endpoint for your region and interface.`,
+    fix: `Check that the user has the admin role or one of the roles in config/policy, and that \`openstack catalog show ${type}\` lists a working endpoint for your region and interface.`,
   };
 }

@@ -17,8 +17,8 @@ export async function openReadOnlyCloud(config: Config, name: string | undefined
 
 function whyNoCloud(name: string, names: readonly string[]): string {
   if (names.length === 0)
-    return `There is no cloud named ${name}: none is configured (\`clouds\`). Without --cloud, the one from the environment is used.`;
-  return `There is no cloud named ${name}. Configured: ${names.join(', ')}.`;
+    return `There is no cloud named ${name}, because \`clouds\` is not configured. Omit --cloud to use the cloud from the environment.`;
+  return `There is no cloud named ${name}. The configured clouds are: ${names.join(', ')}.`;
 }
 
 /**

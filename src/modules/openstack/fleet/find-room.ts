@@ -13,9 +13,6 @@ import {
 } from './migration-compatibility.ts';
 import { amounts, fits, freeOn, minus, NOTHING, plus } from './resources.ts';
 
-/** The beginning of a reason that names a shortage. */
-export const NO_ROOM = 'no room: ';
-
 export type Room =
   | {
       readonly found: true;
@@ -89,7 +86,7 @@ export function findRoom(
   if (anywhere.found) {
     const used = far.filter(({ name }) => [...anywhere.places.values()].includes(name));
     const why = whyIncompatible(from, used, cold.length === guests.length ? whenCold(reach) : reach);
-    return { found: false, why: `${room.why}; others have room, but ${why}` };
+    return { found: false, why: `${room.why}; some hypervisors have room, but ${why}` };
   }
   const inAnyZone = candidates(() => undefined);
   if (!search(near, from, inAnyZone).found) return room;
@@ -282,7 +279,7 @@ function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string
     suitable.length < targets.length &&
     suitable.every((target) => !fits(size, free.get(target) ?? NOTHING))
   )
-    return `${NO_ROOM}no other hypervisor with ${formatList(requiredTraits)} has ${amounts(size)} free for ${name}`;
+    return `no other hypervisor with ${formatList(requiredTraits)} has ${amounts(size)} free for ${name}`;
   const narrow = guest.groups.find((g) => !targets.some((target) => admits(g, target, from)));
   if (narrow?.group.policy === 'affinity') {
     return `server group ${narrow.group.name} (affinity) ties ${name} to this hypervisor`;
@@ -291,19 +288,21 @@ function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string
     const members = [...narrow.counts.values()].reduce((sum, n) => sum + n, 0);
     const needed = Math.ceil(members / narrow.group.maxPerHost);
     return needed > targets.length
-      ? `server group ${narrow.group.name} needs ${formatCount(needed, 'hypervisor')}, ${targets.length} would be left`
-      : `server group ${narrow.group.name} allows ${name} on none of the ${targets.length} hypervisors left`;
+      ? `server group ${narrow.group.name} needs ${formatCount(needed, 'hypervisor')}, but only ${targets.length} would be left`
+      : `server group ${narrow.group.name} does not allow ${name} on any of the remaining hypervisors`;
   }
   const group = guest.groups[0]?.group.name;
-  const where = group === undefined ? 'no other hypervisor' : `none that server group ${group} allows`;
-  return `${NO_ROOM}${where} has ${amounts(size)} free for ${name}`;
+  const where =
+    group === undefined ? 'no other hypervisor' : `no hypervisor allowed by server group ${group}`;
+  return `${where} has ${amounts(size)} free for ${name}`;
 }
 
 function whyNotTogether(guests: readonly ServerToPlace[], free: ReadonlyMap<string, Resources>): string {
   const needed = guests.map(({ server }) => server.size).reduce(plus, NOTHING);
   const missing = minus(needed, [...free.values()].reduce(plus, NOTHING));
   const short = amounts(missing);
+  const servers = formatCount(guests.length, 'running server');
   return short === ''
-    ? `${NO_ROOM}its ${guests.length} running guests do not fit elsewhere together`
-    : `${NO_ROOM}${short} missing for its ${guests.length} running guests`;
+    ? `the free capacity on the other hypervisors is too fragmented for ${servers}`
+    : `the other hypervisors are short of ${short} for ${servers}`;
 }

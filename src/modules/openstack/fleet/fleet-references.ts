@@ -25,7 +25,7 @@ export function referenceFaults(data: unknown): Fault[] {
     checkExtra(row, extras, (message) => report(['servers', i, 'extra'], message));
     const at = typeof row.hypervisor === 'string' ? byName.get(row.hypervisor) : undefined;
     if (typeof row.hypervisor === 'string' && at === undefined)
-      report(['servers', i, 'hypervisor'], `no hypervisor is called ${plain(row.hypervisor)}`);
+      report(['servers', i, 'hypervisor'], `there is no hypervisor named ${plain(row.hypervisor)}`);
     checkCells(row, at === undefined ? undefined : hypervisors[at], (message) =>
       report(['servers', i, 'cells'], message),
     );
@@ -70,14 +70,14 @@ function checkCells(
   if (cells === undefined) return;
   if (typeof row.numa !== 'number') return report('requires `numa`');
   if (cells.length !== row.numa)
-    report(`names ${formatCount(cells.length, 'cell')}, but \`numa\` is ${row.numa}`);
-  if (new Set(cells).size < cells.length) report('names a cell twice');
+    report(`lists ${formatCount(cells.length, 'cell')}, but \`numa\` is ${row.numa}`);
+  if (new Set(cells).size < cells.length) report('lists a cell twice');
   const there = hypervisor === undefined ? undefined : listIn(hypervisor, 'numa');
   if (hypervisor === undefined || there === undefined) return;
   const beyond = cells.find((cell) => typeof cell === 'number' && cell >= there.length);
   if (beyond !== undefined)
     report(
-      `there is no cell ${quoteValue(beyond)}: ${plain(String(hypervisor.name))} has ${there.length}, counted from 0`,
+      `there is no cell ${quoteValue(beyond)}: ${plain(String(hypervisor.name))} has ${formatCount(there.length, 'cell')}, numbered from 0`,
     );
 }
 

@@ -24,7 +24,7 @@ function full(rooms: readonly HostUsage[], extraNames: readonly string[]): strin
     const excess = excessOf(room, extraNames);
     return excess === undefined ? [] : [`${room.hypervisor.name} by ${excess}`];
   });
-  return over.length === 0 ? [] : [`over-full: ${formatList(over, NAMED)}`];
+  return over.length === 0 ? [] : [`hypervisors over capacity: ${formatList(over, NAMED)}`];
 }
 
 function cellsFull(rooms: readonly HostUsage[]): string[] {
@@ -33,7 +33,7 @@ function cellsFull(rooms: readonly HostUsage[]): string[] {
       vcpus < 0 || ramMb < 0 ? [`cell ${cell} of ${hypervisor.name}`] : [],
     ),
   );
-  return over.length === 0 ? [] : [`over-full NUMA cells: ${formatList(over, NAMED)}`];
+  return over.length === 0 ? [] : [`NUMA cells over capacity: ${formatList(over, NAMED)}`];
 }
 
 function cellsUnknown({ servers }: FleetFile): string[] {
@@ -41,7 +41,7 @@ function cellsUnknown({ servers }: FleetFile): string[] {
   if (unknown.length === 0) return [];
   const homes = [...new Set(unknown.map(({ hypervisor }) => hypervisor))];
   return [
-    `unknown which NUMA cells ${formatCount(unknown.length, 'server')} use on ${formatList(homes, NAMED)}`,
+    `the NUMA cells of ${formatCount(unknown.length, 'server')} on ${formatList(homes, NAMED)} are unknown`,
   ];
 }
 
@@ -50,7 +50,7 @@ function misplaced({ servers, hypervisors, isolatedAggregates }: FleetFile): str
   const wrong = servers.flatMap((server) =>
     whysMisplaced(server, byName.get(server.hypervisor)!, isolatedAggregates).slice(0, 1),
   );
-  return wrong.length === 0 ? [] : [`misplaced: ${formatList(wrong, NAMED)}`];
+  return wrong.length === 0 ? [] : [`servers that violate placement rules: ${formatList(wrong, NAMED)}`];
 }
 
 function groupsBroken({ servers, groups }: FleetFile): string[] {
@@ -58,13 +58,13 @@ function groupsBroken({ servers, groups }: FleetFile): string[] {
   return groups.flatMap(({ id, policy, maxPerHost, members }) => {
     const there = Map.groupBy(members, (member) => homes.get(member) ?? '');
     if (policy === 'affinity' && there.size > 1)
-      return [`server group ${id} (affinity) is on ${formatList([...there.keys()], NAMED)}`];
+      return [`server group ${id} (affinity) is split across ${formatList([...there.keys()], NAMED)}`];
     if (policy !== 'anti-affinity') return [];
     return [...there]
       .filter(([, all]) => all.length > maxPerHost)
       .map(
         ([name, all]) =>
-          `server group ${id} (anti-affinity) has ${all.length} on ${name}, allowed: ${maxPerHost}`,
+          `server group ${id} (anti-affinity) has ${all.length} members on ${name}, but allows only ${maxPerHost}`,
       );
   });
 }

@@ -51,7 +51,9 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
   const reach = whenCold(question.reach);
   const needs = needsOf(question.devices, server);
   if (needs.length === 0)
-    return { why: 'Placement does not track its device, so none is known to be free elsewhere' };
+    return {
+      why: 'Placement does not track the device of this server, so Nightshift cannot find a free one elsewhere',
+    };
   const inService = left.fleet.hypervisors.filter(
     (one) => one.name !== from.name && one.up && one.disabled === undefined && canMigrateTo(from, one, reach),
   );
@@ -75,7 +77,7 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
     able.map(({ name }) => name),
     3,
   );
-  return { why: `a device like its own is free on ${names}, but ${cramped}` };
+  return { why: `a matching device is free on ${names}, but ${cramped}` };
 }
 
 function needsOf(devices: readonly DeviceStock[], { id }: Server): Need[] {

@@ -3,7 +3,7 @@
 import { formatCount, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Fleet, Hypervisor, Resources, Server } from './cloud.ts';
-import { findRoom, NO_ROOM } from './find-room.ts';
+import { findRoom } from './find-room.ts';
 import { NOTHING, plus } from './resources.ts';
 
 export interface Headroom {
@@ -79,7 +79,7 @@ function whyNotIn(
   { landing, most, option }: { readonly landing: Landing; readonly most: number; readonly option: string },
 ): string | undefined {
   if (members.length <= most)
-    return `no headroom: ${formatCount(members.length, 'hypervisor')} would be left in ${name}, but ${most} may fail (${option})`;
+    return `no headroom: only ${formatCount(members.length, 'hypervisor')} would be left in ${name}, and the option ${option} requires spare capacity for ${formatCount(most, 'failure')}`;
   const { running, ramMb } = indexOf(fleet);
   const guestsOf = ({ name }: Hypervisor) => [...(running.get(name) ?? []), ...(landing.get(name) ?? [])];
   const load = ({ name }: Hypervisor): number =>
@@ -97,7 +97,7 @@ function whyNotIn(
     failing.map((one) => one.name),
     NAMED,
   );
-  return `no headroom, should ${names} fail meanwhile: ${room.why.replace(NO_ROOM, '')}`;
+  return `no headroom for a failure of ${names}: ${room.why}`;
 }
 
 interface FleetIndex {

@@ -114,7 +114,7 @@ export function whyNotCells(
 ): string | undefined {
   const { numa = 0 } = server;
   if (cells.length !== numa || new Set(cells).size < numa)
-    return `it needs ${formatCount(numa, 'cell')}, not ${formatList(cells.map(String))}`;
+    return `the server needs ${formatCount(numa, 'NUMA cell')}, but is assigned to ${formatList(cells.map(String))}`;
   const wrong = cells.filter((cell) => room.cells[cell] === undefined);
   if (wrong.length > 0) return `there is no cell ${formatList(wrong.map(String))}`;
   const full = cells.filter((cell) => !fitsIn(room.cells[cell]!, shareOf(server)));

@@ -48,10 +48,10 @@ export function whyIncompatible(
 ): string {
   const older = others.find((to) => reach.cpuDirection && lackedBy(from, to).length > 0);
   if (older !== undefined)
-    return `the CPU of ${older.name} lacks ${formatList(lackedBy(from, older), NAMED)}, which guests here may use`;
+    return `the CPU of ${older.name} lacks ${formatList(lackedBy(from, older), NAMED)}, which the servers to be migrated may be using`;
   const [isolated] = others.flatMap((to) => isolationBetween(from, to, reach.isolatedAggregates) ?? []);
-  if (isolated !== undefined) return `no guest enters or leaves the isolated aggregate ${isolated}`;
-  return `they are not in ${formatList(cellsOf(from, reach.cellPrefixes))}, which no guest leaves`;
+  if (isolated !== undefined) return `servers cannot move into or out of the isolated aggregate ${isolated}`;
+  return `they are not in ${formatList(cellsOf(from, reach.cellPrefixes))}, and servers cannot leave their cell`;
 }
 
 /** CPU features of `from` that `to` lacks: `AVX512F` … */

@@ -15,11 +15,11 @@ export function whysStays(
   if (pinned !== undefined) whys.push(`${id} cannot be moved: ${pinned}`);
   else if (!movable) whys.push(`${id} cannot be moved`);
   if (locked) whys.push(`${id} is locked`);
-  if (!from.up) whys.push(`${from.name} is down, so nothing can be migrated off it`);
+  if (!from.up) whys.push(`${from.name} is down, so its servers cannot be migrated`);
   if (takenAt !== undefined && lastMovedAt !== undefined) {
     const hours = (Date.parse(takenAt) - Date.parse(lastMovedAt)) / HOUR_MS;
     if (hours < coolDownHours)
-      whys.push(`${id} was moved ${Math.floor(hours)} h ago and must stay for ${coolDownHours} h`);
+      whys.push(`${id} was moved ${Math.floor(hours)} h ago, and the cooldown is ${coolDownHours} h`);
   }
   return whys;
 }
@@ -31,13 +31,15 @@ export function whysNotThere(
   isolatedAggregates: readonly string[],
 ): string[] {
   const whys: string[] = [];
-  if (!to.enabled) whys.push(`${to.name} is disabled and takes nothing`);
-  if (!to.up) whys.push(`${to.name} is down and takes nothing`);
+  if (!to.enabled) whys.push(`${to.name} is disabled and cannot receive servers`);
+  if (!to.up) whys.push(`${to.name} is down and cannot receive servers`);
   if (from.cell !== to.cell)
-    whys.push(`${server.id} stays in cell ${from.cell ?? 'none'}, and ${to.name} is in ${to.cell ?? 'none'}`);
+    whys.push(
+      `${server.id} must stay in cell ${from.cell ?? 'none'}, but ${to.name} is in ${to.cell ?? 'none'}`,
+    );
   const older = from.cpu.filter((trait) => !to.cpu.includes(trait));
   if (older.length > 0)
-    whys.push(`the CPU of ${to.name} lacks ${formatList(older)}, which that of ${from.name} has`);
+    whys.push(`the CPU of ${to.name} lacks ${formatList(older)}, which the CPU of ${from.name} has`);
   return [...whys, ...whysMisplaced(server, to, isolatedAggregates)];
 }
 
@@ -49,12 +51,12 @@ export function whysMisplaced(
 ): string[] {
   const whys: string[] = [];
   if (az !== undefined && az !== there.az)
-    whys.push(`${id} stays in zone ${az}, and ${name} is in ${there.az ?? 'none'}`);
+    whys.push(`${id} must stay in zone ${az}, but ${name} is in ${there.az ?? 'none'}`);
   if (aggregate !== undefined && !there.aggregates.includes(aggregate))
-    whys.push(`${id} needs aggregate ${aggregate}, and ${name} is not in it`);
+    whys.push(`${id} requires aggregate ${aggregate}, but ${name} is not in it`);
   for (const isolated of there.aggregates)
     if (isolated !== aggregate && isolatedAggregates.includes(isolated))
-      whys.push(`${name} is in the isolated aggregate ${isolated}, which ${id} does not name`);
+      whys.push(`${name} is in the isolated aggregate ${isolated}, which ${id} is not assigned to`);
   const lacking = requiredTraits.filter((trait) => !there.traits.includes(trait));
   if (lacking.length > 0) whys.push(`${id} needs ${formatList(lacking)}, which ${name} does not have`);
   return whys;

@@ -4,16 +4,15 @@ import type { Cloud } from './cloud.ts';
 
 /** The same cloud, but every method that would change it throws a permanent error. */
 export function readOnly(cloud: Cloud): Cloud {
-  const refuse = (what: string) => () =>
-    Promise.reject(new PermanentError(`a dry run changes nothing, so it does not ${what}`));
+  const refuse = (what: string) => () => Promise.reject(new PermanentError(`cannot ${what} in a dry run`));
   return {
     ...cloud,
-    cordon: refuse('cordon'),
-    uncordon: refuse('uncordon'),
-    liveMigrate: refuse('migrate'),
+    cordon: refuse('disable a hypervisor'),
+    uncordon: refuse('enable a hypervisor'),
+    liveMigrate: refuse('migrate a server'),
     abortMigration: refuse('abort a migration'),
-    forceComplete: refuse('force a migration'),
-    coldMigrate: refuse('migrate'),
+    forceComplete: refuse('force a migration to complete'),
+    coldMigrate: refuse('migrate a server'),
     confirmResize: refuse('confirm a migration'),
     stop: refuse('stop a server'),
     start: refuse('start a server'),

@@ -118,12 +118,12 @@ export function idleDays(estimates: readonly ExpectedEnd[]): number {
   return medians.reduce((sum, days) => sum + last - days, last);
 }
 
-/** `half of its kind end within 3 days, 9 of 10 within 26 days (41 ends seen)`; undefined if there is no estimate. */
+/** The estimate in words, as in `half of similar servers are gone within 3 days`. Undefined if there is no estimate. */
 export function formatExpectedEnd({ medianDays, ninetyDays, endings }: ExpectedEnd): string | undefined {
   if (medianDays === undefined) return undefined;
   const within = (days: number): string => formatDuration(days * DAY_MS);
-  const nine = ninetyDays === undefined ? '' : `, 9 of 10 within ${within(ninetyDays)}`;
-  return `half of its kind end within ${within(medianDays)}${nine} (${formatCount(endings, 'end')} seen)`;
+  const nine = ninetyDays === undefined ? '' : ` and 90% within ${within(ninetyDays)}`;
+  return `half of similar servers are gone within ${within(medianDays)}${nine}, based on ${formatCount(endings, 'server')}`;
 }
 
 /** Age by which `share` of the `lives`, sorted by age, have ended; undefined if fewer have. */

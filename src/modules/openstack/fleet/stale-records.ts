@@ -42,14 +42,14 @@ export function staleRecordsOf(
       const candidate = { hypervisor: occupancy.hypervisor, consumer, resources };
       const orphan = classifyOrphan(candidate, server, occupancy);
       if (orphan === undefined) return [];
-      const why = `Placement books ${resources} for ${orphan.why} (${orphan.repair})`;
+      const why = `Placement has allocated ${resources} for ${orphan.why} (${orphan.repair})`;
       return [{ key: allocationKey(consumer), why }];
     }),
     ...occupancy.migrations
       .filter((migration) => isAbandoned(migration, occupancy, servers.get(migration.serverId)))
       .map((migration) => ({
         key: migrationKey(migration),
-        why: `${migration.kind} ${migration.id} of ${migration.serverId.slice(0, 4)}… has been ${migration.status} for ${formatDuration(ageMs(migration, occupancy))} and moves nothing`,
+        why: `${migration.kind} ${migration.id} of ${migration.serverId.slice(0, 4)}… has been ${migration.status} for ${formatDuration(ageMs(migration, occupancy))} without making progress`,
       })),
   ];
 }

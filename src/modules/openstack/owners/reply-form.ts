@@ -54,7 +54,7 @@ export function readReplyForm(
   const wanted = new Set(form.servers);
   const chosen = open.filter(({ id }) => wanted.has('all') || wanted.has(id));
   if (wanted.difference(new Set(['all', ...open.map(({ id }) => id)])).size > 0)
-    return { fault: 'This link cannot answer for one of the chosen servers. Please choose again.' };
+    return { fault: 'This link is not valid for one of the servers that you chose. Please choose again.' };
   if (chosen.length === 0) return { fault: 'Choose at least one server.' };
   const answer = ANSWERS.find((one) => one === form.answer);
   if (answer === undefined || (answer === 'fixed' && topic === 'reboot'))
@@ -84,7 +84,7 @@ function timeOf(answer: OwnerAnswer, form: ReplyForm, { now, zone }: LocalNow): 
   if (answer !== 'more-time' && answer !== 'may-stop') return undefined;
   const [text, missing] =
     answer === 'more-time'
-      ? [form.until, 'Enter the date until which you need time.']
+      ? [form.until, 'Enter the new deadline that you would like.']
       : [form.from, 'Enter the date and time from which we may stop the server.'];
   const time = parseDeadline(text.trim(), zone, now);
   if (time === undefined) return { fault: missing };

@@ -27,10 +27,10 @@ export function newRepliesMail(replies: readonly OwnerReply[], { now, zone }: Lo
         : []),
       '',
     ]);
-  const toDecide = open.length === 0 ? '' : `, ${open.length} to decide`;
+  const toDecide = open.length === 0 ? '' : `, ${open.length} waiting for a decision`;
   return {
     subject: `[nightshift] ${formatCount(groups.length, 'new reply', 'new replies')} from owners${toDecide}`,
-    text: [...lines, 'All replies: nightshift replies', ''].join('\n'),
+    text: [...lines, 'To list all replies, run: nightshift replies', ''].join('\n'),
   };
 }
 
@@ -62,5 +62,5 @@ export function formatDecision(
   }
   const when = formatInstant(new Date(time), zone);
   if (answer !== 'more-time') return `We agree, and may stop it from ${when}. Please save your work.${note}`;
-  return `We agree. You have until ${when} for the problems in our notice of ${formatDay(new Date(askedAt), zone)}.${note}`;
+  return `We agree. You have until ${when} to fix the problems in our notice of ${formatDay(new Date(askedAt), zone)}.${note}`;
 }

@@ -88,5 +88,5 @@ export function remediesFor(
 function howToUpdate(os: string, command: string, needsReboot: boolean): string {
   const task = needsReboot ? 'Install updates, then reboot' : 'Install updates';
   if (command !== '') return `${task}. Log in to the server and run`;
-  return `${task}. Use ${/windows/i.test(os) ? 'Windows Update' : 'the update tool of its operating system'}`;
+  return `${task}. Use ${/windows/i.test(os) ? 'Windows Update' : 'the update tool of your operating system'}`;
 }

@@ -36,7 +36,7 @@ export function recipientFor(
   const owner = isService(found, services) || disowns(found) ? contacts[server.projectId] : found;
   if (disowns(owner ?? found)) return { nobody: `${(owner ?? found).email} replied "not my server"` };
   if (owner === undefined || isService(owner, services))
-    return { nobody: `the service ${found.name} created it for an unknown user` };
+    return { nobody: `it was created by a service (${found.name}) for an unknown user` };
   if (!isAddress(owner.email)) return { nobody: 'its owner has no valid mail address' };
   const why = unreachable.get(mailKey(owner.email));
   return why === undefined ? { owner } : { nobody: `mail to ${owner.email} cannot be delivered: ${why}` };

@@ -86,6 +86,14 @@ const HOLD_LABELS: Readonly<Record<Exclude<Hold, 'nothing'>, string>> = {
   broken: 'stopped by a circuit breaker',
 };
 
+const KIND_LABELS = {
+  first: 'about new findings',
+  worse: 'about findings that became more urgent',
+  escalated: 'about escalated findings',
+  resolved: 'about closed findings',
+  contact: 'to project contacts',
+} as const;
+
 const PROPOSAL_LABELS = {
   lock: 'lock it',
   shelve: 'shelve it',
@@ -103,7 +111,7 @@ export function trendOf({ at, counts }: Pick<ComplianceDay, 'at' | 'counts'>): C
 export type ComplianceReport = {
   /** `Fri 27 Nov 2026` */
   readonly day: string;
-  /** `1 overdue, 2 need you` */
+  /** `1 overdue, 2 need attention` */
   readonly asks: string;
   readonly headline: string;
   readonly lines: readonly string[];
@@ -112,18 +120,17 @@ export type ComplianceReport = {
 /** Formats the report. Every server, and every owner of a finding, is counted once. */
 export function describeCompliance(day: ComplianceDay): ComplianceReport {
   const { counts, before, zone, notices } = day;
-  const { servers, states, open, overdue, exempt } = counts;
+  const { servers, states, overdue } = counts;
   const stands = STATE_LABELS.flatMap(([state, words]) =>
     states[state] > 0 ? [`${states[state]} ${words}`] : [],
   );
   const needs = needsOf(day);
-  const asked = `Findings: ${open} open, ${overdue} of them overdue, ${exempt} exempt`;
   return {
     day: formatDay(day.at, zone),
     asks: [`${overdue} overdue`, ...formatNeeds(day)].join(', '),
-    headline: `${formatCount(servers, 'server')}${stands.length === 0 ? '' : `: ${stands.join(', ')}`}. ${asked}.`,
+    headline: `${formatCount(servers, 'server')}${stands.length === 0 ? '' : `: ${stands.join(', ')}`}. ${formatFindingCounts(counts)}`,
     lines: [
-      ...(needs.length === 0 ? [] : ['Needs you', ...needs.map((line) => `  ${line}`)]),
+      ...(needs.length === 0 ? [] : ['Needs attention', ...needs.map((line) => `  ${line}`)]),
       `${before === undefined ? 'first report' : `since ${formatDay(new Date(before.at), zone)}`}  ${formatChange(counts, before)}`,
       ...(counts.leftAlone === 0
         ? []
@@ -154,6 +161,13 @@ export function complianceMail(
   };
 }
 
+function formatFindingCounts({ open, overdue, exempt }: Counts): string {
+  const findings = (count: number) => formatCount(count, 'finding is', 'findings are');
+  const late = overdue === 0 ? '' : ` (${overdue} overdue)`;
+  const opened = open === 0 ? 'No findings are open.' : `${findings(open)} open${late}.`;
+  return exempt === 0 ? opened : `${opened} ${findings(exempt)} exempt.`;
+}
+
 function formatNeeds({
   notices,
   ambiguous,
@@ -169,7 +183,7 @@ function formatNeeds({
     bounced.length +
     undelivered.length +
     (doubted === undefined ? 0 : 1);
-  return needs === 0 ? [] : [`${needs} ${needs === 1 ? 'needs' : 'need'} you`];
+  return needs === 0 ? [] : [`${needs} ${needs === 1 ? 'needs' : 'need'} attention`];
 }
 
 function needsOf(day: ComplianceDay): string[] {
@@ -182,7 +196,7 @@ function needsOf(day: ComplianceDay): string[] {
         candidates.map((id) => plainName(id)),
         3,
       );
-      return `Host ${plainName(host)} could be server ${servers} (${plainName(why, MAX_REASON_LENGTH)}). No owner is notified until you map the host to a server ID, or to "none", in policy.hosts.`;
+      return `Host ${plainName(host)} could match ${servers} (${plainName(why, MAX_REASON_LENGTH)}). No owner is notified until you map the host to a server ID, or to "none", in policy.hosts.`;
     }),
     ...listed(unowned, ({ id, name, why }) => {
       const server = serverName({ id: plainName(id), name: plainName(name) });
@@ -250,7 +264,9 @@ function formatSent(decisions: readonly NoticeDecision[]): string {
   const sent = sentIn(decisions);
   const kinds = NOTICE_KINDS.flatMap((kind) => {
     const count = sent.filter((each) => each.kind === kind).length;
-    return count === 0 ? [] : [`${count} ${kind}`];
+    return count === 0
+      ? []
+      : [kind === 'reminder' ? formatCount(count, 'reminder') : `${count} ${KIND_LABELS[kind]}`];
   });
   return sent.length === 0 ? 'no notices' : `${formatCount(sent.length, 'notice')}: ${kinds.join(', ')}`;
 }

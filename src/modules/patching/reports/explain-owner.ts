@@ -90,7 +90,8 @@ export function explainServer(
     lines: [
       ...formatMore(rows.length),
       ...exempt.map(
-        ({ id, exempt: by }) => `${plainName(id)} is exempt: ${by?.reason ?? ''} (${by?.approvedBy ?? ''})`,
+        ({ id, exempt: by }) =>
+          `${plainName(id)} is exempt: ${by?.reason ?? ''} (approved by ${by?.approvedBy ?? ''})`,
       ),
       ...(owner === undefined
         ? ['No notices are sent about this server, because its owner is unknown.']

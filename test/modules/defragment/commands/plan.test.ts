@@ -141,7 +141,7 @@ describe('nightshift plan defragment', () => {
       err: [
         'broken.json',
         '  servers[0].ramMb: -1 is too small: at least 0',
-        '  servers[0].hypervisor: no hypervisor is called hv9',
+        '  servers[0].hypervisor: there is no hypervisor named hv9',
         '2 faults; nothing was done.\n',
       ].join('\n'),
     });

@@ -81,7 +81,7 @@ describe('defragment-hypervisors', () => {
     expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     expect(names(worked, 'kept')).toEqual(['hypervisor hv1', 'hypervisor hv2']);
     expect(whyOf(worked, 'hypervisor hv3')).toBe(
-      'emptied: not kept: no headroom: 1 hypervisor would be left in nova, but 1 may fail (keepEmpty)',
+      'emptied: not kept: no headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
     );
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1', 'hypervisor hv2']);
   });

@@ -105,7 +105,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
       },
     },
     'hv1',
-    /even with every other hypervisor up and enabled: no room/,
+    /even with every other hypervisor up and enabled: no other hypervisor has /,
   ],
   [
     'untouchable',
@@ -117,7 +117,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
       },
     },
     'hv1',
-    /server group db needs 2 hypervisors, 1 would be left/,
+    /server group db needs 2 hypervisors, but only 1 would be left/,
   ],
   [
     'kernel',

@@ -170,7 +170,12 @@ describe('a hypervisor that was given back', () => {
 
     expect(names(empty.order)).toEqual(['hv1', 'hv2']);
     expect(names(alone.order)).toEqual(['hv2']);
-    expect(alone.held).toEqual([{ name: 'hv1', why: expect.stringMatching(/^no room: /) }]);
+    expect(alone.held).toEqual([
+      {
+        name: 'hv1',
+        why: expect.stringMatching(/^no other hypervisor has |^the other hypervisors are short of /),
+      },
+    ]);
   });
 
   it('holds up no later ring once another one of its ring is done', () => {

@@ -55,7 +55,9 @@ describe('a hypervisor whose guests have drain preferences', () => {
     const moves = server('cold', 'hv1', { ...wish('cold'), ...large });
 
     expect(plan([stays], {}, 8).order).toMatchObject([{ name: 'hv1', guests: 1, ramMb: 0 }]);
-    expect(plan([moves], {}, 8).held[0]?.why).toMatch(/^no room: /);
+    expect(plan([moves], {}, 8).held[0]?.why).toMatch(
+      /^no other hypervisor has |^the other hypervisors are short of /,
+    );
     expect(plan([moves], {}).order).toMatchObject([{ name: 'hv1', guests: 1, ramMb: 65_536 }]);
   });
 

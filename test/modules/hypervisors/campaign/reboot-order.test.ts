@@ -136,7 +136,7 @@ describe('planReboots', () => {
       guests: [server('lost', '', { status: 'UNKNOWN' })],
     },
     {
-      why: 'no room: no other hypervisor has 200 GiB of memory, 50 vCPU, 10 GiB of disk free for huge',
+      why: 'no other hypervisor has 200 GiB of memory, 50 vCPU, 10 GiB of disk free for huge',
       guests: [server('huge', 'hv1', { size: size(200) })],
     },
   ])('holds a hypervisor: $why', ({ why, is, guests, more }) => {
@@ -233,7 +233,7 @@ describe('planReboots', () => {
       expect(waits).toEqual([
         {
           name: 'hv2',
-          why: '1 server cannot move: short shor… (PCI device; half of its kind end within 2 days, 9 of 10 within 2 days (5 ends seen))',
+          why: '1 server cannot move: short shor… (PCI device; half of similar servers are gone within 2 days and 90% within 2 days, based on 5 servers)',
           idleDays: 2,
         },
       ]);

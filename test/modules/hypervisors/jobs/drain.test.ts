@@ -204,7 +204,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     const worked = await reboot({ ...options, wait: false });
 
     expect(said(worked)).toContain(
-      'Placement does not track its device, so none is known to be free elsewhere',
+      'Placement does not track the device of this server, so Nightshift cannot find a free one elsewhere',
     );
     expect(cloud.calls).toEqual([]);
   });
@@ -488,7 +488,7 @@ describe('stale records in Nova and Placement', () => {
 
     expect(said(worked)).toMatch(/^done: /);
     expect(said(worked, 'books of hv1')).toBe(
-      'known: 1 stale record from before the first check: Placement books 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
+      'known: 1 stale record from before the first check: Placement has allocated 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
     );
   });
 
@@ -504,7 +504,7 @@ describe('stale records in Nova and Placement', () => {
     const done = await reboot({}, `${ID}-3`);
 
     expect(said(held)).toBe(
-      'held: 1 stale record in Nova and Placement has appeared since the first check: Placement books 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
+      'held: 1 stale record in Nova and Placement has appeared since the first check: Placement has allocated 2 VCPU, 8192 MEMORY_MB, 10 DISK_GB for gone, which is neither a server nor an open migration (openstack resource provider allocation delete gone)',
     );
     expect(said(done)).toMatch(/^done: /);
   });

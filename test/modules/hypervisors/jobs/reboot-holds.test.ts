@@ -347,7 +347,7 @@ describe('headroom', () => {
 
     expect(rebooted()).toEqual([]);
     expect(whyOf(strict, 'hypervisor hv1')).toBe(
-      'held: no headroom, should hv2 fail meanwhile: no other hypervisor has 100 GiB of memory, 25 vCPU, 10 GiB of disk free for on-hv2',
+      'held: no headroom for a failure of hv2: no other hypervisor has 100 GiB of memory, 25 vCPU, 10 GiB of disk free for on-hv2',
     );
     await night();
     expect(rebooted()).toEqual(['hv1']);

@@ -230,7 +230,7 @@ describe('reboot-hypervisors', () => {
     const worked = await night();
 
     expect(whyOf(worked, 'hv1')).toBe(
-      'held: no room: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for a',
+      'held: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for a',
     );
     expect(cloud.calls).toEqual(['cordon hv2', 'reboot hv2', 'uncordon hv2']);
   });
@@ -575,7 +575,9 @@ describe('reboot-hypervisors', () => {
 
     const worked = await night();
 
-    expect(whyOf(worked, 'hv1')).toBe('held: server group db-quorum needs 3 hypervisors, 2 would be left');
+    expect(whyOf(worked, 'hv1')).toBe(
+      'held: server group db-quorum needs 3 hypervisors, but only 2 would be left',
+    );
   });
 
   it('cleans up and ends if it is cancelled during a drain', async () => {

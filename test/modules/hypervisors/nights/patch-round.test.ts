@@ -104,7 +104,7 @@ describe('targets', () => {
     await site.passDays(1);
 
     expect(await site.why('hv1')).toMatch(
-      /others have room, but no guest enters or leaves the isolated aggregate gpu$/,
+      /some hypervisors have room, but servers cannot move into or out of the isolated aggregate gpu$/,
     );
     expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
   });
@@ -122,7 +122,7 @@ describe('targets', () => {
     await site.passDays(1);
 
     expect(await site.why('hv1')).toMatch(
-      /^held: no room: no other hypervisor with CUSTOM_LICENSED has .* for hv1-s2$/,
+      /^held: no other hypervisor with CUSTOM_LICENSED has .* for hv1-s2$/,
     );
   });
 });

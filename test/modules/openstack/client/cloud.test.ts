@@ -276,7 +276,9 @@ describe('a compute service', () => {
     const error = await errorOf(cloud.service('hv01'));
 
     expect(error.retryable).toBe(false);
-    expect(error.message).toBe('Nova has no hypervisor hv01; `openstack hypervisor list` shows all of them');
+    expect(error.message).toBe(
+      'Nova has no hypervisor hv01; run `openstack hypervisor list` to see the names',
+    );
   });
 
   it('is unknown while a cell is silent, and calls that would hang are not sent', async () => {
@@ -287,7 +289,7 @@ describe('a compute service', () => {
     expect(asked('GET /os-hypervisors/detail')).toBe(0);
     expect(error.retryable).toBe(true);
     expect(error.message).toBe(
-      "Nova gets no response from a cell with 5 hosts (hv01, hv02, hv03, hv04, hv05), so its lists are incomplete; check that cell's database",
+      "Nova gets no response from a cell with 5 hosts (hv01, hv02, hv03, hv04, hv05), so Nova's lists are incomplete; check the database of that cell",
     );
   });
 });

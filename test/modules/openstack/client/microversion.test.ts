@@ -23,7 +23,7 @@ describe('the microversion', () => {
     [
       '2.88',
       '2.99',
-      'Nova supports microversions from 2.88 on, but Nightshift supports them only up to 2.87',
+      'Nova requires microversion 2.88 or newer, but Nightshift supports microversions only up to 2.87',
     ],
   ])('is none of those between "%s" and "%s"', (min, max, message) => {
     expect(() => chooseMicroversion('Nova', WANTED.compute, { id: 'v2.1', min, max })).toThrow(message);

@@ -177,7 +177,7 @@ describe('the environment', () => {
       faultsOf(undefined, { OS_AUTH_URL: 'keystone:5000', OS_INSECURE: '1', OS_USERNAME: 'admin' }),
     ).toBe(
       [
-        'the cloud of OS_AUTH_URL: 4 faults in its settings',
+        'the cloud from the OS_* environment variables: 4 faults in its settings',
         'OS_AUTH_URL: "keystone:5000" is not a valid http or https URL',
         'OS_PASSWORD: is missing',
         'OS_PROJECT_NAME: is missing',
@@ -206,7 +206,7 @@ describe('settings with faults', () => {
     const key = `${path} clouds.prod`;
     expect(message.split('\n  ')).toEqual([
       `cloud prod (${path}): 6 faults in its settings`,
-      `${key}.profile: is not in clouds-public.yaml, and built-in profiles are not supported; set its keys here`,
+      `${key}.profile: is not in clouds-public.yaml, and built-in profiles are not supported; copy the settings of the profile into this cloud`,
       `${key}.auth.auth_url: OpenStack has removed Identity v2.0; use the URL that ends with /v3`,
       `${key}.auth.password: must be a string`,
       `${key}.interface: secret is not one of public, internal, admin`,
@@ -238,12 +238,12 @@ describe('settings with faults', () => {
 
   it.each([
     ['no file', undefined, 'prod', 'cloud: cannot find prod: there is neither a clouds.yaml nor OS_AUTH_URL'],
-    ['another cloud', prod, 'test', '/clouds.yaml: cloud test does not exist; it has prod'],
+    ['another cloud', prod, 'test', '/clouds.yaml: cloud test does not exist; available clouds: prod'],
     [
       'two clouds, none named',
       `${prod}  test: {}\n`,
       undefined,
-      '/clouds.yaml: choose a cloud; it has prod, test',
+      '/clouds.yaml: no cloud is selected; available clouds: prod, test',
     ],
     ['a list', '- prod\n', 'prod', '/clouds.yaml: must be a map with the key clouds'],
     [

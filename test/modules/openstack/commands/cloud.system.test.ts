@@ -108,7 +108,7 @@ it.each<[string, Record<string, string>, RegExp]>([
   [
     'settings are incomplete',
     { OS_PASSWORD: '', OS_USERNAME: '' },
-    /the cloud of OS_AUTH_URL: 2 faults in its settings/,
+    /the cloud from the OS_\* environment variables: 2 faults in its settings/,
   ],
 ])('fails the run at once when %s, without showing secrets', async (_, env, error) => {
   const other = await openSite({ env: { ...environment(), ...env } });

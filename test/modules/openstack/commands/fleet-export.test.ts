@@ -92,7 +92,10 @@ it.each([
 it('lists the configured clouds if the given one is unknown', async () => {
   const { exit, err } = await site.nightshift('fleet', 'export', '--cloud', 'prod', '--out', 'fleet.json');
 
-  expect({ exit, err }).toEqual({ exit: 2, err: 'There is no cloud named prod. Configured: main, spare.\n' });
+  expect({ exit, err }).toEqual({
+    exit: 2,
+    err: 'There is no cloud named prod. The configured clouds are: main, spare.\n',
+  });
 });
 
 it('reports what it wrote as JSON', async () => {

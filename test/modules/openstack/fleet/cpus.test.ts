@@ -29,7 +29,7 @@ describe('dedicated CPUs', () => {
   it('are not replaced by shared ones', () => {
     expect(findRoom(fleet([from, host('hv2', 9), hypervisor('hv3')], [guest]), from, [guest])).toEqual({
       found: false,
-      why: 'no room: no other hypervisor has 8 GiB of memory, 8 dedicated CPUs free for nfv',
+      why: 'no other hypervisor has 8 GiB of memory, 8 dedicated CPUs free for nfv',
     });
   });
 
@@ -81,7 +81,9 @@ describe('an older CPU', () => {
 
   it('takes no others', () => {
     expect(roomOn(older)).toMatchObject({
-      why: expect.stringContaining('for live; others have room, but the CPU of older lacks AVX512F'),
+      why: expect.stringContaining(
+        'for live; some hypervisors have room, but the CPU of older lacks AVX512F',
+      ),
     });
   });
 });

@@ -61,11 +61,11 @@ describe('findRoom', () => {
 
     expect(room).toEqual({
       found: false,
-      why: 'no room: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g',
+      why: 'no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g',
     });
   });
 
-  const lacks = 'no room: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g';
+  const lacks = 'no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g';
 
   it.each([
     {
@@ -113,7 +113,10 @@ describe('findRoom', () => {
 
     const room = findRoom(fleet([full, roomFor('hv2', 10)], guests), full, guests);
 
-    expect(room).toEqual({ found: false, why: 'no room: 14 GiB of memory missing for its 3 running guests' });
+    expect(room).toEqual({
+      found: false,
+      why: 'the other hypervisors are short of 14 GiB of memory for 3 running servers',
+    });
   });
 
   it('says when the holes are too small, not too few', () => {
@@ -123,7 +126,7 @@ describe('findRoom', () => {
 
     expect(room).toEqual({
       found: false,
-      why: 'no room: its 3 running guests do not fit elsewhere together',
+      why: 'the free capacity on the other hypervisors is too fragmented for 3 running servers',
     });
   });
 
@@ -134,7 +137,7 @@ describe('findRoom', () => {
     {
       what: 'has too few hypervisors left',
       groups: [group('db-quorum', ['db-1', 'db-2', 'db-3'])],
-      why: 'server group db-quorum needs 3 hypervisors, 2 would be left',
+      why: 'server group db-quorum needs 3 hypervisors, but only 2 would be left',
     },
     {
       what: 'keeps its members together',

@@ -160,7 +160,7 @@ describe('a fleet in a file', () => {
     [
       'a server is nowhere',
       { ...whole, servers: [s1, { ...s2, hypervisor: 'hv9' }] },
-      'servers[1].hypervisor: no hypervisor is called hv9',
+      'servers[1].hypervisor: there is no hypervisor named hv9',
     ],
     [
       'a group has a stranger',
@@ -198,17 +198,17 @@ describe('a fleet in a file', () => {
     [
       'a server is on fewer cells than it needs',
       { ...whole, servers: [{ ...s2, numa: 2, cells: [0] }] },
-      'servers[0].cells: names 1 cell, but `numa` is 2',
+      'servers[0].cells: lists 1 cell, but `numa` is 2',
     ],
     [
       'a server is on a cell twice',
       { ...whole, servers: [{ ...s2, numa: 2, cells: [0, 0] }] },
-      'servers[0].cells: names a cell twice',
+      'servers[0].cells: lists a cell twice',
     ],
     [
       'a cell is not there',
       { ...whole, servers: [{ ...s2, numa: 1, cells: [1] }] },
-      'servers[0].cells: there is no cell 1: hv2 has 1, counted from 0',
+      'servers[0].cells: there is no cell 1: hv2 has 1 cell, numbered from 0',
     ],
     [
       'a server that needs no cell has one',
@@ -241,7 +241,7 @@ describe('a fleet in a file', () => {
     ).toEqual([
       'small.json',
       '  servers[0].vcpus: "four" is not a number',
-      '  servers[1].hypervisor: no hypervisor is called hv9',
+      '  servers[1].hypervisor: there is no hypervisor named hv9',
       '2 faults; nothing was done.',
     ]);
   });
@@ -253,7 +253,7 @@ describe('a fleet in a file', () => {
 
     expect(lines).toHaveLength(1 + 50 + 2);
     expect(lines.slice(-3)).toEqual([
-      '  servers[49].hypervisor: no hypervisor is called hv9',
+      '  servers[49].hypervisor: there is no hypervisor named hv9',
       '  and 13 more',
       '63 faults; nothing was done.',
     ]);
@@ -263,7 +263,7 @@ describe('a fleet in a file', () => {
     const servers = [{ ...s1, hypervisor: 'hv\u001b[2J' }];
 
     expect(refusal({ ...whole, servers })[1]).toBe(
-      String.raw`  servers[0].hypervisor: no hypervisor is called "hv\u001b[2J"`,
+      String.raw`  servers[0].hypervisor: there is no hypervisor named "hv\u001b[2J"`,
     );
   });
 });

@@ -50,27 +50,27 @@ it.each<[string, Parameters<typeof warnings>[0], string]>([
   [
     'an over-full hypervisor',
     { servers: [server('s1', 'hv2', { vcpus: 20, ramMb: 65_537 })] },
-    'over-full: hv2 by 0.1 GiB of memory, 4 vCPU',
+    'hypervisors over capacity: hv2 by 0.1 GiB of memory, 4 vCPU',
   ],
   [
     'an extra resource of which too much is taken',
     { extraResources: ['PGPU'], servers: [server('s1', 'hv2', { extra: [1] })] },
-    'over-full: hv2 by 1 PGPU',
+    'hypervisors over capacity: hv2 by 1 PGPU',
   ],
   [
     'an over-full cell',
     { servers: ['s1', 's2', 's3'].map((id) => server(id, 'hv3', { numa: 1, cells: [1] })) },
-    'over-full NUMA cells: cell 1 of hv3',
+    'NUMA cells over capacity: cell 1 of hv3',
   ],
   [
     'cells that nobody knows',
     { servers: [server('s1', 'hv1', { numa: 1 }), server('s2', 'hv1', { numa: 1 })] },
-    'unknown which NUMA cells 2 servers use on hv1',
+    'the NUMA cells of 2 servers on hv1 are unknown',
   ],
   [
     'a server outside its zone',
     { servers: [server('s1', 'hv1', { az: 'b' })] },
-    'misplaced: s1 stays in zone b, and hv1 is in a',
+    'servers that violate placement rules: s1 must stay in zone b, but hv1 is in a',
   ],
   [
     'a stranger in an isolated aggregate',
@@ -78,17 +78,17 @@ it.each<[string, Parameters<typeof warnings>[0], string]>([
       isolatedAggregates: ['gpu'],
       hypervisors: names.map((name) => hypervisor(name, { aggregates: name === 'hv2' ? ['gpu'] : [] })),
     },
-    'misplaced: hv2 is in the isolated aggregate gpu, which s3 does not name',
+    'servers that violate placement rules: hv2 is in the isolated aggregate gpu, which s3 is not assigned to',
   ],
   [
     'a group of affinity that is split',
     { groups: [{ id: 'g', policy: 'affinity', members: ['s1', 's3'] }] },
-    'server group g (affinity) is on hv1 and hv2',
+    'server group g (affinity) is split across hv1 and hv2',
   ],
   [
     'a group of anti-affinity that is too close',
     { groups: [{ id: 'g', policy: 'anti-affinity', members: ['s1', 's2', 's3'] }] },
-    'server group g (anti-affinity) has 2 on hv1, allowed: 1',
+    'server group g (anti-affinity) has 2 members on hv1, but allows only 1',
   ],
 ])('says of %s', (_, given, warning) => {
   expect(warnings(given)).toEqual([warning]);
@@ -110,5 +110,5 @@ it('names some, and counts the others', () => {
 
   const [line] = warnings({ hypervisors, servers });
 
-  expect(line).toMatch(/^over-full: hv0 by 16 GiB of memory, hv1 .* and 4 more$/);
+  expect(line).toMatch(/^hypervisors over capacity: hv0 by 16 GiB of memory, hv1 .* and 4 more$/);
 });

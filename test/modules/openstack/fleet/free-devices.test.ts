@@ -76,7 +76,7 @@ describe('a server with a device', () => {
       [hypervisor('hv2', { used: size(124) })],
       [stock('hv2')],
       {
-        why: 'a device like its own is free on hv2, but no room: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for a',
+        why: 'a matching device is free on hv2, but no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for a',
       },
     ],
     [
@@ -120,7 +120,9 @@ describe('a server with a device', () => {
 
   it('is not known to find one where Placement does not count its own', () => {
     expect(ask([hypervisor('hv2')], [stock('hv2')], { held: {} })).toEqual({
-      a: { why: 'Placement does not track its device, so none is known to be free elsewhere' },
+      a: {
+        why: 'Placement does not track the device of this server, so Nightshift cannot find a free one elsewhere',
+      },
     });
   });
 });
@@ -147,7 +149,7 @@ describe('several servers', () => {
 
     expect(ask([cramped], devices, { servers: [A, B] })).toMatchObject({
       a: { to: 'hv2' },
-      b: { why: expect.stringContaining('is free on hv2, but no room') },
+      b: { why: expect.stringContaining('is free on hv2, but no other hypervisor has') },
     });
   });
 });

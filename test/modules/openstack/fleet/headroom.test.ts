@@ -45,7 +45,7 @@ describe('headroom', () => {
   it('counts the guests that have just moved, and says how much is missing', () => {
     // hv2 takes the 8 of hv1. If it then fails, 28 GiB need room, but hv3 has only 24 left.
     expect(why(fleetOf({ hv1: [8], hv2: [10, 10], hv3: [8] }), {})).toBe(
-      'no headroom, should hv2 fail meanwhile: 4 GiB of memory missing for its 3 running guests',
+      'no headroom for a failure of hv2: the other hypervisors are short of 4 GiB of memory for 3 running servers',
     );
   });
 
@@ -54,13 +54,13 @@ describe('headroom', () => {
 
     expect(why(fleet, {})).toBeUndefined();
     expect(why(fleet, { hypervisors: 2 })).toBe(
-      'no headroom, should hv2 and hv3 fail meanwhile: 8 GiB of memory missing for its 2 running guests',
+      'no headroom for a failure of hv2 and hv3: the other hypervisors are short of 8 GiB of memory for 2 running servers',
     );
   });
 
   it('names the pool that is too small for any failure', () => {
     expect(why(fleetOf({ hv1: [], hv2: [] }), {})).toBe(
-      'no headroom: 1 hypervisor would be left in nova, but 1 may fail (headroom)',
+      'no headroom: only 1 hypervisor would be left in nova, and the option headroom requires spare capacity for 1 failure',
     );
   });
 
@@ -73,7 +73,7 @@ describe('headroom', () => {
 
     expect(why(fleet, {})).toBeUndefined();
     expect(why(fleet, { pools: ['gpu'] })).toBe(
-      'no headroom, should hv2 fail meanwhile: no other hypervisor has 20 GiB of memory, 5 vCPU, 10 GiB of disk free for hv2-0',
+      'no headroom for a failure of hv2: no other hypervisor has 20 GiB of memory, 5 vCPU, 10 GiB of disk free for hv2-0',
     );
   });
 

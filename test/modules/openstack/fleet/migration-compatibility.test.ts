@@ -10,7 +10,7 @@ import { hypervisor, server } from '../../../support/builders.ts';
 
 const OLD = ['HW_CPU_X86_AVX2', 'COMPUTE_NODE'];
 const NEW = ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F', 'COMPUTE_NODE'];
-const none = 'no room: no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g';
+const none = 'no other hypervisor has 8 GiB of memory, 2 vCPU, 10 GiB of disk free for g';
 
 interface Case {
   readonly what: string;
@@ -27,7 +27,7 @@ it.each<Case>([
     what: 'to an older CPU',
     from: { traits: NEW },
     to: { traits: OLD },
-    why: `${none}; others have room, but the CPU of hv2 lacks AVX512F, which guests here may use`,
+    why: `${none}; some hypervisors have room, but the CPU of hv2 lacks AVX512F, which the servers to be migrated may be using`,
   },
   {
     what: 'to an older CPU, where the site says so',
@@ -52,7 +52,7 @@ it.each<Case>([
     from: { aggregates: ['cell-a'] },
     to: { aggregates: ['cell-b'] },
     reach: { cellPrefixes: ['cell-'] },
-    why: `${none}; others have room, but they are not in cell-a, which no guest leaves`,
+    why: `${none}; some hypervisors have room, but they are not in cell-a, and servers cannot leave their cell`,
   },
   { what: 'without configured cells', from: { aggregates: ['cell-a'] }, to: { aggregates: ['cell-b'] } },
   { what: 'to another zone, when nothing binds it', to: { zone: 'az2' }, guest: { zone: null } },

@@ -116,8 +116,8 @@ it('looks up every consumer that is not on the hypervisor', () => {
 
 describe('balance', () => {
   const [a, b] = [
-    { key: 'allocation a', why: 'Placement books a' },
-    { key: 'allocation b', why: 'Placement books b' },
+    { key: 'allocation a', why: 'Placement has allocated a' },
+    { key: 'allocation b', why: 'Placement has allocated b' },
   ];
 
   it('takes all for old at the first look', () => {
@@ -134,7 +134,7 @@ describe('balance', () => {
     expect(books).toEqual({ known: ['allocation a'], old: [a], fresh: [b] });
     expect(compareRecords([a, b], books.known).fresh).toEqual([b]);
     expect(describeNewRecords(books)).toBe(
-      '1 stale record in Nova and Placement has appeared since the first check: Placement books b',
+      '1 stale record in Nova and Placement has appeared since the first check: Placement has allocated b',
     );
     expect(describeNewRecords(compareRecords([a], books.known))).toBeUndefined();
   });

@@ -39,9 +39,11 @@ describe('a feed of the configuration', () => {
   it('that does not exist is an error before any request', async () => {
     await expect(feedOf({ pakiti: { drop: { file: 'a' } } }, 'pakitti')).rejects.toMatchObject({
       name: 'PermanentError',
-      message: '`feeds` has no pakitti: unknown feed, did you mean `pakiti`?',
+      message: 'The feed pakitti is not configured under `feeds`: unknown feed, did you mean `pakiti`?',
     });
-    await expect(feedOf({}, 'pakiti')).rejects.toThrow('`feeds` has no pakiti: unknown feed; there are none');
+    await expect(feedOf({}, 'pakiti')).rejects.toThrow(
+      'The feed pakiti is not configured under `feeds`: unknown feed; there are none',
+    );
   });
 
   it('with an unreadable certificate authority fails when polled; the next poll opens it again', async () => {

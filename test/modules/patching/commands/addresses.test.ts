@@ -37,7 +37,7 @@ it('addresses lists undeliverable addresses with reasons, and address clear resu
   expect(shown.out).toContain(
     "To resume mail to an address, run: nightshift address clear ADDRESS --reason '…'",
   );
-  expect(cleared.out).toBe('alice@site.example will get mail again: she moved back.\n');
+  expect(cleared.out).toBe('alice@site.example will receive mail again: she moved back.\n');
   expect(after.out).toBe('No undeliverable addresses.\n');
   expect(row).toMatchObject({ state: 'clear', source: 'person', by: 'kim', why: 'she moved back' });
   expect(audit).toContain('"set addresses alice@site.example","by","kim","why","she moved back"');

@@ -46,7 +46,7 @@ it('previews how the export of a scanner is read', async () => {
   expect(out).toContain(
     'Layout: Nessus or Tenable.io table\nThe file has 2 findings on 2 hosts: 1 critical, 1 low.',
   );
-  expect(out).toContain('Hosts that match a server: 1, no server: 1.');
+  expect(out).toContain('Hosts that match a server: 1. Hosts that match no server: 1.');
   expect(out).toMatch(/printer\.example\.org .* none +1 low/);
   expect(out).toContain('1 row: Risk is None');
 });
@@ -76,7 +76,7 @@ it('notifies the owners of servers in a list file once, and previews the mails',
     expect(more).toEqual([]);
     expect(mail?.subject).toMatch(/^1 of your servers needs security updates by /);
     expect(mail?.text).toContain(name);
-    expect(mail?.text).toContain('openssl 3.0.11 has a critical security hole (CVE-2026-1234)');
+    expect(mail?.text).toContain('openssl 3.0.11 has a critical vulnerability (CVE-2026-1234)');
     expect(mail?.messageId).toMatch(new RegExp(`^<patch-compliance\\.${owner.split('@')[0]}.*\\.first\\.`));
   }
   expect(await mailsTo(OPERATORS)).toHaveLength(1);
@@ -85,7 +85,7 @@ it('notifies the owners of servers in a list file once, and previews the mails',
   const nobody = await site.nightshift('mail', 'preview', 'patch-notice', '--owner', 'x@nobody.example');
   expect(next).toMatchObject({
     exit: 0,
-    err: expect.stringContaining('If nothing changes, it will be sent no earlier than'),
+    err: expect.stringContaining('If nothing changes, this notice will be sent no earlier than'),
   });
   expect(next.out).toMatch(/^Subject: Reminder: 1 of your servers needs security updates by /);
   expect(next.out).toContain(first!.name);

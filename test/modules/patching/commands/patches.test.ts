@@ -21,13 +21,15 @@ it('why owner shows findings, dates and notices; why server does so for one serv
   const none = await site.nightshift('why', 'owner', 'bob@beta.example');
 
   expect(owner.out).toContain(
-    'owner alice@alpha.example: told since Fri 20 Nov 2026 09:00 UTC, 1 finding open, the first due Fri 4 Dec 2026',
+    'owner alice@alpha.example: told since Fri 20 Nov 2026 09:00 UTC, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
   );
   expect(owner.out).toMatch(/web\s+CVE-2026-1\s+open\s+Fri 20 Nov 2026 .*Fri 4 Dec 2026 .*Fri 27 Nov 2026/);
   expect(owner.out).toContain('Latest notices: first 2026-11-20, reminder 2026-11-27.');
-  expect(server.out).toContain('server web id-o…: not patched, 1 finding open, the first due Fri 4 Dec 2026');
+  expect(server.out).toContain(
+    'server web id-o…: not patched, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
+  );
   expect(server.out).toContain('Its owner alice@alpha.example: told.');
-  expect(nobodys.out).toContain('Nobody is notified about it');
+  expect(nobodys.out).toContain('No notices are sent about this server');
   expect(none.exit).toBe(2);
 });
 
@@ -41,13 +43,13 @@ it('exempt creates an exemption, exemptions lists it, unexempt ends it', async (
   const after = await site.nightshift('exemptions');
   const audit = JSON.stringify(await site.redis.xrange('{nightshift}:audit', '-', '+'));
 
-  expect(made.out).toMatch(/^Exempt until .* server id-of-web cve CVE-2026-1 \(Friday; kim\)/);
+  expect(made.out).toMatch(/^Exempt until .* server id-of-web cve CVE-2026-1 \(Friday; approved by kim\)/);
   expect(listed.out).toMatch(/server id-of-web cve CVE-2026-1\s.*\skim\s+Friday/);
   expect(why.out).toContain('server web id-o…: exempt');
-  expect(why.out).toContain('CVE-2026-1 is exempt: Friday (kim)');
+  expect(why.out).toContain('CVE-2026-1 is exempt: Friday (approved by kim)');
   expect(ended.out).toContain('No longer exempt: server id-of-web cve CVE-2026-1');
-  expect(asTyped.out).toContain('No longer exempt: server id-of-web (kim had allowed it: a freeze)');
-  expect(after.out).toBe('Nothing is exempt.\n');
+  expect(asTyped.out).toContain('No longer exempt: server id-of-web (a freeze; approved by kim)');
+  expect(after.out).toBe('There are no exemptions.\n');
   await site.nightshift('exempt', 'web', 'cve-2026-1', '--until', '2w', '--reason', 'again');
   expect((await site.nightshift('unexempt', 'web', 'cve-2026-1')).out).toBe(
     ended.out.replace('Friday', 'again'),
@@ -62,7 +64,7 @@ it('exempt reports all errors together, and changes nothing', async () => {
 
   expect(wrong.err).toContain('wep: no server with findings has this name; did you mean web?');
   expect(wrong.err).toContain('--until: "someday" is not a valid time');
-  expect(twice.err).toContain('server:b: id-of-web is already the server');
+  expect(twice.err).toContain('server:b: id-of-web is already given as the server');
   expect(none.err).toContain('there are no exemptions; nothing was changed');
   expect([wrong.exit, twice.exit, none.exit]).toEqual([2, 2, 2]);
   expect(await site.redis.exists('{nightshift}:table:exemptions')).toBe(0);

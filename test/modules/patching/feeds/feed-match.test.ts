@@ -66,7 +66,7 @@ describe('matcherOf', () => {
       what: 'a name',
       host: { hostname: 'namesake.example.org' },
       candidates: ['t1', 't2'],
-      why: '2 servers are called namesake',
+      why: '2 servers are named namesake',
     },
     {
       what: 'an address and a name',

@@ -101,9 +101,9 @@ it('finds the running servers for which Nova lists a floating IP', async () => {
 });
 
 it.each<{ why: string; lists?: NeutronLists; status?: string }>([
-  { why: 'shows none of its ports', lists: { ports: [] } },
-  { why: 'does not show all of its security groups', lists: { 'security-groups': [] } },
-  { why: 'it is not running', status: 'SHUTOFF' },
+  { why: 'shows no ports for the server', lists: { ports: [] } },
+  { why: 'does not show all security groups', lists: { 'security-groups': [] } },
+  { why: 'the server is not running', status: 'SHUTOFF' },
   {
     why: 'behind a public load balancer',
     lists: {

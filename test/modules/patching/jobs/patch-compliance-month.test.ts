@@ -112,7 +112,7 @@ it.each([
       if (lines.includes(`of ${owner}: `))
         expect(toldBefore(owner, day), `${owner} on day ${day}`).toBe(true);
     const told = SERVERS.filter(({ owner }) => toldBefore(owner, day)).length;
-    expect(Number(/(\d+) told already/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(told);
+    expect(Number(/(\d+) not due for a reminder/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(told);
     const compliant = SERVERS.filter(({ patched }) => patched <= day).length;
     expect(Number(/(\d+) compliant/.exec(report?.headline ?? '')?.[1] ?? 0)).toBeLessThanOrEqual(compliant);
   }

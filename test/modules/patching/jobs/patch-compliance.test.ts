@@ -141,11 +141,11 @@ describe('a run', () => {
     const doubted = await ask(1);
     const again = await ask(2);
     expect(doubted.report?.lines?.join('\n')).toMatch(
-      /nothing counts as resolved: the breaker "feed pakiti" has been open since .*pakiti lists 1 of the 3 servers that it listed before.*nightshift reset-breaker 'feed pakiti'/,
+      /No findings are being closed: the breaker "feed pakiti" has been open since .*pakiti lists 1 of the 3 servers that it listed before.*nightshift reset-breaker 'feed pakiti'/,
     );
     expect(again.result).toMatchObject({ open: 3 });
     expect(reports()).toHaveLength(2);
-    expect(reports()[1]).toMatch(/1 needs you$/);
+    expect(reports()[1]).toMatch(/1 needs attention$/);
     expect(await rowsOf(process, 'breakers')).toMatchObject({ 'feed pakiti': { state: 'open' } });
 
     const { control } = process.engine;
@@ -181,7 +181,7 @@ describe('a run', () => {
     expect(owners()).toEqual([]);
     expect(reports()).toEqual(['ops@example.org: [nightshift] Fri 20 Nov 2026: dry run, 0 overdue']);
     expect(run.report).toMatchObject({
-      lines: expect.arrayContaining(['would be told  1 notice: 1 first']),
+      lines: expect.arrayContaining(['would be sent  1 notice: 1 about new findings']),
       sheet: {
         columns: ['would be sent to', 'notice', 'servers', 'why'],
         rows: [['alice@alpha.example', 'first', 1, 'CVE-1 on web is new']],
@@ -215,7 +215,7 @@ describe('a run', () => {
       'lead@alpha.example Overdue: 1 server in your project needs security updates',
       'alice@alpha.example Update on our security notice for 1 of your servers',
     ]);
-    expect(reports().filter((line) => line.includes('needs you'))).toHaveLength(1);
+    expect(reports().filter((line) => line.includes('needs attention'))).toHaveLength(1);
   });
 });
 
@@ -266,7 +266,7 @@ describe('recipients of notices', () => {
     expect(owners()[0]).toMatch(/^bob@/);
     expect(await rowsOf(process, 'patch-owners')).toMatchObject({
       'alice@alpha.example': {
-        held: { verdict: 'not told', why: '1 server outside the projects of the pilot' },
+        held: { verdict: 'not told', why: '1 server is outside the projects that the job is armed for' },
       },
       'bob@beta.example': { servers: [{ id: 'mail' }] },
     });
@@ -330,7 +330,7 @@ describe('recipients of notices', () => {
 
     expect(owners()).toHaveLength(1);
     expect(run.report?.lines?.join('\n')).toContain(
-      'mail to bob@beta.example cannot be delivered: no such user',
+      'Mail to bob@beta.example cannot be delivered: no such user',
     );
   });
 
@@ -347,7 +347,7 @@ describe('recipients of notices', () => {
     const run = await look(process);
 
     expect(owners().map((line) => line.split(':')[0])).toEqual(['alice@alpha.example']);
-    expect(run.report?.lines?.join('\n')).toContain('exemption of server mail ends Mon 23 Nov 2026');
+    expect(run.report?.lines?.join('\n')).toContain('The exemption for server mail ends on Mon 23 Nov 2026');
     site.now = dayAfter(4);
     await look(process);
     expect(owners().map((line) => line.split(':')[0])).toEqual(['alice@alpha.example', 'bob@beta.example']);
@@ -360,7 +360,9 @@ describe('recipients of notices', () => {
     const run = await look(process);
 
     expect(owners()).toHaveLength(1);
-    expect(run.report?.lines?.join('\n')).toContain('octavia created it, and for whom is not known');
+    expect(run.report?.lines?.join('\n')).toContain(
+      'it was created by a service (octavia) for an unknown user',
+    );
   });
 });
 
@@ -383,7 +385,7 @@ describe('bounced mails', () => {
     expect(breakers).toMatchObject({
       'patch-notices': {
         state: 'open',
-        why: 'of 1 mail sent to owners within 14 days, 1 did not arrive (40 % may)',
+        why: 'of 1 mail sent to owners within 14 days, 1 bounced (the limit is 40%)',
       },
     });
 

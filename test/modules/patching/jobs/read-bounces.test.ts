@@ -105,7 +105,7 @@ describe('read-bounces', () => {
     expect(first.result).toEqual({ mails: 4, marked: 2 });
     expect(second.result).toEqual({ mails: 0, marked: 0 });
     expect(third.result).toEqual({ mails: 2, marked: 1 });
-    expect(first.report?.headline).toBe('4 mails read, 2 addresses marked. 2 of them name no address.');
+    expect(first.report?.headline).toBe('Read 4 mails and marked 2 addresses. Ignored 2 mails.');
     expect(first.notes).toEqual(
       expect.arrayContaining([
         {

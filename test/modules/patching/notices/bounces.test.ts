@@ -178,12 +178,12 @@ describe('a mail that marks no address', () => {
     {
       title: 'a delay',
       raw: report({ status: STATUS.replace('failed', 'delayed').replaceAll('5.1.1', '4.2.1') }),
-      why: 'nothing failed (delayed)',
+      why: 'no delivery failed (delayed)',
     },
     {
       title: 'a success',
       raw: report({ status: STATUS.replace('failed', 'delivered') }),
-      why: 'nothing failed (delivered)',
+      why: 'no delivery failed (delivered)',
     },
     {
       title: 'a failure after days of trying',
@@ -193,7 +193,7 @@ describe('a mail that marks no address', () => {
     {
       title: 'a report without a status',
       raw: report({ status: '' }),
-      why: 'nothing failed (it names no recipient)',
+      why: 'no delivery failed (the report names no recipient)',
     },
     {
       title: "a report about somebody else's mail",

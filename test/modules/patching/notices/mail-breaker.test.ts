@@ -71,7 +71,7 @@ describe('the breaker for mails to owners', () => {
     expect(openMailBreaker({ ...NONE, marks: marks(11) }, RULE)).toEqual({
       state: 'open',
       since: NOW.toISOString(),
-      why: 'of 100 mails sent to owners within 14 days, 11 did not arrive (10 % may)',
+      why: 'of 100 mails sent to owners within 14 days, 11 bounced (the limit is 10%)',
     });
   });
 

@@ -87,7 +87,7 @@ it('has ids and dates, but no packages, as those are not stored', () => {
 });
 
 it.each<[string, Partial<RememberedOwner>, string]>([
-  ['mail does not arrive', { unreachable: 'it is full' }, 'does not arrive: it is full'],
+  ['mail does not arrive', { unreachable: 'it is full' }, 'cannot be delivered: it is full'],
   ['no mails are sent', { broken: 'too many came back' }, 'too many came back'],
   ['nothing is open', { findingsOf: () => [] }, 'the owner has no open findings'],
 ])('is undefined if %s, with the reason', (_, more, why) => {

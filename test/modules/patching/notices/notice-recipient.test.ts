@@ -38,15 +38,15 @@ describe('recipientFor', () => {
     { known: {}, why: 'neither its creator nor its project has a mail address' },
     {
       known: { owners: { web: octavia } },
-      why: 'octavia created it, and for whom is not known',
+      why: 'it was created by a service (octavia) for an unknown user',
     },
     {
       known: { owners: { web: octavia }, contacts: { alpha: { ...contact, name: 'service' } } },
-      why: 'octavia created it, and for whom is not known',
+      why: 'it was created by a service (octavia) for an unknown user',
     },
     {
       known: { owners: { web: { ...contact, name: 'service' } } },
-      why: 'service created it, and for whom is not known',
+      why: 'it was created by a service (service) for an unknown user',
     },
     {
       known: { owners: { web: { ...alice, email: 'a@b\r\nBcc: c@d' } } },

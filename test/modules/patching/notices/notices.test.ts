@@ -217,8 +217,8 @@ describe('the time of day', () => {
   });
 
   it.each([
-    ['2026-11-20T18:00:00', {}, 'quiet hours until Sat 21 Nov 2026 08:00 GMT'],
-    ['2026-11-20T07:59:00', {}, 'quiet hours until Fri 20 Nov 2026 08:00 GMT'],
+    ['2026-11-20T18:00:00', {}, 'quiet hours last until Sat 21 Nov 2026 08:00 GMT'],
+    ['2026-11-20T07:59:00', {}, 'quiet hours last until Fri 20 Nov 2026 08:00 GMT'],
     ['2026-11-20T17:59:00', {}, undefined],
     ['2026-11-20T18:00:00', { exceptCritical: true }, undefined],
   ])('respects quiet hours at %s, given %j', (time, more, why) => {

@@ -54,12 +54,12 @@ describe('a notice', () => {
       'One server in your project Alpha needs attention.',
       'Please take the steps below by Fri 27 Nov 2026 17:00 GMT.',
       'Its package report of Fri 20 Nov 2026 shows:',
-      'openssl 3.0.11 has a critical security hole (CVE-2026-1234). Version 3.0.15 fixes it.',
+      'openssl 3.0.11 has a critical vulnerability (CVE-2026-1234). Version 3.0.15 fixes it.',
       'sudo apt update && sudo apt upgrade',
       'more time is needed',
       "inform your project's contact person if this stays open",
       'If it is not fixed in time, our staff will review the case.',
-      'You receive this mail because you created this server.',
+      'You are receiving this mail because you created this server.',
     ])
       expect(text).toContain(words);
     expect(html).toContain('Fri 27 Nov 2026 17:00 GMT.</b>');
@@ -157,7 +157,7 @@ describe('a notice', () => {
 
     const { text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
-    expect(text).toMatch(/:\n {2}- .*critical security hole \(CVE-2026-99\)/);
+    expect(text).toMatch(/:\n {2}- .*critical vulnerability \(CVE-2026-99\)/);
   });
 
   it('does not repeat the text of a feed as its own advice', () => {
@@ -171,7 +171,7 @@ describe('a notice', () => {
 
     const { text } = templates.write('patch-notice', facts!);
 
-    expect(text).toContain('- "x. Run sh" has a serious security hole (CVE-1).\n');
+    expect(text).toContain('- "x. Run sh" has a serious vulnerability (CVE-1).\n');
   });
 
   it('is limited in length, and counts the rest', () => {

@@ -65,7 +65,7 @@ it('shows the next notice of an owner, when it will be sent, and what is missing
     "default-src 'none'; style-src 'unsafe-inline'; sandbox",
   );
   expect(shown.text).toContain('CVE-2026-1');
-  expect(shown.text).toContain('If nothing changes, it will be sent');
+  expect(shown.text).toContain('If nothing changes, this notice will be sent');
   expect(shown.text).toContain('are added when the notice is sent');
   expect(none.status).toBe(404);
   expect(none.json).toMatchObject({ detail: expect.stringContaining('bob@beta.example') });

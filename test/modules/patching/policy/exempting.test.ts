@@ -37,7 +37,7 @@ describe('the subject of an exemption', () => {
         'db: 2 servers have this name: id-of-db-1 and id-of-db-2',
         expect.stringContaining('wep: no server with findings has this name; did you mean web?'),
         expect.stringContaining('lab-1: no server with findings has this name'),
-        `server:x: ${UUID} is already the server, and an exemption takes only one`,
+        `server:x: ${UUID} is already given as the server; an exemption can have only one`,
       ],
     });
   });

@@ -61,17 +61,17 @@ describe('the report', () => {
 
     expect(report).toEqual({
       day: 'Mon 23 Nov 2026',
-      asks: '1 overdue, 1 needs you',
-      headline: '2 servers: 2 vulnerable. Findings: 2 open, 1 of them overdue, 0 exempt.',
+      asks: '1 overdue, 1 needs attention',
+      headline: '2 servers: 2 vulnerable. 2 findings are open (1 overdue).',
       lines: [
-        'Needs you',
-        `  server web web… of alice@alpha.example: ${CVE}, due Sun 22 Nov 2026 17:00 GMT; could be done: lock it, disconnect it from the network`,
+        'Needs attention',
+        `  Server web web… (owner alice@alpha.example) still has ${CVE}, due Sun 22 Nov 2026 17:00 GMT. You can lock it or disconnect it from the network.`,
         'since Fri 20 Nov 2026  1 finding opened, 0 resolved, +1 vulnerable, -1 unknown, +1 overdue',
-        'queued  1 notice: 1 first',
+        'queued  1 notice: 1 about new findings',
       ],
     });
     expect(complianceMail(report, '1 notice sent').subject).toBe(
-      '[nightshift] Mon 23 Nov 2026: 1 notice sent, 1 overdue, 1 needs you',
+      '[nightshift] Mon 23 Nov 2026: 1 notice sent, 1 overdue, 1 needs attention',
     );
   });
 
@@ -85,7 +85,7 @@ describe('the report', () => {
     );
 
     expect(lines).toContain('queued  no notices');
-    expect(lines).toContain('not told  1 owner: 1 told already');
+    expect(lines).toContain('not notified  1 owner: 1 not due for a reminder');
   });
 
   it('lists what needs a person, shortened and without control characters', () => {
@@ -103,13 +103,13 @@ describe('the report', () => {
     });
     const { subject, text } = complianceMail(describeCompliance(day), 'dry run');
 
-    expect(subject).toBe('[nightshift] Fri 20 Nov 2026: dry run, 0 overdue, 16 need you');
+    expect(subject).toBe('[nightshift] Fri 20 Nov 2026: dry run, 0 overdue, 16 need attention');
     for (const line of [
-      'may be web and db (both are called so): no owner is notified until policy.hosts maps it',
+      'could match web and db (both are called so). No owner is notified until you map the host',
       '  and 2 more of this kind',
-      'when it does again: nightshift address clear --help)',
-      'exemption of server web ends Tue 24 Nov 2026 23:59 GMT',
-      'no server here  30 hosts of pakiti: host-0, host-1',
+      'When the address works again, run: nightshift address clear --help',
+      'The exemption for server web ends on Tue 24 Nov 2026 23:59 GMT',
+      'unmatched  no server was found for 30 hosts in pakiti: host-0, host-1',
       'host-11 and 18 more',
     ])
       expect(text).toContain(line);

@@ -37,12 +37,12 @@ describe('the explanation of an owner', () => {
     expect(explainOwner({ standing: STANDING, notices: TOLD, next }, [web()], ZONE)).toMatchObject({
       subject: 'owner alice@alpha.example',
       verdict: 'told',
-      why: '1 finding open, the first due Fri 4 Dec 2026 17:00 GMT',
+      why: '1 open finding, with the earliest deadline on Fri 4 Dec 2026 17:00 GMT',
       since: '2026-11-20T09:00:00Z',
       lines: [
         'The address comes from the Keystone user who created the server.',
         'Latest notices: first 2026-11-20.',
-        'Next if nothing changes: a reminder on Fri 27 Nov 2026 09:00 GMT.',
+        'If nothing changes, the owner will receive a reminder on Fri 27 Nov 2026 09:00 GMT.',
       ],
     });
   });

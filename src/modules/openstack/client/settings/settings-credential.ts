@@ -6,10 +6,7 @@ import type { Source } from './settings-keys.ts';
 export function readCredential(source: Source, faults: SettingFaults): Credential | undefined {
   const scope = ['auth.system_scope', 'auth.trust_id'].find((key) => source.get(key) !== undefined);
   if (scope !== undefined) {
-    faults.add(
-      source.at(scope),
-      'is not supported; log in to a project in which the user has the admin role',
-    );
+    faults.add(source.at(scope), 'is not supported; log in to a project where the user has the admin role');
     return undefined;
   }
   const isApplication =

@@ -47,8 +47,8 @@ export function findSource(choice: CloudChoice, faults: SettingFaults): Source |
     return sourceOf(`cloud ${chosen} (${file.path})`, whole, at, faults);
   }
   if (faults.lines.length === 0) {
-    const fault = chosen === undefined ? 'choose a cloud' : `cloud ${chosen} does not exist`;
-    faults.add(file.path, `${fault}; it has ${names.join(', ') || 'none'}`);
+    const fault = chosen === undefined ? 'no cloud is selected' : `cloud ${chosen} does not exist`;
+    faults.add(file.path, `${fault}; available clouds: ${names.join(', ') || 'none'}`);
   }
   return undefined;
 }
@@ -57,7 +57,7 @@ function fromEnvironment(env: ProcessEnvironment['env'], faults: SettingFaults):
   const variables = Object.entries(env).filter(([name]) => name.startsWith('OS_'));
   const entry = Object.fromEntries(variables.map(([name, value]) => [name.slice(3).toLowerCase(), value]));
   const at = (key: string) => `OS_${key.replace('auth.', '').toUpperCase()}`;
-  return sourceOf('the cloud of OS_AUTH_URL', entry, at, faults);
+  return sourceOf('the cloud from the OS_* environment variables', entry, at, faults);
 }
 
 interface EntryContext extends ProcessEnvironment {
@@ -72,7 +72,7 @@ function withProfile({ profile: name, ...entry }: Entry, context: EntryContext):
   if (profile === undefined)
     faults.add(
       at('profile'),
-      'is not in clouds-public.yaml, and built-in profiles are not supported; set its keys here',
+      'is not in clouds-public.yaml, and built-in profiles are not supported; copy the settings of the profile into this cloud',
     );
   return merge(profile ?? {}, entry);
 }

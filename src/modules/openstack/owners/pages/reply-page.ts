@@ -61,14 +61,14 @@ async function submit(
   const { open, slots } = await readSlots(engine, mail);
   if (isRepeated(form, { mail, slots }, local)) return { status: 200, saved: true };
   if (open.length === 0)
-    return { status: 409, fault: 'This link takes no more answers. Nothing was changed.' };
+    return { status: 409, fault: 'This link no longer accepts answers. Nothing was changed.' };
   const replies = readReplyForm(form, { mail, open }, local);
   if ('fault' in replies) return { status: 422, fault: `Your answer was not saved. ${replies.fault}`, form };
   const stored = await Promise.all(replies.map((reply) => store(engine, reply)));
   const isSaved =
     stored.every(Boolean) || isRepeated(form, { mail, ...(await readSlots(engine, mail)) }, local);
   if (isSaved) return { status: 200, saved: true };
-  return { status: 409, fault: 'Another answer arrived first. The answers below are the ones that count.' };
+  return { status: 409, fault: 'Another answer was saved before yours. The saved answers are shown below.' };
 }
 
 /** A double click or a reload sends the same answer again. "All" then means the servers that it was saved for. */

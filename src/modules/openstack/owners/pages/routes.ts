@@ -53,7 +53,7 @@ export default async function addOwnerPages(app: App, context: ServerContext): P
     );
     pages.setErrorHandler<{ statusCode?: number }>(async (error, _, reply) => {
       const status = error.statusCode ?? 503;
-      if (status >= 500) log.error('a page for owners failed', { why: messageOf(error) });
+      if (status >= 500) log.error('could not serve a page for owners', { why: messageOf(error) });
       return send(reply, { status, template: 'refused', data: { why: 'failed' } });
     });
     for (const purpose of ['verify', 'reply'] as const)

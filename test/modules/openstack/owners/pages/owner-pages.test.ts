@@ -228,7 +228,7 @@ describe('a link', () => {
     const link = linkTo(ALICE, await patchRunOn(0));
     for (const [fields, fault] of [
       [{ answer: 'maybe' }, 'Choose one of the answers'],
-      [{ answer: 'more-time', until: '2027-02-31' }, 'Enter the date'],
+      [{ answer: 'more-time', until: '2027-02-31' }, 'Enter the new deadline'],
       [{ answer: 'more-time', until: dateOn(2) }, 'That mail already gives web until'],
       [{ answer: 'more-time', until: dateOn(91) }, 'Choose a date before'],
       [{ answer: 'may-stop', from: `${dateOn(0)}T11:00` }, 'is in the past'],
@@ -293,7 +293,7 @@ describe('the reply to a patch notice', () => {
     feed[0] = report('web', 13, ['CVE-1', 'CVE-2']);
 
     expect(textTo(ALICE, overdue) + textTo(LEAD, overdue)).toBe('');
-    expect(textTo(OPS, overdue)).toMatch(/server web .*CVE-1/);
+    expect(textTo(OPS, overdue)).toMatch(/Server web .*CVE-1/);
     expect(await replies()).toMatchObject([{ needsDecision: true, time: `${dateOn(3)}T18:00:00.000Z` }]);
     expect(textTo(ALICE, await patchRunOn(13)).match(/CVE-\d/g)).toEqual(['CVE-2']);
 

@@ -179,7 +179,7 @@ describe('a CSV file', () => {
     {
       what: 'cut off in a row',
       text: 'host,id\na,CVE-1\nb',
-      words: 'row 3: has 1 cell, but the header has 2,its last line',
+      words: 'row 3: has 1 cell, but the header has 2,the last line',
     },
     { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,CVE-3\n', words: 'row 3: has 3 cells' },
     { what: 'cut off at the end of a row', text: 'host,id\na,CVE-1\nb,CVE-2', words: 'may be cut off' },
@@ -202,13 +202,17 @@ describe('a CSV file', () => {
       text: 'id,tags\nCVE-1,High\n',
       words: 'a column named host, serverId or addresses is required',
     },
-    { what: 'that is a web page', text: '<html><body>\nSign in\n', words: 'it has no header' },
+    {
+      what: 'that is a web page',
+      text: '<html><body>\nSign in\n',
+      words: 'the header matches no known scanner',
+    },
     {
       what: 'of which no row can be read',
       text: 'host,score,id\n,7,CVE-1\n',
       words: 'no line of the file can be read: row 2',
     },
-    { what: 'that is empty', text: '', words: 'it is empty' },
+    { what: 'that is empty', text: '', words: 'the file is empty' },
   ])('$what is refused whole', async ({ text, words }) => {
     await expect(poll(text)).rejects.toMatchObject({
       name: 'DropError',
@@ -371,7 +375,7 @@ describe('an NDJSON file', () => {
     const { complete, warnings } = await poll(`${line('a')}{"hosts":2}\n`);
 
     expect(complete).toBe(false);
-    expect(warnings).toEqual(['its last line says 2 hosts, but there are 1']);
+    expect(warnings).toEqual(['the last line announces 2 hosts, but the file contains 1']);
   });
 
   it('without machines has 0 as their number', async () => {
@@ -382,11 +386,11 @@ describe('an NDJSON file', () => {
     { what: 'invalid JSON', bad: '{"host":', words: 'line 2: "{\\"host\\":" is not valid JSON' },
     { what: 'an unknown key', bad: '{"host":"b","lastReprot":"x"}', words: 'did you mean `lastReport`?' },
     { what: 'no machine', bad: '{"os":"Debian"}', words: 'line 2: does not identify a host' },
-    { what: 'a list', bad: '[1]', words: 'line 2: must be a mapping' },
+    { what: 'a list', bad: '[1]', words: 'line 2: must be a JSON object' },
     {
       what: 'findings under another key',
       bad: '{"host":"b","vulnerabilities":["CVE-1"]}',
-      words: 'key "vulnerabilities": may hold findings',
+      words: 'key "vulnerabilities": may contain findings',
     },
   ])('with a line that is $what tells the others, and is not complete', async ({ bad, words }) => {
     const { complete, hosts, warnings } = await poll(`${line('a')}${bad}\n${line('c')}`);
@@ -410,7 +414,7 @@ describe('an NDJSON file', () => {
   });
 
   it('that is a JSON array is refused with the right format', async () => {
-    await expect(poll('[\n {"host":"a"}\n]\n')).rejects.toThrow("as jq -c '.[]' does");
+    await expect(poll('[\n {"host":"a"}\n]\n')).rejects.toThrow("jq -c '.[]' converts");
   });
 
   it('with an endless line is refused', async () => {
@@ -461,7 +465,7 @@ describe('a file', () => {
   });
 
   it('that should include clean machines, but is empty, is an error', async () => {
-    await expect(poll('host,id\n', { listsClean: true })).rejects.toThrow('the file lists no machines');
+    await expect(poll('host,id\n', { listsClean: true })).rejects.toThrow('the file lists no hosts');
   });
 
   it('that is missing is a retryable error', async () => {
@@ -607,12 +611,16 @@ describe('a folder of machine files', () => {
 
   it.each([
     { what: 'cut off in the middle', text: 'id:x\nmachine_na', words: 'cut off' },
-    { what: 'cut off in its first part', text: 'id:x\nmachine_name:b\n', words: 'it has no line email:' },
+    {
+      what: 'cut off in its first part',
+      text: 'id:x\nmachine_name:b\n',
+      words: 'the line "email:" is missing',
+    },
     { what: 'of no machine', text: 'hello\n', words: 'the line "id:" is missing' },
     {
       what: 'garbled',
       text: `${HEAD.join('\n')}\nPAKITI INFO\nCVE:2017-15906\n`,
-      words: 'has a report, but no line',
+      words: 'has a report, but the line',
     },
     { what: 'endless', text: 'id:x\n'.repeat(300_000), words: 'is larger than' },
   ])('with a file that is $what is not complete', async ({ text, words }) => {
@@ -629,7 +637,7 @@ describe('a folder of machine files', () => {
       files: { 'a.txt': 'x' },
       words: 'no file in the folder can be read',
     },
-    { what: 'has no reporting machine', files: { 'a.txt': HEAD }, words: 'the file lists no machines' },
+    { what: 'has no reporting machine', files: { 'a.txt': HEAD }, words: 'the file lists no hosts' },
   ])('that $what is broken', async ({ files, words }) => {
     await expect(pollFiles(files as Record<string, string>)).rejects.toMatchObject({
       name: 'DropError',

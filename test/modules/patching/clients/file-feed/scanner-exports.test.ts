@@ -145,11 +145,14 @@ describe('the export of a scanner', () => {
   it('names ratings that are not understood', async () => {
     const read = await poll(sample('katello.csv').replace('Important', 'Wichtig'));
 
-    expect(read.warnings).toEqual([expect.stringContaining('count as severity unknown: "Wichtig"')]);
+    expect(read.warnings).toEqual([expect.stringContaining('their severity is unknown: "Wichtig"')]);
   });
 
   it.each([
-    ['it has only 2 of 125 findings', sample('wazuh.json').replace('"value": 2', '"value": 125')],
+    [
+      'the export contains only 2 of 125 findings',
+      sample('wazuh.json').replace('"value": 2', '"value": 125'),
+    ],
     ['did not finish', sample('greenbone.xml').replace('Done', 'Interrupted')],
     ['may be cut off', sample('greenbone.csv').slice(0, -60)],
     ['Invalid Closing Quote', sample('tenable-sc.csv').replace('03:00:00 UTC"', '03:00:00 UTC')],
@@ -163,14 +166,14 @@ describe('the export of a scanner', () => {
 
   it.each<[string, string | Uint8Array]>([
     [
-      'its column "Risk Level" may contain severity ratings that would be lost',
+      'the column "Risk Level" may contain severity ratings that would be lost',
       'IP,CVE,CVSS,Risk Level\n192.0.2.1,CVE-2026-1001,5.0,High\n',
     ],
     ['the file is XML in an unknown layout', '<NexposeReport><nodes/></NexposeReport>'],
-    ['it is JSON in an unknown layout', '{\n"scannedCves": {}\n}'],
-    ['it is cut off or not valid JSON', sample('trivy.json').slice(0, -20)],
-    ['so it is cut off', sample('scan.nessus').slice(0, -40)],
-    ['nested more than 64 deep', '<a>'.repeat(100)],
+    ['the file is JSON in an unknown layout', '{\n"scannedCves": {}\n}'],
+    ['the file is cut off or not valid JSON', sample('trivy.json').slice(0, -20)],
+    ['cut off before the last closing XML tag', sample('scan.nessus').slice(0, -40)],
+    ['nested more than 64 levels deep', '<a>'.repeat(100)],
     ['not an .xlsx workbook', zipSync({ 'report.csv': strToU8('host,id\n') })],
     ['the workbook cannot be opened', workbook([['host']]).slice(0, 200)],
   ])('is refused, because %s', async (why, content) => {
@@ -201,7 +204,7 @@ describe('the export of a scanner', () => {
     expect([whole.complete, summary(whole)]).toEqual([true, ['db-1: ', 'web-1: CVE-2026-1001 critical']]);
     expect(await pollAt(dir)).toMatchObject({
       complete: false,
-      warnings: ['1 problem in the files of the folder: mail-1.json: it is empty'],
+      warnings: ['1 problem in the files of the folder: mail-1.json: the file is empty'],
     });
   });
 });

@@ -175,7 +175,7 @@ describe('a pitfall of Pakiti', () => {
       name: 'HttpError',
       retryable: true,
       message: expect.stringMatching(
-        /^Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php returned an empty response, as Pakiti does/,
+        /^Pakiti at 127\.0\.0\.1:\d+: GET api\/hosts\.php returned an empty response, which usually means/,
       ),
     });
   });
@@ -215,7 +215,7 @@ describe('a pitfall of Pakiti', () => {
 
     await expect(poll(server, { hostGroup: 'NOPE' })).rejects.toMatchObject({
       retryable: false,
-      message: expect.stringContaining('no machine of the host group "NOPE", but 1 row of others'),
+      message: expect.stringContaining('no hosts of the host group "NOPE", but 1 row of other groups'),
     });
   });
 
@@ -270,7 +270,7 @@ describe('a pitfall of Pakiti', () => {
 
     expect(told.complete).toBe(false);
     expect(told.warnings).toEqual([
-      expect.stringMatching(/^no host has reported since \w{3} \d+ \w{3} \d{4} [\d:]{5} UTC: /),
+      expect.stringMatching(/^no host has reported since \w{3} \d+ \w{3} \d{4} [\d:]{5} UTC; check /),
     ]);
     expect(await poll(server, { staleMs: 6 * 86_400_000 })).toMatchObject({ complete: true });
   });
@@ -343,7 +343,9 @@ describe('a pitfall of Pakiti', () => {
     const server = await pakiti({ zone: 'Asia/Tokyo' });
     server.report({ host: VM, at: new Date(), cves: ['CVE-2024-6387'] });
 
-    expect((await poll(server)).warnings).toEqual([expect.stringContaining('in the future: is `timezone`')]);
+    expect((await poll(server)).warnings).toEqual([
+      expect.stringContaining('in the future; check `timezone`'),
+    ]);
     expect((await poll(server, { timezone: 'Asia/Tokyo' })).warnings).toEqual([]);
   });
 
@@ -462,7 +464,7 @@ describe('a pitfall of Pakiti', () => {
     );
     await expect(poll(server, { silentMs: 50 })).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining('the response broke off: no data for 0.05 s'),
+      message: expect.stringContaining('the response was interrupted: no data for 0.05 s'),
     });
     await expect(poll(server, { wholeMs: 50 })).rejects.toMatchObject({
       retryable: true,
@@ -525,7 +527,13 @@ describe('an incomplete response of Pakiti', () => {
       retryable: false,
       words: 'a web page instead of data',
     },
-    { status: 200, type: 'text/csv', body: 'a,b\n1,2\n', retryable: false, words: 'has no column tag, cve' },
+    {
+      status: 200,
+      type: 'text/csv',
+      body: 'a,b\n1,2\n',
+      retryable: false,
+      words: 'the header lacks tag, cve',
+    },
   ])('$status $type “$body” tells nothing', async ({ status, type, body, retryable, words }) => {
     const server = await pakiti();
     server.answer('hosts.php', (_, response) =>
@@ -542,7 +550,7 @@ describe('an incomplete response of Pakiti', () => {
       words: 'declares XML entities',
     },
     { what: 'is cut off', xml: '<cveTags><cveTag><cveName>CVE', words: 'the response is not valid' },
-    { what: 'is another document', xml: '<other/>', words: 'it has no <cveTags>' },
+    { what: 'is another document', xml: '<other/>', words: 'the element <cveTags> is missing' },
   ])('of tags, which $what, leaves open whether the list is whole', async ({ xml, words }) => {
     const server = await pakiti();
     server.answer('exportCvesTags.php', (_, response) =>
@@ -628,7 +636,7 @@ it.each<[string, RequestListener]>([
     list((response) => response.end('<br />\n<b>Deprecated</b>:  Creation of "it"<br />\n')),
   ],
   [
-    '/login: redirects are not followed',
+    '/login: Nightshift does not follow redirects',
     (_, response) => response.writeHead(302, { location: '/login?t=secret' }).end(),
   ],
 ])('names the cause of an unusable response: %s', async (why, answer) => {

@@ -221,7 +221,7 @@ describe('a pitfall of Prometheus', () => {
     {
       what: 'no machine has a collector',
       metrics: { up: [of('vm1', '1'), of('vm2', '1')] },
-      words: '2 machines up, but none has metrics about updates',
+      words: '2 machines are up, but none has metrics about updates',
       retryable: false,
     },
   ])(

@@ -1,0 +1,25 @@
+/** Labels for the steps of `patch-compliance` and `read-bounces`. */
+import type { StepLabels } from '../../../core/actions/step-labels.ts';
+
+const COMPLIANCE_LABELS = new Map([
+  ['look', 'Read the feed and evaluate the servers'],
+  ['remember', 'Store the findings'],
+  ['decide', 'Decide who gets a notice'],
+  ['follow up replies', 'Send mails about replies from owners'],
+  ['tell', 'Queue the notices'],
+  ['report', 'Report to operators'],
+]);
+
+const BOUNCE_LABELS = new Map([
+  ['take refusals', 'Process addresses that the mail relay rejected'],
+  ['tell operators', 'Notify operators'],
+]);
+
+/** Other jobs have steps with the same keys, so the first step of the run shows which job it is. */
+const stepLabels: StepLabels = ([first]) => {
+  if (first?.key === 'take refusals') return (key) => BOUNCE_LABELS.get(key);
+  const isPoll = first?.key === 'look' && Object.hasOwn(Object(first.value), 'takenAt');
+  return (key) => (isPoll ? COMPLIANCE_LABELS.get(key.replace(/ \d+$/, '')) : undefined);
+};
+
+export default stepLabels;

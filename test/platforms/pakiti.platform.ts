@@ -103,7 +103,7 @@ const OUTAGES: readonly Outage[] = [
   { days: [20, 21], says: 'display_errors', begin: async (pakiti) => pakiti.fault('display-errors') },
   {
     days: [24, 25],
-    says: 'its database is down',
+    says: 'the Pakiti database is down',
     begin: bySql('alter user pakiti@localhost account lock', 'alter user pakiti@localhost account unlock'),
   },
   {

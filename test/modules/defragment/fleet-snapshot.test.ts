@@ -183,7 +183,7 @@ describe('a snapshot', () => {
     expect(leftOut).toEqual([
       { server: 'nowhere', why: 'it is on no hypervisor (SHELVED_OFFLOADED)' },
       { server: 'unseen', why: 'Nova cannot see it: its cell is down' },
-      { server: 'lost', why: 'there is no hypervisor named hv9' },
+      { server: 'lost', why: 'no hypervisor is called hv9' },
     ]);
   });
 });

@@ -324,7 +324,7 @@ describe('faults of a plan', () => {
 
   it.each<[string, DefragmentPlan, string]>([
     ['an unknown server', edit(0, 'a1', { server: 's9' }), '1 s9: no server has the id s9'],
-    ['an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: there is no hypervisor named hv9'],
+    ['an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: no hypervisor is called hv9'],
     ['a server that is elsewhere', edit(0, 'a1', { from: 'hv3' }), '1 a1: a1 is on hv1, not on hv3'],
     ['a move to where it is', edit(0, 'a1', { to: 'hv1' }), '1 a1: a1 is on hv1 already'],
     [

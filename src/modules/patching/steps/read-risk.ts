@@ -106,9 +106,7 @@ async function readAssessments(
   if (!matchesOn(ctx, 'automatable') && !matchesOn(ctx, 'impact')) return new Map();
   const read = ctx.vulnerabilities?.assessment;
   if (read === undefined) {
-    warn(
-      'vulnerabilities.assessments is not set, so `automatable` and `impact` are unknown for all CVEs',
-    );
+    warn('vulnerabilities.assessments is not set, so `automatable` and `impact` are unknown for all CVEs');
     return new Map();
   }
   const rows = new Map(await table(PATCH_ASSESSMENTS).all<AssessmentRow>());

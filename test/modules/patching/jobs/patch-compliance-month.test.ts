@@ -109,7 +109,7 @@ it.each([
 
     expect(state).toBe('succeeded');
     for (const { owner } of SERVERS)
-      if (lines.includes(`of ${owner}: `))
+      if (lines.includes(`(owner ${owner}) still has `))
         expect(toldBefore(owner, day), `${owner} on day ${day}`).toBe(true);
     const told = SERVERS.filter(({ owner }) => toldBefore(owner, day)).length;
     expect(Number(/(\d+) not due for a reminder/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(told);

@@ -44,7 +44,11 @@ function situation({ hosts, parallel, options, state, servers = [A, B], groups =
 
 describe('a second drain', () => {
   it.each<[objection: string, reason: string, change: Change]>([
-    ['room lacks memory', 'no other hypervisor has', { hosts: { room: { used: { ...size(116), vcpus: 0 } } } }],
+    [
+      'room lacks memory',
+      'no other hypervisor has',
+      { hosts: { room: { used: { ...size(116), vcpus: 0 } } } },
+    ],
     ['room is out of service', 'no other hypervisor has', { hosts: { room: { up: false } } }],
     ['b must stay in zone nova', 'other zones have room', { hosts: { room: { zone: 'far' } } }],
     [

@@ -7,6 +7,8 @@
  * session. `stopped` exists if it was ended from outside, `plain` if the disk was too full to write `begun`.
  * `full` exists if the disk had no room for all output, `collected` if a long output has been read to its end.
  * Such output is deleted after an hour, and folders after a month, when the next command starts.
+ *
+ * It runs for every step on every host, so it uses commands that are built into the shell where it can.
  */
 
 /** Prefix of the first line. A host that does not print it has not run the program. */
@@ -112,7 +114,7 @@ shift 6
 unable() { echo "unable $*"; exit 0; }
 runs() { [ -e "$dir/lock" ] && ! flock -sn 7 7<"$dir/lock"; }
 know() { begun=; { read -r begun <"$dir/begun"; } 2>/dev/null; }
-writable() { { mkdir -p "$all" && touch "$all/lock"; } 2>/dev/null; }
+writable() { { { [ -d "$all" ] || mkdir -p "$all"; } && true >>"$all/lock"; } 2>/dev/null; }
 
 begin() {
   if runs; then
@@ -130,7 +132,7 @@ begin() {
     true >"\${mark%/*}/log"
     rm -f "\${mark%/*}/err" "\${mark%/*}/exit" "$mark"
   done 2>/dev/null
-  { rm -rf "$dir" && mkdir "$dir" && touch "$dir/plain" "$dir/log" "$dir/lock"; } 2>/dev/null ||
+  { { [ ! -e "$dir" ] || rm -rf "$dir"; } && mkdir "$dir" && true >"$dir/plain" >"$dir/log" >"$dir/lock"; } 2>/dev/null ||
     unable "$dir cannot be written"
   exec 9>"$dir/lock"
   flock 9
@@ -140,12 +142,10 @@ begin() {
   exec 9>&-
   know
 }
+# An older setsid has no --fork, and then starts nothing.
 start() {
-  if setsid --fork true 2>/dev/null; then
-    setsid --fork sh -c "$runner" runner "$dir" "$mask" "$apart" "$limit" "$@" >/dev/null 2>&1 8>&- 9>&9
-  else
+  setsid --fork sh -c "$runner" runner "$dir" "$mask" "$apart" "$limit" "$@" >/dev/null 2>&1 8>&- 9>&9 ||
     { setsid sh -c "$runner" runner "$dir" "$mask" "$apart" "$limit" "$@" <&6 6<&- >/dev/null 2>&1 8>&- 9>&9 & } 6<&0
-  fi
 }
 
 same() { [ "$1 $2" = "$4 $5" ]; }
@@ -160,7 +160,8 @@ again() { [ "$2" = "$5" ]; }
 overtaken() { [ "$1" -gt "$4" ]; }
 
 copy() {
-  size=$(($(wc -c <"$1")))
+  size=0
+  [ ! -s "$1" ] || size=$(($(wc -c <"$1")))
   [ "$size" -le "$2" ] || tail -c "+$(($2 + 1))" "$1" | head -c "$((size - $2))" || exit
 }
 

@@ -15,8 +15,9 @@ interface Monitor {
 export const HAS_ALERTMANAGER = isHere('prometheus-alertmanager') && isHere('amtool');
 export const HAS_PROMETHEUS = isHere('prometheus');
 
-export function startAlertmanager(): Promise<Monitor> {
-  const config = 'route: { receiver: none }\nreceivers: [{ name: none }]\n';
+export function startAlertmanager(
+  config = 'route: { receiver: none }\nreceivers: [{ name: none }]\n',
+): Promise<Monitor> {
   return start('prometheus-alertmanager', config, (dir, port) => [
     `--storage.path=${dir}`,
     `--web.listen-address=127.0.0.1:${port}`,

@@ -5,6 +5,8 @@
  * nobody can intend are errors: `fri-mon`, 30 February, letters after a number. This does not use
  * cron-parser, because that throws at run time if the items of a list overlap, and runs a job on either day
  * where cron requires both.
+ *
+ * Three forms come from Quartz: `L` for the last day of the month, `fri#3` for its third Friday, and `friL` for its last.
  */
 
 import { didYouMeanMessage } from '../validation-messages.ts';
@@ -20,6 +22,7 @@ const LONGEST = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 export interface CronTimes {
   readonly minutes: readonly number[];
   readonly hours: readonly number[];
+  /** Negative days count from the end of the month, whose last day is -1. */
   readonly days: readonly number[];
   /** From 1 on. */
   readonly months: readonly number[];
@@ -92,7 +95,9 @@ function readCron(expression: string): CronTimes | string {
     const names = FIELDS.map((field) => field.name).join(', ');
     return `a schedule has 5 fields (${names}), this has ${written === '' ? 0 : given.length}`;
   }
-  const read = FIELDS.map((field, i) => readField(given[i]!, field));
+  const [, ofMonth, week] = /^(\w+?)(?:#([1-5])|l)$/i.exec(given[4]!) ?? [];
+  if (ofMonth !== undefined && given[2] !== '*') return `"${given[4]}" needs * as the day of month`;
+  const read = FIELDS.map((field, i) => readField(given.with(4, ofMonth ?? given[4]!)[i]!, field));
   const fault = read.find((field) => typeof field === 'string');
   if (fault !== undefined) return fault;
 
@@ -101,13 +106,19 @@ function readCron(expression: string): CronTimes | string {
   const times: CronTimes = {
     minutes: minutes!,
     hours: hours!,
-    days: days!,
+    days: ofMonth === undefined ? days! : daysOfWeek(week),
     months: months!,
     weekdays: [...new Set(weekdays!.map((one) => one % 7))].toSorted((a, b) => a - b),
     needsBoth: day! || weekday!,
     followsClock: minute! || hour!,
   };
   return isEverDue(times) ? times : `is never due: day ${given[2]} does not occur in month ${given[3]}`;
+}
+
+/** The days of a month on which a weekday occurs for the nth time, or else for the last time. */
+function daysOfWeek(nth: string | undefined): number[] {
+  const first = nth === undefined ? -7 : Number(nth) * 7 - 6;
+  return Array.from({ length: 7 }, (_, i) => first + i);
 }
 
 /** The numbers of a field, or the error. */
@@ -120,6 +131,7 @@ function readField(written: string, field: CronField): number[] | string {
 /** One item of a list: `*`, a value or a range, optionally with a step. */
 function readItem(item: string, field: CronField): number[] | string {
   const { name, min, max, words } = field;
+  if (field === FIELDS[2] && /^l$/i.test(item)) return [-1];
   const [, from = '', to, step] = /^([a-z0-9]+|\*)(?:-([a-z0-9]+))?(?:\/(\d+))?$/i.exec(item) ?? [];
   const limits = words.length === 0 ? `${min}–${max}` : `${min}–${max} or ${words[0]}–${words.at(-1)}`;
   const fault = `"${item}" is not a valid ${name} (${limits})`;

@@ -75,7 +75,9 @@ function startOfDay(wall: WallClock): WallClock {
 function isDueOn({ days, months, weekdays, needsBoth }: CronTimes, day: WallClock): boolean {
   const date = new Date(day);
   if (!months.includes(date.getUTCMonth() + 1)) return false;
-  const [byDay, byWeekday] = [days.includes(date.getUTCDate()), weekdays.includes(date.getUTCDay())];
+  const length = new Date(Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + 1, 0)).getUTCDate();
+  const byDay = days.includes(date.getUTCDate()) || days.includes(date.getUTCDate() - length - 1);
+  const byWeekday = weekdays.includes(date.getUTCDay());
   return needsBoth ? byDay && byWeekday : byDay || byWeekday;
 }
 

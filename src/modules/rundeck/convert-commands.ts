@@ -1,6 +1,7 @@
 /** Conversion of Rundeck's commands and scripts. Values are passed as arguments or variables, never pasted into code. */
 import type { Fields } from './fields.ts';
 import { type ImportNotes, NotConvertible } from './notes.ts';
+import { replaceInPython } from './python-text.ts';
 import { replaceInShell, splitArguments } from './shell-text.ts';
 import { environmentName, IN_COMMAND, IN_SCRIPT, type Variables } from './variables.ts';
 
@@ -17,13 +18,17 @@ const WINDOWS = /^\S*(powershell|\.exe)\b|^cmd \//i;
 /** A command of PowerShell at the start of a line, such as `Get-Service`. */
 const CMDLET = /^\(?(Get|Set|New|Remove|Start|Stop|Restart|Write|Invoke|Test)-[A-Z]\w+(?![\w./-])/m;
 const SHELL = /\b(ba|da|k|z)?sh\b/;
+const PYTHON = /\bpython[\d.]*\b/;
+/** Stands for a literal @ while placeholders are replaced. No script contains it. */
+const LITERAL_AT = '\0';
 /** Syntax, assignments and built-in commands. */
 const NEEDS_SHELL =
   /[^\w @%+=:,./-]|^\w+=|^(cd|exit|export|source|\.|set|ulimit|umask|type|command|exec|eval|time)(\s|$)/;
 /** A value in the arguments of a program that may execute them, where YAML jobs allow no template. */
 const RUNS_CODE = /(\b(ssh|watch)| -[a-z]*[ce][a-z]*) .*\$\{/;
 /** What a shell expands in the arguments of a script. */
-const EXPANDED = /(?<!\S)~|[$`*?|;&<>]/;
+const EXPANDED = /(?<!\S)~|[$`*?]/;
+const OPERATOR = /[|;&<>]/;
 const RAISES_ITSELF = /\b(sudo|su|runuser)\b.*\$\{?(0|BASH_SOURCE)\b/;
 /** Rundeck leaves code without `#!` to the login shell. */
 const LOGIN_SHELL = ['bash'];
@@ -37,11 +42,9 @@ export function convertCommand(line: string, to: CommandConversion): object {
       'commands contain @option.NAME@ or the like, which is the syntax for scripts; it is now replaced by its value',
     );
   const command = line.trim().replaceAll(IN_SCRIPT, (_, name: string) => `\${${name}}`);
-  const names = [...command.matchAll(IN_COMMAND)].map(([, name]) => name!);
+  const names = namesIn(command, IN_COMMAND);
   const words = command.split(/ +/).map((word) => variables.fill(word));
-  const secrets = names.filter((name) => variables.isSecret(name));
-  for (const name of secrets)
-    to.notes.decisions.add(`${to.place} passes ${name} in a command line, where a process list may show it`);
+  const secrets = noteSecrets(names, to);
   const isPlain =
     !NEEDS_SHELL.test(command.replaceAll(IN_COMMAND, 'x')) &&
     secrets.length === 0 &&
@@ -49,30 +52,52 @@ export function convertCommand(line: string, to: CommandConversion): object {
     !RUNS_CODE.test(command);
   if (isPlain) return { [isLocal ? 'local' : 'ssh']: words, ...environmentOf(command, variables) };
 
-  const text = replaceInShell(command, IN_COMMAND, (name, isQuoted) => {
-    const variable = environmentName(name);
-    if (isQuoted || name.startsWith('unquoted')) return expansionOf(name);
-    return variables.mayBeEmpty(name) ? `\${${variable}:+"$${variable}"}` : `"${expansionOf(name)}"`;
-  });
+  const text = asShellCode(command, variables);
   return {
     script: { text, interpreter: LOGIN_SHELL, ...(isLocal && { local: true }) },
     ...environmentOf(text, variables, names),
   };
 }
 
+function asShellCode(command: string, variables: Variables): string {
+  return replaceInShell(command, IN_COMMAND, (name, isQuoted) => {
+    const variable = environmentName(name);
+    if (isQuoted || name.startsWith('unquoted')) return expansionOf(name);
+    return variables.mayBeEmpty(name) ? `\${${variable}:+"$${variable}"}` : `"${expansionOf(name)}"`;
+  });
+}
+
+function namesIn(text: string, placeholder: RegExp): string[] {
+  return [...text.matchAll(placeholder)].map(([, name]) => name!);
+}
+
+/** Returns those of the variables that are secrets. */
+function noteSecrets(names: readonly string[], { variables, notes, place }: CommandConversion): string[] {
+  const secrets = names.filter((name) => variables.isSecret(name));
+  for (const name of secrets)
+    notes.decisions.add(`${place} passes ${name} in a command line, where a process list may show it`);
+  return secrets;
+}
+
 /** An inline script, or a script file on Rundeck's server. */
 export function convertScript(step: Fields, to: CommandConversion): object {
   const { variables, notes, isLocal, place } = to;
-  const [code, file] = [step.text('script')?.trimStart(), step.text('scriptfile')];
-  const given = step.text('scriptInterpreter')?.replace(/\s*\$\{scriptfile\}\s*$/, '');
+  const file = step.text('scriptfile');
+  // In a script, @@ stands for @.
+  const code = step
+    .text('script')
+    ?.trimStart()
+    .replaceAll(RegExp(`@@|${IN_SCRIPT.source}`, 'g'), (found) => (found === '@@' ? LITERAL_AT : found));
   const line = step.text('args') ?? '';
-  step.ignore('fileExtension');
+  // `bash <` reads the script from its standard input, which comes to the same if there are no arguments.
+  const given = step
+    .text('scriptInterpreter')
+    ?.replace(/\s*\$\{scriptfile\}\s*$/, '')
+    .replace(/\s*<\s*$/, (redirection) => (line.trim() === '' ? '' : redirection));
+  for (const key of ['autoSecureInput', 'passSecureInput'])
+    if (step.flag(key)) throw new NotConvertible(`it used ${key}; pass the secrets in \`env\` or \`stdin\``);
+  step.ignore('fileExtension', ...(file === undefined ? ['expandTokenInScriptFile'] : []));
   refuseWindows(given ?? '');
-  const syntax = EXPANDED.exec(line.replaceAll(IN_COMMAND, '').replaceAll(/"[^"]* [^"]*"|'[^']*'/g, ''))?.[0];
-  if (syntax !== undefined && !isLocal)
-    throw new NotConvertible(
-      `the shell of the node expanded ${syntax} in its arguments, which are now passed unchanged; move that into the script`,
-    );
   if (given === undefined && code?.startsWith('#!') === false) refuseWindows(code);
   if (step.flag('interpreterArgsQuoted') && given)
     throw new NotConvertible(
@@ -81,10 +106,17 @@ export function convertScript(step: Fields, to: CommandConversion): object {
   // The uploaded file is neither executable nor readable by other users, so sudo has to be the step's own.
   const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(given ?? '') ?? [];
   const program = splitArguments(given?.slice(sudo.length) ?? '');
-  if (/^-|^su$/.test(program[0] ?? '') || given?.includes('$'))
+  if (/^-|^su$|=/.test(program[0] ?? '') || [OPERATOR, EXPANDED].some((syntax) => syntax.test(given ?? '')))
     throw new NotConvertible(`write its interpreter "${given}" with \`sudo\` and \`interpreter\``);
   const interpreter = program.length === 0 && code?.startsWith('#!') === false ? LOGIN_SHELL : program;
-  const text = code === undefined ? undefined : withVariables(code, interpreter, to);
+  const language = interpreter.join(' ') || (code?.split('\n', 1)[0] ?? '');
+  const isShell = code !== undefined && SHELL.test(language);
+  const setArguments = argumentsAsCode(line, { isShell, hasSudo: sudo !== '' }, to);
+  const text =
+    code &&
+    withVariables(code, language, to)
+      .replaceAll(LITERAL_AT, '@')
+      .replace(/^(#!.*\n)?/, (first) => first + setArguments);
   if (file !== undefined) {
     const tokens = step.flag('expandTokenInScriptFile')
       ? ', and replace each @option.NAME@ in it with $RD_OPTION_NAME'
@@ -93,7 +125,8 @@ export function convertScript(step: Fields, to: CommandConversion): object {
       `${place}: the export does not contain ${file}; copy it from Rundeck's server${tokens}`,
     );
   }
-  if ([...line.matchAll(IN_COMMAND)].some(([, name]) => variables.mayBeEmpty(name!)))
+  const inLine = namesIn(line, IN_COMMAND);
+  if (setArguments === '' && inLine.some((name) => variables.mayBeEmpty(name)))
     notes.decisions.add(`${place}: an option without a value is passed as an empty argument`);
   return {
     script: {
@@ -101,21 +134,45 @@ export function convertScript(step: Fields, to: CommandConversion): object {
       ...(interpreter.length > 0 && { interpreter }),
       ...(isLocal && { local: true }),
     },
-    ...(line.trim() && { args: splitArguments(line).map((word) => variables.fill(word)) }),
+    ...(setArguments === '' &&
+      line.trim() && { args: splitArguments(line).map((word) => variables.fill(word)) }),
     ...(sudo && { sudo: user ?? true }),
-    ...environmentOf(
-      text ?? '',
-      variables,
-      [...(code ?? '').matchAll(IN_SCRIPT)].map(([, name]) => name!),
-    ),
+    ...environmentOf(text ?? '', variables, [...namesIn(code ?? '', IN_SCRIPT), ...inLine]),
   };
 }
 
-function withVariables(code: string, interpreter: readonly string[], to: CommandConversion): string {
-  const [placeholder] = code.matchAll(IN_SCRIPT);
-  if (placeholder && !SHELL.test(interpreter.join(' ') || code.split('\n', 1)[0]!))
+/**
+ * Rundeck passed the arguments of a script through a shell. If they need one, or contain a secret, this returns a line
+ * with which the script sets its own arguments. Otherwise it returns an empty text.
+ */
+function argumentsAsCode(
+  line: string,
+  { isShell, hasSudo }: { readonly isShell: boolean; readonly hasSudo: boolean },
+  to: CommandConversion,
+): string {
+  // Rundeck puts single quotes around an argument that contains a space.
+  const quoted = line
+    .trim()
+    .replaceAll(/"[^"]*"|'[^']*'/g, (text) => text.replace(/^"([^']* [^']*)"$/, "'$1'"));
+  const bare = quoted.replaceAll(IN_COMMAND, '').replaceAll(/'[^']*'/g, '');
+  const syntax = (OPERATOR.exec(bare) ?? EXPANDED.exec(bare))?.[0];
+  if (syntax !== undefined && (!isShell || hasSudo || OPERATOR.test(syntax)))
     throw new NotConvertible(
-      `${placeholder[0]} is in a script that is not for a shell; read the environment variable ${environmentName(placeholder[1]!)} instead`,
+      `a shell interpreted ${syntax} in its arguments, which are now passed unchanged; move that into the script`,
+    );
+  const hasSecret = namesIn(line, IN_COMMAND).some((name) => to.variables.isSecret(name));
+  return isShell && (syntax !== undefined || hasSecret)
+    ? `set -- ${asShellCode(quoted, to.variables)}\n`
+    : '';
+}
+
+/** `language` is the interpreter, or the first line of the script. */
+function withVariables(code: string, language: string, to: CommandConversion): string {
+  const [placeholder] = code.matchAll(IN_SCRIPT);
+  if (PYTHON.test(language)) return replaceInPython(code);
+  if (placeholder && !SHELL.test(language))
+    throw new NotConvertible(
+      `${placeholder[0]} is in a script that is neither for a shell nor in Python; read the environment variable ${environmentName(placeholder[1]!)} instead`,
     );
   if (placeholder && RAISES_ITSELF.test(code))
     throw new NotConvertible(
@@ -145,7 +202,11 @@ function expansionOf(name: string): string {
   return `\${${environmentName(name)}?}`;
 }
 
-function environmentOf(code: string, variables: Variables, placeholders?: readonly string[]): object {
+export function environmentOf(
+  code: string,
+  variables: Variables,
+  placeholders?: readonly string[],
+): { env?: Record<string, string> } {
   const env = variables.environmentFor(code, placeholders);
   return Object.keys(env).length === 0 ? {} : { env };
 }

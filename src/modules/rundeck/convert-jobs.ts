@@ -4,20 +4,25 @@ import { formatPath } from '../../common/validation-messages.ts';
 import { readDefinition } from '../../core/yaml-jobs/read-definition.ts';
 import { convertOptions, type ImportedOption } from './convert-options.ts';
 import { convertNotifications, convertSchedule, zoneOf } from './convert-settings.ts';
-import { convertSteps } from './convert-steps.ts';
+import { type Callee, convertSteps } from './convert-steps.ts';
 import { convertTargets, hasNodeFilter } from './convert-targets.ts';
 import type { Fields } from './fields.ts';
 import { camelCase, claimName, kebabCase } from './names.ts';
 import { ImportNotes, NotConvertible } from './notes.ts';
+import type { OtherNodes } from './reference-nodes.ts';
 import { Variables } from './variables.ts';
 
-interface SourceJob {
-  readonly name: string;
-  /** Group and name in Rundeck. */
-  readonly original: string;
-  readonly fields: Fields;
-  readonly options: readonly ImportedOption[];
+interface SourceJob extends Callee {
   readonly notes: ImportNotes;
+  /** Whether it is the copy of a job for the nodes that a reference chooses. */
+  readonly isCopy?: true;
+}
+
+/** What the conversion of one job needs to know about the others. */
+interface WholeImport {
+  readonly exported: readonly SourceJob[];
+  readonly project: string | undefined;
+  readonly copyOf: (job: Callee, nodes: OtherNodes) => Callee;
 }
 
 export interface ImportedJob extends Pick<SourceJob, 'name' | 'original' | 'notes'> {
@@ -55,6 +60,13 @@ export function convertJobs(
 ): ImportedJob[] {
   const names = new Set(reserved);
   const secrets = new Map<string, string>();
+  const optionsOf = (job: string, fields: Fields, notes: ImportNotes): ImportedOption[] =>
+    // Jobs share a secret only if they shared its place in the key storage.
+    convertOptions(fields, notes, (option, path = `${job} ${option}`) => {
+      if (!secrets.has(path))
+        secrets.set(path, claimName(camelCase(option, 'secret'), new Set(secrets.values())));
+      return secrets.get(path)!;
+    });
   const sources = exported.map((fields): SourceJob => {
     const original = fullName(fields);
     const short = kebabCase(fields.text('name') ?? '', 'job');
@@ -63,29 +75,42 @@ export function convertJobs(
     );
     const name = claimName(isAmbiguous || names.has(short) ? kebabCase(original, 'job') : short, names);
     const notes = new ImportNotes();
-    // Jobs share a secret only if they shared its place in the key storage.
-    const secretName = (option: string, path = `${name} ${option}`): string => {
-      if (!secrets.has(path))
-        secrets.set(path, claimName(camelCase(option, 'secret'), new Set(secrets.values())));
-      return secrets.get(path)!;
-    };
-    return { name, original, fields, notes, options: convertOptions(fields, notes, secretName) };
+    return { name, original, fields, notes, options: optionsOf(name, fields, notes) };
   });
-  return withCallees(sources.map((source) => convertJob(source, sources, project)));
+
+  const copies = new Map<string, SourceJob>();
+  const copyOf = (job: Callee, { changes, options: more }: OtherNodes): Callee => {
+    const key = JSON.stringify([job.name, changes, more]);
+    if (copies.has(key)) return copies.get(key)!;
+    const [fields, notes] = [job.fields.with(changes), new ImportNotes()];
+    notes.decisions.add(
+      `it is a copy of ${job.name} with the nodes on which another job calls it: keep both up to date`,
+    );
+    const name = claimName(`${job.name}-called`, names);
+    const options = [...optionsOf(job.name, fields, notes), ...more];
+    copies.set(key, { name, original: job.original, fields, notes, options, isCopy: true });
+    return copies.get(key)!;
+  };
+  const whole = { exported: sources, project, copyOf };
+  const jobs = sources.map((source) => convertJob(source, whole));
+  // This also reaches the copies that are added meanwhile.
+  for (const copy of copies.values()) jobs.push(convertJob(copy, whole));
+  return withCallees(jobs);
 }
 
 function convertJob(
-  { name, original, fields, options, notes }: SourceJob,
-  all: readonly SourceJob[],
-  project: string | undefined,
+  { name, original, fields, options, notes, isCopy }: SourceJob,
+  { exported, project, copyOf }: WholeImport,
 ): ImportedJob {
   const isLocal = !hasNodeFilter(fields);
   const id = fields.text('uuid') ?? fields.text('id');
   const constants = Object.entries({
     name: fields.text('name'),
     group: fields.text('group') ?? '',
-    id,
+    // Rundeck makes up an id when it loads a job that has none.
+    id: id ?? name,
     project: fields.text('project') ?? project,
+    loglevel: fields.text('loglevel') ?? 'INFO',
   });
   const variables = new Variables(
     options,
@@ -96,8 +121,8 @@ function convertJob(
   );
   const timeout = timeoutOf(fields, notes);
   const calls = new Set<string>();
-  const resolve = (reference: Fields): SourceJob => {
-    const callee = findReferenced(reference, all);
+  const call = (job: Callee, nodes: OtherNodes | undefined): Callee => {
+    const callee = nodes === undefined ? job : copyOf(job, nodes);
     calls.add(callee.name);
     return callee;
   };
@@ -129,14 +154,15 @@ function convertJob(
       notes,
       options,
       isLocal,
-      resolve,
+      find: (reference) => findReferenced(reference, exported),
+      call,
       timeout: timeout ?? '1d',
     }),
   };
   const settings = {
     schedule: convertSchedule(fields, notes),
     timezone: zoneOf(fields),
-    id,
+    id: isCopy ? undefined : id,
     renamedOptions: Object.fromEntries(
       options
         .filter((one) => one.declaration && one.name !== one.original)

@@ -1,18 +1,29 @@
 /** Conversion of the steps that Rundeck's plugins provide. */
+import { parseDocument } from 'yaml';
+import { shellQuote } from '../../common/text/shell-quote.ts';
 import { type CommandConversion, convertCommand, convertScript } from './convert-commands.ts';
-import { Fields } from './fields.ts';
+import { convertPlaybook } from './convert-playbook.ts';
+import { Fields, isMapping } from './fields.ts';
 import { NotConvertible } from './notes.ts';
+import { splitArguments } from './shell-text.ts';
 import { IN_COMMAND } from './variables.ts';
 
 /** A step that names its target runs once for each, as a node step does. */
-const PER_NODE = { when: { value: '{{ target.name }}', isNot: '' } };
+export const PER_NODE = { when: { value: '{{ target.name }}', isNot: '' } };
+
+/** Plugins that do what one command does: its first words, and the settings that follow them. */
+const AS_COMMAND: Readonly<Record<string, readonly [string, ...string[]]>> = {
+  'nixy-file-exists': ['test -f', 'file'],
+  'nixy-file-not-exists': ['test ! -f', 'file'],
+  'nixy-file-contains': ['grep --', 'pattern', 'file'],
+};
 
 export function convertPlugin(type: string, step: Fields, to: CommandConversion): object {
   const settings = step.child('configuration');
   const perNode = step.flag('nodeStep') && !to.isLocal && PER_NODE;
   const command = settings.text('command');
   if (type === 'localexec' && command !== undefined) {
-    const converted: { env?: object } = convertCommand(command, { ...to, isLocal: true });
+    const converted: { env?: object } = convertCommand(withoutShellSyntax(command), { ...to, isLocal: true });
     return to.isLocal
       ? converted
       : { ...converted, env: { ...converted.env, RD_NODE_NAME: '{{ target.name }}' } };
@@ -20,11 +31,20 @@ export function convertPlugin(type: string, step: Fields, to: CommandConversion)
   const script = type.startsWith('nixy-local-') ? settings.text('script') : undefined;
   if (script !== undefined) {
     // Rundeck also replaces the variables of commands in the settings of a plugin.
-    const inline = new Fields({ script: script.replaceAll(IN_COMMAND, '@$1@') });
+    const inline = new Fields({
+      script: script.replaceAll('@', '@@').replaceAll(IN_COMMAND, '@$1@'),
+      args: settings.text('arguments'),
+    });
     for (const [, name] of script.matchAll(IN_COMMAND)) to.variables.templateOf(name!);
     return { ...convertScript(inline, { ...to, isLocal: true }), ...perNode };
   }
-  if (/AnsiblePlaybook/.test(type)) return convertPlaybook(settings, to);
+  if (/AnsiblePlaybook/.test(type)) return convertPlaybook(step, to);
+  if (Object.hasOwn(AS_COMMAND, type)) {
+    const [program, ...keys] = AS_COMMAND[type]!;
+    return convertCommand([program, ...keys.map((key) => settings.text(key) ?? "''")].join(' '), to);
+  }
+  if (type === 'nixy-waitfor-file-exists' && !to.isLocal) return convertWaitForFile(settings, to);
+  if (type.startsWith('nixy-waitfor-sleep')) return { ...convertSleep(settings), ...perNode };
   if (/\.HttpWorkflow(Node)?StepPlugin$/.test(type)) return { ...convertRequest(settings, to), ...perNode };
   if (type === 'copyfile' && !to.isLocal) return convertCopy(settings, to);
   throw new NotConvertible(
@@ -32,27 +52,28 @@ export function convertPlugin(type: string, step: Fields, to: CommandConversion)
   );
 }
 
-function convertPlaybook(settings: Fields, { variables, notes, place }: CommandConversion): object {
-  const [playbook, text, inventory] = ['playbook', 'playbook-inline', 'inventory'].map((key) =>
-    settings.text(`ansible-${key}`),
-  );
-  // Exports list every switch of the plugin, and these defaults.
-  settings.ignore('ansible-ssh-passphrase-option', 'ansible-encrypt-extra-vars');
-  if (settings.flag('ansible-disable-limit'))
-    throw new NotConvertible('the playbook ignored the node filter; write an `ansible` step with `limit`');
-  const [variable] = text?.match(IN_COMMAND) ?? [];
-  if (variable !== undefined)
-    throw new NotConvertible(
-      `Rundeck pasted ${variable} into the playbook; pass the value in \`ansible.vars\``,
-    );
-  if (playbook !== undefined) notes.decisions.add(`${place}: copy ${playbook} to the daemon's machine`);
-  notes.decisions.add(`${place}: the playbook now runs once for each target`);
+/** Rundeck starts the program itself, so nothing in the line is shell syntax. */
+function withoutShellSyntax(command: string): string {
+  return splitArguments(command)
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word.replaceAll(IN_COMMAND, 'x')) ? word : shellQuote(word)))
+    .join(' ');
+}
+
+function convertSleep(settings: Fields): object {
+  const [, count, unit] = /^([1-9]\d*)([smh]?)$/.exec(settings.text('interval') ?? '') ?? [];
+  const length = Number(count) * Number(settings.text('cycles'));
+  settings.ignore('progress');
+  if (!(length > 0)) throw new NotConvertible('the length of its pause is not fixed; use the command sleep');
+  return { wait: `${length}${unit || 's'}` };
+}
+
+function convertWaitForFile(settings: Fields, { variables }: CommandConversion): object {
+  const [seconds = 0, tries = 0] = ['interval', 'maxtry'].map((key) => Number(settings.text(key)));
+  const file = settings.text('file') ?? '';
+  if (!(seconds * tries > 0) || /[^\w@%+=:,./-]/.test(file.replaceAll(IN_COMMAND, '')))
+    throw new NotConvertible('its file or its time limit is not a plain value; write a `wait` step');
   return {
-    ansible: {
-      ...(playbook === undefined ? { text } : { playbook: variables.fill(playbook) }),
-      ...(inventory && { inventory }),
-      ...(settings.flag('ansible-become') && { become: true }),
-    },
+    wait: { ssh: ['test', '-f', variables.fill(file)], every: `${seconds}s`, within: `${seconds * tries}s` },
   };
 }
 
@@ -68,14 +89,7 @@ function convertRequest(settings: Fields, { variables, notes, place }: CommandCo
     throw new NotConvertible(
       'the request used a proxy of its own, or wrote a file; use curl in a `script` step',
     );
-  const pairs = headers
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .map((line) => /^([\w-]+): *([^"'].*)$/.exec(line.trim()));
-  if (pairs.includes(null) || /authorization|token|key|secret|cookie/i.test(headers))
-    throw new NotConvertible(
-      'its headers are not plain `Name: value` lines, or hold a secret; write an `http` step',
-    );
+  const pairs = headersOf(headers);
   if (settings.flag('sslVerify') === false && url.startsWith('https:'))
     notes.decisions.add(`${place}: the certificate is now verified; name a private authority in \`http.ca\``);
   if (settings.flag('printResponse')) notes.noEquivalent.add(`${place}: logging the body of the response`);
@@ -89,12 +103,29 @@ function convertRequest(settings: Fields, { variables, notes, place }: CommandCo
       method,
       url: variables.fill(url),
       ...(pairs.length > 0 && {
-        headers: Object.fromEntries(pairs.map((pair) => [pair![1]!, variables.fill(pair![2]!)])),
+        headers: Object.fromEntries(pairs.map(([name, value]) => [name, variables.fill(value)])),
       }),
       ...(body && { body: variables.fill(body) }),
     },
     ...(settings.flag('checkResponseCode') && status && { expect: { status: Number(status) } }),
   };
+}
+
+/** The plugin takes them as JSON or YAML. */
+function headersOf(text: string): [name: string, value: string][] {
+  const document = parseDocument(text, { schema: 'failsafe' });
+  const headers: unknown = document.errors.length === 0 ? (document.toJS() ?? {}) : undefined;
+  if (!isMapping(headers) || Object.values(headers).some((value) => typeof value !== 'string'))
+    throw new NotConvertible('its headers are neither JSON nor `Name: value` lines; write an `http` step');
+  const pairs = Object.entries(headers as Record<string, string>);
+  const secret = pairs.find(
+    ([name, value]) => /authorization|token|key|secret|cookie/i.test(name) && value.search(IN_COMMAND) < 0,
+  );
+  if (secret !== undefined)
+    throw new NotConvertible(
+      `its header ${secret[0]} seems to contain a secret, which was not copied; write an \`http\` step that uses \`secrets\``,
+    );
+  return pairs;
 }
 
 function convertCopy(settings: Fields, { variables, notes, place }: CommandConversion): object {

@@ -40,13 +40,15 @@ export function zoneOf(job: Fields): string | undefined {
 
 function quartzOf(schedule: Fields): string {
   const time = schedule.child('time');
+  const [day = '?', weekday = '*'] = ['dayofmonth', 'weekday'].map((key) => schedule.child(key).text('day'));
   return [
     time.text('seconds') ?? '0',
     time.text('minute') ?? '0',
     time.text('hour') ?? '0',
-    schedule.child('dayofmonth').text('day') ?? '?',
+    day,
     schedule.text('month') ?? '*',
-    schedule.child('weekday').text('day') ?? '?',
+    // Rundeck ignores the weekday if there is a day of the month, even `*`.
+    day === '?' ? weekday : '?',
     schedule.text('year') ?? schedule.child('year').text('year') ?? '*',
   ].join(' ');
 }
@@ -55,23 +57,18 @@ function quartzOf(schedule: Fields): string {
 export function cronOf(quartz: string): string | undefined {
   const [seconds = '', ...rest] = quartz.trim().toLowerCase().replaceAll('?', '*').split(/\s+/);
   const [year = '*'] = rest.splice(5);
-  if (
-    !/^\d+$/.test(seconds) ||
-    year !== '*' ||
-    rest.length < 5 ||
-    /[l#]/.test(rest[4]!) ||
-    /[lw]/.test(rest[2]!)
-  )
-    return undefined;
+  if (!/^\d+$/.test(seconds) || year !== '*' || rest.length < 5) return undefined;
   const fields = rest.with(
     4,
     rest[4]!
-      .replaceAll(/(?<![/\d])\d+/g, (day) => WEEKDAYS[Number(day) - 1] ?? 'invalid')
+      .replace(/^l$/, 'sat')
+      .replaceAll(/(?<![/#\d])\d+/g, (day) => WEEKDAYS[Number(day) - 1] ?? 'invalid')
       .replace(/\bsat-sun\b(?!\/)/, 'sat,sun'),
   );
   const cron = fields
     .map((field, i) => field.replaceAll(/(?<=^|,)(\w+)\//g, `$1-${LAST_VALUES[i]}/`))
-    .join(' ');
+    .join(' ')
+    .replace(/ l |l$/, (last) => last.toUpperCase());
   return cronFault(cron) === undefined ? cron : undefined;
 }
 

@@ -2,11 +2,11 @@
 import { formatCount, formatList } from '../../common/format.ts';
 import { type CommandConversion, convertCommand, convertScript } from './convert-commands.ts';
 import type { ImportedOption } from './convert-options.ts';
-import { convertPlugin } from './convert-plugins.ts';
-import { hasNodeFilter } from './convert-targets.ts';
+import { convertPlugin, PER_NODE } from './convert-plugins.ts';
 import type { Fields } from './fields.ts';
 import { claimName, stepName } from './names.ts';
 import { NotConvertible } from './notes.ts';
+import { type OtherNodes, otherNodesOf, sharedHostsOf } from './reference-nodes.ts';
 import { splitArguments } from './shell-text.ts';
 
 interface WorkflowConversion extends Omit<CommandConversion, 'place'> {
@@ -14,14 +14,22 @@ interface WorkflowConversion extends Omit<CommandConversion, 'place'> {
   /** Of each command. */
   readonly timeout: string;
   /** Throws `NotConvertible` unless the reference names exactly one imported job. */
-  readonly resolve: (reference: Fields) => {
-    readonly name: string;
-    readonly options: readonly ImportedOption[];
-    readonly fields: Fields;
-  };
+  readonly find: (reference: Fields) => Callee;
+  /** The job to call: this one, or its copy for other nodes. */
+  readonly call: (job: Callee, nodes: OtherNodes | undefined) => Callee;
+}
+
+export interface Callee {
+  readonly name: string;
+  /** Group and name in Rundeck. */
+  readonly original: string;
+  readonly fields: Fields;
+  readonly options: readonly ImportedOption[];
 }
 
 const DATA_FILTER = 'key-value-data';
+/** The command `rd`, or the default port of Rundeck's server. */
+const USES_RUNDECK = /\brd (adhoc|executions|jobs|keys|nodes|projects|run|scm|system)\b|:4440\b/;
 
 type StepConversion = WorkflowConversion & CommandConversion;
 
@@ -49,7 +57,9 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
     const handler = step.child('errorhandler');
     const goesOn = handler.flag('keepgoingOnSuccess') === true || keepsGoing;
     const action = convertStep(step, { ...to, place });
-    for (const filter of step.child('plugins').children('LogFilter'))
+    for (const filter of [step.child('plugins'), sequence.child('pluginConfig')].flatMap((plugins) =>
+      plugins.children('LogFilter'),
+    ))
       if (filter.text('type') === DATA_FILTER)
         variables.captures.add(
           name,
@@ -57,10 +67,12 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
           filter.child('config'),
         );
     if (handler.keys.length === 0) return [{ name, ...action }];
+    variables.failedStep = name;
     const onError = {
       steps: [convertStep(handler, { ...to, place: `the error handler of ${place}` })],
       continue: goesOn,
     };
+    variables.failedStep = undefined;
     return [{ name, ...action, onError }];
   });
   notes.converted.add(
@@ -75,12 +87,12 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
 }
 
 function convertStep(step: Fields, to: StepConversion): object {
-  step.ignore('description', 'errorhandler', 'nodeStep');
+  step.ignore('description', 'errorhandler', 'nodeStep', 'keepgoingOnSuccess');
   noteLogFilters(step.child('plugins'), to);
   const converted = to.notes.attempt(to.place, () =>
     step.keys.includes('jobref')
       ? convertReference(step.child('jobref'), to)
-      : { ...convertAction(step, to), timeout: to.timeout },
+      : withTimeout(convertAction(step, to), to),
   );
   // An unknown setting may decide where or how the step runs.
   const unknown = 'todo' in converted ? [] : step.unread().map((path) => path.slice(step.path.length + 1));
@@ -90,7 +102,15 @@ function convertStep(step: Fields, to: StepConversion): object {
     );
   step.ignore(...step.keys);
   const code = step.text('exec') ?? step.text('script');
+  if (USES_RUNDECK.test(code ?? ''))
+    to.notes.decisions.add(
+      `${to.place} seems to call Rundeck itself, which fails once Rundeck is switched off`,
+    );
   return 'todo' in converted && code !== undefined ? { ...converted, original: code } : converted;
+}
+
+function withTimeout(action: object, { timeout }: StepConversion): object {
+  return 'wait' in action ? action : { ...action, timeout };
 }
 
 function convertAction(step: Fields, to: StepConversion): object {
@@ -104,17 +124,25 @@ function convertAction(step: Fields, to: StepConversion): object {
 }
 
 function convertReference(reference: Fields, to: StepConversion): object {
-  const callee = to.resolve(reference);
+  const named = to.find(reference);
   reference.ignore('uuid', 'name', 'group', 'project', 'useName', 'failOnDisable', 'ignoreNotifications');
-  if (callee.fields.flag('executionEnabled') === false)
+  if (named.fields.flag('executionEnabled') === false)
     throw new NotConvertible(
-      `${callee.name} was disabled, so Rundeck ${reference.flag('failOnDisable') ? 'failed' : 'skipped'} this step, but Nightshift would run it; remove the step`,
+      `${named.name} was disabled, so Rundeck ${reference.flag('failOnDisable') ? 'failed' : 'skipped'} this step, but Nightshift would run it; remove the step`,
     );
-  const onlyHosts = hostsFor(reference, callee, to);
-  // A step that names its target runs once for each, as a node step does.
-  const perNode = reference.flag('nodeStep') &&
-    !to.isLocal && { when: { value: '{{ target.name }}', isNot: '' } };
-  const given = new Map<string, string>();
+  const nodes = otherNodesOf(reference, named.fields, to.variables);
+  const callee = to.call(named, nodes);
+  if (callee.fields.text('timeout'))
+    to.notes.decisions.add(
+      `${to.place}: the timeout of ${callee.name} now applies here too; Rundeck's manual says that it does not`,
+    );
+  if (callee.fields.keys.includes('notification') && !reference.flag('ignoreNotifications'))
+    to.notes.decisions.add(
+      `${to.place}: ${callee.name} sends no notification of success when it is called; give this job those that you need`,
+    );
+  const perNode = reference.flag('nodeStep') && !to.isLocal && PER_NODE;
+  const onlyHosts = sharedHostsOf(reference, callee.fields, Boolean(perNode));
+  const given = new Map(nodes?.values);
   if (reference.flag('importOptions'))
     for (const { original } of to.options) given.set(original, `\${option.${original}}`);
   const words = splitArguments(reference.text('args') ?? '');
@@ -136,32 +164,6 @@ function convertReference(reference: Fields, to: StepConversion): object {
   });
   const all = { ...Object.fromEntries(options), ...(onlyHosts && { onlyHosts }) };
   return { job: { name: callee.name, ...(Object.keys(all).length > 0 && { options: all }) }, ...perNode };
-}
-
-/** The hosts that a reference chooses for the job that it calls, if it does. */
-function hostsFor(
-  reference: Fields,
-  callee: { name: string; fields: Fields },
-  to: StepConversion,
-): string[] | undefined {
-  const filter = reference.child('nodefilters').text('filter');
-  const names = /^(?:name: *)?(\$\{node\.name\}|[\w-]+(?:, *[\w-]+)*)$/.exec(filter?.trim() ?? '')?.[1];
-  if (
-    filter === undefined &&
-    !reference.flag('childNodes') &&
-    callee.fields.flag('nodesSelectedByDefault') !== false
-  )
-    return undefined;
-  if (
-    names === undefined ||
-    !hasNodeFilter(callee.fields) ||
-    (names.includes('$') && !reference.flag('nodeStep'))
-  )
-    throw new NotConvertible(
-      `it chooses the nodes for ${callee.name}; give that job \`targets\`, and pass it the option \`onlyHosts\``,
-    );
-  to.notes.decisions.add(`${to.place}: the hosts that it passes must be among the targets of ${callee.name}`);
-  return names.split(/, */).map((name) => to.variables.fill(name));
 }
 
 function noteLogFilters(plugins: Fields, { notes }: WorkflowConversion): void {

@@ -30,7 +30,6 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   const inclusionsWin = [dispatch.flag('excludePrecedence'), filters.flag('excludeprecedence')].includes(
     false,
   );
-  const keepsGoing = dispatch.flag('keepgoing');
 
   const mustChoose = job.flag('nodesSelectedByDefault') === false;
   if (mustChoose && job.keys.includes('schedule'))
@@ -43,6 +42,7 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   const isStepByStep =
     ['sequential', 'step-first'].includes(sequence.text('strategy') ?? '') &&
     sequence.children('commands').length > 1;
+  const keepsGoing = goesOnWithOtherNodes(job, isStepByStep, notes);
   const exclusions = terms
     .filter(([key]) => key.startsWith('!'))
     .map(([key, values]): Term[] => [[key.slice(1), values]]);
@@ -81,6 +81,30 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
     ...(isStepByStep && { stepByStep: true }),
     ...(keepsGoing && { maxFailed: '100%' }),
   };
+}
+
+/** Rundeck decides for each step whether its other nodes go on, and separately whether the later steps run. */
+function goesOnWithOtherNodes(job: Fields, isStepByStep: boolean, notes: ImportNotes): boolean {
+  const sequence = job.child('sequence');
+  const withNodes = job.child('nodefilters').child('dispatch').flag('keepgoing') === true;
+  const withSteps = sequence.flag('keepgoing') === true;
+  const perNode = sequence.children('commands').map(isNodeStep);
+  const hasPhases = isStepByStep || perNode.some((is, i) => !is && perNode[i - 1] === true);
+  if (!hasPhases || withNodes === withSteps) return withNodes;
+  if (withNodes)
+    notes.decisions.add(
+      'after a failure, Rundeck finished that step on the other nodes and then stopped; now no further host starts. With `maxFailed: 100%`, the other hosts would run the later steps too',
+    );
+  else
+    notes.decisions.add(
+      'after a failure, Rundeck left out the remaining nodes for that step and went on with the next step; now the failed host finishes its steps first, and the run may reach more hosts or fewer steps: check `keepGoing`',
+    );
+  return false;
+}
+
+function isNodeStep(step: Fields): boolean {
+  if (step.keys.includes('jobref')) return step.child('jobref').flag('nodeStep') === true;
+  return !step.keys.includes('type') || step.flag('nodeStep') === true;
 }
 
 /** Rundeck reads the value of an option as part of the filter. Taken as one word, an exclusion would exclude nothing. */
@@ -131,6 +155,11 @@ function filterOf(terms: readonly Term[], variables: Variables): object {
       return variables.fill(plain.replaceAll('.*', '*'));
     };
     const [first = '', ...others] = alternatives;
+    const pattern = alternatives.find((value) => value.includes('.*'));
+    if (key !== 'tags' && others.length > 0 && pattern !== undefined)
+      throw new NotConvertible(
+        `"${key}: ${pattern}" is one of several values, where Rundeck took it literally; remove it, or write it with * if it should match`,
+      );
     if (key === 'name') filter.name = alternatives.map(wordOf);
     else if (key === 'tags')
       filter.tag =

@@ -13,6 +13,8 @@ interface Source {
   readonly regex: string;
   /** The key, if the regular expression has only a group for the value. */
   readonly key: string | undefined;
+  /** Whether the regular expression may match a part of a line. */
+  readonly matchesParts: boolean;
   readonly captures: Record<string, string>;
 }
 
@@ -23,7 +25,14 @@ export class DataCaptures {
   add(step: string, code: string, settings: Fields): void {
     const regex = settings.text('regex') ?? DEFAULT_REGEX;
     const key = regex.match(GROUP)?.length === 1 ? settings.text('name') : undefined;
-    this.#sources.push({ step, code, regex, key, captures: {} });
+    this.#sources.push({
+      step,
+      code,
+      regex,
+      key,
+      matchesParts: settings.flag('matchSubstrings') === true,
+      captures: {},
+    });
   }
 
   /** Undefined unless `variable` is `data.KEY` and an earlier step may print that key. */
@@ -40,7 +49,7 @@ export class DataCaptures {
     if (source === undefined) return undefined;
     if (other !== undefined)
       throw new NotConvertible(
-        `${variable} may come from ${source.step} or ${other.step}; add \`capture\` to the right one`,
+        `${variable} may come from several log filters, of ${[...new Set([source.step, other.step])].join(' and ')}; add the right \`capture\``,
       );
     const name = camelCase(`data ${key}`, 'data');
     source.captures[name] = patternFor(source, key);
@@ -56,8 +65,9 @@ export class DataCaptures {
   }
 }
 
-/** Rundeck matches whole lines, and the last match wins. */
-function patternFor({ regex, key: fixed }: Source, key: string): string {
+/** Rundeck matches lines that are not empty, and the last match wins. */
+function patternFor({ regex, key: fixed, matchesParts }: Source, key: string): string {
   const line = fixed === undefined ? regex.replace(/(?<!\\)\((?!\?)[^()]*\)/, key) : regex;
-  return `[^]*^(?:${line.replaceAll(String.raw`\s*`, String.raw`[ \t]*`)})$`;
+  const rest = matchesParts ? '.*?' : '';
+  return `[^]*^(?=.)${rest}(?:${line.replaceAll(String.raw`\s*`, String.raw`[ \t]*`)})${rest}$`;
 }

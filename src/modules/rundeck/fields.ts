@@ -54,6 +54,11 @@ export class Fields {
     return children;
   }
 
+  /** A copy with other values, of which nothing has been read yet. */
+  with(changes: Readonly<Record<string, unknown>>): Fields {
+    return new Fields({ ...this.#data, ...changes }, this.path);
+  }
+
   ignore(...keys: readonly string[]): void {
     for (const key of keys) this.#read.add(key);
   }

@@ -1,15 +1,15 @@
 /** Valid and unique names for imported jobs, steps and options. */
+import anyAscii from 'any-ascii';
 
 const MAX_LENGTH = 80;
 /** People type the names of steps, and every line of a journal has one. */
 const MAX_STEP_LENGTH = 32;
 
-/** `Déployer WebApp` becomes `deployer-web-app`. `fallback` precedes what would not start with a letter. */
+/** `Déployer WebApp` becomes `deployer-web-app`, and `Очистка` becomes `ochistka`. `fallback` precedes what would not start with a letter. */
 export function kebabCase(text: string, fallback: string): string {
   const words =
-    text
-      .normalize('NFKD')
-      .replaceAll(/\p{M}/gu, '')
+    anyAscii(text.replaceAll(/[^\p{L}\p{M}\p{N}]/gu, ' '))
+      .replaceAll("'", '')
       .replaceAll(/([a-z])([A-Z][a-z])/g, '$1 $2')
       .toLowerCase()
       .match(/[a-z\d]+/g) ?? [];

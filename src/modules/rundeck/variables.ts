@@ -4,16 +4,18 @@ import { DataCaptures } from './data-captures.ts';
 import { NotConvertible } from './notes.ts';
 
 /** In commands, arguments and filters. */
-export const IN_COMMAND = /\$\{([a-zA-Z\d:]+\.[\w.@*-]+)\}/g;
+export const IN_COMMAND = /\$\{([a-zA-Z\d:]+\.[\w.:@*-]+)\}/g;
 /** In inline scripts. */
 export const IN_SCRIPT =
-  /@((?:(?:unquoted)?option|secureOption|node|job|data|export|globals|file|result)\.[\w.-]+)@/g;
+  /@((?:(?:unquoted)?option|secureOption|node|job|data|export|globals|file|result)\.[\w.:-]+)@/g;
 
 const OF_JOB = {
   'job.execid': '{{ run.id }}',
   'job.url': '{{ run.url }}',
   'job.username': '{{ run.by }}',
   'job.user.name': '{{ run.by }}',
+  'job.retryAttempt': '0',
+  'job.wasRetry': 'false',
 };
 const OF_TARGET = { 'node.name': '{{ target.name }}', 'node.hostname': '{{ target.address }}' };
 const OF_SERVER = { 'node.name': 'localhost', 'node.hostname': 'localhost' };
@@ -22,6 +24,8 @@ export class Variables {
   /** Attributes of nodes that the job uses. */
   readonly attributes = new Set<string>();
   readonly captures = new DataCaptures();
+  /** The step whose error handler is being converted. */
+  failedStep: string | undefined;
   readonly #templates: Map<string, string>;
   readonly #options: readonly ImportedOption[];
   readonly #hasTargets: boolean;
@@ -55,6 +59,8 @@ export class Variables {
         `it uses ${name}, whose value Rundeck did not expose to steps; pass a secret in \`env\``,
       );
     if (known !== undefined) return known;
+    if (name === 'result.message' && this.failedStep !== undefined)
+      return `{{ steps.${this.failedStep}.error }}`;
     const captured = this.captures.templateOf(name);
     if (captured !== undefined) return captured;
     if (name === 'job.project')
@@ -63,8 +69,10 @@ export class Variables {
       );
     const [, group, key = ''] = /^(?:\d+:)?(\w+)\.(.*)/.exec(name) ?? [];
     if (group === 'node' && this.#hasTargets) {
-      this.attributes.add(key);
-      return `{{ target.vars.${key} }}`;
+      // Node files have osName for os-name, and so on.
+      const attribute = key.replace(/^os[-_](\w)/, (_, letter: string) => `os${letter.toUpperCase()}`);
+      this.attributes.add(attribute);
+      return `{{ target.vars.${attribute} }}`;
     }
     if (group === 'option')
       throw new NotConvertible(`it uses the option ${key}, which the job does not declare`);
@@ -104,7 +112,9 @@ export class Variables {
       .filter(({ isExposed }) => isExposed)
       .map(({ original }) => `option.${original}`);
     // Options that the job does not declare are unset in Rundeck too.
-    const mentioned = [...code.matchAll(/\bRD_(NODE|JOB|DATA|EXPORT|GLOBALS|FILE|SECUREOPTION)_(\w+)/g)].map(
+    const mentioned = [
+      ...code.matchAll(/\bRD_(NODE|JOB|DATA|EXPORT|GLOBALS|FILE|RESULT|SECUREOPTION)_(\w+)/g),
+    ].map(
       ([variable, group, key]) =>
         known.find((name) => environmentName(name) === variable) ?? `${group}.${key}`.toLowerCase(),
     );

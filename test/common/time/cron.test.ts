@@ -20,6 +20,7 @@ describe('cronFault', () => {
     ['', 'a schedule has 5 fields (minute, hour, day of month, month, day of week), this has 0'],
     ['@reboot', '@reboot is not supported: jobs are started by time, not when a daemon starts'],
     ['@dayly', 'unknown name of a schedule, did you mean `@daily`?'],
+    ['0 0 1 * fri#3', '"fri#3" needs * as the day of month'],
     ['0 0 30 2 *', 'is never due: day 30 does not occur in month 2'],
     ['0 0 31 4,jun */2', 'is never due: day 31 does not occur in month 4,jun'],
     ['0 30 22 * * *', 'a schedule has 5 fields (minute, hour, day of month, month, day of week), this has 6'],

@@ -7,6 +7,17 @@ import { dueInstants, nextInstants, planTick } from '../../../src/core/engine/sc
 import { openTestBed, type TestBed } from '../../support/engine.ts';
 import { jobOf } from './support/jobs.ts';
 
+it.each([
+  ['0 3 L * *', ['2028-01-31', '2028-02-29', '2028-03-31', '2028-04-30']],
+  ['0 3 15,L * *', ['2028-01-15', '2028-01-31', '2028-02-15', '2028-02-29']],
+  ['0 3 * * sun#1', ['2028-01-02', '2028-02-06', '2028-03-05', '2028-04-02']],
+  ['0 3 * * mon#5', ['2028-01-31', '2028-05-29', '2028-07-31', '2028-10-30']],
+  ['0 3 * * friL', ['2028-01-28', '2028-02-25', '2028-03-31', '2028-04-28']],
+])('counts the days of "%s" within each month', (cron, days) => {
+  const instants = nextInstants({ cron, zone: 'UTC' }, new Date('2028-01-01T00:00Z'), 4);
+  expect(instants.map((at) => at.toISOString().slice(0, 10))).toEqual(days);
+});
+
 describe('dueInstants', () => {
   /** Recorded from cron 3.0pl1-162 of Debian 12, whose clock was set to each of these nights. */
   it.each([

@@ -14,6 +14,11 @@ const sample = (format: string) =>
   readFileSync(new URL(`../../samples/rundeck/export.${format}`, import.meta.url), 'utf8');
 const filesOf = (text: string) => importFiles(convertJobs(readExport('export', text), []));
 const steps = (...commands: object[]) => ({ sequence: { commands } });
+const playbook = (configuration: object) =>
+  steps({
+    type: 'AnsiblePlaybookWorkflowStep',
+    configuration: { 'ansible-playbook-inline': '- {}', ...configuration },
+  });
 
 function convert(...jobs: object[]) {
   const usual = {
@@ -41,14 +46,19 @@ it.each([
   ['0 0 0 1/10 * ?', '0 0 1-31/10 * *'],
   ['0 0 0 ? * 2/2', '0 0 * * mon-sat/2'],
   ['0 0 0 ? * SAT-SUN', '0 0 * * sat,sun'],
-  ['0 0 0 L * ?', undefined],
-  ['0 0 0 ? * 6#3', undefined],
+  ['0 0 0 L * ?', '0 0 L * *'],
+  ['0 0 0 ? * 6#3', '0 0 * * fri#3'],
+  ['0 0 0 ? * 6L', '0 0 * * friL'],
+  ['0 0 0 ? * L', '0 0 * * sat'],
+  ['0 0 0 15W * ?', undefined],
+  ['0 0 0 L-2 * ?', undefined],
   ['0/30 * * ? * *', undefined],
   ['0 0 0 1 1 ? 2030', undefined],
 ])('converts the schedule %s to %s', (quartz, cron) => expect(cronOf(quartz)).toBe(cron));
 
 it.each([
-  ['web1 db.*', { where: { name: ['web1', 'db*'] } }],
+  ['web1 db1', { where: { name: ['web1', 'db1'] } }],
+  ['db.*', { where: { name: ['db*'] } }],
   ['tags: a, b osFamily: unix', { where: { tag: ['a', 'b'], vars: { osFamily: ['unix'] } } }],
   ['tags:a+b !tags: c !name: d', { where: { tag: ['&a', '&b'] }, except: [{ tag: ['c'] }, { name: ['d'] }] }],
   ['name: ${option.x}', { where: { name: ['{{ options.x }}'] } }],
@@ -90,9 +100,21 @@ it.each([
   [{ nodefilters: { filter: 'tags: a+b,c' } }, '"tags: a+b" cannot be expressed'],
   [{ nodefilters: { filter: 'tags: prod !name: db..' } }, 'stood for any character'],
   [
-    { nodefilters: { filter: '.*' }, ...steps({ script: 'ls "$@"', args: '~/dumps' }) },
-    'expanded ~ in its arguments',
+    steps({ script: 'ls "$@"', args: '~/dumps', scriptInterpreter: 'sudo' }),
+    'interpreted ~ in its arguments',
   ],
+  [steps({ script: 'ls "$@"', args: '* >list' }), 'interpreted > in its arguments'],
+  [steps({ script: 'id', scriptInterpreter: 'cd /srv && bash' }), 'write its interpreter'],
+  [steps({ script: 'id', scriptInterpreter: 'bash <', args: 'a' }), 'write its interpreter'],
+  [{ nodefilters: { filter: 'web1 db.*' } }, 'Rundeck took it literally'],
+  [steps({ script: 'echo $RD_RESULT_REASON' }), 'result.reason'],
+  [steps({ script: '#!/usr/bin/perl\nprint "@option.x@"' }), 'RD_OPTION_X'],
+  [steps({ script: '#!/usr/bin/python3\nprint("@option.x@"\n  "b")' }), 'RD_OPTION_X'],
+  [steps({ script: '#!/usr/bin/python3\nprint(f"{@option.x@}")' }), 'RD_OPTION_X'],
+  [playbook({ 'ansible-playbook-inline': '- when: ${option.x} == 1' }), 'into an expression'],
+  [playbook({ 'ansible-playbook-inline': '- name: "{{ ${option.x} }}"' }), 'into an expression'],
+  [playbook({ 'ansible-extra-vars': 'a: "{{ b }}"' }), 'without Jinja'],
+  [playbook({ 'ansible-extra-param': '--limit web' }), 'the argument --limit'],
   [steps({ script: 'exec sudo bash "$0"\nrm -r /srv/@option.x@' }), 'restarts itself with sudo'],
   [steps({ script: 'y="$(case x in x) echo \'@option.x@\';; esac)"' }), 'follows a `case`'],
   [steps({ exec: 'echo ${job.project}' }), 'import it with --project'],
@@ -114,7 +136,7 @@ it.each([
   [steps({ exec: 'echo ${data.id}' }), 'data.id'],
   [steps({ script: 'echo $RD_GLOBALS_URL' }), 'globals.url'],
   [steps({ script: "cat <<'END'\n@option.x@\nEND" }), 'expands no variable'],
-  [steps({ script: '#!/usr/bin/python3\nprint("@option.x@")' }), 'RD_OPTION_X'],
+  [steps({ script: '#!/usr/bin/python3\nos.@option.x@()' }), 'RD_OPTION_X'],
   [steps({ scriptfile: '/opt/a.sh' }), 'does not contain /opt/a.sh'],
   [steps({ jobref: { name: 'b' } }), 'b, which is not in the export'],
   [steps({ jobref: { name: 'a', importOptions: true } }), 'calls itself'],
@@ -132,6 +154,14 @@ it.each([
     { options: [{ name: 'x', value: '~/a' }], ...steps({ script: 'ls @option.x@' }) },
     'option x: the shell no longer interprets its value ~/a',
   ],
+  [
+    {
+      nodefilters: { filter: '.*' },
+      sequence: { keepgoing: true, strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },
+    },
+    'left out the remaining nodes for that step',
+  ],
+  [steps({ exec: 'rd keys get -p keys/db' }), 'seems to call Rundeck itself'],
 ])('converts %j, and asks for a decision: %s', (given, why) => {
   const [job] = convert(given);
   expect(job!.notes).toMatchObject({ missing: new Set(), noEquivalent: new Set() });
@@ -211,6 +241,57 @@ it.each([
     steps({ type: 'nixy-local-workflow-step', configuration: { script: '#!/bin/sh\necho ${option.x}' } }),
     { steps: [{ script: { text: '#!/bin/sh\necho ${RD_OPTION_X?}', local: true } }] },
   ],
+  [playbook({}), { steps: [{ ansible: { limit: 'localhost' } }] }],
+  [
+    playbook({
+      'ansible-disable-limit': true,
+      'ansible-extra-vars': 'release: ${option.x}\nforce: yes',
+      'ansible-extra-param': '-vv --tags=a,b -e "c=1 d=${option.x}"',
+      'ansible-become-user': 'app',
+    }),
+    {
+      steps: [
+        {
+          ansible: {
+            limit: 'all,localhost',
+            tags: ['a', 'b'],
+            vars: { release: '{{ options.x }}', force: true, c: '1', d: '{{ options.x }}' },
+          },
+          env: { ANSIBLE_BECOME_USER: 'app' },
+        },
+      ],
+    },
+  ],
+  [
+    steps({ type: 'nixy-waitfor-sleep', configuration: { interval: '2m', cycles: 5 } }),
+    { steps: [{ wait: '10m' }] },
+  ],
+  [
+    steps({ type: 'nixy-file-not-exists', configuration: { file: '/run/lock' } }),
+    { steps: [{ script: { text: 'test ! -f /run/lock' } }] },
+  ],
+  [
+    steps({ exec: 'false', errorhandler: { exec: 'logger ${result.message}' } }),
+    { steps: [{ onError: { steps: [{ local: ['logger', '{{ steps.step-1.error }}'] }] } }] },
+  ],
+  [
+    { nodefilters: { filter: '.*' }, ...steps({ exec: 'echo ${node.os-family}' }) },
+    { steps: [{ ssh: ['echo', '{{ target.vars.osFamily }}'] }] },
+  ],
+  [
+    steps({ script: 'id', scriptInterpreter: 'sudo /bin/bash <', passSecureInput: false }),
+    { steps: [{ script: { interpreter: ['/bin/bash'] }, sudo: true }] },
+  ],
+  [
+    {
+      nodefilters: { filter: '.*' },
+      ...steps({
+        type: 'nixy-waitfor-file-exists',
+        configuration: { file: '/run/a', interval: 5, maxtry: 3 },
+      }),
+    },
+    { steps: [{ wait: { ssh: ['test', '-f', '/run/a'], every: '5s', within: '15s' } }] },
+  ],
 ])('keeps the meaning of %j', (given, definition) => {
   expect(convert(given)[0]).toMatchObject({ definition, notes: { missing: new Set() } });
 });
@@ -226,6 +307,76 @@ it('passes on the last value that a step printed as data', () => {
     )?.[1],
   ).toBe('2');
   expect(second).toMatchObject({ local: ['echo', '{{ steps.step-1.dataId }}'] });
+});
+
+it.each([
+  [{ regex: '^(.*)$' }, 'web1\n', 'web1'],
+  [{ regex: 'v(\\d+)', matchSubstrings: true }, 'v1\nis v22 now\n', '22'],
+])('captures with the log filter %j from %j', (config, output, value) => {
+  const plugins = { LogFilter: [{ type: 'key-value-data', config: { name: 'id', ...config } }] };
+  const [job] = convert(steps({ exec: 'report', plugins }, { exec: 'echo ${data.id}' }));
+  const [first] = (job!.definition as { steps: { capture: { dataId: string } }[] }).steps;
+
+  expect(RegExp(first!.capture.dataId, 'mu').exec(output)?.[1]).toBe(value);
+});
+
+it('calls a job for the current host only, if the reference intersects their nodes', () => {
+  const nodefilters = { filter: '.*' };
+  const jobref = {
+    name: 'b',
+    args: '-x 1',
+    nodeStep: true,
+    nodefilters: { dispatch: { nodeIntersect: true } },
+  };
+
+  expect(
+    convert({ nodefilters, ...steps({ jobref }) }, { name: 'b', nodefilters, nodesSelectedByDefault: false }),
+  ).toMatchObject([
+    {
+      definition: { steps: [{ job: { name: 'b', options: { onlyHosts: ['{{ target.name }}'] } } }] },
+      notes: { missing: new Set() },
+    },
+    { name: 'b' },
+  ]);
+});
+
+it('ignores the weekday of a schedule that has a day of the month, as Rundeck does', () => {
+  const schedule = { time: { hour: 3 }, dayofmonth: { day: '*' }, weekday: { day: 'MON' } };
+  expect(convert({ schedule })[0]!.schedule).toBe('0 3 * * *');
+});
+
+it('runs no later step on any host after a failure, if Rundeck only finished the failed step', () => {
+  const [job] = convert({
+    nodefilters: { filter: '.*', dispatch: { keepgoing: true } },
+    sequence: { strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },
+  });
+  expect(job!.definition).not.toHaveProperty('targets.maxFailed');
+  expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining('no further host starts'));
+});
+
+it('calls a copy of a job if a reference chooses other nodes for it', () => {
+  const nodefilters = { filter: 'tags: db name: ${option.x}', dispatch: { threadcount: 3 } };
+  const reference = { jobref: { name: 'b', args: '-x 1', nodefilters } };
+  const [caller, callee, ...copies] = convert(steps(reference, reference), {
+    name: 'b',
+    uuid: 'id-of-b',
+    schedule: { crontab: '0 0 3 * * ?' },
+  });
+  const call = { job: { name: 'b-called', options: { x: '1', callerOptionX: '{{ options.x }}' } } };
+
+  expect(caller).toMatchObject({ definition: { steps: [call, call] }, notes: { missing: new Set() } });
+  expect(callee!.definition).not.toHaveProperty('targets');
+  expect(copies).toMatchObject([
+    {
+      name: 'b-called',
+      id: undefined,
+      schedule: undefined,
+      definition: {
+        targets: { where: { tag: ['db'], name: ['{{ options.callerOptionX }}'] }, pool: 3 },
+        steps: [{ ssh: ['true'] }],
+      },
+    },
+  ]);
 });
 
 it('makes the caller of a disabled job a draft', () => {
@@ -253,8 +404,18 @@ it('gives each job a valid name of its own', () => {
     { name: 'Audit Cloud' },
     { name: '../01' },
     { name: '备份' },
+    { name: 'Очистка логов' },
+    { name: '🚀' },
   );
-  expect(jobs.map(({ name }) => name)).toEqual(['db-a', 'web-a', 'audit-cloud2', 'job-01', 'job']);
+  expect(jobs.map(({ name }) => name)).toEqual([
+    'db-a',
+    'web-a',
+    'audit-cloud2',
+    'job-01',
+    'bei-fen',
+    'ochistka-logov',
+    'job',
+  ]);
 });
 
 it.each([

@@ -1,0 +1,173 @@
+/** Conversion of the steps of Rundeck's Ansible plugin that run a playbook. Values reach the playbook as variables. */
+import { isPair, isScalar, parseDocument, Scalar, visit } from 'yaml';
+import { type CommandConversion, environmentOf } from './convert-commands.ts';
+import { type Fields, isMapping } from './fields.ts';
+import { NotConvertible } from './notes.ts';
+import { splitArguments } from './shell-text.ts';
+import { environmentName, IN_COMMAND } from './variables.ts';
+
+/** Settings of the plugin, and the environment variables with which Ansible does the same. */
+const ENVIRONMENT = {
+  'ansible-become-user': 'ANSIBLE_BECOME_USER',
+  'ansible-become-method': 'ANSIBLE_BECOME_METHOD',
+  'ansible-config-file-path': 'ANSIBLE_CONFIG',
+};
+/** These change nothing here. Exports list the first one with its default even if it is not used. */
+const IRRELEVANT = [
+  'ansible-ssh-passphrase-option',
+  'ansible-encrypt-extra-vars',
+  'ansible-generate-inventory',
+  'ansible-binaries-dir-path',
+];
+/** Keys whose values Ansible evaluates as expressions. */
+const CONDITION = /^(when|failed_when|changed_when|until|that|var)$/;
+
+export function convertPlaybook(step: Fields, to: CommandConversion): object {
+  const { variables, notes, place } = to;
+  const settings = step.child('configuration');
+  const [playbook, inline, inventory, cwd] = [
+    'playbook',
+    'playbook-inline',
+    'inventory',
+    'base-dir-path',
+  ].map((key) => settings.text(`ansible-${key}`));
+  settings.ignore(...IRRELEVANT);
+  const login = settings.keys.filter((key) => key.startsWith('ansible-ssh-') && !IRRELEVANT.includes(key));
+  settings.ignore(...login);
+  if (login.length > 0)
+    notes.decisions.add(
+      `${place}: the playbook now logs in with the user and key under \`ssh\` in the configuration`,
+    );
+  if (playbook !== undefined) notes.decisions.add(`${place}: copy ${playbook} to the daemon's machine`);
+
+  const pasted = inline?.match(IN_COMMAND) ?? [];
+  const { vars: given, ...flags } = flagsOf(settings.text('ansible-extra-param') ?? '', to);
+  const extra = settings.text('ansible-extra-vars') ?? '';
+  const vars = {
+    ...Object.fromEntries(pasted.map((written) => [variableFor(written), variables.fill(written)])),
+    ...extraVarsOf(extra, to),
+    ...given,
+  };
+  if (pasted.length > 0 || extra.search(IN_COMMAND) >= 0)
+    notes.decisions.add(
+      `${place}: options now reach the playbook as text; add \`| bool\` or \`| int\` where it needs another type`,
+    );
+  const env = {
+    ...environmentOf(inline ?? '', variables).env,
+    ...Object.fromEntries(
+      Object.entries(ENVIRONMENT).flatMap(([key, name]) => {
+        const value = settings.text(key);
+        return value === undefined ? [] : [[name, variables.fill(value)]];
+      }),
+    ),
+  };
+  return {
+    ansible: {
+      ...(playbook === undefined
+        ? { text: withVariables(inline ?? '') }
+        : { playbook: variables.fill(playbook) }),
+      ...(inventory && { inventory }),
+      ...limitOf(step, to),
+      ...flags,
+      ...(Object.keys(vars).length > 0 && { vars }),
+      ...(settings.flag('ansible-become') && { become: true }),
+    },
+    ...(cwd && { cwd: variables.fill(cwd) }),
+    ...(Object.keys(env).length > 0 && { env }),
+  };
+}
+
+/** The plugin limits a playbook to the nodes of the job. A job without a node filter has one node, Rundeck's server. */
+function limitOf(step: Fields, { notes, place, isLocal }: CommandConversion): { limit?: string } {
+  const isUnlimited = step.child('configuration').flag('ansible-disable-limit') === true;
+  if (isUnlimited && !isLocal && step.flag('nodeStep'))
+    throw new NotConvertible(
+      'the playbook ran once for each node, but on all hosts; write an `ansible` step with `limit`',
+    );
+  const [limit, where] = isUnlimited
+    ? [
+        'all,localhost',
+        'is not limited to the targets of the job, so check which hosts the inventories give it',
+      ]
+    : isLocal
+      ? ['localhost', "was limited to Rundeck's server, and is now limited to localhost"]
+      : [undefined, 'now runs once for each target'];
+  notes.decisions.add(`${place}: the playbook ${where}`);
+  return limit === undefined ? {} : { limit };
+}
+
+function variableFor(placeholder: string): string {
+  return environmentName(placeholder.slice(2, -1)).toLowerCase();
+}
+
+/** The playbook with Jinja variables in place of Rundeck's. Everything else stays as it was written. */
+function withVariables(playbook: string): string {
+  const [first] = playbook.match(IN_COMMAND) ?? [];
+  if (first === undefined) return playbook;
+  const refusal = new NotConvertible(
+    `Rundeck pasted values such as ${first} into an expression or the structure of the playbook; pass them in \`ansible.vars\``,
+  );
+  const document = parseDocument(playbook, { schema: 'failsafe' });
+  if (document.errors.length > 0) throw refusal;
+  const toJinja = (text: string) => text.replaceAll(IN_COMMAND, (written) => `{{ ${variableFor(written)} }}`);
+  let [result, copied] = ['', 0];
+  visit(document, {
+    Scalar(role, { value, range, type }, path) {
+      const text = String(value);
+      if (text.search(IN_COMMAND) < 0) return;
+      const { key } = path.findLast(isPair) ?? {};
+      const isInJinja = RegExp(String.raw`\{[{%](?:(?![}%]\})[^])*${IN_COMMAND.source}`).test(text);
+      if (role === 'key' || isInJinja || (isScalar(key) && CONDITION.test(String(key.value)))) throw refusal;
+      const [from, to] = range!;
+      const replaced =
+        type === Scalar.PLAIN ? JSON.stringify(toJinja(text)) : toJinja(playbook.slice(from, to));
+      result += playbook.slice(copied, from) + replaced;
+      copied = to;
+    },
+  });
+  return result + playbook.slice(copied);
+}
+
+function extraVarsOf(text: string, { variables }: CommandConversion): object {
+  const document = parseDocument(text, { version: '1.1' });
+  const vars: unknown = document.errors.length === 0 ? (document.toJS() ?? {}) : undefined;
+  if (!isMapping(vars) || /\{[{%]/.test(text))
+    throw new NotConvertible(
+      'its extra variables are not a YAML mapping without Jinja; write them in `ansible.vars` or in the playbook',
+    );
+  return JSON.parse(JSON.stringify(vars), (_, value: unknown) =>
+    typeof value === 'string' ? variables.fill(value) : value,
+  ) as object;
+}
+
+interface PlaybookFlags {
+  vars: Record<string, string>;
+  tags?: string[];
+  skipTags?: string[];
+  check?: true;
+}
+
+/** The further arguments of ansible-playbook, as keys of the step. */
+function flagsOf(line: string, { variables }: CommandConversion): PlaybookFlags {
+  const flags: PlaybookFlags = { vars: {} };
+  const words = splitArguments(line).flatMap((word) => /^(--[\w-]+)=(.*)/.exec(word)?.slice(1) ?? word);
+  const listOf = (text = '') => text.split(',').map((item) => variables.fill(item.trim()));
+  for (let flag = words.shift(); flag !== undefined; flag = words.shift()) {
+    if (flag === '--check' || flag === '-C') flags.check = true;
+    else if (flag === '--tags' || flag === '-t')
+      flags.tags = [...(flags.tags ?? []), ...listOf(words.shift())];
+    else if (flag === '--skip-tags') flags.skipTags = [...(flags.skipTags ?? []), ...listOf(words.shift())];
+    else if (
+      (flag === '--extra-vars' || flag === '-e') &&
+      /^\w+=[^\s"']*( +\w+=[^\s"']*)*$/.test(words[0] ?? '') &&
+      !words[0]!.includes('{{')
+    )
+      for (const [, name, value] of words.shift()!.matchAll(/(\w+)=(\S*)/g))
+        flags.vars[name!] = variables.fill(value!);
+    else if (!/^-v+$/.test(flag))
+      throw new NotConvertible(
+        `the argument ${flag} of ansible-playbook has no equivalent; use a \`local\` step`,
+      );
+  }
+  return flags;
+}

@@ -5,10 +5,11 @@ nightshift_reads: "role:nightshift-reader or role:nightshift-drainer"
 # Nova's database hides the servers of other projects unless a request has the flag is_admin, whatever the rules say.
 # Nova sets that flag by evaluating this rule once, and then uses the same rule for its admin APIs. The second
 # alternative holds only for that first evaluation, so the roles see all projects and get no admin API.
-context_is_admin: "role:admin or (rule:nightshift_reads and not is_admin:True)"
-# By default, these two rules trust the flag. So must none of your own rules.
+# The flag would also widen what the roles member and reader allow, so a user who has one of them does not get it.
+context_is_admin: "role:admin or (rule:nightshift_reads and not role:member and not role:reader and not is_admin:True)"
+# By default, these two rules trust the flag. Make sure that none of your own rules does.
 admin_api: "role:admin"
-admin_or_owner: "role:admin or project_id:%(project_id)s"
+admin_or_owner: "role:admin or (project_id:%(project_id)s and not rule:nightshift_reads)"
 
 # Reading
 "os_compute_api:os-services:list": "rule:context_is_admin or rule:nightshift_reads"

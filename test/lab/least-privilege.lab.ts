@@ -1,46 +1,91 @@
 /** The roles of config/policy on a real OpenStack: one reads everything that jobs need, and the other can also drain. */
-import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { openStackCloud } from '../../src/modules/openstack/client/cloud.ts';
+import { openSession } from '../../src/modules/openstack/client/session.ts';
 import { readOpenStackSettings } from '../../src/modules/openstack/client/settings/settings.ts';
-import { cloud, createServers, disabled, openstack, standing } from './support/cloud.ts';
-import { HYPERVISORS, kernelOf, labDir, NEW_KERNEL, openrc, RELEASE, resetLab } from './support/lab.ts';
+import { cloud, createServers, disabled, openstack, session, standing } from './support/cloud.ts';
+import {
+  HYPERVISORS,
+  kernelOf,
+  labDir,
+  NETWORK_AGENTS,
+  NEW_KERNEL,
+  openrc,
+  RELEASE,
+  resetLab,
+  until,
+} from './support/lab.ts';
 import { Site } from './support/site.ts';
 
 const [HV01] = HYPERVISORS;
+const [READER, DRAINER] = ['nightshift-reader', 'nightshift-drainer'];
+const HAS_NEUTRON = NETWORK_AGENTS.length > 0;
 const EVERY_DAY = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
-/** The services read these folders again when they change. Nova and Neutron share one. */
+/** The services read these folders again when they change. */
 const POLICIES = {
   nova: 'etc/policy.d',
-  ...(RELEASE === 'zed' ? { 'nova-old-defaults': 'etc/policy.d' } : { neutron: 'etc/policy.d' }),
+  ...(RELEASE === 'zed'
+    ? { 'nova-old-defaults': 'etc/policy.d' }
+    : { neutron: 'etc/neutron/policy.d', 'neutron-drainer': 'etc/neutron/policy.d' }),
   placement: 'etc/placement/policy.d',
   keystone: 'etc/keystone/policy.d',
 };
 
+const WithId = z.object({ id: z.string() });
+
+/** vm01 on hv01, which belongs to alice in the project alpha. */
+let owned: string;
+/** The newest server, also on hv01. It has a port if Neutron is real. */
 let server: string;
+let network: string | undefined;
 beforeAll(async () => {
   resetLab();
-  ({ web: server } = await createServers({ web: { on: HV01 } }));
-  openstack(`openstack <<END
-project create --or-show nightshift
-${['nightshift-reader', 'nightshift-drainer']
-  .map(
-    (name) =>
-      `role create --or-show ${name}\nuser create --or-show --password lab ${name}\nrole add --project nightshift --user ${name} ${name}`,
-  )
-  .join('\n')}
-END`);
-  install(['nova', 'nova-old-defaults', 'neutron']);
+  execFileSync(new URL('openstack/up', import.meta.url).pathname, [
+    'servers',
+    '--count',
+    '1',
+    '--dir',
+    labDir,
+  ]);
+  owned = (await cloud.occupancy(HV01)).servers[0]!.id;
+  network = HAS_NEUTRON ? await createNetwork() : undefined;
+  ({ web: server } = await createServers({ web: { on: HV01, ...(network && { network }) } }));
+  const project = await ensureInKeystone('project', { name: 'nightshift' });
+  for (const name of [READER, DRAINER]) {
+    const role = await ensureInKeystone('role', { name });
+    const user = await ensureInKeystone('user', { name, password: 'lab' });
+    const path = `/projects/${project}/users/${user}/roles/${role}`;
+    await session({ service: 'identity', method: 'PUT', path }, z.unknown());
+  }
+  install(['nova', 'nova-old-defaults']);
 });
-afterAll(() => {
+afterAll(async () => {
   // The services would keep the rules of a deleted file.
   for (const [name, folder] of Object.entries(POLICIES)) {
     const file = join(labDir, folder, `${name}.yaml`);
     if (existsSync(file)) writeFileSync(file, '{}\n');
   }
   resetLab();
+  if (network !== undefined)
+    await session({ service: 'network', method: 'DELETE', path: `/networks/${network}` }, z.unknown());
 });
+
+/** Returns its id. A lab that stays up may have it from an earlier test. */
+async function ensureInKeystone(kind: string, fields: { name: string; password?: string }): Promise<string> {
+  const call = { service: 'identity', path: `/${kind}s` } as const;
+  const List = z.object({ [`${kind}s`]: z.array(WithId) });
+  const [known] = (await session({ ...call, method: 'GET', query: { name: fields.name } }, List))[
+    `${kind}s`
+  ]!;
+  if (known !== undefined) return known.id;
+  return (await session({ ...call, method: 'POST', body: { [kind]: fields } }, z.object({ [kind]: WithId })))[
+    kind
+  ]!.id;
+}
 
 function install(names: readonly string[]): void {
   for (const [name, folder] of Object.entries(POLICIES).filter(([one]) => names.includes(one))) {
@@ -56,25 +101,73 @@ function envOf(role: string): Record<string, string> {
   return { ...openrc(), OS_USERNAME: role, OS_PROJECT_NAME: 'nightshift' };
 }
 
+function settingsOf(role: string) {
+  return readOpenStackSettings({ env: envOf(role), cwd: labDir, home: labDir });
+}
+
 function siteOf(role: string, sections?: object): Site {
-  const site = new Site({ env: envOf(role), options: { hosts: [HV01] }, ...(sections && { sections }) });
+  // Each hypervisor of the lab has an L3 agent, whose routers these roles cannot see.
+  const hostRoles = { handledBySite: ['routers'] };
+  const site = new Site({
+    env: envOf(role),
+    options: { hosts: [HV01] },
+    sections: { hostRoles, ...sections },
+  });
   onTestFinished(() => site.close());
   return site;
 }
 
-it('names each missing right', async () => {
-  const { out } = await siteOf('nightshift-reader').nightshift('check-config', '--connect');
-  install(['placement', 'keystone']);
+/** The rules of Nova that allow the role to act on the servers of other projects, and in its own project. */
+function rightsOf(role: string): Record<'other' | 'own', string[]> {
+  const script = new URL('support/nova-rights.py', import.meta.url).pathname;
+  return JSON.parse(openstack(`python3 - ${labDir}/etc/nova.conf ${role} < ${script}`));
+}
 
-  expect(out).toContain('10 permissions are missing');
-  for (const rule of ['identity:get_user', 'placement:allocations:list', 'os_compute_api:os-services:update'])
+it('names each missing right', async () => {
+  const { out } = await siteOf(READER).nightshift('check-config', '--connect');
+  install(['placement', 'keystone', 'neutron', 'neutron-drainer']);
+
+  expect(out).toContain(`${HAS_NEUTRON ? 16 : 15} permissions are missing`);
+  for (const rule of [
+    'identity:get_user',
+    'placement:allocations:list',
+    'placement:allocation_candidates:list',
+    'os_compute_api:os-services:update',
+    'os_compute_api:os-migrate-server:migrate_live',
+    'os_compute_api:servers:migrations:force_complete',
+  ])
     expect(out).toContain(rule);
+  for (const rule of ['get_agent', 'get_port']) expect(out.includes(rule)).toBe(HAS_NEUTRON);
+});
+
+it('finds the rights of the drainer without touching a server', async () => {
+  const before = await cloud.actions(server);
+
+  const { out } = await siteOf(DRAINER).nightshift('check-config', '--connect');
+
+  expect(out).toContain('can read the cloud, disable hypervisors and migrate servers');
+  expect(out).not.toContain('get_agent');
+  expect(await cloud.actions(server)).toEqual(before);
+});
+
+it.each([
+  [READER, /^"(os_compute_api:.*)": .*nightshift_reads/gm],
+  [DRAINER, /^"(os_compute_api:.*)": /gm],
+])('gives %s no right in Nova that nova.yaml does not name', (role, pattern) => {
+  const policy = readFileSync(new URL('../../config/policy/nova.yaml', import.meta.url), 'utf8');
+  const named = [...policy.matchAll(pattern)].map(([, rule]) => rule!);
+  const expected = new Set([...named, ...rightsOf('any-role').other]);
+
+  const { other, own } = rightsOf(role);
+
+  expect(other).toContain('os_compute_api:servers:show');
+  expect(other.filter((rule) => !expected.has(rule))).toEqual([]);
+  // Every user may manage their own SSH keys.
+  expect(own.filter((rule) => !expected.has(rule) && !rule.includes(':os-keypairs:'))).toEqual([]);
 });
 
 it('refuses every change to the reader', async () => {
-  const reader = openStackCloud(
-    readOpenStackSettings({ env: envOf('nightshift-reader'), cwd: labDir, home: labDir }),
-  );
+  const reader = openStackCloud(settingsOf(READER));
   const changes = [
     () => reader.cordon(HV01, 'a test'),
     () => reader.uncordon(HV01),
@@ -92,16 +185,47 @@ it('refuses every change to the reader', async () => {
   expect(await reader.server(server)).toEqual(await cloud.server(server));
 });
 
+it.runIf(HAS_NEUTRON)(
+  'lets the drainer see the ports of other projects, but change nothing in Neutron',
+  async () => {
+    const drainer = openSession(settingsOf(DRAINER));
+    const Ports = z.object({ ports: z.array(WithId.extend({ project_id: z.string() })) });
+    const { ports } = await drainer(
+      { service: 'network', method: 'GET', path: '/ports', query: { device_id: server } },
+      Ports,
+    );
+    const { id, project_id } = ports[0]!;
+    const changes = [
+      { method: 'PUT', path: `/ports/${id}`, body: { port: { admin_state_up: false } } },
+      { method: 'DELETE', path: `/ports/${id}` },
+      { method: 'POST', path: '/ports', body: { port: { network_id: network } } },
+      { method: 'POST', path: '/ports', body: { port: { network_id: network, project_id } } },
+      { method: 'POST', path: '/networks', body: { network: { project_id } } },
+      { method: 'POST', path: '/security-groups', body: { security_group: { name: 'a', project_id } } },
+      { method: 'DELETE', path: `/networks/${network}` },
+    ] as const;
+
+    for (const change of changes)
+      await expect(
+        drainer({ service: 'network', ...change }, z.unknown()),
+        change.path,
+      ).rejects.toMatchObject({
+        // Neutron answers 404 for what the user may not see.
+        status: expect.toBeOneOf([403, 404]),
+      });
+  },
+);
+
 it('lets the reader make a dry run and send patch notices', async () => {
   const list = join(labDir, 'least-privilege.ndjson');
   onTestFinished(() => rmSync(list));
   const findings = [{ id: 'CVE-2026-1234', tags: ['EGI-Critical'], package: 'openssl', fixed: '3.0.15' }];
   writeFileSync(
     list,
-    `${JSON.stringify({ serverId: server, lastReport: new Date().toISOString(), findings })}\n`,
+    `${JSON.stringify({ serverId: owned, lastReport: new Date().toISOString(), findings })}\n`,
   );
   const policy = { minServerAge: '0h', digest: { at: '00:00', days: EVERY_DAY } };
-  const site = siteOf('nightshift-reader', {
+  const site = siteOf(READER, {
     feeds: { list: { drop: { file: list } } },
     jobs: { 'patch-compliance': { armed: true, options: { feed: 'list', policy } } },
   });
@@ -111,23 +235,41 @@ it('lets the reader make a dry run and send patch notices', async () => {
 
   expect(dryRun).toMatchObject({ exit: 0, out: expect.stringContaining(HV01) });
   expect(notices).toMatchObject({ exit: 0 });
-  expect(
-    site
-      .mails()
-      .map(({ text }) => text)
-      .join(),
-  ).toContain('CVE-2026-1234');
+  // The report to the operators names no CVE, so this is the notice to the owner, whom Keystone has named.
+  expect(site.mails().filter(({ text }) => text.includes('CVE-2026-1234'))).toHaveLength(1);
 });
 
 it('lets the drainer complete a campaign', async () => {
-  const site = siteOf('nightshift-drainer');
-
-  expect((await site.nightshift('check-config', '--connect')).out).toContain(
-    'can read the cloud and disable hypervisors',
-  );
-  expect(await site.nightshift('run', 'reboot-hypervisors', '--go')).toMatchObject({ exit: 0 });
+  expect(await siteOf(DRAINER).nightshift('run', 'reboot-hypervisors', '--go')).toMatchObject({ exit: 0 });
 
   expect(kernelOf(HV01)).toBe(NEW_KERNEL);
-  expect((await standing()).web).not.toContain(HV01);
+  expect(Object.values(await standing()).join()).not.toContain(HV01);
   expect(Object.keys(await disabled())).toEqual([]);
 });
+
+it('lets the drainer stop, start and cold-migrate a server, but not delete it', async () => {
+  const drainer = openStackCloud(settingsOf(DRAINER));
+  const steps = [
+    [() => drainer.coldMigrate(server), 'VERIFY_RESIZE'],
+    [() => drainer.confirmResize(server), 'ACTIVE'],
+    [() => drainer.stop(server), 'SHUTOFF'],
+    [() => drainer.start(server), 'ACTIVE'],
+  ] as const;
+
+  for (const [change, status] of steps) {
+    await change();
+    await until(async () => expect((await cloud.server(server))?.status).toBe(status));
+  }
+  await expect(drainer.deleteServer(server)).rejects.toMatchObject({ status: 403 });
+});
+
+/** Returns its id. */
+async function createNetwork(): Promise<string> {
+  const create = async (kind: string, fields: object) => {
+    const call = { service: 'network', method: 'POST', path: `/${kind}s`, body: { [kind]: fields } } as const;
+    return (await session(call, z.object({ [kind]: WithId })))[kind]!.id;
+  };
+  const id = await create('network', {});
+  await create('subnet', { network_id: id, cidr: '10.9.0.0/24', ip_version: 4, enable_dhcp: false });
+  return id;
+}

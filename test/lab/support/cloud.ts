@@ -22,6 +22,8 @@ export interface Wish {
   readonly is?: 'SHUTOFF' | 'PAUSED';
   /** Id of its server group. */
   readonly group?: string;
+  /** Id of a network on which it gets a port. */
+  readonly network?: string;
 }
 
 const Made = z.object({ server: z.object({ id: z.string() }) });
@@ -33,12 +35,12 @@ export async function createServers<Name extends string>(
 ): Promise<Record<Name, string>> {
   const made = await Promise.all(
     (Object.entries(wishes) as [Name, Wish][]).map(
-      async ([name, { on, flavor = 'm1.small', image = 'plain', is, group }]) => {
+      async ([name, { on, flavor = 'm1.small', image = 'plain', is, group, network }]) => {
         const server = {
           name,
           imageRef: IMAGES[image],
           flavorRef: flavor,
-          networks: 'none',
+          networks: network === undefined ? 'none' : [{ uuid: network }],
           host: serviceHost(on),
         };
         const hints = group === undefined ? {} : { 'os:scheduler_hints': { group } };
@@ -97,10 +99,10 @@ export async function complete(server: string, { id }: Migration): Promise<void>
   await post(`/servers/${server}/migrations/${id}/action`, { force_complete: null }, z.unknown());
 }
 
-/** Runs a shell script with the OpenStack client, as an operator would. */
-export function openstack(script: string): void {
+/** Runs a shell script with the OpenStack client, as an operator would. Returns its output. */
+export function openstack(script: string): string {
   const env = { PATH, ...openrc() };
-  execFileSync('sh', ['-eu'], { input: script, env, stdio: ['pipe', 'ignore', 'pipe'] });
+  return execFileSync('sh', ['-eu'], { input: script, env, stdio: 'pipe', encoding: 'utf8' });
 }
 
 async function become(server: string, status: string): Promise<void> {

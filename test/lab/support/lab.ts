@@ -24,7 +24,7 @@ const lab: LabFile = JSON.parse(readFileSync(join(labDir, 'lab.json'), 'utf8'));
 const { hosts } = lab;
 export const { release: RELEASE, images: IMAGES, network_agents: NETWORK_AGENTS } = lab;
 
-/** Finds `openstack` and `mariadb` of the lab's release. */
+/** Finds `openstack`, `mariadb` and `python3` of the lab's release. */
 export const PATH = `${join(labDir, 'bin')}:/usr/bin:/bin:/usr/sbin`;
 
 const up = new URL('../openstack/up', import.meta.url).pathname;

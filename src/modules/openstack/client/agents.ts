@@ -46,7 +46,7 @@ export async function readAgents(session: Session, hypervisor: string): Promise<
 
 /**
  * All agents of the cloud, or those that match the query; empty without Neutron. Neutron also returns an empty list,
- * without an error, to users who lack its admin role.
+ * without an error, to users who lack the right get_agent.
  */
 export async function listAgents(
   session: Session,
@@ -84,7 +84,7 @@ function explain(error: unknown): never {
 /** Neutron would answer with the resources of the user's own project, as if there were no others. */
 export async function assertSeesAllProjects(session: Session, what: string): Promise<void> {
   if (await session.isRestricted())
-    throw new OpenStackError(`Neutron shows the ${what} of other projects only to the admin role`, {
+    throw new OpenStackError(`reading the ${what} of other projects in Neutron needs the admin role`, {
       retryable: false,
     });
 }

@@ -95,7 +95,7 @@ const UNFILTERED_VNICS = new Set([
 /** Undefined without Neutron. */
 export async function readNetwork(session: Session): Promise<NetworkTopology | undefined> {
   if (!(await session.hasNetwork())) return undefined;
-  await assertSeesAllProjects(session, 'ports');
+  await assertSeesAllProjects(session, 'networks and security groups');
   const [networks, ports, routers, floating, groups, addressGroups] = await Promise.all([
     list(session, '/networks', NetworkRow),
     list(session, '/ports', PortRow).then(toPorts),

@@ -1,6 +1,7 @@
 /**
  * Names each right that a user with a restricted role lacks. The services cannot be asked about their policy, so each
- * right is tried, on a hypervisor and a server of the cloud. Nothing is changed.
+ * right is tried, on a hypervisor and a server of the cloud. Nothing is changed: a right to change something is tried
+ * with a service, host or migration that does not exist, and Nova checks its policy before it looks for that.
  */
 import { z } from 'zod';
 import { formatCount } from '../../../common/format.ts';
@@ -9,19 +10,24 @@ import { OpenStackError } from '../client/error.ts';
 import type { ServiceCall, Session } from '../client/session.ts';
 
 const NO_ID = '00000000-0000-4000-8000-000000000000';
+const REFUSALS = new Set<number | undefined>([400, 403, 404, 409]);
+const PORT_RULES = "get_port and context_is_advsvc in Neutron's policy";
 const NOVA = 'os_compute_api:';
 const PROVIDERS = 'placement:resource_providers:';
 
-const ServerList = z.object({
-  servers: z.array(
-    z.looseObject({
-      id: z.string(),
-      tenant_id: z.string().default(''),
-      user_id: z.string().default(''),
-      flavor: z.looseObject({}).default({}),
-    }),
-  ),
+/** These requests name nothing but the server, so a trial could have an effect. */
+const NOT_TRIED = 'servers:stop, servers:start and servers:confirm_resize';
+
+const Server = z.looseObject({
+  id: z.string(),
+  tenant_id: z.string().default(''),
+  user_id: z.string().default(''),
+  flavor: z.looseObject({}).default({}),
+  addresses: z.looseObject({}).default({}),
 });
+type Server = z.output<typeof Server>;
+const ServerList = z.object({ servers: z.array(Server) });
+const PortList = z.object({ ports: z.array(z.unknown()) });
 const HypervisorList = z.object({ hypervisors: z.array(z.object({ id: z.string() })) });
 const ActionList = z.object({ instanceActions: z.array(z.object({ request_id: z.string() })) });
 
@@ -31,17 +37,15 @@ export function checkRights(session: Session, drains: boolean): Promise<Connecti
     'Install the policy files from config/policy in these services. See docs/guides/credentials.md.';
   return runCheck({ name: 'OpenStack rights', address: 'the endpoints in the catalog', fix }, async () => {
     const trial = new Trial(session);
-    await Promise.all([tryHypervisors(trial), tryServers(trial)]);
-    // Nova checks the policy before it looks for the service, and no service has this id.
-    const update = {
-      service: 'compute',
-      method: 'PUT',
-      path: `/os-services/${NO_ID}`,
-      body: { status: 'enabled' },
-    } as const;
-    const mayDisable = (await trial.statusOf(update)) !== 403;
-    if (drains && !mayDisable)
-      trial.missing.add(`${NOVA}os-services:update (armed jobs need the role nightshift-drainer)`);
+    const [server] = await Promise.all([tryServers(trial), tryHypervisors(trial)]);
+    const refusedDisabling = await trial.refusedAmong(DISABLING);
+    const mayDisable = refusedDisabling.length === 0;
+    if (drains || mayDisable) {
+      const refusedMigrating = server === undefined ? [] : await trial.refusedAmong(migrating(server.id));
+      const portsAreHidden = server !== undefined && (await arePortsHidden(session, server));
+      for (const rule of [...refusedDisabling, ...refusedMigrating, ...(portsAreHidden ? [PORT_RULES] : [])])
+        trial.missing.add(`${rule} (required to drain hypervisors; the role nightshift-drainer has it)`);
+    }
     if (trial.missing.size > 0)
       throw new Error(
         [
@@ -49,10 +53,48 @@ export function checkRights(session: Session, drains: boolean): Promise<Connecti
           ...[...trial.missing].toSorted(),
         ].join('\n'),
       );
-    return mayDisable
-      ? 'can read the cloud and disable hypervisors; the permissions to migrate, stop and start servers cannot be tested safely'
-      : 'can read the cloud, but cannot disable hypervisors';
+    if (!mayDisable) return 'can read the cloud, but cannot disable hypervisors';
+    return server === undefined
+      ? 'can read the cloud and disable hypervisors; the permissions for servers were not tested, because Nova lists no servers'
+      : `can read the cloud, disable hypervisors and migrate servers; ${NOT_TRIED} cannot be tested safely`;
   });
+}
+
+/** Calls to Nova, by the rule that allows them. */
+type Changes = Readonly<Record<string, Omit<ServiceCall, 'service'>>>;
+
+const DISABLING: Changes = {
+  'os-services:update': { method: 'PUT', path: `/os-services/${NO_ID}`, body: { status: 'enabled' } },
+};
+
+function migrating(server: string): Changes {
+  const action = { method: 'POST', path: `/servers/${server}/action` } as const;
+  const migration = `/servers/${server}/migrations/0`;
+  return {
+    'os-migrate-server:migrate_live': {
+      ...action,
+      body: { 'os-migrateLive': { host: NO_ID, block_migration: 'auto' } },
+    },
+    'os-migrate-server:migrate': { ...action, body: { migrate: { host: NO_ID } } },
+    'servers:migrations:delete': { method: 'DELETE', path: migration },
+    'servers:migrations:force_complete': {
+      method: 'POST',
+      path: `${migration}/action`,
+      body: { force_complete: null },
+    },
+  };
+}
+
+/** Nova reads the ports with the caller's token during a migration. Neutron leaves out what the user may not see. */
+async function arePortsHidden(session: Session, { id, addresses }: Server): Promise<boolean> {
+  if (Object.keys(addresses).length === 0 || !(await session.hasNetwork())) return false;
+  const call = { service: 'network', method: 'GET', path: '/ports', query: { device_id: id } } as const;
+  return (await session(call, PortList)).ports.length === 0;
+}
+
+/** Nova names the rule in its refusal; the other services do not. */
+function ruleIn({ said }: OpenStackError): string | undefined {
+  return /os_compute_api:[\w:-]+/.exec(said ?? '')?.[0];
 }
 
 class Trial {
@@ -63,7 +105,7 @@ class Trial {
     this.#session = session;
   }
 
-  /** Undefined if the call is refused or finds nothing. Nova names the rule in its refusal; for the others it is `rule`. */
+  /** Undefined if the call is refused or finds nothing. `rule` is reported unless the refusal names another. */
   async read<T>(
     rule: string,
     call: Omit<ServiceCall, 'method'>,
@@ -73,8 +115,7 @@ class Trial {
       return await this.#session({ ...call, method: 'GET' }, schema);
     } catch (error) {
       if (!(error instanceof OpenStackError) || (error.status !== 403 && error.status !== 404)) throw error;
-      if (error.status === 403)
-        this.missing.add(/os_compute_api:[\w:-]+/.exec(error.said ?? '')?.[0] ?? rule);
+      if (error.status === 403) this.missing.add(ruleIn(error) ?? rule);
       return undefined;
     }
   }
@@ -88,13 +129,23 @@ class Trial {
       await this.read(prefix + rule, { service, path }, z.unknown());
   }
 
+  /** The rules that refuse their call. */
+  async refusedAmong(changes: Changes): Promise<string[]> {
+    const refused: string[] = [];
+    for (const [rule, call] of Object.entries(changes)) {
+      const error = await this.errorOf({ ...call, service: 'compute' });
+      if (error?.status === 403) refused.push(ruleIn(error) ?? NOVA + rule);
+    }
+    return refused;
+  }
+
   /** Undefined if the call succeeds. */
-  async statusOf(call: ServiceCall): Promise<number | undefined> {
+  async errorOf(call: ServiceCall): Promise<OpenStackError | undefined> {
     try {
       await this.#session(call, z.unknown());
       return undefined;
     } catch (error) {
-      if (error instanceof OpenStackError && !error.retryable) return error.status;
+      if (error instanceof OpenStackError && REFUSALS.has(error.status)) return error;
       throw error;
     }
   }
@@ -132,10 +183,20 @@ async function tryHypervisors(trial: Trial): Promise<void> {
   };
   await trial.readAll('placement', ofPlacement, PROVIDERS);
   await trial.readAll('placement', { 'placement:allocations:list': `/allocations/${NO_ID}` });
+  const candidates = {
+    service: 'placement',
+    path: '/allocation_candidates',
+    // No hypervisor has this many, so the answer is small.
+    query: { resources: 'VCPU:1000000' },
+  } as const;
+  await trial.read('placement:allocation_candidates:list', candidates, z.unknown());
 }
 
-/** Some missing rights cause no error: Nova leaves out a field, ignores a filter, or does not find the server. */
-async function tryServers(trial: Trial): Promise<void> {
+/**
+ * Some missing rights cause no error: Nova leaves out a field, ignores a filter, or does not find the server. Returns the
+ * server that was tried, if Nova finds one.
+ */
+async function tryServers(trial: Trial): Promise<Server | undefined> {
   const list = async (filter: object) => {
     const call = {
       service: 'compute',
@@ -145,7 +206,7 @@ async function tryServers(trial: Trial): Promise<void> {
     return (await trial.read(`${NOVA}servers:detail:get_all_tenants`, call, ServerList))?.servers[0];
   };
   const server = await list({});
-  if (server === undefined) return;
+  if (server === undefined) return undefined;
   if (!('OS-EXT-SRV-ATTR:hypervisor_hostname' in server))
     trial.missing.add(`${NOVA}os-extended-server-attributes`);
   if (!('extra_specs' in server.flavor)) trial.missing.add(`${NOVA}servers:show:flavor-extra-specs`);
@@ -156,9 +217,11 @@ async function tryServers(trial: Trial): Promise<void> {
   });
 
   const path = `/servers/${server.id}`;
-  if ((await trial.statusOf({ service: 'compute', method: 'GET', path })) === 404) {
-    trial.missing.add("context_is_admin in Nova's policy (required to look up servers in other projects)");
-    return;
+  if ((await trial.errorOf({ service: 'compute', method: 'GET', path }))?.status === 404) {
+    trial.missing.add(
+      "context_is_admin in Nova's policy (required to look up servers in other projects; the user must not also have the role member or reader)",
+    );
+    return undefined;
   }
   const actionsPath = `${path}/os-instance-actions`;
   const actions = await trial.read(
@@ -172,4 +235,5 @@ async function tryServers(trial: Trial): Promise<void> {
     'os-instance-actions:show': `${actionsPath}/${actions?.instanceActions[0]?.request_id ?? NO_ID}`,
   };
   await trial.readAll('compute', ofServer, NOVA);
+  return server;
 }

@@ -8,6 +8,8 @@ export const IN_CI = {
     // Real daemons that are killed or stopped.
     'test/core/engine/processes.test.ts',
     'test/core/engine/outbox-killed.test.ts',
+    // A restore of Redis during a campaign and a drain.
+    'test/modules/hypervisors/nights/restore-killed.test.ts',
     // Random requests to the API.
     'test/core/http/fuzz.test.ts',
   ],

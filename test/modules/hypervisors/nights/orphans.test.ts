@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import auditCloud from '../../../../jobs/audit-cloud.ts';
 import returnOrphan from '../../../../jobs/return-orphan.ts';
+import type { BackgroundContext } from '../../../../src/core/installation/background-work.ts';
 import { handbackDir, handbackIn } from '../../../../src/core/installation/handback.ts';
 import { describeOrphans } from '../../../../src/core/orphans/describe-orphans.ts';
 import { listOrphans, recordedOrphans, syncOrphans } from '../../../../src/core/orphans/find-orphans.ts';
+import watchNova from '../../../../src/modules/hypervisors/orphans/clients/compare-with-nova.ts';
 import { FakeAlertmanager, FakeSite } from '../../../support/fake-site.ts';
 import { openScene } from '../../../support/on-demand.ts';
 import { guestsOn, hv, takeOut } from '../../../support/play-night.ts';
@@ -50,6 +52,7 @@ async function openMaintenance() {
   });
   return {
     ...scene,
+    stateDir,
     handback,
     list: () => listOrphans(engine, stateDir),
     sync: () => syncOrphans(engine, stateDir),
@@ -116,6 +119,24 @@ describe('an orphaned hypervisor', () => {
     expect(held()).toEqual([false, 'active', 0, true]);
     await sync();
     expect([files(), await list()]).toEqual([[], []]);
+  });
+
+  it('is not orphaned again by an answer of Nova that was given before its return', async () => {
+    const { engine, stateDir, kill, giveBack, files } = await openMaintenance();
+    await kill();
+    async function disableReasons() {
+      await giveBack();
+      return new Map([['hv01', `nightshift ${RUN}: maintenance: disk swap`]]);
+    }
+    const { periodicTasks } = watchNova({
+      config: { stateDir, dryRun: false, jobs: { 'drain-hypervisor': { armed: true } } },
+      clientsOf: () => ({ cloud: { disableReasons } }),
+      engine: () => engine,
+    } as unknown as BackgroundContext);
+
+    await periodicTasks[0]!.work();
+
+    expect(files()).not.toContain('hypervisor-hv01.txt');
   });
 
   it('stays as it is if it fails a check', async () => {

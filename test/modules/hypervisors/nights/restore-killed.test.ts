@@ -30,7 +30,8 @@ it('accounts for every hypervisor after a restore, and returns all of them to se
       '  drain-hypervisor: { armed: true }',
       'operators: { mail: [ops@example.org] }',
       `ssh: { user: ${ssh.user}, key: file:key, knownHosts: known_hosts, addresses: ${JSON.stringify(ssh.addresses)} }`,
-      'engine: { leaseMs: 3000, renewMs: 200, reconcileMs: 200 }',
+      // No run is taken over here, and a busy machine must not cost a lease.
+      'engine: { leaseMs: 120000, reconcileMs: 200 }',
     ].join('\n'),
   });
   onTestFinished(() => site.close().then(() => world.close()));
@@ -50,10 +51,10 @@ it('accounts for every hypervisor after a restore, and returns all of them to se
   await before.says('nightshift is ready');
   await nightshift('claim', HV3, '--until', '2d', '--reason', 'memory test');
   await nightshift('drain', HV2, '--until', '2h', '--reason', 'disk swap', '--go');
-  await eventually('the drain', async () => (await nightshift('drains')).out.includes('empty'), 60_000);
+  await eventually('the drain', async () => (await nightshift('drains')).out.includes('empty'));
   // The check `ready` fails, so the campaign cannot finish with its hypervisor.
   const campaign = site.start('run', 'reboot-hypervisors', '--go');
-  await eventually('the reboot', async () => first.boot.kernel === '6.1.0-28-amd64', 60_000);
+  await eventually('the reboot', async () => first.boot.kernel === '6.1.0-28-amd64');
   await nightshift('freeze');
   for (const { child, ended } of [before, campaign]) {
     child.kill('SIGKILL');
@@ -76,7 +77,7 @@ it('accounts for every hypervisor after a restore, and returns all of them to se
   expect(disabled().toSorted()).toEqual([HV1, HV2]);
 
   for (const name of ['hv01', 'hv02']) expect((await nightshift('orphan', 'return', name)).exit).toBe(0);
-  await eventually('all to be in service', async () => disabled().length === 0, 60_000);
+  await eventually('all to be in service', async () => disabled().length === 0);
   await eventually('no orphans', async () => (await json<unknown[]>('orphan', 'list')).length === 0);
   // Without the soft line breaks of quoted-printable.
   const mails = () =>

@@ -41,10 +41,11 @@ export default function watchNova({ config, clientsOf, engine }: BackgroundConte
 
 /** Writes the missing hand-back files, and deletes those of orphans that somebody has enabled or taken over. */
 async function compareWithNova(engine: Pick<Engine, 'runs'>, cloud: Cloud, dir: string): Promise<void> {
+  // The files are read first. Otherwise a hypervisor that is returned meanwhile would seem to have lost its file.
+  const written = holdsAmong(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
   const reasons = await cloud.disableReasons();
   for (const { hypervisor, run, subject } of await orphanedHypervisors(engine, dir))
     if (runOf(reasons.get(hypervisor) ?? '') !== run) await handbackIn(dir).clear(subject);
-  const written = holdsAmong(await readHandback(dir)).filter(({ hold }) => hold.kind === 'disabled');
   for (const [name, reason] of reasons) {
     const run = runOf(reason);
     if (run === undefined || written.some((file) => file.hypervisor === name && file.run === run)) continue;

@@ -1,12 +1,13 @@
 /**
  * `npm run test:fuzz -- [--seed N] [--runs N] [NAME…]`: feeds each parser random input, then checks that its CPU time
- * grows in proportion to the input. Finally it measures how long the API takes to refuse the largest wrong requests.
+ * grows in proportion to the input. Finally it checks that the API refuses the largest wrong requests quickly and briefly.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import * as fc from 'fast-check';
 import { openTestServer, type TestServerOptions } from '../core/http/support/server.ts';
 import { WRONG_REQUESTS } from '../core/http/support/wrong-requests.ts';
+import { watchLongestBlock } from '../support/longest-block.ts';
 import { REBOOT_JOBS } from '../support/reboot-jobs.ts';
 import { feed, numbered, PARSERS, type Parser } from './parsers.ts';
 import { neverCrashes } from './random-inputs.ts';
@@ -16,6 +17,7 @@ const SIZES = [500, 2000, 8000, 32_000, 128_000];
 const MAX_GROWTH = 10;
 /** Ratios of shorter times say more about the garbage collector than about the parser. */
 const NOISE_MS = 40;
+const REFUSAL = { ms: 50, characters: 10_000 };
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
@@ -31,9 +33,11 @@ for (const parser of PARSERS.filter(({ name }) => isWanted(name))) {
     ? [`crashes on ${JSON.stringify(random.counterexample).slice(0, 500)}: ${String(random.errorInstance)}`]
     : [];
   let slowestMs = 0;
+  let blockedMs = 0;
   for (const frame of parser.frames)
     for (const piece of parser.pieces) {
-      const { ms, fault } = await measureGrowth(parser, frame, piece);
+      const { ms, fault, longestBlockMs = 0 } = await measureGrowth(parser, frame, piece);
+      blockedMs = Math.max(blockedMs, longestBlockMs);
       slowestMs = Math.max(slowestMs, ms);
       if (fault !== undefined)
         faults.push(
@@ -41,7 +45,7 @@ for (const parser of PARSERS.filter(({ name }) => isWanted(name))) {
         );
     }
   console.log(
-    `${faults.length === 0 ? 'ok    ' : 'FAILED'} ${parser.name}: the slowest input took ${slowestMs.toFixed(0)} ms`,
+    `${faults.length === 0 ? 'ok    ' : 'FAILED'} ${parser.name}: the slowest input took ${slowestMs.toFixed(0)} ms, and the longest block of the event loop ${blockedMs.toFixed(0)} ms`,
   );
   for (const fault of faults) console.log(`         ${fault}`);
   if (faults.length > 0) process.exitCode = 1;
@@ -53,15 +57,17 @@ async function measureGrowth(
   parser: Parser,
   [before, after]: Parser['frames'][number],
   piece: string,
-): Promise<{ ms: number; fault?: string }> {
+): Promise<{ ms: number; longestBlockMs?: number; fault?: string }> {
   let previousMs = Number.POSITIVE_INFINITY;
+  let longestBlockMs = 0;
   for (const size of SIZES) {
     const text =
       before + numbered(Array.from({ length: Math.ceil(size / piece.length) }, () => piece)) + after;
     const isTooSlow = (ms: number) => ms > NOISE_MS && ms > MAX_GROWTH * previousMs;
     let ms: number;
     try {
-      ms = await cpuMs(() => feed(parser, text));
+      const endWatch = watchLongestBlock();
+      ms = await cpuMs(() => feed(parser, text)).finally(() => (longestBlockMs = endWatch()));
       for (let tries = 1; tries < 3 && isTooSlow(ms); tries += 1)
         ms = Math.min(ms, await cpuMs(() => feed(parser, text)));
     } catch (error) {
@@ -74,7 +80,7 @@ async function measureGrowth(
       };
     previousMs = ms;
   }
-  return { ms: previousMs };
+  return { ms: previousMs, longestBlockMs };
 }
 
 /** The times include the client, which runs in this process. */
@@ -89,8 +95,10 @@ async function measureRequests(): Promise<void> {
       const times: number[] = [];
       for (let i = 0; i < 5; i += 1) times.push(await cpuMs(() => server.ask(path, request)));
       const median = times.toSorted((a, b) => a - b)[2]!;
+      const isOk = status >= 400 && median < REFUSAL.ms && text.length < REFUSAL.characters;
+      if (!isOk) process.exitCode = 1;
       console.log(
-        `       a request with ${name}: ${status} after ${median.toFixed(0)} ms, ${text.length} characters`,
+        `${isOk ? 'ok    ' : 'FAILED'} a request with ${name}: ${status} after ${median.toFixed(0)} ms, ${text.length} characters`,
       );
     }
   } finally {

@@ -20,7 +20,7 @@ export class DataFileError extends Error {
     );
     const more = faults.length - named.length;
     const end = more === 0 ? [] : [`  and ${more} more`];
-    super([place, ...lines, ...end, `${formatCount(faults.length, 'fault')}; nothing was done.`].join('\n'));
+    super([place, ...lines, ...end, `${formatCount(faults.length, 'error')}; nothing was done.`].join('\n'));
     this.faults = named;
   }
 }

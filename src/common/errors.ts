@@ -71,7 +71,7 @@ export function codeOf(error: unknown): string {
 export function readingFault(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
   if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist';
-  if (code === 'EACCES' || code === 'EPERM') return 'may not be read by this user';
+  if (code === 'EACCES' || code === 'EPERM') return 'is not readable by this user';
   if (code === 'EISDIR') return 'is a directory';
   return `cannot be read (${code})`;
 }

@@ -9,6 +9,6 @@ type Stored<T> = string | number | boolean extends T
   ? T
   : { readonly [Key in keyof T]: Stored<Exclude<T[Key], undefined>> };
 
-export const Timestamp = z.string().describe('ISO 8601 in UTC');
+export const Timestamp = z.string().describe('A time in ISO 8601 format, in UTC');
 
 export const Strings = z.array(z.string());

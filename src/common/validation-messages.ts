@@ -81,8 +81,8 @@ export function didYouMeanMessage(noun: string, word: string, known: readonly st
   const meant = didYouMean(word, known);
   if (meant !== undefined) return `unknown ${noun}, did you mean \`${meant}\`?`;
   return known.length === 0
-    ? `unknown ${noun}; there are none`
-    : `unknown ${noun}; known: ${known.join(', ')}`;
+    ? `unknown ${noun}; none are defined`
+    : `unknown ${noun}; expected one of: ${known.join(', ')}`;
 }
 
 /** `windows.nightly.except[0]` */
@@ -106,11 +106,11 @@ export function quoteValue(value: unknown): string {
 
 /** Asks for quotes. 9.10 has already become 9.1 here; `YamlFile.asWritten` restores the spelling. */
 export function noText(value: unknown): string {
-  return `${quoteValue(value)} is not a text: put quotes around the value`;
+  return `${quoteValue(value)} must be a string; put quotes around the value`;
 }
 
 const NOUNS: Readonly<Record<string, string>> = {
-  string: 'text',
+  string: 'string',
   number: 'number',
   int: 'whole number',
   array: 'list',
@@ -121,8 +121,8 @@ const NOUNS: Readonly<Record<string, string>> = {
 
 function wrongType(expected: string, input: unknown): string {
   if (input === undefined) return 'is missing';
-  if (input === null) return 'has no value: give one or leave the key out';
-  if (expected === 'boolean') return `${quoteValue(input)} is neither true nor false`;
+  if (input === null) return 'has no value; add a value or remove the key';
+  if (expected === 'boolean') return `${quoteValue(input)} must be true or false`;
   const noun = NOUNS[expected] ?? expected;
   if (expected === 'string' && typeof input !== 'object') return noText(input);
   if (noun.endsWith('number') && typeof input === 'string' && /^-?\d+(?:\.\d+)?$/.test(input))
@@ -163,16 +163,16 @@ function tooSmall({
 }: z.core.$ZodRawIssue<z.core.$ZodIssueTooSmall>): string {
   if (origin === 'string' || origin === 'array') {
     const unit = origin === 'string' ? 'characters' : 'entries';
-    return minimum === 1 ? 'is empty' : `is too short: at least ${minimum} ${unit}`;
+    return minimum === 1 ? 'is empty' : `is too short: it must have at least ${minimum} ${unit}`;
   }
-  return `${quoteValue(input)} is too small: ${inclusive === false ? 'more than' : 'at least'} ${minimum}`;
+  return `${quoteValue(input)} is too small: it must be ${inclusive === false ? 'more than' : 'at least'} ${minimum}`;
 }
 
 function tooBig({ origin, maximum, inclusive, input }: z.core.$ZodRawIssue<z.core.$ZodIssueTooBig>): string {
   if (origin === 'string' || origin === 'array') {
-    return `is too long: at most ${maximum} ${origin === 'string' ? 'characters' : 'entries'}`;
+    return `is too long: it can have at most ${maximum} ${origin === 'string' ? 'characters' : 'entries'}`;
   }
-  return `${quoteValue(input)} is too large: ${inclusive === false ? 'less than' : 'at most'} ${maximum}`;
+  return `${quoteValue(input)} is too large: it must be ${inclusive === false ? 'less than' : 'at most'} ${maximum}`;
 }
 
 /** The keys of an object, or of a record whose keys are an enum. */

@@ -14,7 +14,10 @@ export const ValueSpecSchema = z
     max: z.int().optional(),
     default: ScalarSchema.optional(),
   })
-  .meta({ id: 'ValueSpec', description: 'The value that has to be given with the answer yes' });
+  .meta({
+    id: 'ValueSpec',
+    description: 'The value that must be provided when the question is answered with yes',
+  });
 export type ValueSpec = RecordOf<typeof ValueSpecSchema>;
 
 /** `a whole number from 1 to 50`. */
@@ -25,7 +28,7 @@ export function describeValue({ type, values = [], pattern, min, max }: ValueSpe
     case 'enum':
       return `one of ${values.join(', ')}`;
     case 'string':
-      return pattern === undefined ? 'a text' : `a text that matches ${pattern}`;
+      return pattern === undefined ? 'a string' : `a string that matches ${pattern}`;
     case 'integer':
       if (max === undefined)
         return min === undefined ? 'a whole number' : `a whole number of at least ${min}`;

@@ -11,7 +11,7 @@ it.each([
 
   expect(issuesOf(error)).toEqual([
     { path: ['agents'], message: 'unknown key, did you mean `agent`?' },
-    { path: ['web'], message: 'unknown key; known: manager, agent' },
+    { path: ['web'], message: 'unknown key; expected one of: manager, agent' },
   ]);
 });
 

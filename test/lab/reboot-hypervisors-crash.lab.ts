@@ -117,7 +117,7 @@ it('asks a person when it was killed in a reboot and the host shows none', async
 
 it('continues with the answer of a person who typed the command from the mail', async () => {
   const mail = await until(() => {
-    const [found] = site.mails().filter(({ subject }) => subject.includes('needs you'));
+    const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
     expect(found?.text).toContain('old boot');
     return found;
   });
@@ -175,7 +175,7 @@ it('has moved each server off each hypervisor once, and lost none', async () => 
 
 it('mails one report at the end', async () => {
   await until(() => {
-    const reports = site.mails().filter(({ subject }) => !subject.includes('needs you'));
+    const reports = site.mails().filter(({ subject }) => !subject.includes('needs attention: did'));
     expect(reports).toMatchObject([{ subject: expect.stringMatching(/: 4 rebooted$/) }]);
   });
 });

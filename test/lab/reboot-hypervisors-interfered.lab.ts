@@ -104,7 +104,7 @@ it('gives a hypervisor back when it is cancelled in the middle of its drain, and
 
   expect({ exit, out }).toEqual({
     exit: 0,
-    out: expect.stringContaining(`${run} is stopping; it cleans up first.\n`),
+    out: expect.stringContaining(`${run} will clean up and then stop.\n`),
   });
   await site.reached(run, 'cancelled');
   expect((await cloud.migrations(serverId))[0]).toMatchObject({ id, status: 'cancelled' });

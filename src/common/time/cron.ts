@@ -87,13 +87,13 @@ function readCron(expression: string): CronTimes | string {
   const written = expression.trim();
   if (written.length > MAX_LENGTH) return `a schedule may have at most ${MAX_LENGTH} characters`;
   if (written === '@reboot')
-    return '@reboot is not supported: jobs are started by time, not when a daemon starts';
+    return '@reboot is not supported, because jobs start at scheduled times, not when a daemon starts';
   if (written.startsWith('@') && !Object.hasOwn(NAMED, written))
     return didYouMeanMessage('name of a schedule', written, Object.keys(NAMED));
   const given = (NAMED[written] ?? written).split(/\s+/);
   if (given.length !== FIELDS.length) {
     const names = FIELDS.map((field) => field.name).join(', ');
-    return `a schedule has 5 fields (${names}), this has ${written === '' ? 0 : given.length}`;
+    return `a schedule needs 5 fields (${names}), but this one has ${written === '' ? 0 : given.length}`;
   }
   const [, ofMonth, week] = /^(\w+?)(?:#([1-5])|l)$/i.exec(given[4]!) ?? [];
   if (ofMonth !== undefined && given[2] !== '*') return `"${given[4]}" needs * as the day of month`;
@@ -141,8 +141,9 @@ function readItem(item: string, field: CronField): number[] | string {
   const alone = step === undefined && from !== '*' ? first : max;
   const last = to === undefined ? alone : valueOf(to, field);
   if (first === undefined || last === undefined || (from === '*' && to !== undefined)) return fault;
-  if (last < first) return `"${item}" runs backwards (${name})`;
-  if (step !== undefined && Number(step) === 0) return `"${item}" has a step of 0 (${name})`;
+  if (last < first) return `the ${name} range "${item}" ends before it begins`;
+  if (step !== undefined && Number(step) === 0)
+    return `the step in "${item}" must be greater than 0 (${name})`;
   const every = Number(step ?? 1);
   return Array.from({ length: Math.floor((last - first) / every) + 1 }, (_, i) => first + i * every);
 }

@@ -29,9 +29,9 @@ export function zoneFault(zone: string): string | undefined {
   const isKnown = isZone(zone);
   if (isKnown && (!isShort || UNAMBIGUOUS.has(short))) return undefined;
   const meant = isShort ? SUGGESTED_ZONES[short] : didYouMean(zone, Intl.supportedValuesOf('timeZone'));
-  const problem = isKnown ? 'stands for several time zones' : 'is not a known time zone';
+  const problem = isKnown ? 'is an ambiguous time zone name' : 'is not a known time zone';
   if (meant !== undefined) return `${quoteValue(zone)} ${problem}, did you mean \`${meant}\`?`;
-  return `${quoteValue(zone)} ${problem}${isKnown ? '; name a place' : ''} (as in Europe/London)`;
+  return `${quoteValue(zone)} ${problem}; use a name such as Europe/London`;
 }
 
 export function timeFault(time: string): string | undefined {

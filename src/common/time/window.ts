@@ -79,7 +79,7 @@ export function whyNotNow(window: SiteWindow, now: Date, needMs: number): string
   const { name, times, zone } = window;
   const { current, mayStart } = windowAt(times, zone, now);
   if (current !== undefined && !mayStart)
-    return `nothing is started after ${timeOf(wallClockAt(current.startBy.getTime(), zone))} (window ${name})`;
+    return `no new work may start after ${timeOf(wallClockAt(current.startBy.getTime(), zone))} (window ${name})`;
   return whyNotBack(window, now, needMs);
 }
 

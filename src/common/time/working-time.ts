@@ -46,7 +46,7 @@ export function remindFault(text: string): string | undefined {
   const isKnown = text === 'never' || parseRemind(text) !== undefined;
   return isKnown
     ? undefined
-    : `${quoteValue(text)} is not daily, weekly, never or a number of days (3d, 2wd)`;
+    : `${quoteValue(text)} must be daily, weekly, never or a number of days (3d, or 2wd for working days)`;
 }
 
 /** An interval: `daily`, `weekly`, `3d`, `2wd`; undefined for `never`. */
@@ -60,7 +60,7 @@ export function offsetFault(text: string): string | undefined {
   const isKnown = text === 'first' || parseOffset(text) !== undefined;
   return isKnown
     ? undefined
-    : `${quoteValue(text)} is neither first nor a number of days relative to the due date (-2d, +0d, +3wd)`;
+    : `${quoteValue(text)} must be "first" or a number of days relative to the due date (-2d, +0d, +3wd)`;
 }
 
 /** Days relative to the due date: `-2d`, `+0d`, `+3wd`; undefined for `first`. */
@@ -85,7 +85,7 @@ export function isWorkingDay(instant: Date, time: WorkingTime): boolean {
 
 /** Why these times do not form a working day; undefined if they do. */
 export function workdayFault({ from, to }: Pick<WorkingTime, 'from' | 'to'>): string | undefined {
-  return from < to ? undefined : `to (${to}) is not later than from (${from})`;
+  return from < to ? undefined : `\`to\` (${to}) must be later than \`from\` (${from})`;
 }
 
 /** The midnight at which the day begins. */

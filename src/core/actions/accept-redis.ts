@@ -9,14 +9,14 @@ const SHOWN_CHANGES = 30;
 /** Says which claims, pauses and other changes by people are lost. */
 export async function describeLostChanges(lost: readonly AuditEntry[], zone: string): Promise<string[]> {
   const elsewhere =
-    'Claims, pauses and exemptions that were made on other machines since the backup are lost';
+    'Hypervisor claims, schedule pauses and exemptions that were made on other machines since the backup are lost';
   if (lost.length === 0) return [`${elsewhere}. None were recorded on this machine.`];
   const shown = (await describeEntries(lost.slice(-SHOWN_CHANGES))).map(({ at, by, what, why }) =>
     toSingleLine(`${formatInstant(new Date(at), zone)}: ${by} ${what}${why && ` (${why})`}`),
   );
   const older = lost.length - shown.length;
   return [
-    'These changes are lost. Repeat those that still apply:',
+    'The following changes were lost. Repeat any that you still need:',
     ...[
       ...(older > 0 ? [`${older} older changes: see manual-changes.jsonl in the state directory`] : []),
       ...shown,

@@ -143,7 +143,11 @@ export class InvalidField extends UserError {
 
 export const NO_REASON = 'no reason given';
 export const Why = z.string().min(1).max(1000);
-export const OptionalWhy = z.string().max(1000).default(NO_REASON).describe('Recorded in the audit log');
+export const OptionalWhy = z
+  .string()
+  .max(1000)
+  .default(NO_REASON)
+  .describe('The reason, which is recorded in the audit log');
 export const ReasonBody = z.strictObject({ why: OptionalWhy }).prefault({});
 /** `--flag` on the command line, `flag=true` in a query string. */
 export const QueryFlag = z.preprocess(

@@ -13,10 +13,12 @@ import { DISMISSED_FAILURES } from './dismissed-failures.ts';
 const ActivitySchema = z
   .object({
     at: Timestamp,
-    by: z.string().describe('A person, token or daemon; empty for events of a run'),
-    via: z.string().describe('cli, api, console or link; empty if no person is recorded'),
+    by: z.string().describe('The user, token or daemon that did it. Empty for events of a run'),
+    via: z
+      .string()
+      .describe('Where the request came from: cli, api, console or link. Empty if no user is recorded'),
     what: z.string(),
-    run: z.string().describe('Empty if it concerns no run'),
+    run: z.string().describe('The id of the run. Empty if the entry is not about a run'),
     why: z.string(),
   })
   .meta({ id: 'Activity' });
@@ -25,18 +27,18 @@ type Activity = RecordOf<typeof ActivitySchema>;
 export const LIST_ACTIVITY = defineRedisAction({
   id: 'activity',
   redis: 'reads',
-  route: ['GET', '/activity', 'List who did what, newest first, page by page'],
+  route: ['GET', '/activity', 'List the entries of the audit log, newest first'],
   query: z.strictObject({
-    by: z.string().optional().describe('Only this person or token'),
-    run: z.string().optional().describe('Only runs whose id starts with this, such as a job name'),
-    search: z.string().optional().describe('Only entries with this text, ignoring case'),
-    all: QueryFlag.describe('Also events of daemons and runs; the latest 100,000 are kept'),
+    by: z.string().optional().describe('Show only entries of this user or token'),
+    run: z.string().optional().describe('Show only runs whose id starts with this text, such as a job name'),
+    search: z.string().optional().describe('Show only entries that contain this text, ignoring case'),
+    all: QueryFlag.describe('Include events of daemons and runs, of which the latest 100,000 are kept'),
     limit: integerUpTo(10_000, 50).describe('Maximum number of entries'),
     cursor: z
       .string()
-      .regex(/^[1-9]\d{0,14}-\d{1,9}$/, 'is not a cursor of an earlier page')
+      .regex(/^[1-9]\d{0,14}-\d{1,9}$/, 'is not a valid cursor; use the one from the previous page')
       .optional()
-      .describe('Continue an earlier list'),
+      .describe('The cursor from the previous page, to get the next page'),
   }),
   result: z.object({
     entries: z.array(ActivitySchema),
@@ -52,7 +54,7 @@ export const LIST_ACTIVITY = defineRedisAction({
     return { ...page, entries: page.entries.map((entry) => describeEntry(entry, phrases)) };
   },
   description:
-    'Lists what people did in the last year through the command line, the API and the console, newest first.',
+    'Lists what users did in the last year through the command line, the API and the web console, newest first.',
   flags: { by: { placeholder: 'name' } },
   print({ entries, next }) {
     const rows = entries.map(({ at, by, via, what, run, why }) => [{ at }, by, via, what, run, why]);
@@ -72,16 +74,16 @@ const PHRASES: AuditPhrases = {
   cancel: 'cancelled a run',
   kill: 'killed a run',
   resume: 'resumed a run',
-  decide: 'decided on a step',
+  decide: 'decided the outcome of a step',
   'sign-out': 'ended a session',
   freeze: 'froze all jobs',
   halt: 'halted all jobs',
   thaw: 'ended the freeze',
   'accept-redis': 'accepted a Redis that lost data',
-  claim: 'began to execute a run',
-  decline: 'left a run to another daemon',
-  seize: 'took a run from its daemon',
-  'leave out': 'left out a scheduled run',
+  claim: 'started executing a run',
+  decline: 'passed a run on to another daemon',
+  seize: 'took over a run from its daemon',
+  'leave out': 'skipped a scheduled run',
   [`set ${BREAKERS}`]: 'reset the breaker',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',
   [`delete ${PAUSED_SCHEDULES}`]: 'resumed the schedule of',

@@ -8,12 +8,16 @@ import { awaitReception } from './format-reception.ts';
 import { findRun, isValidRunId } from './resolve-name.ts';
 
 const ApprovalBody = z.strictObject({
-  key: z.string().min(1).max(1000).describe('Key of the question; it can be answered before it is asked'),
+  key: z
+    .string()
+    .min(1)
+    .max(1000)
+    .describe('The key of the question. A question can be answered before it is asked'),
   answer: z.enum(['yes', 'no']).describe('Your answer'),
   value: z
     .union([z.string().max(1000), z.number(), z.boolean()])
     .optional()
-    .describe('With yes: the value that the question asks for'),
+    .describe('The value that the question asks for. It is used only with the answer yes'),
   why: OptionalWhy,
 });
 
@@ -26,7 +30,7 @@ export const APPROVE_RUN = defineRedisAction({
   route: [
     'POST',
     '/runs/:id/approve',
-    'Answer a question of a run, even before it is asked or the run exists; the first answer counts',
+    'Answer a question that a run has asked or will ask; only the first answer counts',
   ],
   params: z.object({ id: z.string() }),
   body: ApprovalBody,
@@ -35,7 +39,7 @@ export const APPROVE_RUN = defineRedisAction({
     stillOpen: z
       .string()
       .optional()
-      .describe('Key of the question that the run waits for, if it is another one'),
+      .describe('The key of another question that the run is still waiting on, if there is one'),
   }),
   async run({ id, key, answer, value, why }, context) {
     const { engine, by } = context;
@@ -56,8 +60,8 @@ export const APPROVE_RUN = defineRedisAction({
       ? undefined
       : `${first.by} has already answered ${formatAnswer(first)} (${first.why}), and the first answer counts`,
   description:
-    'Answers a question of a run, given by its key as in the mail and in `show`. A question can be answered before it ' +
-    'is asked, even for a scheduled run that does not exist yet. The first answer counts.',
+    'Answers a question that a run has asked. The key of the question is in the mail and in the output of `nightshift show`. ' +
+    'You can answer in advance, even for a scheduled run that does not exist yet. Only the first answer counts.',
   flags: { key: false },
   async resolve([run = '', key = ''], body, context) {
     const isScheduled = SCHEDULED_RUN.test(run) && (await isOfKnownJob(run, context));

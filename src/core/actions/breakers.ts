@@ -9,19 +9,21 @@ import { RefusedError } from '../engine/errors.ts';
 import type { RunControl } from '../engine/runs/run-control.ts';
 import { defineAction, Why } from './action.ts';
 
-const NamedBreaker = z
-  .object({ name: z.string(), ...BreakerSchema.shape })
-  .meta({ id: 'Breaker', description: 'While open, it stops a campaign, or reboots into one kernel' });
+const NamedBreaker = z.object({ name: z.string(), ...BreakerSchema.shape }).meta({
+  id: 'Breaker',
+  description:
+    'A circuit breaker. While it is open, it blocks either a whole campaign or reboots into one kernel version',
+});
 type ShownBreaker = RecordOf<typeof NamedBreaker>;
 
 export const LIST_BREAKERS = defineAction({
   id: 'breakers',
-  route: ['GET', '/breakers', 'List circuit breakers and why they opened; open ones first'],
+  route: ['GET', '/breakers', 'List circuit breakers and why they opened, with open breakers first'],
   result: z.array(NamedBreaker),
   run: (_, { control }) => listBreakers(control),
   description:
-    'Lists circuit breakers. After failures a breaker opens and stays open until somebody resets it; until then, its ' +
-    'campaign plans but changes nothing.',
+    'Lists circuit breakers. A breaker opens after failures and stays open until an operator resets it. ' +
+    'While it is open, the affected campaign makes plans but changes nothing.',
   print(breakers) {
     if (breakers.length === 0) return ['No breaker has ever opened.'];
     const rows = breakers.map(({ name, state, since, by, why }) => [
@@ -31,7 +33,7 @@ export const LIST_BREAKERS = defineAction({
       by === undefined ? why : `reset by ${by}: ${why}`,
     ]);
     const table = { columns: ['breaker', 'state', 'since', 'why'], rows };
-    const hint = "To close one once the cause is fixed: nightshift reset-breaker NAME --reason '…'";
+    const hint = "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'";
     return breakers.some(({ state }) => state === 'open') ? [table, '', hint] : [table];
   },
 });
@@ -43,9 +45,10 @@ export const RESET_BREAKER = defineAction({
   body: z.strictObject({ why: Why.describe('What was wrong and how it was fixed') }),
   result: NamedBreaker,
   run: (input, { control, by, now }) => resetBreaker(control, { ...input, by }, now),
-  description: 'Closes an open breaker. Past failures no longer count; new ones do.',
+  description:
+    'Closes an open circuit breaker. Earlier failures no longer count, but new failures can open it again.',
   print: ({ name, why }) => [
-    `The breaker "${name}" is closed: ${why}. The jobs it stopped resume at their next start.`,
+    `The breaker "${name}" is closed: ${why}. The jobs that it blocked will continue with their next run.`,
   ],
 });
 
@@ -77,5 +80,5 @@ function notOpenMessage(name: string, open: readonly string[]): string {
   if (open.length === 0) return 'no breaker is open; nothing was changed';
   const meant = didYouMean(name, open);
   const there = open.map((one) => `"${one}"`).join(', ');
-  return `no breaker "${name}" is open; ${meant === undefined ? `open are ${there}` : `did you mean "${meant}"?`}`;
+  return `no breaker "${name}" is open; ${meant === undefined ? `the open breakers are ${there}` : `did you mean "${meant}"?`}`;
 }

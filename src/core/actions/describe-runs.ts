@@ -51,11 +51,11 @@ export function runFacts(
     run.acting ? undefined : ['dry run', 'nothing is changed'],
     startedAt === undefined
       ? undefined
-      : ['began', endedAt === undefined ? `${at(startedAt)}, ${took}` : at(startedAt)],
+      : ['started', endedAt === undefined ? `${at(startedAt)}, ${took}` : at(startedAt)],
     endedAt === undefined ? undefined : ['ended', `${at(endedAt)}${took === null ? '' : `, took ${took}`}`],
-    owner === undefined ? undefined : ['worked by', owner],
+    owner === undefined ? undefined : ['process', owner],
     progress && ['progress', formatProgress(progress)],
-    waiting && ['waits', `for ${waiting.for}, since ${at(waiting.since)}`],
+    waiting && ['waiting', `for ${waiting.for}, since ${at(waiting.since)}`],
     cancel === undefined ? undefined : ['cancelled', `by ${cancel}`],
     error === undefined ? undefined : ['error', failedStep === undefined ? error : `${failedStep}: ${error}`],
     run.claims > 1 ? ['picked up', formatCount(run.claims, 'time')] : undefined,
@@ -133,7 +133,7 @@ export function pendingActions({
   const resume = ['to continue', `nightshift resume ${id}`] as const;
   if (state === 'needs-decision') {
     const commands = [resume, ['to stop', `nightshift kill ${id}`] as const];
-    return [{ what: waiting?.for ?? 'somebody to check it', commands }];
+    return [{ what: waiting?.for ?? 'an operator to check the run', commands }];
   }
   // A failed dry run can simply be started again.
   if ((state === 'failed' && failedStep !== undefined && acting) || state === 'quarantined') {
@@ -149,7 +149,7 @@ function answerWithDetails(id: string, { key, question, about, value, notBy }: R
     details: [
       ...(about.length === 0 ? [] : ['This affects:', ...about.map((line) => `  ${line}`)]),
       ...(value === undefined ? [] : [`Value: ${describeValueWithDefault(value)}`]),
-      ...(notBy === undefined ? [] : [`Somebody other than ${notBy} has to approve.`]),
+      ...(notBy === undefined ? [] : [`Someone other than ${notBy} must approve.`]),
     ],
   };
 }
@@ -176,7 +176,7 @@ function decisionOn(id: string, { key, why }: StepView): PendingAction {
     `nightshift decide ${id} --step ${shellQuote(key)} --happened ${happened} --reason '…'`;
   return {
     what: `did ${shellQuote(key)} happen?`,
-    known: why ?? 'nothing: its outcome is unknown',
+    known: why ?? 'the outcome of the step is unknown',
     commands: [
       ['it did', decide('yes')],
       ['run it again', decide('no')],
@@ -187,7 +187,7 @@ function decisionOn(id: string, { key, why }: StepView): PendingAction {
 
 /** Whether disruptive actions are allowed, and why not. */
 export function formatMode({ mode, why, since }: Mode, zone: string): string {
-  if (mode === '') return 'Nothing is frozen now.';
+  if (mode === '') return 'The freeze is lifted.';
   const from = since === undefined ? '' : ` since ${formatInstant(new Date(since), zone)}`;
   const [word, migrations] =
     mode === 'freeze' ? ['Frozen', ''] : ['Halted', 'migrations in progress are aborted, '];
@@ -198,5 +198,5 @@ export function formatMode({ mode, why, since }: Mode, zone: string): string {
 
 /** Since when a job has been failing, and the latest error. */
 export function formatFailing({ since, failures, run, error }: FailingJob, zone: string): string {
-  return `since ${formatInstant(new Date(since), zone)}, ${formatCount(failures, 'run')}; the last is ${run}: ${error}`;
+  return `since ${formatInstant(new Date(since), zone)} (${formatCount(failures, 'run')}); the latest run is ${run}: ${error}`;
 }

@@ -43,7 +43,7 @@ export function renderLogLine(json: string, zone = 'UTC'): string {
 export function formatLogMessage(line: ParsedLogLine): string {
   // A step that waits is entered again each time that it wakes up, although nothing has failed.
   const isUneventful = line.level === 'info' && line.message === 'done';
-  const again = (line.try ?? 1) > 1 && !isUneventful ? ` (try ${line.try})` : '';
+  const again = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
   return [
     line.step === undefined ? '' : `${line.step}${again}`,
     line.level === 'info' ? line.message : `${line.level}: ${line.message}`,

@@ -23,13 +23,13 @@ export function formatReception(
 ): string[] {
   if (received.length + silent.length === 0) {
     const next = run?.state === 'queued' ? `; to continue it: nightshift resume ${run.id}` : '.';
-    return [`No daemon is working on this Redis (${redisName})${next}`];
+    return [`No daemon is connected to this Redis (${redisName})${next}`];
   }
   return [
-    ...(received.length === 0 ? [] : [`${daemons(received)} received it: ${formatList(received)}.`]),
+    ...(received.length === 0 ? [] : [`${daemons(received)} received the request: ${formatList(received)}.`]),
     ...(silent.length === 0
       ? []
-      : [`${daemons(silent)} did not answer and may be gone: ${formatList(silent)}.`]),
+      : [`${daemons(silent)} did not respond and may have stopped: ${formatList(silent)}.`]),
   ];
 }
 

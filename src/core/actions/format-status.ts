@@ -14,7 +14,7 @@ export function formatStatus(status: Status, { zone, now }: { zone: string; now:
   const { mode, dryRun, daemons, window, facts, running, waiting, needs } = status;
   const rows: Row[] = [
     ['Daemons', [daemons === 0 ? NO_DAEMON : `${daemons} running.`]],
-    ['Changes', dryRun ? ['None are made, because the configuration says dryRun: true.'] : []],
+    ['Changes', dryRun ? ['Disabled, because the configuration says dryRun: true.'] : []],
     ['Window', window ? [formatWindow(window, zone, now)] : []],
     ...facts.map(({ label, text }): Row => [label, [text]]),
     ['Running', running.length === 0 ? ['Nothing.'] : formatRuns(running)],
@@ -28,14 +28,14 @@ export function formatStatus(status: Status, { zone, now }: { zone: string; now:
   ];
 }
 
-const NO_DAEMON = 'None is running, so schedules and waiting runs stand still. Start one: nightshift daemon';
+const NO_DAEMON = 'No daemon is running, so no runs start or continue. To start one, run: nightshift daemon';
 
 function formatWindow(window: NonNullable<Status['window']>, zone: string, now: Date): string {
   const at = (time: string) => formatInstant(new Date(time), zone);
   if (!window.isOpen) return `Closed. It opens on ${at(window.opensAt)}.`;
   return now < new Date(window.startBy)
     ? `Open. New work may start until ${at(window.startBy)}.`
-    : `Closing. No new work starts, and the rest finishes by ${at(window.backBy)}.`;
+    : `Closing. No new work starts, and work in progress must finish by ${at(window.backBy)}.`;
 }
 
 function formatRuns(runs: Status['running']): string[] {
@@ -54,6 +54,6 @@ function formatNeeds(needs: Status['needs']): string[] {
       ...(command === undefined ? [] : [`    Next step:  ${command}`]),
     ]);
   const hidden = needs.length - MAX_NEEDS;
-  const more = `  The console and --json list ${formatCount(hidden, 'further item')}.`;
+  const more = `  To see ${formatCount(hidden, 'more item')}, use the web console or --json.`;
   return ['Needs attention', ...items, ...(hidden > 0 ? [more] : [])];
 }

@@ -17,7 +17,7 @@ export const RETRY: ActionEntry = {
 
 export const ORPHAN = {
   name: 'orphan',
-  summary: 'list and undo what lost or killed runs have left behind',
+  summary: 'list and undo changes left behind by lost or killed runs',
   description:
     'An orphan is a change that no run is going to undo, because its run was killed or lost in a restore.',
 };
@@ -32,7 +32,7 @@ const actions: ActionList = {
     RESUME,
     {
       usage: 'approve <run> <question>',
-      summary: 'answer a question of a run',
+      summary: 'answer a question that a run has asked',
       load: async () => (await import('./approve.ts')).APPROVE_RUN,
     },
     {
@@ -91,14 +91,14 @@ const actions: ActionList = {
     },
     {
       usage: 'reset-breaker <name>',
-      summary: 'close a breaker so that the jobs it stopped can run again',
+      summary: 'close a circuit breaker so that blocked jobs can run again',
       load: async () => (await import('./breakers.ts')).RESET_BREAKER,
     },
   ],
   admin: [
     {
       usage: 'halt',
-      summary: 'like freeze, and abort migrations in progress',
+      summary: 'freeze, and also abort migrations in progress',
       load: async () => (await import('./mode.ts')).HALT,
     },
     {
@@ -109,7 +109,7 @@ const actions: ActionList = {
     {
       parent: ORPHAN,
       usage: 'list',
-      summary: 'list orphans, and how to undo each',
+      summary: 'list orphans and how to undo them',
       load: async () => (await import('./orphans.ts')).LIST_ORPHANS,
     },
     {
@@ -119,7 +119,7 @@ const actions: ActionList = {
     },
     {
       usage: 'sign-out <who>',
-      summary: 'end sessions of the web console',
+      summary: 'sign a user out of the web console',
       load: async () => (await import('./sessions.ts')).END_SESSIONS,
     },
   ],

@@ -12,7 +12,7 @@ export const FREEZE = modeAction(
 );
 export const HALT = modeAction(
   'halt',
-  'Like freeze, and abort migrations in progress',
+  'Freeze, and also abort migrations in progress',
   'Pauses all disruptive actions and aborts migrations in progress. Cleanup continues.',
 );
 export const THAW = modeAction('', 'End a freeze or halt', 'Ends a freeze or halt: paused actions continue.');
@@ -27,7 +27,9 @@ function modeAction(
     id: name,
     redis: 'changes',
     route: ['POST', `/${name}`, summary],
-    body: z.strictObject({ why: OptionalWhy.describe('Shown with every paused run') }).prefault({}),
+    body: z
+      .strictObject({ why: OptionalWhy.describe('The reason, which is shown with every paused run') })
+      .prefault({}),
     result: ModeSchema,
     async run({ why }, { control, by }) {
       await control.setMode(mode, { by, why });

@@ -13,6 +13,6 @@ export const LIST_ORPHANS = defineRedisAction({
   run: async (_, { engine, stateDir }) =>
     (await listOrphans(engine, stateDir)).map(({ undo: _undo, ...orphan }) => orphan),
   description:
-    'Lists what runs have left behind because they were killed, or lost in a restore of Redis, and how to undo each change.',
+    'Lists the changes left behind by runs that were killed or were lost when Redis was restored, and how to undo each change.',
   print: (orphans) => (orphans.length === 0 ? ['There are no orphans.'] : describeOrphans(orphans)),
 });

@@ -37,7 +37,7 @@ export async function findRun(
     .filter((id) => id.startsWith(prefix));
   throw new RefusedError(
     several.length > 1
-      ? `several runs begin with ${prefix}: ${formatList(several, MAX_MATCHES)}`
+      ? `several run ids start with ${prefix}: ${formatList(several, MAX_MATCHES)}`
       : `${engine.describeMissingRun(prefix)}; to list all runs: nightshift runs`,
   );
 }

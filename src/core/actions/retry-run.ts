@@ -40,8 +40,8 @@ export const RETRY_RUN = defineAction({
   params: z.object({ id: z.string() }),
   body: z
     .strictObject({
-      held: z.boolean().default(false).describe('Also run on the hosts that were held or not reached'),
-      go: z.boolean().default(false).describe('Make changes; without it, the new run is a dry run'),
+      held: z.boolean().default(false).describe('Also run on the hosts that were skipped or not reached'),
+      go: z.boolean().default(false).describe('Make changes. Without this, the new run is a dry run'),
       why: OptionalWhy,
     })
     .prefault({}),
@@ -59,7 +59,7 @@ export const RETRY_RUN = defineAction({
     const hosts = held ? targetsOfRun(run, 'failed', 'held') : targetsOfRun(run, 'failed');
     const refusal =
       whyNoRetry(run) ??
-      (hosts.length === 0 ? `${id} lists no host that has failed${held ? ' or was held' : ''}` : undefined);
+      (hosts.length === 0 ? `${id} has no host that failed${held ? ' or was skipped' : ''}` : undefined);
     if (refusal !== undefined) throw new RefusedError(`Nothing was started: ${refusal}.`);
     // Permission to leave the window was given for that run only.
     const { [OUTSIDE_WINDOW]: _, ...options } = run.options as Readonly<Record<string, Json>>;

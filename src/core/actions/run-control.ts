@@ -21,7 +21,9 @@ const DecisionBody = z.strictObject({
   step: z.string().min(1).max(1000).describe('Key of the step, as printed by `nightshift show`'),
   happened: z
     .enum(['yes', 'no', 'failed'])
-    .describe('yes: it took effect. no: run it again. failed: it did not, do not retry'),
+    .describe(
+      'yes: the step took effect. no: it did not, so run it again. failed: it did not, and it must not be retried',
+    ),
   value: AnyJson.optional().describe('Result of the step (YAML or JSON), if the job needs it'),
   why: OptionalWhy,
 });
@@ -60,7 +62,7 @@ export function runAction<Body>({ name, summary, change, ...input }: RunChange<B
 }
 
 const OUTCOMES = {
-  yes: 'took effect; the run continues after it',
+  yes: 'took effect; the run continues with the next step',
   no: 'did not take effect; it will be run again',
   failed: 'did not take effect; it counts as failed',
 };
@@ -69,8 +71,8 @@ export const DECIDE_RUN = runAction({
   name: 'decide',
   summary: 'Tell Nightshift whether a step took effect, and continue the run',
   description:
-    'Tells Nightshift whether a step with unknown outcome took effect, and continues the run. `nightshift show` names ' +
-    'the step and what is known about it.',
+    'Tells Nightshift whether a step with an unknown outcome took effect, and continues the run. ' +
+    '`nightshift show` prints the key of the step and what is known about it.',
   body: DecisionBody,
   flags: { step: { placeholder: 'key' }, happened: { placeholder: 'what' }, value: { parse: parseValue } },
   async change({ id }, { step, happened, value, why }, { control, by }) {
@@ -96,13 +98,13 @@ export const CANCEL_RUN = runAction({
   name: 'cancel',
   summary: 'Stop a run gracefully: clean up, then end',
   description:
-    'Stops a run gracefully: aborts what is in progress, restores what the run has changed temporarily, then ends it.',
+    'Stops a run gracefully. The run aborts its work in progress, undoes its temporary changes, and then ends.',
   body: ReasonBody,
   async change({ id }, { why }, { control, by }) {
     const state = await control.cancel(id, { by, why });
     return state === 'cancelled'
       ? `${id} is cancelled; it had not started.`
-      : `${id} is stopping; it cleans up first.`;
+      : `${id} will clean up and then stop.`;
   },
 });
 
@@ -114,11 +116,12 @@ export const KILL_RUN = runAction({
   body: ReasonBody,
   async change({ id, owner }, { why }, { control, by, stateDir }) {
     const steps = await control.kill(id, { by, why });
-    const lockedOut = owner === undefined ? '' : ` ${owner} was running it and can no longer write to it.`;
+    const lockedOut =
+      owner === undefined ? '' : ` ${owner} was executing the run and can no longer update it.`;
     const inProgress =
       steps.length === 0
         ? 'No step was in progress'
         : `In progress: ${formatList(steps.map((key) => `"${key}"`))}`;
-    return `${id} was killed.${lockedOut} ${inProgress}. Nothing was cleaned up; how to undo its changes: ${join(stateDir, 'handback')}`;
+    return `${id} was killed.${lockedOut} ${inProgress}. Nothing was cleaned up. Instructions for undoing its changes are in ${join(stateDir, 'handback')}`;
   },
 });

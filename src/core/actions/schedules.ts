@@ -23,7 +23,9 @@ const PauseSchema = z
     by: z.string(),
     why: z.string(),
     since: Timestamp,
-    until: Timestamp.optional().describe('Missing: until somebody resumes it'),
+    until: Timestamp.optional().describe(
+      'When the pause ends. If absent, the pause lasts until an operator resumes the schedule',
+    ),
   })
   .meta({ id: 'SchedulePause' });
 type SchedulePause = RecordOf<typeof PauseSchema>;
@@ -37,7 +39,7 @@ const ScheduleSchema = z
     ahead: z.array(InstantSchema).describe('Upcoming runs of each job, soonest first'),
     past: z.array(InstantSchema).describe('Outcome of the latest scheduled runs, newest first'),
     held: z.array(HeldSchedulesSchema).describe('Daemons that have paused their schedules'),
-    paused: z.array(PauseSchema).optional().describe('Schedules that people have paused'),
+    paused: z.array(PauseSchema).optional().describe('Schedules that operators have paused'),
     scheduleFaults: ScheduleFaults.optional(),
   })
   .meta({ id: 'Schedule' });
@@ -69,7 +71,7 @@ export const LIST_SCHEDULE = defineAction({
     };
   },
   description:
-    'Lists the next runs of every scheduled job, and the outcome of the latest ones with the reason for any that was skipped.',
+    'Lists the upcoming runs of every scheduled job and the outcome of recent scheduled runs, including why any were skipped.',
   flags: { next: { parse: parseCount }, limit: false },
   // The limits of the query protect the daemon; a command may ask for more.
   resolve: async (_, options) => ({ ...ScheduleQuery.parse({}), ...options }),
@@ -78,7 +80,7 @@ export const LIST_SCHEDULE = defineAction({
     const problems = [
       ...held.map(
         ({ daemon, why }) =>
-          `Daemon ${daemon} has paused its schedules: ${why}. Correct the clocks of both machines; it then resumes by itself.`,
+          `Daemon ${daemon} has paused its schedules: ${why}. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically.`,
       ),
       ...scheduleFaults.map(({ job, why }) => `${job} is not started by its schedule: ${why}.`),
       ...paused.map((pause) => formatPause(pause, zone)),
@@ -105,7 +107,7 @@ export const PAUSE_SCHEDULE = defineAction({
   params,
   body: z
     .strictObject({
-      until: timeField('When the pause ends, unless somebody resumes the schedule').optional(),
+      until: timeField('When the schedule resumes automatically').optional(),
       why: OptionalWhy,
     })
     .prefault({}),
@@ -120,8 +122,8 @@ export const PAUSE_SCHEDULE = defineAction({
     return value;
   },
   description:
-    'Pauses the schedule of a job. Runs in progress continue, and the job can still be started by hand. Runs that fall ' +
-    'into the pause are not made up afterwards.',
+    'Pauses the schedule of a job. Runs in progress continue, and the job can still be started by hand. ' +
+    'Runs that are due during the pause are skipped and are not started later.',
   print: (pause, { zone }) => [formatPause(pause, zone)],
 });
 

@@ -12,11 +12,15 @@ import { parseCount } from './parse-value.ts';
 import { findRunToRead, getRun } from './resolve-name.ts';
 
 const LogQuery = z.strictObject({
-  text: z.string().max(1000).default('').describe('Text in the message, the step or a field, ignoring case'),
-  host: z.string().max(1000).optional().describe('Only the lines of this host'),
-  step: z.string().max(1000).optional().describe('Only the lines of the step with this name'),
-  errors: QueryFlag.describe('Only warnings and errors'),
-  limit: integerUpTo(10_000, 500).describe('Number of lines; the latest are returned'),
+  text: z
+    .string()
+    .max(1000)
+    .default('')
+    .describe('The text to find in the message, the step or any field, ignoring case'),
+  host: z.string().max(1000).optional().describe('Show only the lines of this host'),
+  step: z.string().max(1000).optional().describe('Show only the lines of the step with this name'),
+  errors: QueryFlag.describe('Show only warnings and errors'),
+  limit: integerUpTo(10_000, 500).describe('The maximum number of lines. The most recent lines are returned'),
 });
 type LogFilter = z.output<typeof LogQuery>;
 type LogLine = NonNullable<ReturnType<typeof parseLine>>;
@@ -33,14 +37,14 @@ export const SEARCH_LOG = defineRedisAction({
   query: LogQuery,
   result: z.object({
     lines: z.array(AnyJson).describe('Objects with time, level, run, step and message; oldest first'),
-    complete: z.boolean().describe('False: there may be more matching lines'),
+    complete: z.boolean().describe('False if there may be more matching lines'),
   }),
   async run({ id, ...filter }, { engine }) {
     await getRun(engine, id);
     return searchLog(engine, id, filter);
   },
   description:
-    'Prints the lines that contain the text, ignoring case, from the log of a run and of the runs that it started.',
+    'Searches the log of a run and of its child runs, and prints the lines that contain the text. Case is ignored.',
   epilog: `Example: nightshift grep ${exampleJob()} hv07 --errors`,
   flags: { text: false, limit: { parse: parseCount } },
   resolve: async ([run = '', text = ''], options, { engine }) => ({

@@ -13,7 +13,7 @@ const SessionSchema = z
     method: z.enum(['token', 'oidc']),
     address: z.string().describe('The address that the sign-in came from'),
     createdAt: Timestamp,
-    usedAt: Timestamp.describe('Accurate to ten minutes'),
+    usedAt: Timestamp.describe('When the session was last used, accurate to ten minutes'),
     expiresAt: Timestamp,
   })
   .meta({ id: 'Session', description: 'A browser that is signed in to the console' });
@@ -41,7 +41,7 @@ export const LIST_SESSIONS = defineRedisAction({
 export const END_SESSIONS = defineRedisAction({
   id: 'endSessions',
   redis: 'changes',
-  route: ['DELETE', '/sessions/:who', 'End one session by its id, or all sessions of a person by name'],
+  route: ['DELETE', '/sessions/:who', 'End one session by its id, or all sessions of a user by name'],
   params: z.object({ who: z.string().min(1) }),
   body: ReasonBody,
   result: z.object({ ended: z.array(SessionSchema) }),
@@ -56,7 +56,7 @@ export const END_SESSIONS = defineRedisAction({
     return { ended: ended.map(withoutCredential) };
   },
   description:
-    'Ends one session by its id, or all sessions of a person by name. They can sign in again as long as their token ' +
+    'Ends one session by its id, or all sessions of a user by name. The user can sign in again as long as their token ' +
     'or group is in the configuration.',
   print: ({ ended }) => [`Ended ${formatCount(ended.length, 'session')} of ${ended[0]?.name}.`],
 });

@@ -23,10 +23,12 @@ const StatusSchema = z
     window: z
       .object({ opensAt: Timestamp, startBy: Timestamp, backBy: Timestamp, isOpen: z.boolean() })
       .optional()
-      .describe('The current opening of the maintenance window, or else the next one'),
-    facts: z.array(z.object({ label: z.string(), text: z.string() })).describe('What the modules report'),
+      .describe('The maintenance window that is open now, or else the next one'),
+    facts: z
+      .array(z.object({ label: z.string(), text: z.string() }))
+      .describe('Status lines that the modules add, such as the progress of a campaign'),
     running: OpenRuns,
-    waiting: OpenRuns.describe('Runs that wait, and do not need a person'),
+    waiting: OpenRuns.describe('Runs that are waiting and do not need an operator'),
     needs: z
       .array(
         z.object({
@@ -34,10 +36,10 @@ const StatusSchema = z
           lines: Strings,
           since: Timestamp.optional(),
           run: z.string().optional(),
-          command: z.string().optional().describe('The command that shows more, or resolves it'),
+          command: z.string().optional().describe('The command that shows details or resolves the problem'),
         }),
       )
-      .describe('Everything that waits for a person, the most urgent first'),
+      .describe('Everything that needs the attention of an operator, the most urgent first'),
   })
   .meta({ id: 'Status' });
 export type Status = RecordOf<typeof StatusSchema>;

@@ -61,7 +61,7 @@ function entryOf(
     recipient === OPERATORS_WEBHOOK
       ? ['operators.webhook', 'operators.webhookCa', webhook && { webhook, secret, ca }]
       : [`notifications.${name}`, `notifications.${name}.ca`, notifications[name]];
-  if (entry === undefined) throw new PermanentError(`\`${key}\` is not configured any more`);
+  if (entry === undefined) throw new PermanentError(`\`${key}\` is no longer configured`);
   return { entry, caKey };
 }
 

@@ -101,7 +101,7 @@ export function optionsIn(
 }
 
 const WHAT_TO_DO =
-  'It is therefore not certain which Redis is meant, and nothing was done. Correct the file, or use one that contains only `redis` and `stateDir`: nightshift -c FILE …';
+  'Nightshift cannot tell which Redis to use, so nothing was done. Correct the file, or pass a file that contains only `redis` and `stateDir`: nightshift -c FILE …';
 
 async function parse<Output>(
   schema: z.ZodType<Output>,

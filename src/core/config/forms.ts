@@ -27,7 +27,7 @@ export function digestFault(digest: string): string | undefined {
     return 'is not a valid SHA-256 digest of a token (64 characters, 0–9 and a–f)';
   const known = KNOWN_TOKENS.find((token) => createHash('sha256').update(token).digest('hex') === digest);
   if (known === undefined) return undefined;
-  return `is the digest of ${known === '' ? 'an empty text' : `"${known}"`}, which is easy to guess: \`nightshift token NAME\` creates a token and the line for this file`;
+  return `is the digest of ${known === '' ? 'an empty string' : `"${known}"`}, which is easy to guess; create a secure token with \`nightshift token NAME\``;
 }
 
 export function listenFault(listen: string): string | undefined {
@@ -64,7 +64,7 @@ export function smtpFault(url: string): string | undefined {
 export function imapFault(url: string): string | undefined {
   const fault = urlFault(url, ['imap:', 'imaps:']);
   if (fault !== undefined || URL.parse(url)?.username === '') return fault;
-  return 'contains a user; use `user` and `password` instead';
+  return 'must not contain a user name; set `user` and `password` instead';
 }
 
 /** A domain name, or a part of one. */
@@ -85,7 +85,9 @@ export function listIdFault(given: string): string | undefined {
 export function rsaKeyFault(pem: string): string | undefined {
   try {
     const type = createPrivateKey(pem).asymmetricKeyType;
-    return type === 'rsa' ? undefined : `refers to a key of type ${type}; signing mails requires rsa`;
+    return type === 'rsa'
+      ? undefined
+      : `refers to a key of type ${type}, but signing mails requires an RSA key`;
   } catch {
     return 'does not refer to a private key in PEM format';
   }
@@ -96,9 +98,11 @@ export function webFault(given: string): string | undefined {
   const url = URL.parse(given);
   if (!url || !['http:', 'https:'].includes(url.protocol)) return urlFault(given, ['https:']);
   if (url.username !== '' || url.password !== '')
-    return 'contains a user; put a token into the path or query instead';
+    return 'must not contain a user name; put a token in the path or query instead';
   const isOpen = url.protocol === 'http:' && !isLoopback(url.hostname.replaceAll(/[[\]]/g, ''));
-  return isOpen ? `${quoteValue(given)} is not encrypted: https://…, or http://… on this machine` : undefined;
+  return isOpen
+    ? `${quoteValue(given)} is not encrypted; use https://, because http:// is allowed only for localhost`
+    : undefined;
 }
 
 /** The address under which people open the daemon's pages. Links are made by appending a path to it. */
@@ -113,7 +117,7 @@ export function publicUrlFault(given: string): string | undefined {
 export function httpFault(given: string): string | undefined {
   const fault = urlFault(given, ['http:', 'https:']);
   if (fault !== undefined || URL.parse(given)?.username === '') return fault;
-  return 'contains a user; use `user` and `password` instead';
+  return 'must not contain a user name; set `user` and `password` instead';
 }
 
 function urlFault(given: string, protocols: readonly string[]): string | undefined {
@@ -122,7 +126,7 @@ function urlFault(given: string, protocols: readonly string[]): string | undefin
   if (!url || !protocols.includes(url.protocol))
     return `${quoteValue(given)} is not a valid URL of the form ${forms}`;
   const hasPassword = url.password !== '' || url.searchParams.has('sentinel_password');
-  return hasPassword ? 'contains a password, which does not belong in this file' : undefined;
+  return hasPassword ? 'contains a password, which must not be written in this file' : undefined;
 }
 
 function isAddress(text: string): boolean {

@@ -163,19 +163,19 @@ export function formatState({ path, isEarlier, rival }: StateDirectory, { own }:
   if (rival !== undefined) return [formatRival(path, rival)];
   return isEarlier
     ? [
-        `The state is in ${path}, where earlier versions put it, not below ${own}. To keep it there, set \`stateDir: ${path}\`.`,
+        `The state directory is ${path}, where an earlier version created it, instead of under ${own}. To keep it there, set \`stateDir: ${path}\`.`,
       ]
     : [];
 }
 
 function formatRival(path: string, rival: string): string {
-  return `there is state in ${path} and in ${rival}: set the full path of the one that belongs to this installation`;
+  return `both ${path} and ${rival} contain Nightshift data; set the full path of the directory that belongs to this installation`;
 }
 
 function formatEarlier(paths: readonly string[], { own }: Bases): string[] {
   if (paths.length === 0) return [];
   return [
-    `Relative paths start at ${own}. These were found elsewhere, so use their full paths: ${paths.join(', ')}`,
+    `Relative paths are resolved from ${own}. The following files were found elsewhere, so configure their full paths: ${paths.join(', ')}`,
   ];
 }
 
@@ -253,7 +253,7 @@ function formatFaults(place: string, faults: readonly Fault[], then?: string): s
       ...(line === undefined ? {} : { line }),
     }));
   const ownJobs = faults.filter(({ file }) => file !== undefined);
-  const count = faults.length === 1 ? '1 fault' : `${faults.length} faults`;
+  const count = faults.length === 1 ? '1 error' : `${faults.length} errors`;
   const end = then ?? `${count}; nothing was started.`;
   return [...formatFileFaults([...own, ...ownJobs]), end].join('\n');
 }

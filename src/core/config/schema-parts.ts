@@ -55,7 +55,7 @@ export function secret(site: ResolveContext, literalFault?: (literal: string) =>
 /** An HTTP URL: a reference to one that contains a token, or the URL itself. */
 export function webUrl(site: ResolveContext) {
   return secret(site, form.webFault).refine((given) => form.webFault(given.reveal()) === undefined, {
-    error: 'does not refer to a valid https://… URL without a user',
+    error: 'must refer to a valid https://… URL without a user name',
   });
 }
 
@@ -88,8 +88,8 @@ export function signInFaults(
   ctx: z.core.$RefinementCtx,
 ): void {
   const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
-  if (!user !== !password) fault('user', 'goes together with password');
-  if (token && user) fault('token', 'excludes user and password');
+  if (!user !== !password) fault('user', 'must be set together with password');
+  if (token && user) fault('token', 'cannot be combined with user and password');
 }
 
 /** Refuses to send credentials over an unencrypted connection, unless the section has `insecure` and it is set. */
@@ -102,7 +102,7 @@ export function apiFaults(
   if (insecure || !(token || password) || form.webFault(url) === undefined) return;
   const advice =
     insecure === undefined ? '' : '; use https, or set `insecure: true` if the network is trusted';
-  const message = `${url} is not encrypted, but receives a secret${advice}`;
+  const message = `${url} is not encrypted, so credentials would be sent in plain text${advice}`;
   ctx.addIssue({ code: 'custom', path: ['url'], message });
 }
 
@@ -122,7 +122,11 @@ export function exactlyOne<Key extends string>(
 ): void {
   const [first, second] = keys.filter((key) => given[key] !== undefined);
   const words = `${keys.slice(0, -1).join(', ')} or ${keys.at(-1)}`;
-  if (first === undefined) ctx.addIssue({ code: 'custom', message: `has no type: give ${words}` });
+  if (first === undefined) ctx.addIssue({ code: 'custom', message: `has no type; set one of ${words}` });
   else if (second !== undefined)
-    ctx.addIssue({ code: 'custom', path: [second], message: `excludes ${first}: give one of ${words}` });
+    ctx.addIssue({
+      code: 'custom',
+      path: [second],
+      message: `cannot be combined with ${first}; set only one of ${words}`,
+    });
 }

@@ -244,7 +244,7 @@ const EngineSchema = z
   })
   .superRefine(({ leaseMs, renewMs }, ctx) => {
     if (renewMs * 2 <= leaseMs) return;
-    const message = `${renewMs} leaves no room for one failed renewal: at most half of leaseMs (${leaseMs})`;
+    const message = `${renewMs} must be at most half of leaseMs (${leaseMs}), so that a lease survives one failed renewal`;
     ctx.addIssue({ code: 'custom', path: ['renewMs'], message });
   });
 
@@ -288,7 +288,7 @@ function heartbeatSchema(site: SchemaContext) {
   });
   return keys.superRefine(({ file, url }, ctx) => {
     if (file || url) return;
-    ctx.addIssue({ code: 'custom', path: ['file'], message: 'is missing (or `url`)' });
+    ctx.addIssue({ code: 'custom', path: ['file'], message: 'is missing; set either `file` or `url`' });
   });
 }
 
@@ -348,17 +348,18 @@ function httpSchema(site: SchemaContext) {
     const fault = (key: PropertyKey[], message: string) =>
       ctx.addIssue({ code: 'custom', path: key, message });
     if (!form.isLoopback(listen.host) && !tls && !insecure) {
-      const ways = 'give `tls: { cert, key }`, or `insecure: true` if a proxy in front of it encrypts';
+      const ways = 'set `tls: { cert, key }`, or `insecure: true` if a reverse proxy terminates TLS';
       fault(
         ['listen'],
-        `${listen.host} is reachable from other machines, so tokens must be encrypted: ${ways}`,
+        `${listen.host} is reachable from other machines, so connections must be encrypted: ${ways}`,
       );
     }
-    if (oidc && !publicUrl) fault(['oidc'], 'requires publicUrl, to which the provider sends people back');
-    if (tls && insecure) fault(['insecure'], 'excludes tls');
+    if (oidc && !publicUrl)
+      fault(['oidc'], 'requires publicUrl, because the identity provider redirects users to that URL');
+    if (tls && insecure) fault(['insecure'], 'cannot be combined with tls');
     tokens.forEach(({ name }, i) => {
       const first = tokens.findIndex((token) => token.name === name);
-      if (first < i) fault(['tokens', i, 'name'], `${name} is the name of another token`);
+      if (first < i) fault(['tokens', i, 'name'], `another token is already named ${name}`);
     });
   });
 }
@@ -391,7 +392,7 @@ function sshSchema(site: SchemaContext) {
   });
   return keys.superRefine(({ key, agent, passphrase }, ctx) => {
     const fault = (path: string, message: string) => ctx.addIssue({ code: 'custom', path: [path], message });
-    if (!key && !agent) fault('key', 'is missing (or `agent`)');
+    if (!key && !agent) fault('key', 'is missing; set either `key` or `agent`');
     if (passphrase && !key) fault('passphrase', 'requires key');
   });
 }

@@ -164,8 +164,8 @@ async function fromCommand(command: string, context: ResolveContext): Promise<st
     return withoutNewline(stdout);
   } catch (error) {
     const { code, killed } = error as { code?: unknown; killed?: boolean };
-    if (killed === true) throw new SecretError(`\`${command}\` did not end within 10 s`);
-    if (typeof code === 'number') throw new SecretError(`\`${command}\` ended with exit code ${code}`);
+    if (killed === true) throw new SecretError(`\`${command}\` did not finish within 10 s`);
+    if (typeof code === 'number') throw new SecretError(`\`${command}\` failed with exit code ${code}`);
     throw new SecretError(`\`${command}\` cannot be run: ${file} ${readingFault(error)}`);
   }
 }

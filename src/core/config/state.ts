@@ -45,7 +45,7 @@ export class WrongUser extends PermanentError {
         : [`${userName(owner.uid)}: sudo -u ${userName(owner.uid)} nightshift …`]),
     ];
     super(
-      `${path} may not be read by ${userName(process.getuid?.() ?? 0)}. Run the command as ${as.join(', or as ')}`,
+      `${path} is not readable by ${userName(process.getuid?.() ?? 0)}. Run the command as ${as.join(', or as ')}`,
     );
   }
 }
@@ -135,7 +135,7 @@ export function formatIgnoredVariables(
     .filter((name) => env[name] !== undefined && env[name] !== asDaemon[name])
     .map(
       (name) =>
-        `${name} names a different Redis in this shell; using the one of the daemon, recorded in ${join(path, CONNECTION)}.`,
+        `${name} in this shell points to a different Redis than the daemon uses. Using the daemon's Redis, which is recorded in ${join(path, CONNECTION)}.`,
     );
 }
 

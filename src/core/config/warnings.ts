@@ -21,7 +21,7 @@ function correctedSchedules({ jobs }: Settings): string[] {
   return Object.entries(jobs).flatMap(([name, { schedule }]) =>
     schedule !== undefined && needsBothDays(schedule)
       ? `jobs.${name}.schedule: "${schedule}" is due only on days that match both its day of the month and its weekday, as in cron. ` +
-        'In version 0.1.0, one of them was enough. To get that back, write a range in place of the star, such as 1-31/2.'
+        'In version 0.1.0, matching either field was enough. To restore that behaviour, replace the * with a range, such as 1-31/2.'
       : [],
   );
 }

@@ -172,13 +172,13 @@ const SYNTAX_FAULTS: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   TAB_AS_INDENT: 'this line is indented with a tab; YAML allows only spaces',
   BAD_INDENT: 'the indentation is wrong, or a bracket before it is not closed',
   BLOCK_AS_IMPLICIT_KEY:
-    'two keys run together: check indentation and colons, and quote a text that holds ": "',
-  MULTILINE_IMPLICIT_KEY: 'a key without a colon: check indentation and colons',
+    'there are two keys in one entry; check the indentation and colons, and put quotes around a value that contains ": "',
+  MULTILINE_IMPLICIT_KEY: 'a key has no colon; check the indentation and colons',
   MISSING_CHAR: 'a quote or bracket that was opened is not closed',
   MULTIPLE_DOCS: 'a second document begins here (---); the file may contain only one',
 };
 
 function syntaxFault({ code, message }: YAMLError, word: string): string {
   if (code === 'DUPLICATE_KEY') return `the key \`${word}\` is repeated here`;
-  return SYNTAX_FAULTS[code] ?? `not YAML: ${message}`;
+  return SYNTAX_FAULTS[code] ?? `invalid YAML: ${message}`;
 }

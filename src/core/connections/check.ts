@@ -66,10 +66,11 @@ function adviceFor(message: string, { address, ca, fix }: ConnectionTarget): str
   if (message.includes('ECONNREFUSED'))
     return `The port is closed. Check that the service is running, and check ${address}.`;
   if (/ETIMEDOUT|E(HOST|NET)UNREACH|timed out|timeout|never received|within \d+ s/i.test(message))
-    return `Check that routes and firewalls let this machine through, and check ${address}.`;
+    return `Check that routes and firewalls allow connections from this machine, and check ${address}.`;
   if (/wrong version number|packet length too long/.test(message))
-    return `That port does not speak TLS. Check the scheme and port of ${address}.`;
-  if (message.includes('altnames')) return `Use a name that the certificate lists in ${address}.`;
+    return `That port does not use TLS. Check the scheme and port of ${address}.`;
+  if (message.includes('altnames'))
+    return `The host name does not match the certificate. Correct it in ${address}.`;
   if (message.includes('certificate has expired'))
     return "Renew the certificate, or correct this machine's clock.";
   if (ca !== undefined && /self.signed|unable to (verify|get)/.test(message))
@@ -83,6 +84,6 @@ export function targetUnder(name: string, key: string): ConnectionTarget {
     name,
     address: `the address under \`${key}\``,
     ca: `\`ca\` under \`${key}\``,
-    fix: `Check the location and credentials under \`${key}\`, and what the source contains.`,
+    fix: `Check the location and credentials under \`${key}\`, and the content of the source.`,
   };
 }

@@ -7,13 +7,13 @@ import { type Connection, runCheck, skipped } from './check.ts';
 export function checkJobAccess({ secrets }: Config, opened: OpenedClients): Promise<Connection>[] {
   const checks = Object.entries(secrets).map(async ([name, { jobs }]) => {
     const [job] = jobs;
-    if (job === undefined) return skipped(`secret ${name}`, 'it is granted to no job');
+    if (job === undefined) return skipped(`secret ${name}`, 'no job is allowed to use it');
     const address = `\`secrets.${name}.from\``;
     return runCheck(
       { name: `secret ${name}`, address, fix: `Check ${address} as the daemon's user.` },
       async () => {
         await opened.jobSecrets.reveal(job, name);
-        return `readable, granted to ${jobs.join(', ')}`;
+        return `readable; may be used by ${jobs.join(', ')}`;
       },
     );
   });
@@ -28,7 +28,8 @@ export function checkJobAccess({ secrets }: Config, opened: OpenedClients): Prom
     ...checks,
     runCheck(
       target,
-      async () => `${formatCount((await inventory()).length, 'host')}; \`nightshift hosts\` logs in to each`,
+      async () =>
+        `${formatCount((await inventory()).length, 'host')}; to test the logins, run \`nightshift hosts\``,
     ),
   ];
 }

@@ -20,7 +20,7 @@ export async function sendTestMail(config: Config, by: string): Promise<Connecti
     const mail = {
       to,
       subject: '[nightshift] Test mail',
-      text: `${by} sent this mail from the web console to test delivery. There is nothing to do.\n`,
+      text: `${by} sent this mail from the web console to test delivery. No action is needed.\n`,
       messageId: `<test.${randomUUID()}@${mailHostOf(config)}>`,
       headers: { Date: new Date().toUTCString() },
     };

@@ -41,7 +41,8 @@ export async function continuationOf<Clients>(
 ): Promise<Continuation<Clients> | Lack> {
   for (const [key, record] of run.journal) {
     const unknown = unknownPartOf(record);
-    if (unknown !== undefined) return { lacks: `a newer Nightshift that knows ${unknown} of step "${key}"` };
+    if (unknown !== undefined)
+      return { lacks: `a newer version of Nightshift that supports ${unknown} of step "${key}"` };
   }
   const found = await resolveJob(run, from);
   if ('lacks' in found) return found;
@@ -74,11 +75,13 @@ async function resolveJob<Clients>(
   try {
     if (source !== null && from.revive !== undefined) return { job: from.revive(source), definition };
   } catch (error) {
-    return { lacks: `a version that can read the definition that it began with: ${messageOf(error)}` };
+    return {
+      lacks: `a version of Nightshift that can read the job definition that the run started with: ${messageOf(error)}`,
+    };
   }
   if (registered === undefined) return { lacks: `a daemon that has the job "${name}"` };
   if (registered.source === undefined) return registered;
   return {
-    lacks: `the definition of "${name}" that it began with (${definition}), which is missing from Redis`,
+    lacks: `the definition of "${name}" that the run started with (${definition}), which is missing from Redis`,
   };
 }

@@ -471,7 +471,7 @@ export class Engine<Clients extends object = object> {
     const days = this.#keep.runsDays;
     const isPast = (timeFromRunId(id)?.getTime() ?? Infinity) < this.clock.now().getTime() - days * DAY_MS;
     const message = `there is no run ${id}`;
-    return isPast ? `${message} any more: runs are deleted ${days} days after they end` : message;
+    return isPast ? `${message} any more, because runs are deleted ${days} days after they end` : message;
   }
 
   /**
@@ -509,10 +509,13 @@ export class Engine<Clients extends object = object> {
       const fence = await this.#redis.hget(`${this.#prefix}:run:${run}`, 'fence');
       if (fence !== null) await this.#runQueue.notify(run, fence);
     } catch (error) {
-      this.#options.log.warn('could not notify workers of a run; the next reconciliation will', {
-        run,
-        why: messageOf(error),
-      });
+      this.#options.log.warn(
+        'could not notify the workers about a run; the next periodic check will find it',
+        {
+          run,
+          why: messageOf(error),
+        },
+      );
     }
   }
 

@@ -50,7 +50,10 @@ export class StepFailed extends PermanentError {
   override readonly name = 'StepFailed';
   readonly step: string;
   /** Takes the failure as the journal keeps it. Only failures that an earlier release recorded have no code. */
-  constructor(step: string, { why = 'it failed', code }: { readonly why?: string; readonly code?: string }) {
+  constructor(
+    step: string,
+    { why = 'the step failed', code }: { readonly why?: string; readonly code?: string },
+  ) {
     super(why, { code });
     this.step = step;
   }

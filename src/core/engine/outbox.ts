@@ -322,7 +322,10 @@ async function settle(
   const { state, retryMs, closedMs } = settlement;
   if (state === 'sent') return;
   if (closedMs !== undefined)
-    log.error('mail delivery is paused: the server does not accept any mail', { messageId: id, why: state });
+    log.error('mail delivery is paused, because the server is not accepting any mail', {
+      messageId: id,
+      why: state,
+    });
   else if (retryMs !== undefined)
     log.warn('mail delivery failed; it will be retried', { messageId: id, why: state, retryMs });
   else log.error('mail delivery failed permanently', { messageId: id, why: state });

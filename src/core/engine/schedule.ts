@@ -117,6 +117,9 @@ export function planTick(schedule: Schedule, { after, now }: { after: Date; now:
     const late = now.getTime() - instant.getTime() > LATE_MS;
     if (!late || (i === due.length - 1 && schedule.catchUp === 'last')) return { instant };
     const why = 'no daemon was running when it was due';
-    return { instant, missed: schedule.catchUp === 'last' ? `${why}; a later one is run instead` : why };
+    return {
+      instant,
+      missed: schedule.catchUp === 'last' ? `${why}; only the most recent missed run is started` : why,
+    };
   });
 }

@@ -99,7 +99,7 @@ function linesFrom(file: LogFile, offset: number): { lines: Buffer; next: number
   const { text, size } = file.read(offset, LIMIT_BYTES - offset);
   const lines = text.subarray(0, text.lastIndexOf('\n') + 1);
   if (size <= LIMIT_BYTES || offset > LIMIT_BYTES) return { lines, next: offset + lines.length };
-  const message = `${hostname()} logged more than ${LIMIT_MIB} MiB; its further lines are only in ${file.path} there`;
+  const message = `${hostname()} logged more than ${LIMIT_MIB} MiB; the rest of the log is only in ${file.path} on that machine`;
   const notice = JSON.stringify({ time: new Date(), level: 'warn', run: file.run, message });
   return { lines: Buffer.concat([lines, Buffer.from(`${notice}\n`)]), next: size };
 }

@@ -172,7 +172,8 @@ async function exchange(
   function onConnected(): void {
     sent = true;
     clearTimeout(connecting);
-    if (silentMs) outgoing.setTimeout(silentMs, () => timeOut(`no data for ${silentMs / 1000} s`));
+    if (silentMs)
+      outgoing.setTimeout(silentMs, () => timeOut(`no data was received for ${silentMs / 1000} s`));
   }
   function cleanUp(): void {
     clearTimeout(connecting);

@@ -74,11 +74,11 @@ export function assertMayOperate({ token }: FastifyRequest, job: string | undefi
   if (may === 'read')
     throw new Problem(
       'token-may-only-read',
-      `The token ${name} is read-only; this request needs one with \`may: operate\``,
+      `The token ${name} is read-only; this request needs a token with \`may: operate\``,
     );
   throw new Problem(
     'forbidden',
-    `The token ${name} ${formatPermission(may)}; see its \`may\` in http.tokens`,
+    `The token ${name} ${formatPermission(may)}; see its \`may\` setting in http.tokens`,
   );
 }
 

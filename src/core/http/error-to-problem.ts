@@ -34,7 +34,7 @@ export function toProblem(error: unknown, request: FailedRequest): Problem {
     if (error.newerFormat) return new Problem('unavailable', error.message);
     return new Problem(
       'unavailable',
-      `${error.message}. No jobs are started until an operator has checked this and runs: nightshift accept-redis`,
+      `${error.message}. No jobs will start until an operator has checked the data and run: nightshift accept-redis`,
     );
   }
   if (error instanceof RedisTimeout)
@@ -43,8 +43,8 @@ export function toProblem(error: unknown, request: FailedRequest): Problem {
 }
 
 function describeOutage({ asked }: RedisTimeout, { readOnly }: FailedRequest): string {
-  if (readOnly) return 'Redis does not respond, so there is no data to show; try again when it is back';
-  if (!asked) return 'Redis does not respond, so nothing was done; try again when it is back';
+  if (readOnly) return 'Redis is not responding, so there is no data to show; try again when it is back';
+  if (!asked) return 'Redis is not responding, so nothing was done; try again when it is back';
   return (
     'Redis stopped responding during the request, which may still take effect when Redis is back. Check before you try ' +
     'again (a request with an Idempotency-Key can be repeated safely)'
@@ -56,7 +56,7 @@ function fromFastify(error: unknown, request: FailedRequest): Problem | undefine
   if (!(error instanceof Error)) return undefined;
   const { code, statusCode } = error as Error & { code?: string; statusCode?: number };
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE')
-    return new Problem('body-too-large', `The body may have at most ${request.bodyBytes / 1024} KiB`);
+    return new Problem('body-too-large', `The body must not be larger than ${request.bodyBytes / 1024} KiB`);
   const known = KNOWN[code ?? ''];
   if (known !== undefined) return new Problem(...known);
   if (statusCode === undefined || statusCode < 400 || statusCode >= 500) return undefined;
@@ -65,7 +65,10 @@ function fromFastify(error: unknown, request: FailedRequest): Problem | undefine
 
 const KNOWN: Readonly<Record<string, readonly [ProblemKind, string]>> = {
   FST_ERR_CTP_INVALID_MEDIA_TYPE: ['body-not-json', 'Send the body as application/json'],
-  FST_ERR_CTP_EMPTY_JSON_BODY: ['unreadable-request', 'The body is empty: send {}, or no content type'],
+  FST_ERR_CTP_EMPTY_JSON_BODY: [
+    'unreadable-request',
+    'The body is empty: send {}, or omit the Content-Type header',
+  ],
   FST_ERR_BAD_URL: [
     'unreadable-request',
     'The path is not a valid URL: a % must be followed by two hexadecimal digits, as in %20',

@@ -21,7 +21,9 @@ const LogHeaders = z.looseObject({
   range: z
     .string()
     .optional()
-    .describe('`bytes=1000-`: everything after the first 1000 bytes; 416 if there is nothing yet'),
+    .describe(
+      'For example, `bytes=1000-` returns everything after the first 1000 bytes, or status 416 if there is nothing more yet',
+    ),
   'last-event-id': z
     .string()
     .regex(/^\d{1,15}$/)
@@ -35,7 +37,7 @@ const LOG = {
     schema: z
       .string()
       .describe(
-        'One event per line, with the byte offset after it as its id; an event `end` when the run is over',
+        'One event for each log line. The event id is the byte offset after that line. An `end` event is sent when the run has ended',
       ),
   },
 };
@@ -79,7 +81,7 @@ export function addLogRoute(app: App, context: ServerContext): void {
       headers: LogHeaders,
       response: {
         200: { description: 'The whole log, or a stream that follows it', content: LOG },
-        204: z.null().describe('The run is over and its whole log was sent: do not reconnect'),
+        204: z.null().describe('The run has ended and its whole log was sent. Do not reconnect'),
         206: { description: 'The requested byte range', content: { [NDJSON]: LOG[NDJSON] } },
         ...ERROR_RESPONSES,
       },

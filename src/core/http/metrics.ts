@@ -21,7 +21,7 @@ export function addMetrics(app: App, context: ServerContext): void {
   collectDefaultMetrics({ register: registry });
   const seconds = new Histogram({
     name: 'nightshift_http_request_duration_seconds',
-    help: 'Duration of HTTP requests by route, without followed logs',
+    help: 'Duration of HTTP requests by route, excluding log streams',
     labelNames: ['method', 'route', 'status'],
     buckets: [0.005, 0.02, 0.1, 0.5, 1, 5],
     registers,
@@ -29,33 +29,33 @@ export function addMetrics(app: App, context: ServerContext): void {
   const labelNames = ['job', 'state'] as const;
   const runs = new Gauge({
     name: 'nightshift_runs',
-    help: 'Runs that have not ended',
+    help: 'Number of runs that have not ended',
     labelNames,
     registers,
   });
   const ends = new Counter({
     name: 'nightshift_runs_ended_total',
-    help: 'Finished runs; a resumed run is counted each time it ends',
+    help: 'Number of finished runs. A resumed run is counted each time it ends',
     labelNames,
     registers,
   });
   const failing = new Gauge({
     name: 'nightshift_job_failing',
-    help: '1: the last relevant run of the job failed',
+    help: '1 if the job is failing, otherwise 0. Cancelled runs and manual dry runs do not count',
     labelNames: ['job'],
     registers,
   });
-  const up = gauge('redis_up', '1: Redis responds');
-  const frozen = gauge('frozen', '1: frozen or halted, so disruptive actions are paused');
-  const doubted = gauge(
-    'redis_doubted',
-    '1: Redis is not trusted because it lost data, so no jobs are started',
-  );
+  const up = gauge('redis_up', '1 if Redis is responding, otherwise 0');
+  const frozen = gauge('frozen', '1 if disruptive actions are paused by a freeze or halt, otherwise 0');
+  const doubted = gauge('redis_doubted', '1 if no jobs are started because Redis has lost data, otherwise 0');
   const counts = {
-    stepsUnderWay: gauge('steps_under_way', 'Steps in progress'),
-    leaseWaits: gauge('lease_waits', 'Runs waiting for a lease, counted once per lease'),
-    mailsWaiting: gauge('mails_waiting', 'Mails not yet accepted by a mail server'),
-    daemons: gauge('daemons', 'Processes that execute runs'),
+    stepsUnderWay: gauge('steps_under_way', 'Number of steps in progress'),
+    leaseWaits: gauge(
+      'lease_waits',
+      'Number of runs that are waiting for a lease (a lock), counted once for each lease',
+    ),
+    mailsWaiting: gauge('mails_waiting', 'Number of mails that a mail server has not accepted yet'),
+    daemons: gauge('daemons', 'Number of processes that execute runs'),
   } satisfies Partial<Record<keyof Stats, Gauge>>;
 
   app.addHook('onResponse', async ({ method, routeOptions }, reply) => {

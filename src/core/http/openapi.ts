@@ -5,10 +5,10 @@ import { z } from 'zod';
 import { version } from '../installation/version.ts';
 import { type App, ERROR_RESPONSES } from './context.ts';
 
-const DESCRIPTION = `Start, inspect and control maintenance jobs of an OpenStack cloud.
+const DESCRIPTION = `Start, inspect and control the maintenance jobs of an OpenStack cloud.
 
-Every request needs a token (\`Authorization: Bearer …\`). Read-only tokens allow GET; tokens that may operate allow
-everything, or changes to certain jobs and their runs. Errors are application/problem+json and say what to do.`;
+Every request needs a token (\`Authorization: Bearer …\`). A read-only token allows GET requests. A token with the operate
+permission also allows changes, to all jobs or only to the listed jobs. Errors are returned as application/problem+json.`;
 
 const zodToJsonConfig = {
   /** Omits what would bind clients to this version: that no other fields exist, and the range of integers. */

@@ -23,7 +23,11 @@ export function addPreviewRoute(app: App, { config }: ServerContext): void {
       summary: 'Preview a mail to a server owner with example data; sends nothing',
       params: z.object({ template: z.enum(MAIL_TEMPLATES) }),
       querystring: z.object({
-        example: z.string().max(50).optional().describe('Another example: reminder, escalated …'),
+        example: z
+          .string()
+          .max(50)
+          .optional()
+          .describe('The name of the example to show, such as reminder or escalated'),
       }),
       response: PAGE_RESPONSES,
     },

@@ -43,15 +43,15 @@ export const PROBLEM_TYPE = 'application/problem+json';
 
 export const ProblemBody = z
   .object({
-    type: z.string().describe('Identifies the kind of problem; stable'),
+    type: z.string().describe('A stable identifier for the kind of problem'),
     title: z.string(),
     status: z.int(),
-    detail: z.string().describe('What is wrong and what to do, for people'),
+    detail: z.string().describe('A human-readable explanation of what is wrong and what to do'),
     instance: z.string().optional().describe('Identifies the request in the daemon log'),
     faults: z
       .array(z.object({ path: z.string(), message: z.string() }))
       .optional()
-      .describe('The faults in the request; at most 20'),
+      .describe('The validation errors in the request, up to 20'),
   })
   .meta({ id: 'Problem' });
 

@@ -7,7 +7,7 @@ export class RedisTimeout extends Error {
   readonly retryable = true;
   readonly asked: boolean;
   constructor(asked: boolean) {
-    super('Redis does not respond');
+    super('Redis is not responding');
     this.asked = asked;
   }
 }

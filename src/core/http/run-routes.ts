@@ -30,7 +30,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     url: '/api/v1/jobs',
     schema: {
       operationId: 'listJobs',
-      summary: 'List jobs, on which clouds each is armed, and their options',
+      summary: 'List jobs with their options and where each is armed',
       response: { 200: z.object({ jobs: z.array(JobSchema) }), ...ERROR_RESPONSES },
     },
     handler: async () => {
@@ -77,7 +77,9 @@ export function addRunRoutes(app: App, context: ServerContext): void {
       const { id, acting } = await ask(() =>
         startRun({ engine, config }, { job, options, go, trigger, ...(keyed && { request: keyed }) }),
       );
-      const reason = acting.acting ? {} : { dryRunBecause: go ? acting.why : 'to act, send "go": true' };
+      const reason = acting.acting
+        ? {}
+        : { dryRunBecause: go ? acting.why : 'send "go": true to make changes' };
       const base = basePathOf(config.http.publicUrl);
       reply.code(201).header('location', `${base}/api/v1/runs/${encodeURIComponent(id)}`);
       return reply.send({ ...(await findRun(context, id)), ...reason });
@@ -89,7 +91,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     url: '/api/v1/runs',
     schema: {
       operationId: 'listRuns',
-      summary: 'List runs, newest first, page by page',
+      summary: 'List runs, newest first',
       querystring: RunQuery,
       response: { 200: RunPageSchema, ...ERROR_RESPONSES },
     },
@@ -120,7 +122,7 @@ export function addRunRoutes(app: App, context: ServerContext): void {
     url: '/api/v1/runs/:id',
     schema: {
       operationId: 'getRun',
-      summary: 'Show a run: report, notes, steps',
+      summary: 'Show a run with its report, notes and steps',
       params: RunParams,
       response: { 200: RunSchema, ...ERROR_RESPONSES },
     },

@@ -7,7 +7,7 @@ import { AnyJson, RunSchema, RunSummarySchema } from '../engine/runs/records.ts'
 import { RUN_STATE_FILTERS } from '../engine/runs/runs.ts';
 
 export const StartedRunSchema = RunSchema.extend({
-  dryRunBecause: z.string().optional().describe('Why it is a dry run, if it is one'),
+  dryRunBecause: z.string().optional().describe('Why the run is a dry run. Absent if it may make changes'),
 }).meta({ id: 'StartedRun' });
 
 export const RunPageSchema = z
@@ -25,9 +25,9 @@ export const RunPageSchema = z
 export const RunQuery = z.strictObject({
   job: z.string().min(1).optional(),
   state: z.enum(RUN_STATE_FILTERS).optional(),
-  topLevel: QueryFlag.describe('Without the runs that other runs started'),
+  topLevel: QueryFlag.describe('Leave out child runs, which other runs started'),
   limit: integerUpTo(200, 50),
-  cursor: z.string().optional().describe('`next` of the previous page'),
+  cursor: z.string().optional().describe('The `next` value from the previous page'),
 });
 
 export const NewRunBody = z
@@ -35,8 +35,11 @@ export const NewRunBody = z
     options: z
       .record(z.string(), AnyJson)
       .default({})
-      .describe('Options of the job; they override those of the configuration'),
-    go: z.boolean().default(false).describe('True: the run may make changes. Default: a dry run'),
+      .describe('Options for the job, which override the configured options'),
+    go: z
+      .boolean()
+      .default(false)
+      .describe('Set to true to let the run make changes. By default, it is a dry run'),
   })
   .prefault({});
 
@@ -52,12 +55,17 @@ export const NewRunHeaders = z.looseObject({
 const HealthSchema = z
   .object({
     state: z.enum(['ok', 'failing']),
-    since: Timestamp.optional().describe('Missing if the job has never failed'),
-    failures: z.int().optional().describe('Failed runs since then'),
+    since: Timestamp.optional().describe(
+      'When the job entered this state. Absent if the job has never failed',
+    ),
+    failures: z.int().optional().describe('The number of failed runs since the job started failing'),
     run: z.string().optional().describe('The latest failed run'),
     error: z.string().optional(),
   } satisfies Record<keyof Extract<JobHealth, { state: 'failing' }>, z.ZodType>)
-  .meta({ id: 'Health', description: 'Whether the latest relevant run of the job failed' });
+  .meta({
+    id: 'Health',
+    description: 'Whether the job is failing. Cancelled runs and manual dry runs do not count',
+  });
 
 export const JobSchema = z
   .object({
@@ -75,7 +83,7 @@ export const JobSchema = z
     configured: z.record(z.string(), z.unknown()).describe('Options set in the configuration'),
     options: z.record(z.string(), z.unknown()).describe('JSON Schema of the options'),
     definition: z.string(),
-    health: HealthSchema.optional().describe('Missing while Redis does not respond'),
+    health: HealthSchema.optional().describe('Absent while Redis is not responding'),
   })
   .meta({ id: 'Job' });
 

@@ -25,7 +25,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     config: { open: true },
     schema: {
       operationId: 'health',
-      summary: 'Liveness: the process responds',
+      summary: 'Liveness check: succeeds as long as the process responds',
       security: [],
       response: { 200: LIVES },
     },
@@ -38,7 +38,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     config: { open: true },
     schema: {
       operationId: 'readiness',
-      summary: 'Readiness: whether runs can be started, and if not, why',
+      summary: 'Readiness check: reports whether runs can be started, and if not, why',
       security: [],
       response: { 200: READY, ...ERROR_RESPONSES },
     },
@@ -59,7 +59,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     schema: {
       operationId: 'why',
       summary:
-        'Explain the state of a subject: `hypervisor` and its name, `owner` and an address, `server` and an id, `release` and a version',
+        'Explain the state of a subject, given as `hypervisor NAME`, `owner ADDRESS`, `server ID` or `release VERSION`',
       params: z.object({ subject: z.string() }),
       response: { 200: WhySchema, ...ERROR_RESPONSES },
     },
@@ -71,7 +71,7 @@ export function addServiceRoutes(app: App, { engine, config, ask }: ServerContex
     url: '/api/v1/why/:noun/:name',
     schema: {
       operationId: 'whyNamed',
-      summary: 'The same with kind and name as separate path segments, such as `hypervisor/hv19`',
+      summary: 'Explain the state of a subject, given as two path segments such as `hypervisor/hv19`',
       params: z.object({ noun: z.string(), name: z.string() }),
       response: { 200: WhySchema, ...ERROR_RESPONSES },
     },

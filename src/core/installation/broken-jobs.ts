@@ -31,7 +31,7 @@ export function standInsFor(broken: readonly BrokenJob[]): RegisteredJob<Clients
     .map((one) => {
       const why = formatBrokenJob(one);
       const job = {
-        summary: 'Disabled, because its file has faults. `nightshift check-config` lists them.',
+        summary: 'Disabled, because the job file has errors. Run `nightshift check-config` to list them.',
         options: z.record(z.string(), z.json()),
         // Lower than any real version, so that open runs of the job wait for its repair.
         version: 0,

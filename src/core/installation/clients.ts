@@ -120,7 +120,7 @@ function windowOf({ jobs, windows, timezone }: Config, job: string): Pick<Client
 
 async function openHosts({ ssh }: Config) {
   if (ssh === undefined) {
-    throw new PermanentError('`ssh` is not configured, and this job needs the hypervisors');
+    throw new PermanentError('this job needs SSH access to the hypervisors, but `ssh` is not configured');
   }
   const { sshHosts } = await import('../hosts/ssh/ssh.ts');
   return sshHosts(sshSettingsOf(ssh));
@@ -215,6 +215,6 @@ function mailboxNamed(name: string, mailboxes: ReadonlyMap<string, Mailbox>): Ma
   const mailbox = mailboxes.get(name);
   if (mailbox !== undefined) return mailbox;
   throw new PermanentError(
-    `\`mailboxes\` has no ${name}: ${didYouMeanMessage('mailbox', name, [...mailboxes.keys()])}`,
+    `${name} is not defined under \`mailboxes\`: ${didYouMeanMessage('mailbox', name, [...mailboxes.keys()])}`,
   );
 }

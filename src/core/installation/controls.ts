@@ -28,7 +28,7 @@ export class NoState extends PermanentError {
 
   constructor(where: string) {
     super(
-      `there is no state in ${where}, so nothing was done. If the service uses another configuration, name it: nightshift -c FILE …`,
+      `there is no Nightshift data in ${where}, so nothing was done. If the service uses another configuration file, pass it with: nightshift -c FILE …`,
     );
     this.where = where;
   }

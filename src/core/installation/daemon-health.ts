@@ -34,7 +34,7 @@ async function readHttpSettings(path: string | undefined) {
   const found = await readFirst({ path, env, cwd: process.cwd() });
   const yaml = parseYaml(found.text);
   const data = yaml.faults.length === 0 ? (yaml.data ?? {}) : readSections(found.text, ['http']);
-  const consequence = 'The address of the daemon is therefore unknown.';
+  const consequence = 'Because of this, the address of the daemon is unknown.';
   if (data === undefined) throw new ConfigError(found.place, yaml.faults, consequence);
 
   const { own, earlier } = basesOf(found.file, process.cwd());

@@ -19,10 +19,10 @@ export async function whyNotReady(url: string, certificate?: string): Promise<st
         : https.get(`${url}/readyz`, { signal, agent: agentTrusting(certificate) });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const { data } = Answer.safeParse(await json(response).catch(() => undefined));
-    if (data === undefined) return `the answer (HTTP ${response.statusCode}) is not from Nightshift`;
+    if (data === undefined) return `the response (HTTP ${response.statusCode}) is not from Nightshift`;
     return 'detail' in data ? data.detail : undefined;
   } catch (error) {
-    return signal.aborted ? `no answer within ${TIMEOUT_MS / 1000} s` : messageOf(error);
+    return signal.aborted ? `no response within ${TIMEOUT_MS / 1000} s` : messageOf(error);
   }
 }
 

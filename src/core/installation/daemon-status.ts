@@ -53,7 +53,7 @@ export async function outdatedDaemons(stateDir: string): Promise<OutdatedDaemon[
 }
 
 export function formatOutdated({ pid, changed }: OutdatedDaemon): string {
-  return `The daemon (pid ${pid}) is running with old settings: ${formatList(changed, 3)} changed. To apply that: nightshift reload`;
+  return `The daemon (pid ${pid}) is running with old settings: ${formatList(changed, 3)} changed. To apply the changes, run: nightshift reload`;
 }
 
 function readAll(stateDir: string): DaemonStatus[] {

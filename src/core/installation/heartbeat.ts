@@ -50,7 +50,7 @@ export function heartbeatTasks(
     if (unhealthyReason !== undefined) return;
     for (const [method, send] of methods) {
       const failed = await send().then(() => undefined, messageOf);
-      report(`the heartbeat by ${method}`, failed);
+      report(`the heartbeat ${method}`, failed);
     }
   }
 

@@ -127,10 +127,13 @@ function publishConnection({ file, redis, stateDir, stateBelongs }: Config, log:
     mkdirSync(stateDir, { recursive: true, mode: 0o700 });
     writeConnection(stateDir, { file, redis: redis.url?.reveal() });
   } catch (error) {
-    log.warn('commands may not find the Redis of this daemon', { stateDir, why: messageOf(error) });
+    log.warn('could not record which Redis this daemon uses, so commands may not find it', {
+      stateDir,
+      why: messageOf(error),
+    });
   }
   if (stateBelongs !== undefined && !linkState(stateDir, stateBelongs))
-    log.warn('commands typed in another directory do not find the state directory', {
+    log.warn('commands that are run from another directory will not find the state directory', {
       next: `set \`stateDir: ${stateDir}\` in ${file}`,
     });
 }

@@ -24,11 +24,11 @@ export class JobSecrets {
     const grant = this.#grants.get(name);
     if (grant === undefined)
       throw new PermanentError(
-        `\`secrets\` in the configuration has no ${name}: ${didYouMeanMessage('secret', name, [...this.#grants.keys()])}`,
+        `${name} is not defined under \`secrets\` in the configuration: ${didYouMeanMessage('secret', name, [...this.#grants.keys()])}`,
       );
     if (!grant.jobs.includes(job))
       throw new PermanentError(
-        `the secret ${name} is not granted to ${job}; add the job to \`secrets.${name}.jobs\``,
+        `the job ${job} is not allowed to use the secret ${name}; add the job to \`secrets.${name}.jobs\``,
       );
     const reading =
       this.#reading.get(name) ?? this.#read(name, grant.read).finally(() => this.#reading.delete(name));
@@ -52,7 +52,7 @@ export class JobSecrets {
     const value = current.reveal();
     if (value.length < MIN_SECRET_LENGTH)
       throw new PermanentError(
-        `the secret ${name} cannot be masked in logs: it needs at least ${MIN_SECRET_LENGTH} characters`,
+        `the secret ${name} is too short to be masked in logs; it needs at least ${MIN_SECRET_LENGTH} characters`,
       );
     this.#latest.set(name, value);
     const known = this.#secrets.get(name);

@@ -40,7 +40,7 @@ export async function readSiteFolder(folder: string): Promise<JobFolder> {
   const taken = [...theirs.jobs.keys()].find((name) => ours.has(name));
   if (taken === undefined) return theirs;
   const file = join(folder, `${taken}.${(await readdir(folder)).includes(`${taken}.ts`) ? 'ts' : 'yaml'}`);
-  throw new PermanentError(`${file} has the name of a job that comes with Nightshift; rename it`);
+  throw new PermanentError(`${file} has the same name as a built-in job; rename it`);
 }
 
 function withoutFaults({ jobs, broken }: JobFolder): Registry<Clients> {
@@ -97,7 +97,9 @@ async function loadYamlJob(
   const advice = await rundeckExportAdvice(file);
   if (advice !== undefined) return fault(advice);
   if (!/^[a-z][a-z0-9-]*\.yaml$/.test(basename(file)))
-    return fault('the file name of a job must have only lower-case letters, digits and -, and end in .yaml');
+    return fault(
+      'the file name of a job may contain only lower-case letters, digits and hyphens, and must end in .yaml',
+    );
   if (scripts.has(name))
     return fault(`${name}.ts in the same folder defines a job with this name; rename one of them`);
   const bytes = await readFile(file).catch((error: unknown) => readingFault(error));

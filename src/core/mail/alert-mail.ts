@@ -54,7 +54,7 @@ function contentOf(alert: Alert, at: FormatTime): MailContent {
       return { subject: summarizeOrphans(alert.orphans), lines: describeOrphans(alert.orphans) };
   }
   throw new Error(
-    `this version has no mail for alerts of kind "${(alert as Alert).kind}"; a newer version raised it`,
+    `this version cannot format alerts of kind "${(alert as Alert).kind}", which a newer version created`,
   );
 }
 
@@ -64,7 +64,7 @@ function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
   const more =
     kind === 'failing' ? [] : [`${job} has failed ${formatCount(failures, 'time')} since ${at(since)}.`];
   return {
-    subject: `${job} ${kind === 'failing' ? 'fails' : 'still fails,'} since ${at(since)}`,
+    subject: `${job} ${kind === 'failing' ? 'has been failing' : 'is still failing,'} since ${at(since)}`,
     lines: [
       ...more,
       `${run} ${outcome} on ${at(alert.at)}: ${sentence(why)}`,
@@ -74,8 +74,8 @@ function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
       `  log     nightshift log ${run}`,
       ...retryCommand(alert),
       '',
-      'You will get a mail when it recovers. Until then, reminders follow after 1, 3 and 7 days, then weekly.',
-      'Other runs that fail in the meantime send no mail.',
+      'You will get a mail when the job recovers. Until then, reminders follow after 1, 3 and 7 days, then weekly.',
+      'If more runs fail in the meantime, no additional mail is sent.',
     ],
   };
 }
@@ -83,18 +83,20 @@ function formatFailing(alert: FailureAlert, at: FormatTime): MailContent {
 /** Only a run that stopped at a failed step can be resumed. */
 function retryCommand({ job, run, state, failedStep }: FailureAlert): string[] {
   if (failedStep === undefined && state !== 'quarantined') {
-    return [`  retry   nightshift run ${job}    once it is repaired; with its options, and --go to act`];
+    return [
+      `  retry   nightshift run ${job}    after fixing the cause; add the same options, and --go to make changes`,
+    ];
   }
-  return [`  resume  nightshift resume ${run} --reason '…'    once it is repaired`];
+  return [`  resume  nightshift resume ${run} --reason '…'    after fixing the cause`];
 }
 
 function formatRecovered({ job, run, at: ended, since, failures }: Recovered, at: FormatTime): MailContent {
   const lasted = formatDuration(ended - since);
   return {
-    subject: `${job} works again, after ${lasted}`,
+    subject: `${job} has recovered after ${lasted}`,
     lines: [
       `${run} succeeded on ${at(ended)}.`,
-      `${job} had failed since ${at(since)}, for ${lasted}: ${formatCount(failures, 'run')} failed.`,
+      `${job} had been failing for ${lasted}, since ${at(since)}. In that time, ${formatCount(failures, 'run')} failed.`,
       '',
       `All runs: nightshift runs --job ${job}`,
     ],
@@ -116,10 +118,10 @@ function formatSucceeded({ job, run, at: ended, headline }: Succeeded, at: Forma
 function formatMissed({ job, first, last, missed, late }: Missed, at: FormatTime): MailContent {
   const times = missed === 1 ? at(first) : `${missed} times from ${at(first)} to ${at(last)}`;
   const instead = late
-    ? `${missed === 1 ? 'It runs' : 'One run for all of them starts'} late.`
-    : `${missed === 1 ? 'It is' : 'They are'} not made up for. To run it now: nightshift run ${job} (with --go to act).`;
+    ? `${missed === 1 ? 'The run is being started' : 'Only the most recent of these runs is being started'} late.`
+    : `${missed === 1 ? 'This run' : 'These runs'} will not be started later. To run the job now: nightshift run ${job} (add --go to make changes).`;
   return {
-    subject: `${job} missed ${missed === 1 ? at(first) : `${missed} times since ${at(first)}`}`,
+    subject: `${job} missed ${missed === 1 ? `its scheduled run on ${at(first)}` : `${missed} scheduled runs since ${at(first)}`}`,
     lines: [
       `${job} was due ${missed === 1 ? 'on ' : ''}${times}, but no daemon was running.`,
       instead,
@@ -131,12 +133,12 @@ function formatMissed({ job, first, last, missed, late }: Missed, at: FormatTime
 
 function formatUnscheduled({ job, why }: Unscheduled): MailContent {
   return {
-    subject: `${job} is not started by its schedule`,
+    subject: `${job} has an invalid schedule and will not start`,
     lines: [
       `Nightshift cannot tell when ${job} is due: ${sentence(why)}`,
       `To fix it, correct jobs.${job}.schedule in the configuration and reload the daemon. Other jobs are not affected.`,
       '',
-      `  now     nightshift run ${job}    with --go to act`,
+      `  now     nightshift run ${job}    add --go to make changes`,
     ],
   };
 }
@@ -145,15 +147,15 @@ function formatWaiting(
   { run, state, why, since, promised, at: now }: WaitingAlert,
   at: FormatTime,
 ): MailContent {
-  const overdue = promised === undefined ? [] : [`It should have ended by ${at(promised)}.`];
+  const overdue = promised === undefined ? [] : [`The wait was expected to end by ${at(promised)}.`];
   return {
-    subject: `${run} waits${state === 'waiting' ? '' : ' for you'} since ${at(since)}`,
+    subject: `${run} has been waiting${state === 'waiting' ? '' : ' for you'} since ${at(since)}`,
     lines: [
-      `${run} waits for ${sentence(why)}`,
-      `It has waited for ${formatDuration(now - since)}, since ${at(since)}, and is still waiting. This is the only mail about it.`,
+      `${run} is waiting for ${sentence(why)}`,
+      `It has been waiting for ${formatDuration(now - since)}, since ${at(since)}. You will not get another mail about this wait.`,
       ...overdue,
       '',
-      `  details nightshift show ${run}${state === 'waiting' ? '' : '    with the ways to decide'}`,
+      `  details nightshift show ${run}${state === 'waiting' ? '' : '    also lists your choices'}`,
       howToEnd(run),
     ],
   };
@@ -161,9 +163,9 @@ function formatWaiting(
 
 function formatUndecided({ run, why }: Undecided): MailContent {
   return {
-    subject: `${run} needs you`,
+    subject: `${run} needs attention`,
     lines: [
-      `${run} has stopped. It waits for ${sentence(why)}`,
+      `${run} has stopped and is waiting for ${sentence(why)}`,
       '',
       `  details nightshift show ${run}`,
       `  resume  nightshift resume ${run} --reason '…'`,
@@ -173,7 +175,7 @@ function formatUndecided({ run, why }: Undecided): MailContent {
 }
 
 function howToEnd(run: string): string {
-  return `  cancel  nightshift cancel ${run} --reason '…'    it cleans up first`;
+  return `  cancel  nightshift cancel ${run} --reason '…'    the run cleans up before it stops`;
 }
 
 /** Adds a full stop unless the text ends with punctuation. */

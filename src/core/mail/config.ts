@@ -69,12 +69,14 @@ export function mailSchema(site: ResolveContext) {
   return keys
     .superRefine(({ smtp, user, password, oauth2, folder, from }, ctx) => {
       const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
-      if (!smtp && !folder) fault('smtp', 'is missing (or `folder`, to store mails instead of sending them)');
-      if (smtp && folder) fault('folder', 'excludes smtp: mails are either stored or sent');
+      if (!smtp && !folder)
+        fault('smtp', 'is missing; set `smtp` to send mails, or `folder` to save them instead');
+      if (smtp && folder)
+        fault('folder', 'cannot be combined with smtp, because mails are either saved or sent');
       if (smtp && !from) fault('from', 'is missing');
       if (!user !== !(password ?? oauth2))
-        fault('user', `goes together with ${oauth2 ? 'oauth2' : 'password'}`);
-      if (password && oauth2) fault('oauth2', 'excludes password');
+        fault('user', `must be set together with ${oauth2 ? 'oauth2' : 'password'}`);
+      if (password && oauth2) fault('oauth2', 'cannot be combined with password');
     })
     .transform(({ smtp, user, password, oauth2, folder = '', from = DEFAULT_SENDER, ...more }) => {
       const { ca, maxPerMinute, connections, dkim, bounces, listId } = more;
@@ -111,7 +113,7 @@ export function mailboxesSchema(site: ResolveContext) {
     .superRefine(({ password, oauth2 }, ctx) => {
       if (!password && !oauth2) ctx.addIssue({ code: 'custom', path: ['password'], message: 'is missing' });
       if (password && oauth2)
-        ctx.addIssue({ code: 'custom', path: ['oauth2'], message: 'excludes password' });
+        ctx.addIssue({ code: 'custom', path: ['oauth2'], message: 'cannot be combined with password' });
     })
     .transform(({ user, ...given }) => ({ ...given, user: user.reveal() }));
   return z.record(z.string().regex(/^[A-Za-z0-9][\w.-]*$/), mailbox);

@@ -18,13 +18,13 @@ export function decisionMail({ operators, run, step, evidence }: UnknownStep): M
   const decide = `nightshift decide ${run} --step ${shellQuote(step)}`;
   return {
     to: operators,
-    subject: `[nightshift] ${run} needs you: did "${step}" happen?`,
+    subject: `[nightshift] ${run} needs attention: did "${step}" happen?`,
     text: [
-      `Nightshift began "${step}" but does not know whether it completed. It will not retry on its own.`,
+      `Nightshift started the step "${step}" but does not know whether it completed. The step will not be retried automatically.`,
       '',
       `What is known: ${evidence}.`,
       '',
-      'Please check, then report what you found; the run continues from there:',
+      'Please check what happened, then run one of these commands:',
       '',
       `  it completed         ${decide} --happened yes --reason '…'`,
       `  it did not, retry    ${decide} --happened no --reason '…'`,
@@ -65,9 +65,11 @@ export function questionMail({
       question,
       '',
       ...(about.length === 0 ? [] : ['This affects:', ...about.map((line) => `  ${line}`), '']),
-      ...(value === undefined ? [] : [`Give a value with yes: ${describeValueWithDefault(value)}.`]),
-      ...(secondPerson ? ['Whoever started the run cannot approve it.'] : []),
-      `The run waits for an answer. Without one within ${formatDuration(withinMs)}, it assumes ${otherwise}.`,
+      ...(value === undefined
+        ? []
+        : [`If you answer yes, also give a value: ${describeValueWithDefault(value)}.`]),
+      ...(secondPerson ? ['The user who started the run cannot approve it.'] : []),
+      `The run is waiting for an answer. If nobody answers within ${formatDuration(withinMs)}, the answer is ${otherwise}.`,
       '',
       `  yes  ${approve} yes${value === undefined ? '' : " --value '…'"} --reason '…'`,
       `  no   ${approve} no --reason '…'`,

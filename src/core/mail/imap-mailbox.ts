@@ -157,7 +157,7 @@ class ImapConnection {
     this.#login = (settings.pauses ?? PAUSES).login;
     const url = URL.parse(settings.url);
     if (!url || !/^imaps?:$/.test(url.protocol) || url.hostname === '')
-      throw this.#wrong('write imaps://host, or imap://host:port');
+      throw this.#wrong('the URL must have the form imaps://host or imap://host:port');
     if (url.username || url.password)
       throw this.#wrong('set user and password with their own keys, not in the URL');
     this.#at = `mailbox ${settings.name} (${url.hostname}${url.port === '' ? '' : `:${url.port}`}, ${settings.folder ?? 'INBOX'})`;
@@ -171,7 +171,7 @@ class ImapConnection {
     const waitMs = this.#notBefore - Date.now();
     if (waitMs > 0) {
       const next = new Date(this.#notBefore).toISOString();
-      throw new MailboxError(`${this.#at}: ${this.#refusal}; next try not before ${next}`, {
+      throw new MailboxError(`${this.#at}: ${this.#refusal}; the next attempt will not be before ${next}`, {
         retryable: false,
       });
     }

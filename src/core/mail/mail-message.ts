@@ -142,9 +142,13 @@ function faultsOf(mail: MailMessage & { from: string }): string[] {
     ...(/^(<[^\s<>@]+@[^\s<>@]+>|[^\s<>@]+@[^\s<>@]+)$/.test(mail.messageId)
       ? []
       : ['its Message-ID does not have the form id@host']),
-    ...(isOneAddress(mail.from) ? [] : [`from ${JSON.stringify(mail.from)} is not one address`]),
+    ...(isOneAddress(mail.from)
+      ? []
+      : [`the sender ${JSON.stringify(mail.from)} is not a single valid address`]),
     ...(mail.to.length > 0 ? [] : ['it has no recipient']),
-    ...mail.to.filter((to) => !isOneAddress(to)).map((to) => `to ${JSON.stringify(to)} is not one address`),
+    ...mail.to
+      .filter((to) => !isOneAddress(to))
+      .map((to) => `the recipient ${JSON.stringify(to)} is not a single valid address`),
     ...(CONTROL.test(mail.subject) ? ['its subject has a line break or another control character'] : []),
     ...headers.flatMap(([name, value]) => {
       if (!/^[!-9;-~]+$/.test(name)) return [`header ${JSON.stringify(name)} is not a valid header name`];

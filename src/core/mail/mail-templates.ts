@@ -192,7 +192,7 @@ function splitSubject(rendered: string): Pick<RenderedMail, 'subject' | 'text'> 
   const [first = '', blank = ''] = rendered.split('\n', 2);
   const subject = /^Subject:\s*(.+)$/.exec(first)?.[1]?.trim();
   if (subject === undefined || blank.trim() !== '')
-    throw new PermanentError('its first line must be `Subject: …`, and its second one empty');
+    throw new PermanentError('the first line must be `Subject: …`, and the second line must be empty');
   return { subject, text: `${rendered.slice(first.length + blank.length + 2).trimEnd()}\n` };
 }
 

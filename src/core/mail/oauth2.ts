@@ -73,7 +73,7 @@ async function requestToken(settings: OAuth2Settings, refreshToken: string | und
     ...(scope !== undefined && { scope }),
   });
   const failure = (why: string, retryable: boolean) =>
-    Object.assign(new Error(`${url.host} gave no OAuth2 token: ${why}`), { retryable });
+    Object.assign(new Error(`${url.host} did not issue an OAuth2 token: ${why}`), { retryable });
   const client = openHttpClient(ca === undefined ? {} : { ca });
   const headers = { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' };
   const { status, text } = await client

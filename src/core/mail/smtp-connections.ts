@@ -76,7 +76,7 @@ export class ConnectionPool {
 
   close(): void {
     for (const kept of this.#idle.splice(0)) kept.close();
-    for (const lent of this.#lent) lent.breakOff(abortError('it was aborted', 'EABORT'));
+    for (const lent of this.#lent) lent.breakOff(abortError('sending was aborted', 'EABORT'));
   }
 
   /** Adds a returned connection to the idle ones; removes a closed one. */
@@ -160,7 +160,7 @@ class RelayConnection implements PooledConnection {
     await answer((done) => this.#smtp.connect(done));
     if (login !== undefined) {
       if (!this.#smtp.allowsAuth) {
-        throw Object.assign(new Error('it does not offer a login, but a user is configured'), {
+        throw Object.assign(new Error('the relay does not offer authentication, but a user is configured'), {
           code: 'EAUTH',
         });
       }

@@ -97,7 +97,7 @@ export function smtpTransport(settings: SmtpSettings): MailTransport {
       const tally: Tally = { message, relay: relay.name, to, has: [], refused: [] };
       const sending: Sending = {};
       const timer = setTimeout(() => {
-        sending.late = abortError(`it took longer than ${timeoutMs / 1000} s`, 'ECONNECTION');
+        sending.late = abortError(`sending took longer than ${timeoutMs / 1000} s`, 'ECONNECTION');
         sending.lent?.breakOff(sending.late);
       }, timeoutMs);
       try {
@@ -168,7 +168,7 @@ function signerOf({ dkim }: SmtpSettings): (bytes: Buffer) => Promise<Buffer> {
 function relayOf({ url, user, password, accessToken, ca, insecure, timeoutMs }: SmtpSettings): Relay {
   const parsed = URL.parse(url);
   if (!parsed || !/^smtps?:$/.test(parsed.protocol) || parsed.hostname === '') {
-    throw wrong('write smtps://host, or smtp://host:port');
+    throw wrong('the URL must have the form smtps://host or smtp://host:port');
   }
   if (parsed.username || parsed.password)
     throw wrong('set user and password with their own keys, not in the URL');
@@ -222,7 +222,7 @@ function failure(error: SmtpError, tally: Tally, lent: PooledConnection | undefi
   const forAll = lent?.entered === false && error.code !== 'EABORT';
   if (error.code === 'ETLS' && said && !isTemporary(error)) {
     return failed(
-      `no STARTTLS (${replyOf(error)}): use smtps:, or insecure: true if plain text is acceptable`,
+      `the relay refused STARTTLS (${replyOf(error)}): enable STARTTLS on the relay, or use smtps://`,
       {
         retryable: false,
         forAll,

@@ -68,7 +68,8 @@ export function openAlertmanager(settings: JsonApiSettings): Alertmanager {
           startsAt: known?.startsAt ?? new Date().toISOString(),
           endsAt: until.toISOString(),
           createdBy: mark,
-          comment: 'Nightshift reboots this hypervisor; it ends the silence once the hypervisor is verified.',
+          comment:
+            'Nightshift is rebooting this hypervisor, and will end this silence when the hypervisor has passed its checks.',
         },
         answer: z.object({ silenceID: z.string() }),
       });

@@ -17,20 +17,23 @@ describe('cronFault', () => {
   });
 
   it.each([
-    ['', 'a schedule has 5 fields (minute, hour, day of month, month, day of week), this has 0'],
-    ['@reboot', '@reboot is not supported: jobs are started by time, not when a daemon starts'],
+    ['', 'a schedule needs 5 fields (minute, hour, day of month, month, day of week), but this one has 0'],
+    ['@reboot', '@reboot is not supported, because jobs start at scheduled times, not when a daemon starts'],
     ['@dayly', 'unknown name of a schedule, did you mean `@daily`?'],
     ['0 0 1 * fri#3', '"fri#3" needs * as the day of month'],
     ['0 0 30 2 *', 'is never due: day 30 does not occur in month 2'],
     ['0 0 31 4,jun */2', 'is never due: day 31 does not occur in month 4,jun'],
-    ['0 30 22 * * *', 'a schedule has 5 fields (minute, hour, day of month, month, day of week), this has 6'],
+    [
+      '0 30 22 * * *',
+      'a schedule needs 5 fields (minute, hour, day of month, month, day of week), but this one has 6',
+    ],
     ['60 * * * *', '"60" is not a valid minute (0–59)'],
     ['0 24 * * *', '"24" is not a valid hour (0–23)'],
     ['0 0 0 * *', '"0" is not a valid day of month (1–31)'],
     ['0 0 * janu *', '"janu" is not a valid month (1–12 or jan–dec)'],
     ['0 0 * * mon-fry', '"mon-fry" is not a valid day of week (0–7 or sun–sat)'],
-    ['0 0 * * fri-mon', '"fri-mon" runs backwards (day of week)'],
-    ['*/0 * * * *', '"*/0" has a step of 0 (minute)'],
+    ['0 0 * * fri-mon', 'the day of week range "fri-mon" ends before it begins'],
+    ['*/0 * * * *', 'the step in "*/0" must be greater than 0 (minute)'],
     ['1,,2 * * * *', '"" is not a valid minute (0–59)'],
     ['*-5 * * * *', '"*-5" is not a valid minute (0–59)'],
     ['-5 * * * *', '"-5" is not a valid minute (0–59)'],

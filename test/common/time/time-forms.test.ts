@@ -18,16 +18,16 @@ describe('zoneFault', () => {
   });
 
   it.each([
-    ['BST', '"BST" stands for several time zones, did you mean `Europe/London`?'],
-    ['bst', '"bst" stands for several time zones, did you mean `Europe/London`?'],
-    ['EST', '"EST" stands for several time zones, did you mean `America/New_York`?'],
-    ['IST', '"IST" stands for several time zones; name a place (as in Europe/London)'],
-    ['AST', '"AST" stands for several time zones; name a place (as in Europe/London)'],
-    ['CST', '"CST" stands for several time zones; name a place (as in Europe/London)'],
+    ['BST', '"BST" is an ambiguous time zone name, did you mean `Europe/London`?'],
+    ['bst', '"bst" is an ambiguous time zone name, did you mean `Europe/London`?'],
+    ['EST', '"EST" is an ambiguous time zone name, did you mean `America/New_York`?'],
+    ['IST', '"IST" is an ambiguous time zone name; use a name such as Europe/London'],
+    ['AST', '"AST" is an ambiguous time zone name; use a name such as Europe/London'],
+    ['CST', '"CST" is an ambiguous time zone name; use a name such as Europe/London'],
     ['EDT', '"EDT" is not a known time zone, did you mean `America/New_York`?'],
     ['Europe/Londn', '"Europe/Londn" is not a known time zone, did you mean `Europe/London`?'],
-    ['Middle-Earth', '"Middle-Earth" is not a known time zone (as in Europe/London)'],
-    ['', '"" is not a known time zone (as in Europe/London)'],
+    ['Middle-Earth', '"Middle-Earth" is not a known time zone; use a name such as Europe/London'],
+    ['', '"" is not a known time zone; use a name such as Europe/London'],
   ])('refuses "%s": %s', (zone, fault) => {
     expect(zoneFault(zone)).toBe(fault);
   });

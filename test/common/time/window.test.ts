@@ -149,8 +149,8 @@ describe('windowAt', () => {
     expect(whyAt('2027-03-28T00:59Z')).toContain('which opens Sun 28 Mar 2027 03:00');
     expect(whyAt('2027-03-28T01:00Z')).toBeUndefined();
     expect(whyAt('2027-03-28T01:59Z')).toBeUndefined();
-    expect(whyAt('2027-03-28T02:00Z')).toBe('nothing is started after 04:00 (window night)');
-    expect(whyAt('2027-03-29T01:00Z')).toBe('nothing is started after 03:00 (window night)');
+    expect(whyAt('2027-03-28T02:00Z')).toBe('no new work may start after 04:00 (window night)');
+    expect(whyAt('2027-03-29T01:00Z')).toBe('no new work may start after 03:00 (window night)');
   });
 
   it('never opens when every day is excepted', () => {

@@ -154,7 +154,7 @@ describe('what a policy says of days', () => {
   });
 
   it.each(['hourly', '0d', ''])('does not remind "%s"', (text) => {
-    expect(remindFault(text)).toContain('not daily, weekly, never or a number of days');
+    expect(remindFault(text)).toContain('must be daily, weekly, never or a number of days');
   });
 
   it.each(['first', '-2d', '+0d', '+3wd'])('escalates at %s', (text) => {
@@ -162,6 +162,6 @@ describe('what a policy says of days', () => {
   });
 
   it.each(['2d', '', 'last', '+-2d', '--2d', '+d'])('does not escalate at "%s"', (text) => {
-    expect(offsetFault(text)).toContain('neither first nor a number of days relative to the due date');
+    expect(offsetFault(text)).toContain('must be "first" or a number of days relative to the due date');
   });
 });

@@ -56,6 +56,6 @@ it('gives each field a form field, with the changes of the form', () => {
     },
     { name: 'limit', required: false, initial: '5' },
     { name: 'stopServers', label: 'Stop servers' },
-    { name: 'why', label: 'Reason', help: 'Optional. Recorded in the audit log.' },
+    { name: 'why', label: 'Reason', help: 'Optional. The reason, which is recorded in the audit log.' },
   ]);
 });

@@ -23,7 +23,7 @@ it('shows duration, attempt and other fields of a line', () => {
   const more = { try: 2, level: 'warn', tookMs: 108_741, target: 'hv03', left: [1] };
 
   expect(renderLogLine(line('2026-11-24T22:40:01Z', more))).toBe(
-    '22:40:01  plan (try 2)  warn: done  took 2 min  target=hv03  left=[1]',
+    '22:40:01  plan (attempt 2)  warn: done  took 2 min  target=hv03  left=[1]',
   );
 });
 

@@ -98,7 +98,7 @@ describe('a job that fails', () => {
     });
 
     expect(mails()).toEqual([
-      expect.stringMatching(/^\[nightshift\] send-ping fails since \w{3} \d/) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping has been failing since \w{3} \d/) as string,
     ]);
     expect(posts).toMatchObject([{ isSigned: true, post: { run: failed } }]);
     expect(posts[0]?.key).toBe(posts[0]?.post.id);
@@ -106,7 +106,7 @@ describe('a job that fails', () => {
     expect(posts[0]?.post.text).toContain('no route to it');
     const { out } = await site.nightshift('jobs');
     expect(out).toMatch(
-      /\nFailing\n {2}send-ping {2}since .*, 2 runs; the last is send-ping~.*: .*no route to it\n/,
+      /\nFailing\n {2}send-ping {2}since .* \(2 runs\); the latest run is send-ping~.*: .*no route to it\n/,
     );
     expect((await site.nightshift('jobs', 'send-ping')).out).toMatch(/ {2}fails {2,}since /);
 
@@ -114,8 +114,8 @@ describe('a job that fails', () => {
     await eventually('the other mail', async () => mails().length > 1 && posts.length > 1);
 
     expect(mails().toSorted()).toEqual([
-      expect.stringMatching(/^\[nightshift\] send-ping fails since /) as string,
-      expect.stringMatching(/^\[nightshift\] send-ping works again, after /) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping has been failing since /) as string,
+      expect.stringMatching(/^\[nightshift\] send-ping has recovered after /) as string,
     ]);
     expect(await site.json('jobs')).toContainEqual(
       expect.objectContaining({

@@ -21,10 +21,10 @@ it('breaker lists what is stopped and why, and reset-breaker lets it continue', 
 
   expect(shown.out).toMatch(/reboot-hypervisors\s+open\s+Tue 24 Nov 2026 23:12 UTC\s+hv7 was left disabled/);
   expect(shown.out).toContain(
-    "To close one once the cause is fixed: nightshift reset-breaker NAME --reason '…'",
+    "After fixing the cause, close a breaker with: nightshift reset-breaker NAME --reason '…'",
   );
   expect(reset.out).toBe(
-    'The breaker "reboot-hypervisors" is closed: a bad DIMM. The jobs it stopped resume at their next start.\n',
+    'The breaker "reboot-hypervisors" is closed: a bad DIMM. The jobs that it blocked will continue with their next run.\n',
   );
   expect(after).toMatchObject([
     { name: 'reboot-hypervisors', state: 'closed', by: 'kim', why: 'a bad DIMM' },

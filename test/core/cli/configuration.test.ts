@@ -31,12 +31,12 @@ it('is reported with all errors and lines by every command, and nothing is start
 
   expect(checked.err.split('\n')).toEqual([
     'faulty.yaml',
-    '  line 1  dryRun: "maybe" is neither true nor false',
+    '  line 1  dryRun: "maybe" must be true or false',
     expect.stringMatching(
-      /^ {2}line 4 {2}jobs\.send-pin: unknown job; known: audit-cloud, .*reboot-hypervisors, /,
+      /^ {2}line 4 {2}jobs\.send-pin: unknown job; expected one of: audit-cloud, .*reboot-hypervisors, /,
     ),
     '  line 5  jobs.reboot-hypervisors.armed: 3 is not one of true, false, { aggregates: [name, …] }, { projects: [name, …] }',
-    '3 faults; nothing was started.',
+    '3 errors; nothing was started.',
     '',
   ]);
   expect(checked.exit).toBe(78);
@@ -61,7 +61,7 @@ it('that is not valid YAML is reported with the line', async () => {
 
   const { exit, err } = await site.nightshift('check-config', '-c', 'broken.yaml');
 
-  expect(err).toMatch(/^broken\.yaml\n {2}line [23] {2}.+\n1 fault; nothing was started\.\n$/);
+  expect(err).toMatch(/^broken\.yaml\n {2}line [23] {2}.+\n1 error; nothing was started\.\n$/);
   expect(exit).toBe(78);
 });
 
@@ -84,7 +84,7 @@ it.each([
     'has a job with the name of a shipped one',
     'ours',
     { 'reboot-hypervisors.ts': 'export default { summary: "x", options: {}, run() {} };' },
-    /jobsDir: \S+reboot-hypervisors\.ts has the name of a job that comes with Nightshift; rename it/,
+    /jobsDir: \S+reboot-hypervisors\.ts has the same name as a built-in job; rename it/,
   ],
 ])('is invalid if the folder of the site’s jobs %s', async (_, folder, files, fault) => {
   if (Object.keys(files).length > 0) mkdirSync(join(site.dir, folder));

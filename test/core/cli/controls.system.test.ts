@@ -75,7 +75,7 @@ describe('a running daemon whose configuration was broken after its start', () =
   afterEach(() => site.close());
 
   const config = () => join(site.dir, 'nightshift.yaml');
-  const daemon = () => new RegExp(`1 daemon received it: \\S+:${service.child.pid}\\.`);
+  const daemon = () => new RegExp(`1 daemon received the request: \\S+:${service.child.pid}\\.`);
 
   it('can be frozen and thawed, and its run cancelled, from another directory with an empty environment', async () => {
     const shell = { cwd: folder() };
@@ -115,7 +115,7 @@ describe('a running daemon whose configuration was broken after its start', () =
 
     expect({ exit, out }).toEqual({ exit: 78, out: '' });
     expect(err).toContain('statedir: unknown key, did you mean `stateDir`?');
-    expect(err).toContain('not certain which Redis is meant, and nothing was done');
+    expect(err).toContain('cannot tell which Redis to use, so nothing was done');
     expect(existsSync(join(site.dir, 'var'))).toBe(false);
   });
 
@@ -138,8 +138,8 @@ it('a daemon that does not respond is not reported as notified', async () => {
   const { exit, out } = await site.nightshift('freeze');
 
   expect(exit).toBe(0);
-  expect(out).toContain('\n1 daemon did not answer and may be gone: rack7:12.\n');
-  expect(out).not.toContain('received it');
+  expect(out).toContain('\n1 daemon did not respond and may have stopped: rack7:12.\n');
+  expect(out).not.toContain('received the request');
 });
 
 it('names the user of each command, even if one process runs several', async () => {
@@ -189,7 +189,7 @@ describe('without any state', () => {
     const { exit, err } = await inFolder(cwd, 'freeze');
 
     expect(exit).toBe(2);
-    expect(err).toContain(`there is no state in ${join(cwd, 'var/nightshift')}`);
+    expect(err).toContain(`there is no Nightshift data in ${join(cwd, 'var/nightshift')}`);
     expect(readdirSync(cwd)).toEqual([]);
   });
 
@@ -276,10 +276,10 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
     const root = await typed({ cwd: '/' }, '-c', config, 'freeze');
     const nobody = await typed({ cwd: '/', uid: NOBODY }, '-c', config, 'freeze');
 
-    expect(root).toMatchObject({ exit: 0, out: expect.stringContaining('1 daemon received it: ') });
+    expect(root).toMatchObject({ exit: 0, out: expect.stringContaining('1 daemon received the request: ') });
     expect(nobody).toMatchObject({
       exit: 2,
-      err: expect.stringMatching(/may not be read by .* sudo -u \w+ /),
+      err: expect.stringMatching(/is not readable by .* sudo -u \w+ /),
     });
     expect(owners()).toEqual([SERVICE]);
   });
@@ -293,8 +293,8 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
     await serve({});
     const thawed = await typed({ cwd: '/' }, '-c', config, 'thaw');
 
-    expect(frozen.out).toContain(`No daemon is working on this Redis (private, on ${join(dir, 'state')}`);
-    expect(thawed.out).toContain('1 daemon received it: ');
+    expect(frozen.out).toContain(`No daemon is connected to this Redis (private, on ${join(dir, 'state')}`);
+    expect(thawed.out).toContain('1 daemon received the request: ');
     expect(owners()).toEqual([SERVICE]);
   });
 });

@@ -36,7 +36,7 @@ describe('invalid input', () => {
       "required option '--happened <what>' not specified",
     ],
     ['an unknown job', ['run', 'send-pin'], 'send-pin: unknown job, did you mean `send-ping`?'],
-    ['a job unlike any', ['jobs', 'x'], 'x: unknown job; known: audit-cloud, '],
+    ['a job unlike any', ['jobs', 'x'], 'x: unknown job; expected one of: audit-cloud, '],
     [
       'runs of an unknown job',
       ['runs', '--job', 'sendping'],

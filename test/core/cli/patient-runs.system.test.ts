@@ -55,7 +55,7 @@ jobs:
     const { out } = await site.nightshift('run', 'await-child', '--go', '--follow', '-o', 'lines=3');
 
     expect(out.match(/(?<= {2}writer {2})line \d/g)).toEqual(['line 0', 'line 1', 'line 2']);
-    expect(out).not.toContain('(try 2)');
+    expect(out).not.toContain('(attempt 2)');
   });
 
   it('says that no daemon continues the runs that a run left waiting', async () => {
@@ -158,10 +158,10 @@ jobs:
     );
     expect(first.exit).toBe(0);
     expect(first.out).toMatch(
-      /: answered "go on" with no\.\n(1 daemon received it: |The run has continued and ended: succeeded)/,
+      /: answered "go on" with no\.\n(1 daemon received the request: |The run has continued and ended: succeeded)/,
     );
     expect(late.exit).toBe(2);
-    expect(late.err).toContain(`${run} has ended already (succeeded)`);
+    expect(late.err).toContain(`${run} has already ended (succeeded)`);
     expect(answers()).toBe('no by kim\n');
   });
 

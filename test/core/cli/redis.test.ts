@@ -51,20 +51,22 @@ describe('a Redis that lost data', () => {
 
     expect(read.out).toBe('No runs.\n');
     expect(read.err).toBe(
-      'Redis has lost all data of Nightshift (it was flushed, or this is a different Redis).\n' +
+      'Redis has lost all Nightshift data (it was flushed, or this is a different Redis).\n' +
         'No jobs are started until an operator has checked this and runs: nightshift accept-redis\n',
     );
     expect(read.exit).toBe(0);
-    expect(JSON.parse(started.out)).toEqual({ error: expect.stringContaining('Redis has lost all data') });
+    expect(JSON.parse(started.out)).toEqual({
+      error: expect.stringContaining('Redis has lost all Nightshift data'),
+    });
     expect(started.exit).toBe(69);
 
     const accepted = await nightshift('accept-redis');
 
-    expect(accepted.out).toContain('Accepted: Redis has lost all data');
+    expect(accepted.out).toContain('Accepted: Redis has lost all Nightshift data');
     expect(accepted.exit).toBe(0);
     expect(accepted.out).toContain('While a daemon is running, it looks for further orphans');
     await nightshift('thaw');
-    expect((await nightshift('thaw')).out).toMatch(/^Nothing is frozen now\.\n/);
+    expect((await nightshift('thaw')).out).toMatch(/^The freeze is lifted\.\n/);
     expect((await nightshift('run', 'send-ping', '--go')).exit).toBe(0);
     expect((await nightshift('show', id)).exit).toBe(2);
     expect(await json('accept-redis')).toEqual({

@@ -20,7 +20,7 @@ async function daemon(): Promise<Running> {
 
 /** The message that no daemon is running, with the state directory that was checked. */
 function nobody(): string {
-  return `No daemon is working on this Redis (private, on ${join(site.dir, 'state/redis/redis.sock')})`;
+  return `No daemon is connected to this Redis (private, on ${join(site.dir, 'state/redis/redis.sock')})`;
 }
 
 function stepOf(run: RunRecord, key: string) {
@@ -31,7 +31,7 @@ describe('run', () => {
   it('is a dry run without --go, and says how to act', async () => {
     const { exit, out, err } = await site.nightshift('run', 'send-ping', '-o', 'times=3');
 
-    expect(out).toBe('Dry run: nothing is changed (to act: --go).\nWould ping 3 times.\n');
+    expect(out).toBe('Dry run: nothing is changed (add --go to make changes).\nWould ping 3 times.\n');
     expect(err).toBe('');
     expect(exit).toBe(0);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
@@ -157,7 +157,7 @@ describe('run', () => {
 
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
-    expect(out).toContain(`  waits       for "link", which ${holder} has (uses it), since `);
+    expect(out).toContain(`  waiting     for "link", which is held by ${holder} (uses it), since `);
     expect(out).toMatch(
       /\n\nNo daemon is running\. When the wait is over, run: nightshift resume send-ping~/,
     );
@@ -193,7 +193,7 @@ describe('a run that needs a decision', () => {
   });
 
   it.each([
-    ['yes', 'took effect; the run continues after it', 0, ['ping 1', 'ping 2']],
+    ['yes', 'took effect; the run continues with the next step', 0, ['ping 1', 'ping 2']],
     ['no', 'did not take effect; it will be run again', 0, ['ping 1', 'ping 2', 'ping 2']],
     ['failed', 'did not take effect; it counts as failed', 1, ['ping 1', 'ping 2']],
   ])('goes on when a person says %s', async (happened, words, code, pings) => {
@@ -220,7 +220,7 @@ describe('a run that needs a decision', () => {
     const { exit } = await site.nightshift('log', '-f', id);
 
     expect(out).toBe(
-      `${id}: "ping 2" took effect; the run continues after it.\n1 daemon received it: ${hostname()}:${child.pid}.\n`,
+      `${id}: "ping 2" took effect; the run continues with the next step.\n1 daemon received the request: ${hostname()}:${child.pid}.\n`,
     );
     expect(exit).toBe(0);
   });
@@ -239,8 +239,8 @@ describe('a run that needs a decision', () => {
       `${id} cannot be resumed: step "ping 2" needs a decision first: nightshift decide ${id} --step 'ping 2' --happened yes|no`,
     );
     await site.nightshift('kill', id);
-    expect(await refused('kill', id)).toBe(`${id} has ended already (cancelled)`);
-    expect(await refused('cancel', id)).toBe(`${id} has ended already (cancelled)`);
+    expect(await refused('kill', id)).toBe(`${id} has already ended (cancelled)`);
+    expect(await refused('cancel', id)).toBe(`${id} has already ended (cancelled)`);
     const done = await site.ping();
     expect(await refused('resume', done)).toBe(
       `${done} cannot be resumed: it has succeeded; start a new run`,
@@ -251,7 +251,7 @@ describe('a run that needs a decision', () => {
     const cancelled = await site.nightshift('cancel', id, '--reason', 'wrong link');
 
     expect(cancelled.out).toBe(
-      `${id} is stopping; it cleans up first.\n${nobody()}; to continue it: nightshift resume ${id}\n`,
+      `${id} will clean up and then stop.\n${nobody()}; to continue it: nightshift resume ${id}\n`,
     );
     expect((await site.nightshift('resume', id)).exit).toBe(1);
     expect(await site.json('show', id)).toMatchObject({ state: 'cancelled', cancel: 'kim: wrong link' });
@@ -262,7 +262,7 @@ describe('a run that needs a decision', () => {
     const { exit, out } = await site.nightshift('kill', id);
 
     expect(out).toBe(
-      `${id} was killed. No step was in progress. Nothing was cleaned up; how to undo its changes: ${join(site.dir, 'state/handback')}\n`,
+      `${id} was killed. No step was in progress. Nothing was cleaned up. Instructions for undoing its changes are in ${join(site.dir, 'state/handback')}\n`,
     );
     expect(exit).toBe(0);
   });
@@ -291,7 +291,7 @@ describe('freeze, halt and thaw', () => {
     const [id = ''] = held.out.split(':');
 
     expect(frozen.out).toMatch(
-      /^Frozen since .* UTC \(kim: network works\): disruptive work is paused, .*thaw\nNo daemon is working on this Redis \(/,
+      /^Frozen since .* UTC \(kim: network works\): disruptive work is paused, .*thaw\nNo daemon is connected to this Redis \(/,
     );
     expect(held.out).toContain('waits       for the end of the freeze: kim: network works, since ');
     expect(held.exit).toBe(3);
@@ -300,7 +300,7 @@ describe('freeze, halt and thaw', () => {
     expect((await site.nightshift('halt')).out).toMatch(
       /^Halted since .* \(kim: no reason given\): .* migrations in progress are aborted, /,
     );
-    expect((await site.nightshift('thaw')).out).toBe(`Nothing is frozen now.\n${nobody()}.\n`);
+    expect((await site.nightshift('thaw')).out).toBe(`The freeze is lifted.\n${nobody()}.\n`);
     expect((await site.nightshift('resume', id)).exit).toBe(0);
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
   });
@@ -332,7 +332,7 @@ describe('stored data', () => {
     expect((await site.nightshift('show', id.slice(0, -2))).exit).toBe(0);
     const second = await site.ping();
     expect((await site.nightshift('show', 'send-p')).err).toMatch(
-      new RegExp(`^several runs begin with send-p: (${id} and ${second}|${second} and ${id})\n$`),
+      new RegExp(`^several run ids start with send-p: (${id} and ${second}|${second} and ${id})\n$`),
     );
     expect(await site.json('show', 'send-ping')).toMatchObject({ id: second });
   });
@@ -353,7 +353,7 @@ describe('stored data', () => {
     expect(await site.json('freeze')).toMatchObject({ mode: 'freeze', why: 'kim: no reason given' });
     expect(await site.json('halt')).toMatchObject({ mode: 'halt' });
     expect(await site.json('thaw')).toMatchObject({ mode: '' });
-    expect(await site.json('cancel', id)).toEqual({ error: `${id} has ended already (succeeded)` });
+    expect(await site.json('cancel', id)).toEqual({ error: `${id} has already ended (succeeded)` });
     expect(await site.json('resume', id)).toMatchObject({
       error: expect.stringContaining('start a new run'),
     });

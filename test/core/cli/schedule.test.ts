@@ -31,7 +31,7 @@ it('schedule names a daemon that has paused schedules, and why', async () => {
   const after = await site.nightshift('-c', 'night.yaml', 'schedule');
 
   expect(out.split('\n')[0]).toMatch(
-    /^Daemon \S+ has paused its schedules: its clock is 300 s behind Redis's\. Correct the clocks of both machines; it then resumes by itself\.$/,
+    /^Daemon \S+ has paused its schedules: its clock is 300 s behind the Redis server's clock\. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically\.$/,
   );
   expect(out).toContain('reboot-hypervisors');
   expect(after.out).not.toContain('Daemon');

@@ -17,7 +17,7 @@ it('says that nothing is running in a new installation', async () => {
   const { out, exit } = await site.nightshift('status');
 
   expect(out.split('\n')).toEqual([
-    expect.stringMatching(/^Daemons {6}None is running, .* nightshift daemon$/),
+    expect.stringMatching(/^Daemons {6}No daemon is running, .* nightshift daemon$/),
     expect.stringMatching(/^Window {7}(Open|Closing|Closed)\. /),
     expect.stringMatching(/^Hypervisors {2}No hypervisor has been checked yet/),
     'Running      Nothing.',

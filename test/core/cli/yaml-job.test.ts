@@ -67,7 +67,7 @@ it('shows what it would do, and does it with --go', async () => {
   const real = await site.nightshift(...args, '--go');
 
   expect(dry.out.split('\n').slice(0, 3)).toEqual([
-    'Dry run: nothing is changed (to act: --go).',
+    'Dry run: nothing is changed (add --go to make changes).',
     'The job has no targets; its steps run once.',
     `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
   ]);
@@ -92,7 +92,7 @@ it('reports invalid options like any job', async () => {
 
   expect(err.split('\n').slice(1, 4)).toEqual([
     '  options.word: "nine" does not match /^(?:[0-9.]+)$/u',
-    '  options.times: 4 is too large: at most 3',
+    '  options.times: 4 is too large: it must be at most 3',
     '  options.mod: unknown option, did you mean `mood`?',
   ]);
   expect(exit).toBe(2);
@@ -104,15 +104,15 @@ it('has its errors reported with those of the configuration, with file, line and
   const at = (file: string) => join(site.dir, 'faulty', file);
   expect(err.split('\n')).toEqual([
     'faulty.yaml',
-    '  line 1  dryRun: "nay" is neither true nor false',
+    '  line 1  dryRun: "nay" must be true or false',
     at('Wake.yml'),
-    '  the file name of a job must have only lower-case letters, digits and -, and end in .yaml',
+    '  the file name of a job may contain only lower-case letters, digits and hyphens, and must end in .yaml',
     at('leave-word.yaml'),
     '  line 9, column 5    steps[0].nam: unknown key, did you mean `name`?',
     '  line 10, column 44  steps[0].ssh[4]: {{ option.word }}: unknown name, did you mean `options.word`?',
     at('rest.yaml'),
     '  line 2, column 11  steps[0].wait: "1y" is not a valid duration (30s, 5m, 12h, 7d or 2w) or probe: { ssh: [...], stdout: …, within: 5m }',
-    '5 faults; nothing was started.',
+    '5 errors; nothing was started.',
     '',
   ]);
   expect(exit).toBe(78);

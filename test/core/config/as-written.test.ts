@@ -4,6 +4,6 @@ import { readYamlJob } from '../../../src/core/yaml-jobs/yaml-job.ts';
 
 it.each(['24.10', '0644', '0x10', '1e3', 'True'])('reports %s as it was written', (value) => {
   expect(readYamlJob('job', `summary: x\nsteps: [local: [chmod, ${value}]]`)).toMatchObject({
-    faults: [{ message: `${value} is not a text: put quotes around the value` }],
+    faults: [{ message: `${value} must be a string; put quotes around the value` }],
   });
 });

@@ -156,7 +156,7 @@ describe('the configuration file', () => {
     const reading = readConfig({ path: 'missing.yaml', env: {}, cwd, jobs });
 
     await expect(reading).rejects.toThrow(
-      'missing.yaml\n  the file does not exist\n1 fault; nothing was started.',
+      'missing.yaml\n  the file does not exist\n1 error; nothing was started.',
     );
   });
 });
@@ -189,7 +189,7 @@ describe('jobs of the site', () => {
     const reading = readSite('dryRun: maybe\njobsDir: bad');
 
     await expect(reading).rejects.toThrow(`line 2  jobsDir: ${join(dir, 'bad')} does not exist`);
-    await expect(reading).rejects.toThrow('2 faults; nothing was started.');
+    await expect(reading).rejects.toThrow('2 errors; nothing was started.');
   });
 });
 
@@ -383,7 +383,7 @@ jobs:
         'config/nightshift.yaml',
         '  line 3   windows.nightly.open: "25:00" is not a valid time of day (00:00–23:59)',
         '  line 15  jobs.reboot-hypervisors.options.limt: unknown option, did you mean `limit`?',
-        '2 faults; nothing was started.',
+        '2 errors; nothing was started.',
       ].join('\n'),
     );
     await expect(reading).rejects.toMatchObject({
@@ -396,8 +396,8 @@ jobs:
   });
 
   it.each([
-    ['a wrong value for a boolean', 'dryRun: yes', 'line 1 dryRun: "yes" is neither true nor false'],
-    ['a key without a value', 'dryRun:', 'line 1 dryRun: has no value: give one or leave the key out'],
+    ['a wrong value for a boolean', 'dryRun: yes', 'line 1 dryRun: "yes" must be true or false'],
+    ['a key without a value', 'dryRun:', 'line 1 dryRun: has no value; add a value or remove the key'],
     [
       'an unknown key similar to a known one',
       'dryrun: true',
@@ -406,7 +406,7 @@ jobs:
     [
       'an unknown key unlike any other',
       'engine: { colour: 3 }',
-      'line 1 engine.colour: unknown key; known: concurrency, leaseMs, renewMs, reconcileMs, drainMs, hideMailMs',
+      'line 1 engine.colour: unknown key; expected one of: concurrency, leaseMs, renewMs, reconcileMs, drainMs, hideMailMs',
     ],
     ['a list for a mapping', '- dryRun', 'must be a mapping (key: value)'],
     [
@@ -417,12 +417,12 @@ jobs:
     [
       'an unknown time zone',
       'timezone: Middle-Earth',
-      'line 1 timezone: "Middle-Earth" is not a known time zone (as in Europe/London)',
+      'line 1 timezone: "Middle-Earth" is not a known time zone; use a name such as Europe/London',
     ],
     [
       'a number instead of a text',
       'clouds: { main: { cloud: 7 } }',
-      'line 1 clouds.main.cloud: 7 is not a text: put quotes around the value',
+      'line 1 clouds.main.cloud: 7 must be a string; put quotes around the value',
     ],
     ['a missing key', 'clouds:\n  main: {}', 'line 2 clouds.main.cloud: is missing'],
     ['an empty text', 'clouds: { main: { cloud: "" } }', 'line 1 clouds.main.cloud: is empty'],
@@ -435,7 +435,7 @@ jobs:
     [
       'a number that is too small',
       'engine: { concurrency: 0 }',
-      'line 1 engine.concurrency: 0 is too small: at least 1',
+      'line 1 engine.concurrency: 0 is too small: it must be at least 1',
     ],
     [
       'a missing inventory',
@@ -450,7 +450,7 @@ jobs:
     [
       'a number that is too large',
       'ssh: { user: a, agent: /run/agent, port: 65536 }',
-      'line 1 ssh.port: 65536 is too large: at most 65535',
+      'line 1 ssh.port: 65536 is too large: it must be at most 65535',
     ],
     [
       'a text instead of a list',
@@ -465,12 +465,12 @@ jobs:
     [
       'an unencrypted webhook',
       'operators: { webhook: "http://hooks.example.org/x" }',
-      'line 1 operators.webhook: "http://hooks.example.org/x" is not encrypted: https://…, or http://… on this machine',
+      'line 1 operators.webhook: "http://hooks.example.org/x" is not encrypted; use https://, because http:// is allowed only for localhost',
     ],
     [
       'a webhook with a user',
       'operators: { webhook: "https://kim:pw@hooks.example.org/x" }',
-      'line 1 operators.webhook: contains a user; put a token into the path or query instead',
+      'line 1 operators.webhook: must not contain a user name; put a token in the path or query instead',
     ],
     [
       'a webhook that is not an HTTP URL',
@@ -480,7 +480,7 @@ jobs:
     [
       'a reference to an invalid URL, without showing it',
       'operators: { webhook: env:KEY }',
-      'line 1 operators.webhook: does not refer to a valid https://… URL without a user',
+      'line 1 operators.webhook: must refer to a valid https://… URL without a user name',
     ],
     [
       'a signing secret without a webhook',
@@ -495,22 +495,22 @@ jobs:
     [
       'a heartbeat without a destination',
       'heartbeat: { everySeconds: 30 }',
-      'line 1 heartbeat.file: is missing (or `url`)',
+      'line 1 heartbeat.file: is missing; set either `file` or `url`',
     ],
     [
       'a token for a Prometheus without encryption',
       'prometheus: { url: "http://prom.example.org", token: env:PATH }',
-      'line 1 prometheus.url: http://prom.example.org is not encrypted, but receives a secret; use https, or set `insecure: true` if the network is trusted',
+      'line 1 prometheus.url: http://prom.example.org is not encrypted, so credentials would be sent in plain text; use https, or set `insecure: true` if the network is trusted',
     ],
     [
       'a feed without a kind',
       'feeds: { pakiti: {} }',
-      'line 1 feeds.pakiti: has no type: give pakiti, prometheus or drop',
+      'line 1 feeds.pakiti: has no type; set one of pakiti, prometheus or drop',
     ],
     [
       'a password for a Pakiti without encryption',
       'feeds: { p: { pakiti: { url: "http://p.example.org", user: me, password: env:PATH } } }',
-      'line 1 feeds.p.pakiti.url: http://p.example.org is not encrypted, but receives a secret',
+      'line 1 feeds.p.pakiti.url: http://p.example.org is not encrypted, so credentials would be sent in plain text',
     ],
     [
       'half a client certificate',
@@ -525,7 +525,7 @@ jobs:
     [
       'a drop in two places',
       'feeds: { d: { drop: { file: a.csv, machineFiles: b } } }',
-      'line 1 feeds.d.drop.machineFiles: excludes file: give one of file, url or machineFiles',
+      'line 1 feeds.d.drop.machineFiles: cannot be combined with file; set only one of file, url or machineFiles',
     ],
     [
       'credentials for a local file',
@@ -535,34 +535,34 @@ jobs:
     [
       'an Alertmanager whose user has no password',
       'alertmanager: { url: "https://am.example.org", user: nightshift }',
-      'line 1 alertmanager.user: goes together with password',
+      'line 1 alertmanager.user: must be set together with password',
     ],
     [
       'an Alertmanager with two kinds of credentials',
       'alertmanager: { url: "https://am.example.org", user: a, password: env:PATH, token: env:PATH }',
-      'line 1 alertmanager.token: excludes user and password',
+      'line 1 alertmanager.token: cannot be combined with user and password',
     ],
     [
       'an Alertmanager with a user in its URL',
       'alertmanager: { url: "https://kim@am.example.org" }',
-      'line 1 alertmanager.url: contains a user; use `user` and `password` instead',
+      'line 1 alertmanager.url: must not contain a user name; set `user` and `password` instead',
     ],
     [
       'a renewal interval that is too long',
       'engine: { renewMs: 4000 }',
-      'line 1 engine.renewMs: 4000 leaves no room for one failed renewal: at most half of leaseMs (6000)',
+      'line 1 engine.renewMs: 4000 must be at most half of leaseMs (6000), so that a lease survives one failed renewal',
     ],
     [
       'mails that become visible again while they are being sent',
       'engine: { hideMailMs: 60000 }',
-      'line 1 engine.hideMailMs: 60000 is too small: at least 110000',
+      'line 1 engine.hideMailMs: 60000 is too small: it must be at least 110000',
     ],
     [
       'a schedule history that expires too soon to detect missed schedules',
       'keep: { ledgerDays: 7 }',
-      'line 1 keep.ledgerDays: 7 is too small: at least 32',
+      'line 1 keep.ledgerDays: 7 is too small: it must be at least 32',
     ],
-    ['SSH without a key', 'ssh: { user: a }', 'line 1 ssh.key: is missing (or `agent`)'],
+    ['SSH without a key', 'ssh: { user: a }', 'line 1 ssh.key: is missing; set either `key` or `agent`'],
     [
       'a passphrase without a key',
       'ssh: { user: a, agent: /run/agent, passphrase: "cmd:echo x" }',
@@ -571,12 +571,12 @@ jobs:
     [
       'a secret without a value',
       'ssh: { user: a, agent: /run/agent, key: }',
-      'line 1 ssh.key: has no value: give one or leave the key out',
+      'line 1 ssh.key: has no value; add a value or remove the key',
     ],
     [
       'a number instead of a path or reference',
       'ssh: { user: a, agent: 7 }',
-      'line 1 ssh.agent: 7 is not a text: put quotes around the value',
+      'line 1 ssh.agent: 7 must be a string; put quotes around the value',
     ],
     [
       'an address without port',
@@ -596,27 +596,27 @@ jobs:
     [
       'a token from examples',
       'http: { tokens: [{ name: kim, may: operate, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 }] }',
-      'line 1 http.tokens[0].sha256: is the digest of "test", which is easy to guess: `nightshift token NAME` creates a token and the line for this file',
+      'line 1 http.tokens[0].sha256: is the digest of "test", which is easy to guess; create a secure token with `nightshift token NAME`',
     ],
     [
       'the digest of an unset variable',
       'http: { tokens: [{ name: kim, may: read, sha256: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855 }] }',
-      'line 1 http.tokens[0].sha256: is the digest of an empty text, which is easy to guess: `nightshift token NAME` creates a token and the line for this file',
+      'line 1 http.tokens[0].sha256: is the digest of an empty string, which is easy to guess; create a secure token with `nightshift token NAME`',
     ],
     [
       'two tokens with the same name',
       `http: { tokens: [${TOKEN}, ${TOKEN}] }`,
-      'line 1 http.tokens[1].name: kim is the name of another token',
+      'line 1 http.tokens[1].name: another token is already named kim',
     ],
     [
       'a public address without TLS',
       'http: { listen: "0.0.0.0:7460" }',
-      'line 1 http.listen: 0.0.0.0 is reachable from other machines, so tokens must be encrypted: give `tls: { cert, key }`, or `insecure: true` if a proxy in front of it encrypts',
+      'line 1 http.listen: 0.0.0.0 is reachable from other machines, so connections must be encrypted: set `tls: { cert, key }`, or `insecure: true` if a reverse proxy terminates TLS',
     ],
     [
       'a host name that resembles a loopback address',
       'http: { listen: "127.example.org:7460" }',
-      'line 1 http.listen: 127.example.org is reachable from other machines, so tokens must be encrypted: give `tls: { cert, key }`, or `insecure: true` if a proxy in front of it encrypts',
+      'line 1 http.listen: 127.example.org is reachable from other machines, so connections must be encrypted: set `tls: { cert, key }`, or `insecure: true` if a reverse proxy terminates TLS',
     ],
     [
       'a TLS key in plain text',
@@ -626,7 +626,7 @@ jobs:
     [
       'TLS together with `insecure`',
       'http: { tls: { cert: cert.pem, key: env:KEY }, insecure: true }',
-      'line 1 http.insecure: excludes tls',
+      'line 1 http.insecure: cannot be combined with tls',
     ],
   ])('include %s', async (_, yaml, fault) => {
     expect(await faultsIn(yaml, { KEY: 'x' })).toEqual([fault]);
@@ -695,12 +695,12 @@ jobs:
     [
       'an item of `armed`',
       'watch-announcements: { armed: { aggregates: [canary, 5] } }',
-      'line 2 jobs.watch-announcements.armed.aggregates[1]: 5 is not a text: put quotes around the value',
+      'line 2 jobs.watch-announcements.armed.aggregates[1]: 5 must be a string; put quotes around the value',
     ],
     [
       'an option of a job without options',
       'watch-announcements: { options: { a: 1 } }',
-      'line 2 jobs.watch-announcements.options.a: unknown option; there are none',
+      'line 2 jobs.watch-announcements.options.a: unknown option; none are defined',
     ],
     [
       'an option of the wrong type',
@@ -710,32 +710,32 @@ jobs:
     [
       'an option out of bounds',
       'reboot-hypervisors: { options: { limit: 0 } }',
-      'line 2 jobs.reboot-hypervisors.options.limit: 0 is too small: more than 0',
+      'line 2 jobs.reboot-hypervisors.options.limit: 0 is too small: it must be more than 0',
     ],
     [
       'a part of an option',
       'reboot-hypervisors: { options: { drain: { parallel: 9 } } }',
-      'line 2 jobs.reboot-hypervisors.options.drain.parallel: 9 is too large: at most 8',
+      'line 2 jobs.reboot-hypervisors.options.drain.parallel: 9 is too large: it must be at most 8',
     ],
     [
       'an item of an option',
       'reboot-hypervisors: { options: { hosts: [hv01, [hv02]] } }',
-      'line 2 jobs.reboot-hypervisors.options.hosts[1]: a list is not a text',
+      'line 2 jobs.reboot-hypervisors.options.hosts[1]: a list is not a string',
     ],
     [
       'an option with two forms',
       'reboot-hypervisors: { options: { names: 5 } }',
-      'line 2 jobs.reboot-hypervisors.options.names: 5 is not a list or a text',
+      'line 2 jobs.reboot-hypervisors.options.names: 5 is not a list or a string',
     ],
     [
       'an item of an option with two forms',
       'reboot-hypervisors: { options: { names: [hv01, [hv02]] } }',
-      'line 2 jobs.reboot-hypervisors.options.names[1]: a list is not a text',
+      'line 2 jobs.reboot-hypervisors.options.names[1]: a list is not a string',
     ],
     [
       'an option named like an inherited property',
       'reboot-hypervisors: { options: { constructor: 1 } }',
-      'line 2 jobs.reboot-hypervisors.options.constructor: unknown option; known: limit, hosts, names, drain, reason',
+      'line 2 jobs.reboot-hypervisors.options.constructor: unknown option; expected one of: limit, hosts, names, drain, reason',
     ],
   ])('in a job include %s', async (_, job, fault) => {
     const window = 'windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }';
@@ -747,12 +747,12 @@ jobs:
     [
       'no kind',
       'list: {}',
-      'announcements.sources.list: has no type: give mailbox, maildir, mbox, folder, archive or feed',
+      'announcements.sources.list: has no type; set one of mailbox, maildir, mbox, folder, archive or feed',
     ],
     [
       'two kinds',
       'list: { maildir: x, mbox: y }',
-      'announcements.sources.list.mbox: excludes maildir: give one of mailbox, maildir, mbox, folder, archive or feed',
+      'announcements.sources.list.mbox: cannot be combined with maildir; set only one of mailbox, maildir, mbox, folder, archive or feed',
     ],
     [
       'an unknown mailbox',
@@ -762,7 +762,7 @@ jobs:
     [
       'an unencrypted archive',
       'list: { archive: "http://lists.example.org/all.mbox" }',
-      'announcements.sources.list.archive: "http://lists.example.org/all.mbox" is not encrypted: https://…, or http://… on this machine',
+      'announcements.sources.list.archive: "http://lists.example.org/all.mbox" is not encrypted; use https://, because http:// is allowed only for localhost',
     ],
     [
       'credentials for a source that needs none',
@@ -822,9 +822,9 @@ jobs:
     const options = '{ limit: 0, limt: 3, colour: red }';
 
     expect(await faultsIn(`jobs:\n  reboot-hypervisors:\n    options: ${options}`)).toEqual([
-      'line 3 jobs.reboot-hypervisors.options.limit: 0 is too small: more than 0',
+      'line 3 jobs.reboot-hypervisors.options.limit: 0 is too small: it must be more than 0',
       'line 3 jobs.reboot-hypervisors.options.limt: unknown option, did you mean `limit`?',
-      'line 3 jobs.reboot-hypervisors.options.colour: unknown option; known: limit, hosts, names, drain, reason',
+      'line 3 jobs.reboot-hypervisors.options.colour: unknown option; expected one of: limit, hosts, names, drain, reason',
     ]);
   });
 
@@ -848,7 +848,7 @@ jobs:
     [
       'a duplicate key with another error',
       'dryRun: maybe\ntimezone: UTC\ntimezone: UTC',
-      ['line 1 dryRun: "maybe" is neither true nor false', 'line 3 the key `timezone` is repeated here'],
+      ['line 1 dryRun: "maybe" must be true or false', 'line 3 the key `timezone` is repeated here'],
     ],
     [
       'a tab',
@@ -864,12 +864,14 @@ jobs:
     [
       'two keys on a line',
       'mail: from: me',
-      ['line 1 two keys run together: check indentation and colons, and quote a text that holds ": "'],
+      [
+        'line 1 there are two keys in one entry; check the indentation and colons, and put quotes around a value that contains ": "',
+      ],
     ],
     [
       'a key without a colon',
       'dryRun: true\ntimezone\nmail: {}',
-      ['line 2 a key without a colon: check indentation and colons'],
+      ['line 2 a key has no colon; check the indentation and colons'],
     ],
     [
       'a second document',
@@ -889,12 +891,12 @@ jobs:
     [
       'neither sent nor stored',
       '{ from: ops@example.org }',
-      'line 1 mail.smtp: is missing (or `folder`, to store mails instead of sending them)',
+      'line 1 mail.smtp: is missing; set `smtp` to send mails, or `folder` to save them instead',
     ],
     [
       'both sent and stored',
       '{ from: a@example.org, smtp: "smtp://relay", folder: var }',
-      'line 1 mail.folder: excludes smtp: mails are either stored or sent',
+      'line 1 mail.folder: cannot be combined with smtp, because mails are either saved or sent',
     ],
     ['without a sender', '{ smtp: "smtp://relay" }', 'line 1 mail.from: is missing'],
     [
@@ -910,7 +912,7 @@ jobs:
     [
       'sent without a password',
       '{ smtp: "smtp://relay", from: a@example.org, user: me }',
-      'line 1 mail.user: goes together with password',
+      'line 1 mail.user: must be set together with password',
     ],
     [
       'sent at an implausible rate',
@@ -973,7 +975,7 @@ jobs:
     [
       'has a user in its URL',
       '{ imap: "imaps://me@imap", user: me, password: env:KEY }',
-      'imap: contains a user; use `user` and `password` instead',
+      'imap: must not contain a user name; set `user` and `password` instead',
     ],
     [
       'has a password in plain text',
@@ -1034,7 +1036,7 @@ describe('a secret', () => {
       'cmd:no-such-command now',
       '`no-such-command now` cannot be run: no-such-command does not exist',
     ],
-    ['a command that fails', 'cmd:cat nowhere', '`cat nowhere` ended with exit code 1'],
+    ['a command that fails', 'cmd:cat nowhere', '`cat nowhere` failed with exit code 1'],
   ])('that cannot be read is an error: %s', async (_, reference, fault) => {
     await writeFile(join(dir, 'empty'), '\n');
 
@@ -1046,7 +1048,7 @@ describe('a secret', () => {
     await chmod(join(dir, 'smtp'), 0);
 
     expect(await faultsIn(password('file:smtp'))).toEqual([
-      `line 1 mail.password: ${join(dir, 'smtp')} may not be read by this user`,
+      `line 1 mail.password: ${join(dir, 'smtp')} is not readable by this user`,
     ]);
   });
 
@@ -1064,12 +1066,12 @@ describe('a secret', () => {
     [
       'a Redis URL with a password',
       'redis: { url: "redis://:hunter2@redis" }',
-      'line 1 redis.url: contains a password, which does not belong in this file',
+      'line 1 redis.url: contains a password, which must not be written in this file',
     ],
     [
       'a relay with a password',
       'mail: { smtp: "smtps://me:hunter2@relay", from: a@example.org }',
-      'line 1 mail.smtp: contains a password, which does not belong in this file',
+      'line 1 mail.smtp: contains a password, which must not be written in this file',
     ],
     [
       'a wrong URL with a password',

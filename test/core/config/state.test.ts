@@ -41,7 +41,7 @@ describe('a command goes to the Redis of the daemon', () => {
     });
 
     expect(said).toEqual([
-      'REDIS_URL names a different Redis in this shell; using the one of the daemon, recorded in /state/daemon.json.',
+      "REDIS_URL in this shell points to a different Redis than the daemon uses. Using the daemon's Redis, which is recorded in /state/daemon.json.",
     ]);
     expect(formatIgnoredVariables(env, env, { path: '/state' })).toEqual([]);
   });

@@ -277,7 +277,7 @@ describe('an older daemon', () => {
 
     expect(await engine.work(ID)).toBe('waiting');
     expect((await engine.runs.get(ID))?.waiting?.for).toBe(
-      `a newer Nightshift that knows the ${field} "undone" of step "prepare"`,
+      `a newer version of Nightshift that supports the ${field} "undone" of step "prepare"`,
     );
     expect(done).toEqual(['prepare']);
   });
@@ -288,7 +288,7 @@ describe('an older daemon', () => {
 
     expect(await engine.work(ID)).toBe('refused');
     expect((await engine.runs.get(ID))?.waiting?.for).toBe(
-      'a newer Nightshift that knows the state "undoing"',
+      'a newer version of Nightshift that supports the state "undoing"',
     );
   });
 

@@ -43,17 +43,25 @@ describe('the clock of a daemon', () => {
   it.each([
     { aheadMs: 0, said: [], objection: undefined },
     { aheadMs: -1500, said: [], objection: undefined },
-    { aheadMs: 5000, said: ["warn this machine's clock differs from Redis's"], objection: undefined },
-    { aheadMs: -29_000, said: ["warn this machine's clock differs from Redis's"], objection: undefined },
+    {
+      aheadMs: 5000,
+      said: ["warn this machine's clock differs from the Redis server's clock"],
+      objection: undefined,
+    },
+    {
+      aheadMs: -29_000,
+      said: ["warn this machine's clock differs from the Redis server's clock"],
+      objection: undefined,
+    },
     {
       aheadMs: 90_000,
       said: ['error schedules paused: clock skew'],
-      objection: "its clock is 90 s ahead of Redis's",
+      objection: "its clock is 90 s ahead of the Redis server's clock",
     },
     {
       aheadMs: -300_000,
       said: ['error schedules paused: clock skew'],
-      objection: "its clock is 300 s behind Redis's",
+      objection: "its clock is 300 s behind the Redis server's clock",
     },
   ])('that is $aheadMs ms ahead of Redis', async ({ aheadMs, said, objection }) => {
     const redis = testBed.redis.connect();
@@ -70,7 +78,9 @@ describe('the clock of a daemon', () => {
     redis.disconnect();
 
     expect(heard).toEqual(
-      said.length === 0 ? [] : [...said, "info this machine's clock agrees with Redis's again"],
+      said.length === 0
+        ? []
+        : [...said, "info this machine's clock agrees with the Redis server's clock again"],
     );
     expect(objected).toBe(objection);
     expect(guard.objection).toBeUndefined();

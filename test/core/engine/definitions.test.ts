@@ -84,7 +84,7 @@ it.each([
       redis.disconnect();
     },
     revive: saying,
-    says: 'the definition of "say" that it began with (sha256:old), which is missing from Redis',
+    says: 'the definition of "say" that the run started with (sha256:old), which is missing from Redis',
   },
   {
     what: 'cannot be read by this version',
@@ -92,7 +92,7 @@ it.each([
     revive: () => {
       throw new Error('it speaks of a kind that there is not');
     },
-    says: 'a version that can read the definition that it began with: it speaks of a kind that there is not',
+    says: 'a version of Nightshift that can read the job definition that the run started with: it speaks of a kind that there is not',
   },
 ])('that $what makes the run wait for a person', async ({ lose, revive, says }) => {
   const id = await halfDone('old');
@@ -147,7 +147,7 @@ it('is also stored for scheduled runs and child runs', async () => {
 });
 
 it.each([
-  ['has another effect', 'read', '"first" differs from when it ran'],
+  ['has another effect', 'read', '"first" have changed since it ran'],
   ['is not asked for again', undefined, '"first" was run by another version of this job'],
 ] as const)(
   'that was never stored makes the run wait for a person if a journalled step %s',

@@ -65,7 +65,7 @@ describe('a run that kills its owners', () => {
 
     expect(killed).toBe(MOST_LOSSES + 1);
     const record = await control.runs.get(run);
-    expect(record?.error).toBe(`${killed} owners were lost in a row with no step completed in between`);
+    expect(record?.error).toBe(`the run lost its process ${killed} times in a row without completing a step`);
     expect(record?.steps.map(({ key, state }) => `${key} ${state}`)).toEqual([
       'once before done',
       'poison begun',

@@ -63,11 +63,11 @@ describe('a Redis that has lost data', () => {
     await redis.flushall();
 
     for (const engine of [here, there]) {
-      expect(await doubted(engine)).toMatch(/^Redis has lost (all )?data/);
+      expect(await doubted(engine)).toMatch(/^Redis has lost (all )?Nightshift data/);
       await expect(engine.create({ job: 'try', ...CLI })).rejects.toThrow('Redis');
     }
     await eventually('the doubt to be said', async () =>
-      testBed.logged.join().includes('nothing is started'),
+      testBed.logged.join().includes('no runs are started'),
     );
     expect(did).toEqual(['one', 'two']);
 
@@ -101,7 +101,9 @@ describe('a Redis that has lost data', () => {
 
     expect(await doubted(here)).toMatch(/was rolled back|lost data/);
     const fresh = await machine('here');
-    expect(fresh.doubt).toMatch(/^Redis was rolled back: it has \d+ writes, but \d+ were seen/);
+    expect(fresh.doubt).toMatch(
+      /^Redis was rolled back: it has recorded \d+ writes, but Nightshift has already seen \d+/,
+    );
     const before = did.length;
     expect(await fresh.work(id)).toBe('refused');
 
@@ -343,7 +345,7 @@ describe('a private Redis', () => {
 
   it('explains what to do if no Redis program is installed', async () => {
     await expect(findServer([stateDir])).rejects.toThrow(
-      'no redis-server or valkey-server on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
+      'neither redis-server nor valkey-server is installed on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
     );
   });
 });

@@ -107,7 +107,7 @@ it('keeps 4 MiB of a longer file in Redis, and says once where the rest is', asy
   const elsewhere = await eventually('the log', async () => (await logOn(b)) || undefined);
   expect(JSON.parse(elsewhere.slice(4 * line.length))).toMatchObject({
     message: expect.stringMatching(
-      /logged more than 4 MiB; its further lines are only in \S+\/a\/logs\/job~/,
+      /logged more than 4 MiB; the rest of the log is only in \S+\/a\/logs\/job~/,
     ),
   });
   expect(await logOn(a)).toHaveLength(6 * line.length);

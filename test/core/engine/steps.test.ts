@@ -464,7 +464,7 @@ describe('a run', () => {
       },
       {
         fault: 'a result of more than 16 MiB',
-        says: 'the journal holds at most',
+        says: 'the journal stores at most',
         run: async (ctx: Context) => {
           await ctx.step('a', { effect: 'read' }, async () => 'x'.repeat(17 * 1024 * 1024));
         },
@@ -532,7 +532,7 @@ describe('a run', () => {
       version = 2;
       await engine.control.decide(id, { step: 'stuck', happened: 'yes', ...KIM });
       expect(await engine.work(id)).toBe('needs-decision');
-      expect((await engine.runs.get(id))?.waiting?.for).toContain('"old" differs from when it ran');
+      expect((await engine.runs.get(id))?.waiting?.for).toContain('"old" have changed since it ran');
 
       version = 3;
       await engine.control.resume(id, KIM);

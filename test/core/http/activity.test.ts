@@ -88,5 +88,5 @@ it('folds child runs into their parent, except those that failed or ask a questi
 it('finds a run by its job or the end of its id, but only to read it', async () => {
   expect(await findRunToRead(server.engine, 'parent')).toBe(id);
   expect(await findRunToRead(server.engine, 'hv01')).toBe(`${id}~hv01`);
-  await expect(findRun(server.engine, 'parent')).rejects.toThrow('several runs begin with parent');
+  await expect(findRun(server.engine, 'parent')).rejects.toThrow('several run ids start with parent');
 });

@@ -20,7 +20,7 @@ it('a daemon with a wrong clock executes requested runs and says why its schedul
   const schedule = await testServer.ask('/api/v1/schedule');
   const started = await testServer.post('/api/v1/jobs/often/runs', {});
 
-  const why = "its clock is 90 s ahead of Redis's";
+  const why = "its clock is 90 s ahead of the Redis server's clock";
   expect(ready).toMatchObject({ status: 200, json: { status: 'ready', schedulesHeld: why } });
   expect(schedule.json.held).toEqual([{ daemon: expect.stringContaining(`.${process.pid}.`), why }]);
   expect(started.status).toBe(201);

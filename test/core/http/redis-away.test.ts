@@ -53,14 +53,14 @@ describe('while Redis does not respond', () => {
     expect(status).toBe(503);
     expect(headers.get('retry-after')).toBe('2');
     expect(json).toMatchObject({ type: 'urn:nightshift:problem:unavailable' });
-    expect(json.detail).toMatch(/^Redis does not respond, so (nothing|there is no data)/);
+    expect(json.detail).toMatch(/^Redis is not responding, so (nothing|there is no data)/);
   });
 
   it('shows a page that says what this means, and that reloads when Redis is back', async () => {
     const { status, text } = await testServer.ask('/');
 
     expect(status).toBe(503);
-    expect(text).toMatch(/data-events=.*Redis does not respond.*Servers keep running/s);
+    expect(text).toMatch(/data-events=.*Redis is not responding.*Servers keep running/s);
   });
 
   it('answers many concurrent requests', async () => {
@@ -136,7 +136,7 @@ describe('when Redis has lost data', () => {
     expect(started.status).toBe(503);
     expect(started.json.detail).toMatch(/nightshift accept-redis\.?$/);
     expect(ready.status).toBe(503);
-    expect(ready.json.detail).toContain('has lost data of Nightshift');
+    expect(ready.json.detail).toContain('has lost Nightshift data');
     expect(shown.json).toMatchObject({ id: run.id, state: 'queued' });
     expect(metrics.text).toMatch(/^nightshift_redis_doubted 1$/m);
   });

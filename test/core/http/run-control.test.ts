@@ -166,7 +166,7 @@ describe('controlling a run', () => {
     expect(first.json).toEqual({ answer: 'yes', by: 'kim', why: 'looks good' });
     const late = await testServer.post(`/api/v1/runs/${id}/approve`, { key: 'go', answer: 'no' });
     expect(late.status).toBe(409);
-    expect(late.json.detail).toBe(`${id} has ended already (succeeded).`);
+    expect(late.json.detail).toBe(`${id} has already ended (succeeded).`);
   });
 
   it('approve works before the run exists, and the answer cannot be changed later', async () => {
@@ -188,8 +188,8 @@ describe('controlling a run', () => {
   });
 
   it.each([
-    ['cancel', {}, /has ended already \(succeeded\)/],
-    ['kill', {}, /has ended already \(succeeded\)/],
+    ['cancel', {}, /has already ended \(succeeded\)/],
+    ['kill', {}, /has already ended \(succeeded\)/],
     ['resume', {}, /cannot be resumed: it has succeeded; start a new run/],
     ['decide', { step: 'plan', happened: 'yes' }, /none of its steps needs a decision/],
   ])('%s is refused for a run that has ended', async (act, body, detail) => {
@@ -248,7 +248,7 @@ describe('controlling the installation', () => {
       const { status, json } = await testServer.ask(`/api/v1/${path}`, { method: 'POST', token: READ });
 
       expect(status).toBe(403);
-      expect(json.detail).toBe('The token lee is read-only; this request needs one with `may: operate`.');
+      expect(json.detail).toBe('The token lee is read-only; this request needs a token with `may: operate`.');
     },
   );
 

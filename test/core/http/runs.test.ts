@@ -126,7 +126,7 @@ describe('starting a run', () => {
     expect(status).toBe(201);
     expect(json).toMatchObject({
       acting: false,
-      dryRunBecause: 'to act, send "go": true',
+      dryRunBecause: 'send "go": true to make changes',
       options: { limit: 3, ...options },
     });
   });
@@ -149,11 +149,11 @@ describe('starting a run', () => {
       'several faults at once',
       'reboot',
       { options: { limit: 0, hosts: 'hv03' } },
-      'options.limit: 0 is too small: more than 0; options.hosts: "hv03" is not a list.',
+      'options.limit: 0 is too small: it must be more than 0; options.hosts: "hv03" is not a list.',
       ['options.limit', 'options.hosts'],
     ],
     ['an unknown key', 'reboot', { goo: true }, 'goo: unknown key, did you mean `go`?', ['goo']],
-    ['a string for a boolean', 'reboot', { go: 'yes' }, 'go: "yes" is neither true nor false.', ['go']],
+    ['a string for a boolean', 'reboot', { go: 'yes' }, 'go: "yes" must be true or false.', ['go']],
     ['a list as body', 'reboot', [], 'body: must be a mapping (key: value).', ['body']],
   ])('is refused with %s', async (_, job, body, detail, paths) => {
     const before = await testServer.engine.runs.list({ limit: 1000 });
@@ -266,8 +266,8 @@ describe('reading runs', () => {
   });
 
   it.each([
-    ['limit=0', 'query.limit', '0 is too small: at least 1'],
-    ['limit=201', 'query.limit', '201 is too large: at most 200'],
+    ['limit=0', 'query.limit', '0 is too small: it must be at least 1'],
+    ['limit=201', 'query.limit', '201 is too large: it must be at most 200'],
     ['limit=some', 'query.limit', '"some" is not a number'],
     ['limit=1&limit=2', 'query.limit', 'a list is not a number'],
     ['state=done', 'query.state', expect.stringContaining('"done" is not one of queued, running')],

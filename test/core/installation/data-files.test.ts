@@ -32,7 +32,7 @@ it.each([
     'the file cannot be decompressed: unexpected end of file',
   ],
 ])('refuses a file %s', async (_, path, why) => {
-  await expect(readDataFile(path)).rejects.toThrow(`${path}\n  ${why}\n1 fault; nothing was done.`);
+  await expect(readDataFile(path)).rejects.toThrow(`${path}\n  ${why}\n1 error; nothing was done.`);
 });
 
 it('writes a line of JSON, compressed if the name ends in .gz', async () => {

@@ -163,7 +163,7 @@ describe('the heartbeat', () => {
     await engine.start();
     await engine.handOver();
 
-    expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing its runs over');
+    expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing over its runs');
   });
 
   it('uses one method if the other fails; the failure and the recovery are logged once', async () => {
@@ -178,8 +178,8 @@ describe('the heartbeat', () => {
     await beats();
 
     expect(said()).toEqual([
-      'warn the heartbeat by url failed {"why":"HOST returned 500"}',
-      'info the heartbeat by url works again {}',
+      'warn the heartbeat url failed {"why":"HOST returned 500"}',
+      'info the heartbeat url works again {}',
     ]);
   });
 });

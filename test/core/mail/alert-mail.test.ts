@@ -28,17 +28,17 @@ function mailOf(alert: Alert): { subject: string; lines: string[] } {
 describe('the mail about a failing job', () => {
   it('says what failed, why and since when, with commands to inspect and to resume it', () => {
     expect(mailOf(FAILING)).toEqual({
-      subject: '[nightshift] reboot-hypervisors fails since Tue 24 Nov 2026 22:41 GMT',
+      subject: '[nightshift] reboot-hypervisors has been failing since Tue 24 Nov 2026 22:41 GMT',
       lines: [
         `${RUN} failed on Tue 24 Nov 2026 22:41 GMT: hv07 did not come back within 20 min.`,
         '',
         `  step    ${FAILING.failedStep}`,
         `  details nightshift show ${RUN}`,
         `  log     nightshift log ${RUN}`,
-        `  resume  nightshift resume ${RUN} --reason '…'    once it is repaired`,
+        `  resume  nightshift resume ${RUN} --reason '…'    after fixing the cause`,
         '',
-        'You will get a mail when it recovers. Until then, reminders follow after 1, 3 and 7 days, then weekly.',
-        'Other runs that fail in the meantime send no mail.',
+        'You will get a mail when the job recovers. Until then, reminders follow after 1, 3 and 7 days, then weekly.',
+        'If more runs fail in the meantime, no additional mail is sent.',
         '',
       ],
     });
@@ -48,14 +48,14 @@ describe('the mail about a failing job', () => {
     const { failedStep: _, ...whole } = FAILING;
 
     expect(mailOf(whole).lines).toContain(
-      '  retry   nightshift run reboot-hypervisors    once it is repaired; with its options, and --go to act',
+      '  retry   nightshift run reboot-hypervisors    after fixing the cause; add the same options, and --go to make changes',
     );
   });
 
   it('has the number of failures in reminders', () => {
     const { subject, lines } = mailOf({ ...FAILING, kind: 'reminder', failures: 3, at: at('27T22:45:00') });
 
-    expect(subject).toBe('[nightshift] reboot-hypervisors still fails, since Tue 24 Nov 2026 22:41 GMT');
+    expect(subject).toBe('[nightshift] reboot-hypervisors is still failing, since Tue 24 Nov 2026 22:41 GMT');
     expect(lines.slice(0, 2)).toEqual([
       'reboot-hypervisors has failed 3 times since Tue 24 Nov 2026 22:41 GMT.',
       `${RUN} failed on Fri 27 Nov 2026 22:45 GMT: hv07 did not come back within 20 min.`,
@@ -73,10 +73,10 @@ describe('the mail about a failing job', () => {
     };
 
     expect(mailOf(alert)).toEqual({
-      subject: '[nightshift] reboot-hypervisors works again, after 2 days',
+      subject: '[nightshift] reboot-hypervisors has recovered after 2 days',
       lines: [
         'reboot-hypervisors~20261126T223000Z succeeded on Thu 26 Nov 2026 22:43 GMT.',
-        'reboot-hypervisors had failed since Tue 24 Nov 2026 22:41 GMT, for 2 days: 2 runs failed.',
+        'reboot-hypervisors had been failing for 2 days, since Tue 24 Nov 2026 22:41 GMT. In that time, 2 runs failed.',
         '',
         'All runs: nightshift runs --job reboot-hypervisors',
         '',
@@ -98,10 +98,10 @@ describe('the mail about an outage', () => {
 
   it('lists missed times, the reason and what to do', () => {
     expect(mailOf(missed)).toEqual({
-      subject: '[nightshift] reboot-hypervisors missed 3 times since Tue 24 Nov 2026 22:30 GMT',
+      subject: '[nightshift] reboot-hypervisors missed 3 scheduled runs since Tue 24 Nov 2026 22:30 GMT',
       lines: [
         'reboot-hypervisors was due 3 times from Tue 24 Nov 2026 22:30 GMT to Thu 26 Nov 2026 22:30 GMT, but no daemon was running.',
-        'They are not made up for. To run it now: nightshift run reboot-hypervisors (with --go to act).',
+        'These runs will not be started later. To run the job now: nightshift run reboot-hypervisors (add --go to make changes).',
         '',
         'Schedules and latest runs: nightshift schedule',
         '',
@@ -112,10 +112,12 @@ describe('the mail about an outage', () => {
   it('says that the run starts late', () => {
     const { subject, lines } = mailOf({ ...missed, last: missed.first, missed: 1, late: true });
 
-    expect(subject).toBe('[nightshift] reboot-hypervisors missed Tue 24 Nov 2026 22:30 GMT');
+    expect(subject).toBe(
+      '[nightshift] reboot-hypervisors missed its scheduled run on Tue 24 Nov 2026 22:30 GMT',
+    );
     expect(lines.slice(0, 2)).toEqual([
       'reboot-hypervisors was due on Tue 24 Nov 2026 22:30 GMT, but no daemon was running.',
-      'It runs late.',
+      'The run is being started late.',
     ]);
   });
 });
@@ -124,7 +126,7 @@ it('the mail about a schedule that cannot be read names the job and what is wron
   const why = '"every" is not a valid minute (0–59)';
   const { subject, lines } = mailOf({ kind: 'unscheduled', job: 'audit-cloud', why, at: 0 });
 
-  expect(subject).toBe('[nightshift] audit-cloud is not started by its schedule');
+  expect(subject).toBe('[nightshift] audit-cloud has an invalid schedule and will not start');
   expect(lines[0]).toBe(`Nightshift cannot tell when audit-cloud is due: ${why}.`);
 });
 
@@ -135,19 +137,19 @@ describe('the mail about a run', () => {
       job: 'reboot-hypervisors',
       run: RUN,
       state: 'waiting',
-      why: '"hypervisor hv07", which drain~20261120T080000Z has (drains it)',
+      why: '"hypervisor hv07", which is held by drain~20261120T080000Z (drains it)',
       since: at('24T22:41:00'),
       at: at('25T22:42:00'),
     };
 
     expect(mailOf(alert)).toEqual({
-      subject: `[nightshift] ${RUN} waits since Tue 24 Nov 2026 22:41 GMT`,
+      subject: `[nightshift] ${RUN} has been waiting since Tue 24 Nov 2026 22:41 GMT`,
       lines: [
-        `${RUN} waits for "hypervisor hv07", which drain~20261120T080000Z has (drains it).`,
-        'It has waited for 24 h 1 min, since Tue 24 Nov 2026 22:41 GMT, and is still waiting. This is the only mail about it.',
+        `${RUN} is waiting for "hypervisor hv07", which is held by drain~20261120T080000Z (drains it).`,
+        'It has been waiting for 24 h 1 min, since Tue 24 Nov 2026 22:41 GMT. You will not get another mail about this wait.',
         '',
         `  details nightshift show ${RUN}`,
-        `  cancel  nightshift cancel ${RUN} --reason '…'    it cleans up first`,
+        `  cancel  nightshift cancel ${RUN} --reason '…'    the run cleans up before it stops`,
         '',
       ],
     });
@@ -157,8 +159,8 @@ describe('the mail about a run', () => {
     const why = 'a job "reboot-hypervisors", which this version does not have';
     const { subject, lines } = mailOf({ kind: 'undecided', job: 'reboot-hypervisors', run: RUN, why, at: 0 });
 
-    expect(subject).toBe(`[nightshift] ${RUN} needs you`);
-    expect(lines[0]).toBe(`${RUN} has stopped. It waits for ${why}.`);
+    expect(subject).toBe(`[nightshift] ${RUN} needs attention`);
+    expect(lines[0]).toBe(`${RUN} has stopped and is waiting for ${why}.`);
   });
 });
 

@@ -128,7 +128,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(String(refused)).toMatch(
         /mailbox bounces \(127\.0\.0\.1:\d+, INBOX\): the login of reader\d+ was refused/,
       );
-      expect(String(held)).toMatch(/was refused \(.*\); next try not before 2\d{3}-/);
+      expect(String(held)).toMatch(/was refused \(.*\); the next attempt will not be before 2\d{3}-/);
       expect(String(refused) + String(held)).not.toContain('hunter2');
     });
 
@@ -227,7 +227,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
 
 describe('settings of a mailbox', () => {
   it.each([
-    { url: 'https://imap.example.org', says: 'write imaps://host' },
+    { url: 'https://imap.example.org', says: 'must have the form imaps://host' },
     { url: 'imaps://kim:hunter2@imap.example.org', says: 'set user and password with their own keys' },
   ])('that cannot work are refused beforehand: $says', ({ url, says }) => {
     const open = () => imapMailbox({ name: 'bounces', url, user: 'kim', password: 'x' });

@@ -35,7 +35,7 @@ it('reports all errors in a data file', async () => {
     faults: [
       { path: ['kind'] },
       { path: ['askedBy'] },
-      { path: ['late'], message: '"no" is neither true nor false' },
+      { path: ['late'], message: '"no" must be true or false' },
       { path: ['cuont'], message: 'unknown key, did you mean `count`?' },
     ],
   });

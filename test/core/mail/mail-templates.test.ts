@@ -130,7 +130,7 @@ it.each([
   ['Subject: x\n\n{{ why | shout }}', 'undefined filter: shout', 3],
   ['Subject: x\n\n{% if why %}', 'tag {% if why %} not closed', 3],
   ['Subject: x\n\n{% include "package.json" %}', 'ENOENT: Failed to lookup "package.json" in "."', 3],
-  ['Hello', 'its first line must be `Subject: …`, and its second one empty', undefined],
+  ['Hello', 'the first line must be `Subject: …`, and the second line must be empty', undefined],
 ])('reports the error in %j and its line', (text, message, line) => {
   expect(templateFaults({ ...ours, 'reboot-consent.txt': text })).toEqual([
     { file: 'reboot-consent.txt.liquid', message, ...(line !== undefined && { line }) },

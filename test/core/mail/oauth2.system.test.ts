@@ -89,7 +89,9 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
 
     it('says why there is no token, without the secret, and pauses all mail', async () => {
       const { send, read } = await open({}, 'expired-secret');
-      const message = expect.stringContaining('gave no OAuth2 token: invalid_client [secret] is not valid');
+      const message = expect.stringContaining(
+        'did not issue an OAuth2 token: invalid_client [secret] is not valid',
+      );
 
       await expect(send('never')).rejects.toMatchObject({ message, forAll: true });
       await expect(read()).rejects.toMatchObject({ message, retryable: false });

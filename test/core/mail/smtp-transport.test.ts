@@ -111,14 +111,18 @@ describe('a mail', () => {
     {
       fault: 'a recipient with a line break',
       change: { to: ['ann@example.org\r\nBcc: eve@example.org'] },
-      says: 'is not one address',
+      says: 'is not a single valid address',
     },
     {
       fault: 'two recipients in one',
       change: { to: ['ann@example.org, eve@example.org'] },
-      says: 'is not one address',
+      says: 'is not a single valid address',
     },
-    { fault: 'a recipient without a host', change: { to: ['ann'] }, says: 'to "ann" is not one address' },
+    {
+      fault: 'a recipient without a host',
+      change: { to: ['ann'] },
+      says: 'the recipient "ann" is not a single valid address',
+    },
     {
       fault: 'a sender with a line break',
       change: { from: 'a@example.org\nX: y' },
@@ -300,7 +304,7 @@ describe('a relay', () => {
     const failed = sink.send(mail);
 
     await expect(failed).rejects.toMatchObject({ retryable: true, outcome });
-    await expect(failed).rejects.toThrow(/it took longer than 0.5 s/);
+    await expect(failed).rejects.toThrow(/sending took longer than 0.5 s/);
   });
 
   it('with another protocol is a permanent error', async () => {
@@ -589,7 +593,7 @@ describe('TLS', () => {
     const failed = sink.send(mail);
 
     await expect(failed).rejects.toMatchObject({ retryable: false, outcome: 'not sent' });
-    await expect(failed).rejects.toThrow(/no STARTTLS \(50\d .*\): use smtps:, or insecure: true/);
+    await expect(failed).rejects.toThrow(/refused STARTTLS \(50\d .*\): enable STARTTLS on the relay/);
     expect(smtp.received).toEqual([]);
   });
 
@@ -656,15 +660,15 @@ describe('a login', () => {
   it('that is not offered is an error', async () => {
     const { sink, smtp } = await relay({ settings: login, options: { disabledCommands: ['AUTH'] } });
 
-    await expect(sink.send(mail)).rejects.toThrow('it does not offer a login');
+    await expect(sink.send(mail)).rejects.toThrow('the relay does not offer authentication');
     expect(smtp.received).toEqual([]);
   });
 });
 
 describe('settings', () => {
   it.each([
-    { change: { url: 'http://relay.example.org' }, says: 'write smtps://host' },
-    { change: { url: 'relay.example.org' }, says: 'write smtps://host' },
+    { change: { url: 'http://relay.example.org' }, says: 'must have the form smtps://host' },
+    { change: { url: 'relay.example.org' }, says: 'must have the form smtps://host' },
     {
       change: { url: 'smtps://kim:secret@relay.example.org' },
       says: 'set user and password with their own keys',

@@ -121,7 +121,7 @@ steps:
   it('is left to a daemon on the machine where it began, if it is local', async () => {
     const [text, clients] = [scriptJob('moved', true), onMachine('a', 'token')];
     const { id, ended } = await takenOver('moved', text, { clients, later: onMachine('b', 'token') });
-    expect((await ended).waiting?.for).toContain('it began on a and may still be running');
+    expect((await ended).waiting?.for).toContain('the step started on a and may still be running');
 
     writeFileSync(file('moved.go'), '');
     const { engine } = await world.process({ job: text }, { place: 'moved', clients });

@@ -103,7 +103,7 @@ steps:
     [
       'local: [sleep, "60"], stdin: a, timeout: 1s, effect: read, retry: { tries: 2, pause: 1s }',
       'exit',
-      'timeout is 1 s) (try 2)',
+      'timeout is 1 s) (attempt 2)',
     ],
     ['local: [printenv, TOKEN]', 'stdout', 'exit 1'],
   ])('stop the run after { %s }', async (first, output, why) => {
@@ -172,7 +172,7 @@ finally:
   });
 
   it.each([
-    ['{ ssh: [id], stdin: "{{ secrets.a }}" }', 'the secret a is not granted to other'],
+    ['{ ssh: [id], stdin: "{{ secrets.a }}" }', 'the job other is not allowed to use the secret a'],
     ['{ local: [id] }', 'add it to `localCommands.jobs`'],
     ['{ ansible: { playbook: a.yml } }', 'add it to `localCommands.jobs`'],
   ])('and local commands are refused to other jobs, before their first step: %s', async (step, why) => {

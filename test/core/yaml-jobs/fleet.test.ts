@@ -180,7 +180,7 @@ describe('choosing hosts', () => {
 
 it.each([
   ['refuse', { exit: 2, err: expect.stringContaining('the job allows one run at a time') }],
-  ['queue', { exit: 3, out: expect.stringContaining('one run of it at a time') }],
+  ['queue', { exit: 3, out: expect.stringContaining('only one run of this job is allowed at a time') }],
 ])('does not overlap with overlap: %s', async (overlap, expected) => {
   const first = await run(undefined, [{ wait: '1h' }], { overlap });
   const second = await site.nightshift('run', 'job', '--go');
@@ -258,5 +258,5 @@ it('disables only the job whose file is broken, and tells operators when the dae
       /other fails.*The job other is disabled/s.test(readFileSync(file, 'utf8').replaceAll(/=\r?\n/g, '')),
     ),
   );
-  expect((await site.nightshift('jobs')).out).toContain('Disabled, because its file has faults');
+  expect((await site.nightshift('jobs')).out).toContain('Disabled, because the job file has errors');
 });

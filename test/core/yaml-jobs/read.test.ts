@@ -77,7 +77,7 @@ describe('a YAML job is refused', () => {
     [
       'with a number as an argument',
       jobWith('  - ssh: [sleep, 3]'),
-      ['5:18 steps.0.ssh.1 3 is not a text: put quotes around the value'],
+      ['5:18 steps.0.ssh.1 3 must be a string; put quotes around the value'],
     ],
     [
       'with an unknown effect, explaining the valid ones',
@@ -193,7 +193,7 @@ describe('a YAML job is refused', () => {
       'summary: x\ntargets: { from: routers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
       [
         '2:12 targets.from "routers" is not one of hypervisors, hosts, servers',
-        '2:51 targets.batch 0 is too small: at least 1',
+        '2:51 targets.batch 0 is too small: it must be at least 1',
       ],
     ],
   ])('%s', (_, text, faults) => {

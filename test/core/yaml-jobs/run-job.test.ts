@@ -290,7 +290,7 @@ finally:
     });
 
     expect(run.state).toBe('needs-decision');
-    expect(run.waiting?.for).toContain('a person to say whether "slow" happened');
+    expect(run.waiting?.for).toContain('an operator to decide whether "slow" took effect');
   });
 
   it('checks the outcome itself if the step has a check', async () => {
@@ -634,7 +634,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
     if (act === 'cancel') {
       expect(run.report?.headline).toBe('3 hypervisors: 3 held.');
       expect(notesOf(run)['hypervisor hv3']).toBe(
-        `held: job: not started: cancelled by kim: looked at it while it waited for "test -e ${world.dir}/cancel-go" on hv1 to answer as expected`,
+        `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to answer as expected`,
       );
     }
   });
@@ -688,7 +688,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
     expect(await engine.work(second)).toBe('waiting');
 
     expect((await engine.runs.get(second))?.waiting?.for).toBe(
-      `"hypervisor hv1", which ${first} has (job works on it)`,
+      `"hypervisor hv1", which is held by ${first} (job works on it)`,
     );
   });
 });

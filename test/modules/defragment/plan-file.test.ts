@@ -43,11 +43,11 @@ describe('a plan in a file', () => {
         'plan.json',
         '  format: "plan/2" is not plan/1',
         '  waves[0][0].to: is missing',
-        '  waves[0][0].toCells[0]: -1 is too small: at least 0',
+        '  waves[0][0].toCells[0]: -1 is too small: it must be at least 0',
         '  bound: is missing',
         '  moves: 1.5 is not a whole number',
         '  held[0].hypervisor: is missing',
-        '6 faults; nothing was done.',
+        '6 errors; nothing was done.',
       ].join('\n'),
     );
   });

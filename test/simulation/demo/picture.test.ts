@@ -87,14 +87,14 @@ describe('the permanent lines', () => {
           report,
           state: 'needs-decision',
           waiting: {
-            for: 'a person to say whether "reboot hv3" happened',
+            for: 'an operator to decide whether "reboot hv3" took effect',
             since: '2026-11-21T10:00:00.000Z',
           },
         }),
       ],
       lines: [
         `22:30  reboot-hypervisors  ${HEADLINE}`,
-        '22:30    needs you: a person to say whether "reboot hv3" happened',
+        '22:30    needs you: an operator to decide whether "reboot hv3" took effect',
       ],
     },
     {

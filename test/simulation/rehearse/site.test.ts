@@ -71,6 +71,6 @@ it('rejects a configuration with invalid jobs, with the line number', async () =
   const file = write('jobs:\n  reboot-hypervisors: { schedule: never, options: { limt: 3 } }\n');
 
   await expect(readSite(file, ['reboot-hypervisors'])).rejects.toThrow(
-    /line 2 .*schedule[^]*line 2 .*limt[^]*2 faults/,
+    /line 2 .*schedule[^]*line 2 .*limt[^]*2 errors/,
   );
 });

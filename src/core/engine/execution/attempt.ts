@@ -280,7 +280,7 @@ function whyOf({ why }: AttemptEnd): { why?: string } {
   return why === undefined ? {} : { why };
 }
 
-export const HANDED_OVER = { state: 'queued', why: 'its next owner' } as const;
+export const HANDED_OVER = { state: 'queued', why: 'another daemon to take over' } as const;
 
 function recordOf<T>(attempt: Attempt<T>, ending: AttemptEnd & Pick<StepRecord, 'endedAt'>): StepRecord {
   const { n, tries, inputs, options, startedAt, details } = attempt;

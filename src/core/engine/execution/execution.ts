@@ -129,7 +129,7 @@ export class Execution<Clients extends object> {
       if (error instanceof FenceLost || error instanceof RedisDistrusted) return 'lost';
       throw error;
     } finally {
-      this.#steps.leave(new FenceLost('the run has left this process'));
+      this.#steps.leave(new FenceLost('this process is no longer executing the run'));
     }
   }
 
@@ -151,7 +151,7 @@ export class Execution<Clients extends object> {
 
   /** The run has another owner or Redis is not trusted: stops at once and writes nothing more. */
   lose(): void {
-    this.#steps.leave(new FenceLost(`run ${this.#run.id} belongs to another owner`));
+    this.#steps.leave(new FenceLost(`run ${this.#run.id} was taken over by another process`));
     this.#stopped.resolve('lost');
   }
 
@@ -174,11 +174,12 @@ export class Execution<Clients extends object> {
     try {
       const { job, options } = this.#continuation;
       const ctx = this.#context(job.options.parse(options));
-      if (this.#run.alone) await ctx.lease(`job ${this.#run.job}`, 'one run of it at a time');
+      if (this.#run.alone)
+        await ctx.lease(`job ${this.#run.job}`, 'only one run of this job is allowed at a time');
       const result = await job.run({ ...(await clients()), ...ctx });
       return { error: undefined, result: result === undefined ? undefined : serializeResult(result) };
     } catch (error) {
-      return { error: error ?? new Error('the job threw nothing') };
+      return { error: error ?? new Error('the job threw null or undefined instead of an error') };
     } finally {
       while (this.#updating !== undefined) await this.#updating;
       // If one of several branches failed, the running steps of the others are completed and journalled.
@@ -259,7 +260,7 @@ export class Execution<Clients extends object> {
     const { verdict, rest } = await this.#call('acquire-slot', { name, places, why });
     if (verdict === 'CANCELLED') throw new Cancelled(`cancelled by ${String(rest[0])}`);
     if (verdict !== 'WAIT') return;
-    throw new Blocked({ state: 'waiting', why: `one of ${places} places of "${name}"`, slot: name });
+    throw new Blocked({ state: 'waiting', why: `one of the ${places} slots of "${name}"`, slot: name });
   }
 
   // A dry run holds nothing, so it neither waits nor keeps others waiting.
@@ -272,7 +273,7 @@ export class Execution<Clients extends object> {
     if (verdict !== 'WAIT') return;
     if (this.#steps.cancelled !== undefined) throw new Cancelled(`cancelled by ${this.#steps.cancelled}`);
     const [holder, holds] = rest as [string, string];
-    const what = `"${name}", which ${holder} has${holds === '' ? '' : ` (${holds})`}`;
+    const what = `"${name}", which is held by ${holder}${holds === '' ? '' : ` (${holds})`}`;
     throw new Blocked({ state: 'waiting', why: what, lease: name });
   }
 
@@ -361,7 +362,8 @@ export class Execution<Clients extends object> {
   async #park({ wakeInMs, questions = [], ...parking }: Parking): Promise<Outcome> {
     const isMismatch = parking.conflict !== undefined || parking.endQuestioned !== undefined;
     const machine = parking.conflict?.machine;
-    const daemon = machine === undefined ? 'whose version of the job matches its steps' : `on ${machine}`;
+    const daemon =
+      machine === undefined ? 'whose version of the job matches the steps of this run' : `on ${machine}`;
     if (isMismatch && (await this.#deps.decline(`a daemon ${daemon}`))) return 'waiting';
     const { alarms } = this.#deps.clock;
     if (wakeInMs !== undefined) alarms?.set(this.#run.id, wakeInMs);
@@ -379,7 +381,7 @@ export class Execution<Clients extends object> {
     const forgotten = error === undefined || this.#check.strict ? this.#check.forgotten : undefined;
     if (forgotten !== undefined && this.#run.endQuestioned !== definition) {
       const ends = error === undefined ? 'ends' : `fails (${this.#deps.sanitize(messageOf(error))})`;
-      const why = `a person: step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it. Correct the job or check what that step left behind, then resume the run`;
+      const why = `an operator: step "${forgotten}" was run by another version of this job, and the current version ${ends} without calling it. Correct the job or check what that step left behind, then resume the run`;
       return this.#park({ state: 'needs-decision', why, endQuestioned: definition });
     }
     if (error === undefined) {

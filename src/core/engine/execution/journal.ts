@@ -108,7 +108,9 @@ export async function pack(value: unknown): Promise<Packed> {
     return { fields: { value: parsed }, value: parsed };
   }
   if (bytes > BLOB_CAP_BYTES) {
-    throw new MisuseError(`a step returned ${bytes} bytes; the journal holds at most ${BLOB_CAP_BYTES}`);
+    throw new MisuseError(
+      `a step returned ${bytes} bytes, but the journal stores at most ${BLOB_CAP_BYTES} bytes per step`,
+    );
   }
   const sha256 = createHash('sha256').update(json).digest('hex');
   const blob = await promisify(gzip)(json);

@@ -83,11 +83,11 @@ export class ReplayCheck {
 /** What an operator needs to know to decide whether the step happened. */
 export function describeConflict({ key, earlier, machine }: StepConflict): string {
   if (machine !== undefined)
-    return `it began on ${machine} and may still be running, but no daemon there can follow it. Start the daemon on ${machine} and resume the run, or check there and answer yes if it succeeded, or no to run it again`;
+    return `the step started on ${machine} and may still be running, but no daemon is running there to monitor it. Start the daemon on ${machine} and resume the run. Or check the step on that machine, and answer yes if it succeeded or no to run it again`;
   const choice =
     key === earlier
-      ? `"${key}" differs from when it ran: its effect or inputs have changed. Answer yes to keep its result, or no to run it again`
-      : `the job has changed, and calls "${key}" where this run had "${earlier}". Answer yes if that is the same step under a new name, or no to run it`;
+      ? `the effect or the inputs of "${key}" have changed since it ran. Answer yes to keep its result, or no to run it again`
+      : `the job has changed, and now calls "${key}" where this run called "${earlier}". Answer yes if that is the same step under a new name, or no to run the new step`;
   return `${choice}. Or correct the job and resume the run`;
 }
 

@@ -127,14 +127,17 @@ export class Steps {
     const hadTrace = this.#deps.journal.get(attempt.key)?.leavesTrace === true;
     const verdict = await this.#happened(
       attempt,
-      'it began, but its owner stopped before recording the outcome',
+      'the step started, but its process stopped before recording the outcome',
     );
     switch (verdict.happened) {
       case 'yes':
         return this.#attempts.done(attempt, verdict.value, verdict);
       case 'no':
         if (effect !== 'once') return this.#try(attempt);
-        return this.#unknown(attempt, 'it began, its owner stopped, and no effect of it was found');
+        return this.#unknown(
+          attempt,
+          'the step started and its process stopped, but there is no sign that it took effect',
+        );
       case 'unclear':
         if (verdict.begun === false && hadTrace) return this.#try(attempt);
         return this.#unknown(attempt, verdict.evidence);
@@ -186,15 +189,17 @@ export class Steps {
       const uncertain = verdict.happened === 'unclear' || attempt.options.effect === 'once';
       if (uncertain && (last || attempt.options.effect === 'once')) {
         const evidence =
-          verdict.happened === 'unclear' ? verdict.evidence : `${why}; no effect of it was found`;
+          verdict.happened === 'unclear'
+            ? verdict.evidence
+            : `${why}; there is no sign that the step took effect`;
         return { value: await this.#unknown(attempt, evidence) };
       }
       if ((isRetryable(error) || uncertain) && !last) {
-        this.#deps.runLog.forStep(attempt.key, attempt.tries).warn('will be retried', { why });
+        this.#deps.runLog.forStep(attempt.key, attempt.tries).warn('the step will be retried', { why });
         return undefined;
       }
     }
-    const tries = attempt.tries === 1 ? '' : ` (try ${attempt.tries})`;
+    const tries = attempt.tries === 1 ? '' : ` (attempt ${attempt.tries})`;
     return this.#failed(attempt, why + tries, codeOf(error) || FAILED);
   }
 
@@ -229,7 +234,10 @@ export class Steps {
       const why = messageOf(result.error);
       if (result.error instanceof Blocked) throw result.error;
       if (!isRetryable(result.error) || tries >= retry.tries) {
-        return { happened: 'unclear', evidence: `${known}; checking what happened failed: ${why}` };
+        return {
+          happened: 'unclear',
+          evidence: `${known}; checking whether the step took effect also failed: ${why}`,
+        };
       }
       await this.#attempts.backOff(retry, tries, { effect: 'read' });
     }
@@ -252,7 +260,7 @@ export class Steps {
     const mail = askOperators(key, evidence);
     throw new Blocked({
       state: 'needs-decision',
-      why: `a person to say whether "${key}" happened: ${evidence}`,
+      why: `an operator to decide whether "${key}" took effect: ${evidence}`,
       ...(mail === undefined
         ? {}
         : {
@@ -287,6 +295,6 @@ export class Steps {
 }
 
 function blockedBy(conflict: StepConflict): Blocked {
-  const why = `a person to say whether "${conflict.key}" happened: ${describeConflict(conflict)}`;
+  const why = `an operator to decide whether "${conflict.key}" took effect: ${describeConflict(conflict)}`;
   return new Blocked({ state: 'needs-decision', why, conflict });
 }

@@ -83,7 +83,9 @@ export class Waits {
       why: 'nobody answered in time',
     });
     if ('fault' in unanswered || (secondPerson && otherwise === 'yes'))
-      throw new MisuseError(`question "${key}" cannot default to yes: it needs a value or a second person`);
+      throw new MisuseError(
+        `question "${key}" cannot default to yes, because it requires a value or approval by a second person`,
+      );
     const mail = askApproval(key, { ...question, about });
     const wait: PendingWait<Answered> = {
       asked,
@@ -106,7 +108,9 @@ export class Waits {
       if (given === undefined) return undefined;
       const checked = checkAnswer(asked, given);
       if (!('fault' in checked)) return checked;
-      log.warn(`the early answer of ${given.by} does not count`, { why: checked.fault });
+      log.warn(`the answer that ${given.by} gave in advance is not valid and was ignored`, {
+        why: checked.fault,
+      });
       return undefined;
     });
   }
@@ -128,7 +132,7 @@ export class Waits {
     } catch (error) {
       if (!isRetryable(error)) throw error;
       scope.signal.throwIfAborted();
-      scope.log.warn('check failed; it will be repeated', { why: messageOf(error) });
+      scope.log.warn('the check failed and will be retried', { why: messageOf(error) });
       return undefined;
     }
   }
@@ -138,7 +142,7 @@ export class Waits {
     const why = typeof wait.why === 'function' ? wait.why() : wait.why;
     const { clock, steps } = this.#deps;
     if (steps.cancelled !== undefined && throughCancel === undefined) {
-      throw new Cancelled(`cancelled by ${steps.cancelled} while it waited for ${why}`);
+      throw new Cancelled(`cancelled by ${steps.cancelled} while waiting for ${why}`);
     }
     const leftMs = since.getTime() + withinMs - clock.now().getTime();
     if (leftMs <= 0) {

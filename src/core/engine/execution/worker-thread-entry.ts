@@ -13,6 +13,7 @@ export default async function compute({
   readonly args: readonly unknown[];
 }): Promise<unknown> {
   const exported: unknown = ((await import(module)) as Record<string, unknown>)[name];
-  if (typeof exported !== 'function') throw new TypeError(`${module} exports no function ${name}`);
+  if (typeof exported !== 'function')
+    throw new TypeError(`${module} does not export a function named ${name}`);
   return (exported as (...args: readonly unknown[]) => unknown)(...args);
 }

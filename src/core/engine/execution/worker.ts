@@ -136,7 +136,11 @@ export class Worker<Clients extends object> {
       declineMs: timings.declineMs,
       ...reason,
     });
-    if (verdict === 'OK') log.info('leaving a run to other daemons', { run: id, waitsFor: reason.why });
+    if (verdict === 'OK')
+      log.info('this daemon cannot continue a run and is leaving it to other daemons', {
+        run: id,
+        waitsFor: reason.why,
+      });
     return verdict === 'OK';
   }
 
@@ -224,7 +228,7 @@ export class Worker<Clients extends object> {
         const message =
           overForMs >= 0
             ? `the lease was not renewed for ${timings.leaseMs / 1000} s, because Redis did not respond or this process was suspended: another process may continue the run`
-            : 'lost ownership of the run, or Redis is not trusted: this process stops writing';
+            : 'this process has stopped updating the run, because another process took it over or Redis has lost data';
         runLog.log.warn(message);
         log.warn(message, { run: run.id });
       }

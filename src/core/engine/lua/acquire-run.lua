@@ -33,7 +33,7 @@ redis.call('HINCRBY', hash, 'claims', 1)
 if state == 'running' and not (args.cutOff and owner == args.node) then
   local losses = redis.call('HINCRBY', hash, 'losses', 1)
   if losses > args.mostLosses then
-    close_run(args.run, 'quarantined', { 'error', losses .. ' owners were lost in a row with no step completed in between' })
+    close_run(args.run, 'quarantined', { 'error', 'the run lost its process ' .. losses .. ' times in a row without completing a step' })
     audit(args.run, 'quarantined', args.node, '')
     return { 'QUARANTINED', next_seq() }
   end

@@ -59,7 +59,7 @@ export class ClockGuard {
     const { redis, prefix, node, log } = this.#options;
     const state: ClockState =
       atLeastMs > TOO_FAR_MS ? 'too far' : atLeastMs > NOTEWORTHY_MS ? 'noteworthy' : 'right';
-    const why = `its clock is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} Redis's`;
+    const why = `its clock is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} the Redis server's clock`;
     this.#objection = state === 'too far' ? why : undefined;
     if (state === 'too far') await redis.hset(`${prefix}:held-schedules`, node, why);
     if (state === this.#state) return;
@@ -67,8 +67,10 @@ export class ClockGuard {
     if (this.#state === 'too far') await redis.hdel(`${prefix}:held-schedules`, node);
     this.#state = state;
     const fields = { aheadMs: Math.round(aheadMs) };
-    if (state === 'right') log.info("this machine's clock agrees with Redis's again", fields);
-    if (state === 'noteworthy') log.warn("this machine's clock differs from Redis's", fields);
+    if (state === 'right')
+      log.info("this machine's clock agrees with the Redis server's clock again", fields);
+    if (state === 'noteworthy')
+      log.warn("this machine's clock differs from the Redis server's clock", fields);
     if (state === 'too far') {
       const next = 'correct the clocks of both machines; schedules then resume automatically';
       log.error('schedules paused: clock skew', { why, next, ...fields });

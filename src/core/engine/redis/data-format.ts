@@ -18,7 +18,7 @@ export class NewerFormat extends PermanentError {
 /** Why this release must not use data with that format number; undefined if it may. */
 export function formatRefusal(place: string, format = '1'): string | undefined {
   if (Number(format) <= DATA_FORMAT) return undefined;
-  return `${place} has data format ${format}, written by a newer Nightshift. This version reads only up to format ${DATA_FORMAT} and does no work on it. Upgrade Nightshift on this machine`;
+  return `${place} has data format ${format}, written by a newer Nightshift. This version supports formats up to ${DATA_FORMAT}, so it will not use this data. Upgrade Nightshift on this machine`;
 }
 
 /** Throws `NewerFormat` for the state directory of a newer release. `stamp`: records the format of this one. */

@@ -66,11 +66,11 @@ async function findOrStart(place: PrivateRedisOptions, socket: string): Promise<
   while (!(await isReady(socket))) {
     const locked = server?.exitCode === LOCKED;
     if (server !== undefined && !locked && hasEnded(server)) {
-      throw new RefusedError(`the private Redis does not start; ${whereToLook(dir)}`);
+      throw new RefusedError(`the private Redis failed to start; ${whereToLook(dir)}`);
     }
     if (performance.now() > deadline) {
       throw new RefusedError(
-        `the private Redis has not responded for ${READY_WITHIN_MS / 1000} s${locked ? ', although one is running' : ''}; ${whereToLook(dir)}`,
+        `the private Redis has not responded for ${READY_WITHIN_MS / 1000} s${locked ? ', although its process is running' : ''}; ${whereToLook(dir)}`,
       );
     }
     if (server === undefined || (locked && performance.now() > startAt)) {
@@ -188,6 +188,6 @@ export async function findServer(folders: readonly string[] = FOLDERS): Promise<
     }
   }
   throw new RefusedError(
-    'no redis-server or valkey-server on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
+    'neither redis-server nor valkey-server is installed on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
   );
 }

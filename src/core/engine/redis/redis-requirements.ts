@@ -37,7 +37,9 @@ export function unsafeSettings(info: RedisInfo, { volatile }: Tolerance): string
   return [
     info.maxmemory_policy !== 'noeviction' &&
       `maxmemory-policy is ${info.maxmemory_policy}, so it may drop data; set it to noeviction`,
-    info.aof_enabled !== '1' && !volatile && 'appendonly is off, so a crash loses runs; set appendonly yes',
+    info.aof_enabled !== '1' &&
+      !volatile &&
+      'appendonly is off, so runs would be lost in a crash; set appendonly yes',
   ].filter((problem) => problem !== false);
 }
 

@@ -96,9 +96,9 @@ export class RedisTrust {
     this.#seq = known.seq;
     this.#doubt =
       meta.epoch === undefined
-        ? 'Redis has lost all data of Nightshift (it was flushed, or this is a different Redis)'
+        ? 'Redis has lost all Nightshift data (it was flushed, or this is a different Redis)'
         : meta.epoch === known.epoch
-          ? `Redis was rolled back: it has ${seq} writes, but ${known.seq} were seen (an older copy was restored, or a failover lost writes)`
+          ? `Redis was rolled back: it has recorded ${seq} writes, but Nightshift has already seen ${known.seq} (an older copy was restored, or a failover lost writes)`
           : 'This Redis belongs to another Nightshift installation, or was set up again';
   }
 
@@ -111,7 +111,7 @@ export class RedisTrust {
 
   /** Called when a script was refused: nothing is started until `check` or `accept` clears the doubt. */
   distrust(): void {
-    this.#doubt ??= 'Redis has lost data of Nightshift';
+    this.#doubt ??= 'Redis has lost Nightshift data';
   }
 
   /** Called after a person accepted Redis as it is; `epoch` is the new epoch. */

@@ -105,7 +105,7 @@ export async function openRedis(place: RedisPlace): Promise<RedisAccess> {
 async function fsyncWarning(redis: Redis, name: string): Promise<string | undefined> {
   const [, policy = 'always'] = (await redis.config('GET', 'appendfsync').catch(() => [])) as string[];
   if (policy === 'always') return undefined;
-  return `Redis ${name} has appendfsync ${policy}, so a power cut loses its last writes and stops all runs until an operator decides; set appendfsync always`;
+  return `Redis ${name} has appendfsync ${policy}. A power failure would lose the latest writes and stop all runs until an operator intervenes; set appendfsync always`;
 }
 
 /** The output of INFO. Throws `RefusedError` if there is none. */
@@ -116,7 +116,7 @@ async function readInfo(redis: Redis, name: string): Promise<RedisInfo> {
   redis.on('sentinelError', (error: unknown) => {
     sentinelProblem = messageOf(error).replace(
       'got an invalid reply: null',
-      'it knows no primary of this name',
+      'the Sentinel does not monitor a primary with this name',
     );
   });
   redis.on('error', (error) => {
@@ -125,7 +125,7 @@ async function readInfo(redis: Redis, name: string): Promise<RedisInfo> {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
     const next = /self.signed|unable to (verify|get)/.test(why)
-      ? '; name its certificate authority in redis.ca'
+      ? '; set redis.ca to the file with its CA certificate'
       : '';
     late.reject(new RefusedError(`Redis ${name} cannot be reached: ${why}${next}`));
   }, FIRST_REPLY_MS);

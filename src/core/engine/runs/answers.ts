@@ -13,10 +13,11 @@ export function checkAnswer(
 ): Answered | { readonly fault: string } {
   if (answer.answer === 'no') return answer;
   if (answer.by.toLowerCase() === notBy?.toLowerCase())
-    return { fault: `${notBy} started this run, so somebody else has to approve it` };
-  if (spec === undefined) return given === undefined ? answer : { fault: 'this question takes no value' };
+    return { fault: `${notBy} started this run, so someone else must approve it` };
+  if (spec === undefined)
+    return given === undefined ? answer : { fault: 'this question does not take a value' };
   const entered = given ?? spec.default;
-  if (entered === undefined) return { fault: `the answer yes needs a value: ${describeValue(spec)}` };
+  if (entered === undefined) return { fault: `answering yes requires a value: ${describeValue(spec)}` };
   const value = parseValue(spec, entered);
   if (value === undefined) return { fault: `${JSON.stringify(entered)} is not ${describeValue(spec)}` };
   return { ...answer, value };

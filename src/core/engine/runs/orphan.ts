@@ -6,14 +6,14 @@ import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
 export const ORPHANS = 'orphans';
 
 export const OrphanSchema = z.object({
-  id: z.string().describe('The name of its hand-back file, without .txt'),
+  id: z.string().describe('The name of the file with the undo instructions, without .txt'),
   subject: z.string(),
   run: z.string().describe('The run that made the change'),
   since: Timestamp,
-  machine: z.string().describe('The machine that has the hand-back file'),
+  machine: z.string().describe('The machine that has the file with the undo instructions'),
   file: z.string(),
   lines: z.array(z.string()).describe('Shell commands that undo the change, with comments'),
-  command: z.string().optional().describe('The command of Nightshift that undoes it, if there is one'),
+  command: z.string().optional().describe('The Nightshift command that undoes the change, if there is one'),
   caution: z.string().optional().describe('What to consider before running that command'),
 });
 

@@ -28,20 +28,26 @@ export const RUN_STATES = [
 
 const TriggerSchema = z.object({
   kind: z.enum(['cron', 'http', 'cli', 'run', 'mail']),
-  by: z.string().optional().describe('Who started it: name of a person or token, or the id of a run'),
+  by: z
+    .string()
+    .optional()
+    .describe('Who started the run: the name of a user or token, or the id of another run'),
   instant: Timestamp.optional().describe('The scheduled time of a cron run'),
 });
 export type Trigger = RecordOf<typeof TriggerSchema>;
 
 const QuestionSchema = z
   .object({
-    key: z.string().describe('Identifies the question when it is answered'),
+    key: z.string().describe('The key to use when answering the question'),
     question: z.string(),
     about: Strings.describe('What the answer affects, one item per line'),
     until: Timestamp.optional(),
     otherwise: z.enum(['yes', 'no']).describe('The answer if nobody responds in time'),
     value: ValueSpecSchema.optional(),
-    notBy: z.string().optional().describe('Who may not answer yes, because they started the run'),
+    notBy: z
+      .string()
+      .optional()
+      .describe('The user who started the run and is therefore not allowed to answer yes'),
   })
   .meta({ id: 'Question' });
 /** A question to which a run awaits the answer. */
@@ -53,7 +59,7 @@ const summary = {
   state: z.enum(RUN_STATES),
   trigger: TriggerSchema,
   options: AnyJson,
-  acting: z.boolean().describe('False: a dry run, which changes nothing'),
+  acting: z.boolean().describe('False for a dry run, which changes nothing'),
   createdAt: Timestamp,
   startedAt: Timestamp.optional(),
   endedAt: Timestamp.optional(),
@@ -61,17 +67,20 @@ const summary = {
   waiting: z
     .object({ for: z.string(), since: Timestamp, until: Timestamp.optional() })
     .optional()
-    .describe('What it waits for, completing "waits for …"'),
-  questions: z.array(QuestionSchema).optional().describe('Its open questions; absent if there are none'),
-  parent: z.string().optional().describe('The run that started it'),
-  headline: z.string().optional().describe('The first line of its report'),
-  outcome: z.string().optional().describe('The code of its report'),
-  killed: z.literal(true).optional().describe('It was ended without cleanup, and can be resumed'),
-  cancel: z.string().optional().describe('Who cancelled it, and why'),
+    .describe('What the run is waiting for, as a phrase that completes "waiting for …"'),
+  questions: z
+    .array(QuestionSchema)
+    .optional()
+    .describe('The open questions of the run. Absent if there are none'),
+  parent: z.string().optional().describe('The run that started this run'),
+  headline: z.string().optional().describe('The first line of the report'),
+  outcome: z.string().optional().describe('The result code of the report'),
+  killed: z.literal(true).optional().describe('The run was killed without cleanup, and can be resumed'),
+  cancel: z.string().optional().describe('Who cancelled the run, and why'),
   error: z.string().optional(),
   failedStep: z.string().optional(),
-  owner: z.string().optional().describe('The process that executes it'),
-  definition: z.string().describe('Version of the job that it started with'),
+  owner: z.string().optional().describe('The process that is executing the run'),
+  definition: z.string().describe('The version of the job that the run started with'),
 };
 
 export const RunSummarySchema = z.object(summary).meta({ id: 'RunSummary' });
@@ -87,7 +96,7 @@ const StepSchema = z
     startedAt: Timestamp,
     endedAt: Timestamp.optional(),
     why: z.string().optional(),
-    code: z.string().optional().describe('The kind of failure, for programs'),
+    code: z.string().optional().describe('A machine-readable code for the kind of failure'),
   })
   .meta({ id: 'Step' });
 export type StepView = RecordOf<typeof StepSchema>;
@@ -107,11 +116,16 @@ const NoteSchema = z
     subject: z.string(),
     /** One word or two: held, done, waits, failed, needs you … */
     verdict: z.string(),
-    code: z.string().optional().describe('The kind of fact, for programs; the texts may be reworded'),
+    code: z
+      .string()
+      .optional()
+      .describe(
+        'A machine-readable code for the kind of note. Use it instead of the texts, which may change',
+      ),
     why: z.string(),
     evidence: z.string().optional(),
     since: Timestamp.optional().describe('Since when this has been the case'),
-    until: Timestamp.optional().describe('Latest time until which it holds'),
+    until: Timestamp.optional().describe('The latest time until which the note applies'),
     sheet: SheetSchema.optional().describe('Details as a table'),
     /** Sentences below the table. */
     lines: Strings.optional(),
@@ -123,7 +137,12 @@ export type Note = RecordOf<typeof NoteSchema>;
 const ReportSchema = z
   .object({
     headline: z.string(),
-    code: z.string().optional().describe('The kind of result, for programs; the texts may be reworded'),
+    code: z
+      .string()
+      .optional()
+      .describe(
+        'A machine-readable code for the kind of result. Use it instead of the texts, which may change',
+      ),
     sheet: SheetSchema.optional(),
     /** Sentences below the table. */
     lines: Strings.optional(),
@@ -136,9 +155,12 @@ const ChildSchema = z
   .object({
     id: z.string(),
     state: z.enum(RUN_STATES),
-    for: z.string().nullable().describe('What it waits for, completing "waits for …"'),
-    since: Timestamp.describe('When it entered its state'),
-    until: Timestamp.nullable().describe('Until when it waits, if known'),
+    for: z
+      .string()
+      .nullable()
+      .describe('What the run is waiting for, as a phrase that completes "waiting for …"'),
+    since: Timestamp.describe('When the run entered its current state'),
+    until: Timestamp.nullable().describe('When the wait ends, if known'),
   })
   .meta({ id: 'Child' });
 /** A run that was started by another run. */
@@ -147,13 +169,13 @@ export type ChildView = RecordOf<typeof ChildSchema>;
 export const RunSchema = z
   .object({
     ...summary,
-    children: z.array(ChildSchema).describe('The runs that it started, in order'),
+    children: z.array(ChildSchema).describe('The child runs that this run started, in order'),
     result: AnyJson.optional().describe('Return value of the job, as JSON'),
     report: ReportSchema.optional(),
     notes: z.array(NoteSchema),
-    steps: z.array(StepSchema).describe('In the order in which they began'),
-    claims: z.int().describe('How many times a process started to execute it'),
-    resumes: z.int().describe('How many times a person resumed it'),
+    steps: z.array(StepSchema).describe('The steps, in the order in which they started'),
+    claims: z.int().describe('How many times a process has started executing the run'),
+    resumes: z.int().describe('How many times an operator has resumed the run'),
   })
   .meta({ id: 'Run' });
 /** A run with all details. */
@@ -166,13 +188,13 @@ export const AnsweredSchema = z
     by: z.string(),
     why: z.string(),
   })
-  .meta({ id: 'Answered', description: 'The answer that counts, and who gave it' });
+  .meta({ id: 'Answered', description: 'The first answer to a question, and who gave it' });
 /** `by` is `nobody` if the time ran out. */
 export type Answered = RecordOf<typeof AnsweredSchema>;
 
 export const ModeSchema = z
   .object({
-    mode: z.enum(['freeze', 'halt', '']).describe('Empty: armed jobs may take disruptive actions'),
+    mode: z.enum(['freeze', 'halt', '']).describe('Empty if the installation is neither frozen nor halted'),
     why: z.string(),
     since: Timestamp.optional(),
   })
@@ -193,7 +215,7 @@ export type Instant = RecordOf<typeof InstantSchema>;
 const TurnSchema = z
   .object({
     run: z.string(),
-    why: z.string().describe('Why the run needs the subject'),
+    why: z.string().describe('Why the run needs the subject, such as a hypervisor'),
     since: Timestamp,
   })
   .meta({ id: 'Turn' });
@@ -205,16 +227,24 @@ export const WhySchema = z
     run: z.string(),
     at: Timestamp,
     note: NoteSchema,
-    held: TurnSchema.optional().describe('The run that holds the subject, if any'),
-    queue: z.array(TurnSchema).describe('The runs that wait for it, in order'),
-    present: Strings.optional().describe('Its current state in sentences, if more than the note is known'),
-    isCurrent: z.boolean().optional().describe('With `present`: whether the note still applies'),
+    held: TurnSchema.optional().describe('The run that has locked the subject, if any'),
+    queue: z.array(TurnSchema).describe('The runs that are waiting for the subject, in order'),
+    present: Strings.optional().describe(
+      'Sentences that describe the current state of the subject, if more is known than the note says',
+    ),
+    isCurrent: z
+      .boolean()
+      .optional()
+      .describe('Whether the note still applies. Set only together with `present`'),
     history: z
       .array(z.object({ at: Timestamp, text: z.string(), run: z.string().optional() }))
       .optional()
-      .describe('What has happened to it, newest first'),
+      .describe('The history of the subject, newest first'),
   })
-  .meta({ id: 'Why', description: 'The latest note on a subject, and the run that holds it' });
+  .meta({
+    id: 'Why',
+    description: 'The latest note about a subject, such as a hypervisor, and the run that has locked it',
+  });
 export type SubjectNote = RecordOf<typeof WhySchema>;
 
 export const ScheduleFaultSchema = z.object({ job: z.string(), why: z.string() });

@@ -77,7 +77,7 @@ export class RunControl {
   async cancel(id: string, { by, why }: Actor): Promise<string> {
     await this.#assertOpen(id);
     const { verdict, rest } = await this.#options.call('cancel', { run: id, by, why, nonce: randomUUID() });
-    if (verdict === 'ENDED') throw new RefusedError(`${id} has ended already (${String(rest[0])})`);
+    if (verdict === 'ENDED') throw new RefusedError(`${id} has already ended (${String(rest[0])})`);
     await this.#options.notify(id);
     return String(rest[0]);
   }
@@ -97,7 +97,7 @@ export class RunControl {
       why,
       nonce: randomUUID(),
     });
-    if (verdict === 'ENDED') throw new RefusedError(`${id} has ended already (${String(rest[0])})`);
+    if (verdict === 'ENDED') throw new RefusedError(`${id} has already ended (${String(rest[0])})`);
     return rest[0] as string[];
   }
 
@@ -105,7 +105,7 @@ export class RunControl {
   async decide(id: string, { step, happened, value, by, why }: Decision): Promise<void> {
     const { state, steps } = await this.#get(id);
     const { journal, fence, killed, conflict } = await this.#journal(id);
-    if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has ended already (${state})`);
+    if (state === 'cancelled' && !killed) throw new RefusedError(`${id} has already ended (${state})`);
     if (conflict?.key === step) {
       const decision = {
         happened,
@@ -162,7 +162,7 @@ export class RunControl {
           : run.state === 'failed' && run.failedStep === undefined && !killed
             ? 'its failures were handled within the run, so there is no step to retry; start a new run'
             : run.state === 'running' || run.state === 'queued' || run.state === 'waiting'
-              ? `it is ${run.state} already`
+              ? `it is already ${run.state}`
               : undecided !== undefined
                 ? `step "${undecided}" needs a decision first: nightshift decide ${id} --step '${undecided}' --happened yes|no`
                 : undefined;
@@ -228,7 +228,7 @@ export class RunControl {
   async approve(id: string, { key, ...answer }: Answered & { readonly key: string }): Promise<Answered> {
     const { redis, prefix } = this.#options;
     const state = await this.#options.runs.state(id);
-    if (state !== undefined && isOver(state)) throw new RefusedError(`${id} has ended already (${state})`);
+    if (state !== undefined && isOver(state)) throw new RefusedError(`${id} has already ended (${state})`);
     const [questions, earlier] = await Promise.all([
       redis.hget(`${prefix}:run:${id}`, 'questions'),
       redis.hget(`${prefix}:run:${id}:answers`, key),
@@ -323,7 +323,7 @@ export class RunControl {
 
   async #assertOpen(id: string): Promise<void> {
     const run = await this.#get(id);
-    if (isOver(run.state)) throw new RefusedError(`${id} has ended already (${run.state})`);
+    if (isOver(run.state)) throw new RefusedError(`${id} has already ended (${run.state})`);
   }
 
   async #journal(id: string): Promise<{

@@ -188,7 +188,7 @@ export class RunLogs {
       for (const { run, at } of await this.lastWrittenBefore(new Date()))
         if (Date.now() - at.getTime() < BACKLOG_MS) await this.share(run);
     } catch (error) {
-      log?.warn('earlier logs of runs were not shared with other machines', { why: messageOf(error) });
+      log?.warn('could not share earlier run logs with other machines', { why: messageOf(error) });
     }
   }
 

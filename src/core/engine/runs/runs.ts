@@ -351,7 +351,7 @@ function viewOf(key: string, record: StepRecord): StepView {
       effect: 'once',
       tries,
       startedAt,
-      why: `a newer Nightshift gave it ${unknown}`,
+      why: `a newer version of Nightshift recorded ${unknown} for this step`,
     };
   return {
     key,
@@ -437,7 +437,7 @@ function summaryOf(id: string, fields: Record<string, string>): RunSummary {
       ? {}
       : {
           waiting: {
-            for: `a newer Nightshift that knows the state "${fields.state}"`,
+            for: `a newer version of Nightshift that supports the state "${fields.state}"`,
             since: iso(fields.waitingSince ?? fields.createdAt ?? 0),
           },
         }),

@@ -231,7 +231,7 @@ export class Housekeeping {
   #logDoubt(why: string): void {
     if (why === this.#loggedDoubt) return;
     this.#loggedDoubt = why;
-    this.#options.log.error('Redis is not trusted: nothing is started', {
+    this.#options.log.error('the data in Redis cannot be trusted, so no runs are started', {
       why,
       next: this.#options.trust.newerFormat ? 'upgrade this daemon' : 'nightshift accept-redis',
     });

@@ -43,7 +43,7 @@ export class Liveness {
   /** Why this process does not do its work; undefined if it does. */
   problem({ doubt, leaving, held }: DaemonState): string | undefined {
     const { reconcileWithinMs, tickWithinMs, dueMs } = this.#options;
-    if (leaving) return 'this daemon is shutting down and handing its runs over';
+    if (leaving) return 'this daemon is shutting down and handing over its runs';
     if (doubt !== undefined) return doubt;
     if (isOlderThan(this.#reconciledAt, reconcileWithinMs))
       return `the open runs have not been checked for ${reconcileWithinMs / 1000} s: Redis is down, or this daemon is stuck`;

@@ -51,7 +51,7 @@ async function requestStop(
 ): Promise<string> {
   if (job !== CAMPAIGN_JOB)
     throw new RefusedError(`${id} is not a run of ${CAMPAIGN_JOB}; to end it: nightshift cancel ${id}`);
-  if (isOver(state)) throw new RefusedError(`${id} has ended already (${state})`);
+  if (isOver(state)) throw new RefusedError(`${id} has already ended (${state})`);
   const earlier = (await control.rows<StopRequest>(STOP_REQUESTS)).get(id);
   if (earlier !== undefined) return `${id} is already being ${formatStopRequest(earlier)}.`;
   const value: StopRequest = { by, why, at: now.toISOString() };

@@ -175,7 +175,7 @@ describe('the details of a run', () => {
       `${ID}  succeeded`,
       '  asked       Tue 24 Nov 2026 22:41 UTC by cron, limit=2',
       '  dry run     nothing is changed',
-      '  began       Tue 24 Nov 2026 22:41 UTC',
+      '  started     Tue 24 Nov 2026 22:41 UTC',
       '  ended       Tue 24 Nov 2026 22:45 UTC, took 4 min',
       '  progress    2 of 2 hypervisors',
       '  picked up   2 times',
@@ -354,9 +354,9 @@ describe('the details of a run', () => {
 
     expect(lines.slice(1)).toEqual([
       "  asked       Tue 24 Nov 2026 22:41 UTC by cron, hosts='[\"hv01\"]' reason=kernel reboot='sh -c '\\''reboot'\\'''",
-      '  began       Tue 24 Nov 2026 22:41 UTC, 12 min so far',
-      '  worked by   daemon-a',
-      '  waits       for hv19, since Tue 24 Nov 2026 22:50 UTC',
+      '  started     Tue 24 Nov 2026 22:41 UTC, 12 min so far',
+      '  process     daemon-a',
+      '  waiting     for hv19, since Tue 24 Nov 2026 22:50 UTC',
       '  cancelled   by kim: stop',
       '  error       drain hv07: no room',
       '  definition  sha256:abc',

@@ -526,7 +526,7 @@ it('quarantines a run whose owners are lost one after the other with nothing don
     return (await engine.runs.get(id))?.state === 'quarantined';
   });
 
-  expect((await engine.runs.get(id))?.error).toContain('4 owners were lost');
+  expect((await engine.runs.get(id))?.error).toContain('lost its process 4 times');
 });
 
 it.each([

@@ -44,7 +44,7 @@ describe('computing', () => {
   it('says so when the module has no such function', async () => {
     const missing = (): void => {};
     await expect(openComputeThread(never)(MODULE, missing)).rejects.toThrow(
-      /computed\.ts exports no function missing/,
+      /computed\.ts does not export a function named missing/,
     );
   });
 });

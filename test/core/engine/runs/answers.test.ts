@@ -58,8 +58,8 @@ describe('a question', () => {
   });
 
   it.each([
-    [yes('Kim', 5), 'somebody else has to approve'],
-    [yes('lee'), 'needs a value'],
+    [yes('Kim', 5), 'someone else must approve'],
+    [yes('lee'), 'requires a value'],
     [yes('lee', 51), '51 is not a whole number from 1 to 50'],
   ])('refuses %j, ignores it if it came early, and accepts the next valid answer', async (wrong, why) => {
     const id = await create('ask');
@@ -78,7 +78,7 @@ describe('a question', () => {
 
   it('of a child run can be declined, but not approved, by whoever started the parent', async () => {
     const { id } = await work(await create('parent'));
-    await expect(engine.control.approve(`${id}~child`, yes('kim', 5))).rejects.toThrow('somebody else');
+    await expect(engine.control.approve(`${id}~child`, yes('kim', 5))).rejects.toThrow('someone else');
     await engine.control.approve(`${id}~child`, { ...yes('kim'), answer: 'no' });
     expect((await work(id)).result).toMatchObject({ result: { answer: 'no' } });
   });

@@ -87,7 +87,7 @@ describe('a lease', () => {
     const third = await create(engine, 'third');
     await inState(engine, third, 'waiting');
     expect((await engine.runs.get(third))?.waiting?.for).toBe(
-      `"hypervisor hv1", which ${first} has (first drains it)`,
+      `"hypervisor hv1", which is held by ${first} (first drains it)`,
     );
 
     if (away === undefined) leave.open();
@@ -345,7 +345,7 @@ describe('a cancel', () => {
 
     expect(await engine.work(id)).toBe('refused');
     expect(did).toEqual([]);
-    await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has ended already (cancelled)');
+    await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has already ended (cancelled)');
   });
 
   it('aborts disruptive steps and refuses new ones, but allows cleanup', async () => {
@@ -463,7 +463,7 @@ describe('a kill', () => {
     expect(await other.runs.get(id)).toEqual(killed);
     expect(killed).toMatchObject({ state: 'cancelled', killed: true, error: 'killed by kim: looked at it' });
     expect(did).toEqual(['one']);
-    expect(testBed.logged.join('\n')).toContain('lost ownership');
+    expect(testBed.logged.join('\n')).toContain('has stopped updating the run');
   });
 
   it('leaves a resumable run, whose interrupted step is handled according to its effect', async () => {
@@ -566,7 +566,7 @@ describe('a decision', () => {
     expect(await engine.work(id)).toBe('cancelled');
 
     await expect(engine.control.decide(id, { step: 'reboot', happened: 'yes', ...KIM })).rejects.toThrow(
-      'has ended already (cancelled)',
+      'has already ended (cancelled)',
     );
     expect(await stateOf(engine, id)).toBe('cancelled');
   });
@@ -698,7 +698,7 @@ describe('a request whose response was lost', () => {
     const id = await create(engine);
 
     expect(await engine.control.cancel(id, KIM)).toBe('cancelled');
-    await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has ended already');
+    await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has already ended');
   });
 
   it('is confirmed: kill, with the steps that were under way, and resume', async () => {

@@ -31,7 +31,7 @@ const engine = await Engine.open<object>({
     info: () => {},
     warn: (message, fields) => {
       const run = fields !== undefined && 'run' in fields ? String(fields.run) : undefined;
-      if (/lost ownership|lease was not renewed/.test(message) && run !== undefined) {
+      if (/has stopped updating the run|lease was not renewed/.test(message) && run !== undefined) {
         addLine(world.losses, `${process.pid} ${run}`);
       }
     },

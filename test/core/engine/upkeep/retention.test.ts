@@ -229,7 +229,7 @@ describe('runs', () => {
     const engine = await engineOf();
 
     expect(engine.describeMissingRun('quiet~20200102T030405Z')).toBe(
-      'there is no run quiet~20200102T030405Z any more: runs are deleted 90 days after they end',
+      'there is no run quiet~20200102T030405Z any more, because runs are deleted 90 days after they end',
     );
     expect(engine.describeMissingRun('quiet~20990102T030405Z')).toBe(
       'there is no run quiet~20990102T030405Z',

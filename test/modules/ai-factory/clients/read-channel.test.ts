@@ -85,7 +85,7 @@ describe('the channel', () => {
       '  pgp.fingerprints[0]: is not a valid fingerprint of a PGP key (40 characters, 0–9 and A–F)',
       '  minisign[0]: is not a valid minisign public key (RWQ…, 56 characters)',
       '  product: unknown key, did you mean `products`?',
-      '7 faults; nothing was done.',
+      '7 errors; nothing was done.',
     ]);
   });
 

@@ -70,9 +70,9 @@ components:
       '  components[1].minutes: ends before it begins: [from, to] in minutes (line 5)',
       '  components[1].step: unknown key, did you mean `steps`? (line 5)',
       '  components[2].id: "Node OS" does not match /^[a-z][a-z0-9-]{0,60}$/ (line 6)',
-      '  components[2].order: 0 is too small: at least 1 (line 6)',
+      '  components[2].order: 0 is too small: it must be at least 1 (line 6)',
       '  components[2].steps[0]: is empty (line 6)',
-      '6 faults; nothing was done.',
+      '6 errors; nothing was done.',
     ].join('\n'),
   );
 });

@@ -140,9 +140,9 @@ describe('nightshift plan defragment', () => {
       out: '',
       err: [
         'broken.json',
-        '  servers[0].ramMb: -1 is too small: at least 0',
+        '  servers[0].ramMb: -1 is too small: it must be at least 0',
         '  servers[0].hypervisor: there is no hypervisor named hv9',
-        '2 faults; nothing was done.\n',
+        '2 errors; nothing was done.\n',
       ].join('\n'),
     });
   });

@@ -119,7 +119,7 @@ function timeless(value: unknown): string {
       .replaceAll(/\w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC/g, 'then')
       // The run may last past midnight.
       .replaceAll(/\w{3} \d+ \w{3} \d{4}/g, 'that day')
-      .replaceAll(/ \(try \d\)/g, '')
+      .replaceAll(/ \(attempt \d\)/g, '')
       .replaceAll(/until \d\d:\d\d UTC/g, 'until then')
       .replaceAll(/migration-?\s?\d+/g, 'migration')
   );

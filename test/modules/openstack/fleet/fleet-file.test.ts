@@ -125,12 +125,12 @@ describe('a fleet in a file', () => {
     [
       'a size is negative',
       { ...whole, hypervisors: [{ ...hv1, ramMb: -1 }, hv2] },
-      'hypervisors[0].ramMb: -1 is too small: at least 0',
+      'hypervisors[0].ramMb: -1 is too small: it must be at least 0',
     ],
     [
       'a ratio would leave nothing',
       { ...whole, hypervisors: [{ ...hv1, cpuRatio: 0 }, hv2] },
-      'hypervisors[0].cpuRatio: 0 is too small: more than 0',
+      'hypervisors[0].cpuRatio: 0 is too small: it must be more than 0',
     ],
     [
       'a number is left out',
@@ -140,7 +140,7 @@ describe('a fleet in a file', () => {
     [
       'a server dirties its memory faster than it can be copied',
       { ...whole, servers: [{ ...s1, dirtyRatio: 1 }] },
-      'servers[0].dirtyRatio: 1 is too large: less than 1',
+      'servers[0].dirtyRatio: 1 is too large: it must be less than 1',
     ],
     [
       'a time has no zone',
@@ -218,14 +218,14 @@ describe('a fleet in a file', () => {
     ['a row is none', { ...whole, servers: [s1, 7] }, 'servers[1]: must be a mapping (key: value)'],
     ['it is a list', [], 'must be a mapping (key: value)'],
   ])('is refused where %s', (_, data, fault) => {
-    expect(refusal(data)).toEqual(['small.json', `  ${fault}`, '1 fault; nothing was done.']);
+    expect(refusal(data)).toEqual(['small.json', `  ${fault}`, '1 error; nothing was done.']);
   });
 
   it('is refused if it is not valid JSON', () => {
     expect(refusal('{"format":')).toEqual([
       'small.json',
       '  is not valid JSON: Unexpected end of JSON input',
-      '1 fault; nothing was done.',
+      '1 error; nothing was done.',
     ]);
   });
 
@@ -242,7 +242,7 @@ describe('a fleet in a file', () => {
       'small.json',
       '  servers[0].vcpus: "four" is not a number',
       '  servers[1].hypervisor: there is no hypervisor named hv9',
-      '2 faults; nothing was done.',
+      '2 errors; nothing was done.',
     ]);
   });
 
@@ -255,7 +255,7 @@ describe('a fleet in a file', () => {
     expect(lines.slice(-3)).toEqual([
       '  servers[49].hypervisor: there is no hypervisor named hv9',
       '  and 13 more',
-      '63 faults; nothing was done.',
+      '63 errors; nothing was done.',
     ]);
   });
 

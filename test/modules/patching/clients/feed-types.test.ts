@@ -42,7 +42,7 @@ describe('a feed of the configuration', () => {
       message: 'The feed pakitti is not configured under `feeds`: unknown feed, did you mean `pakiti`?',
     });
     await expect(feedOf({}, 'pakiti')).rejects.toThrow(
-      'The feed pakiti is not configured under `feeds`: unknown feed; there are none',
+      'The feed pakiti is not configured under `feeds`: unknown feed; none are defined',
     );
   });
 

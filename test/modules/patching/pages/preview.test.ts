@@ -74,7 +74,7 @@ it('shows the next notice of an owner, when it will be sent, and what is missing
 it.each([
   ['html', '<p>Hello</p>\n{{ servr.name }}', 'patch-notice.html.liquid, line 2: undefined variable: servr'],
   ['txt', 'Subject: x\n\n{% if kind %}', 'patch-notice.txt.liquid, line 3: tag {% if kind %} not closed'],
-  ['txt', 'Hello', 'patch-notice.txt.liquid: its first line must be `Subject: …`'],
+  ['txt', 'Hello', 'patch-notice.txt.liquid: the first line must be `Subject: …`'],
 ])('names the file and line of a template that has become invalid (%s: %j)', async (kind, text, fault) => {
   const file = join(templates, `patch-notice.${kind}.liquid`);
   writeFileSync(file, text);

@@ -44,7 +44,10 @@ describe('the policy', () => {
       policy: { minServerAge: 7 },
       fault: 'minServerAge: "7" is not a valid duration (30s, 5m, 12h, 7d or 2w)',
     },
-    { policy: { workday: { from: '18:00' } }, fault: 'workday: to (17:00) is not later than from (18:00)' },
+    {
+      policy: { workday: { from: '18:00' } },
+      fault: 'workday: `to` (17:00) must be later than `from` (18:00)',
+    },
     {
       policy: { workday: { to: '24:00' } },
       fault: 'workday.to: "24:00" is not a valid time of day (00:00–23:59)',
@@ -67,7 +70,7 @@ describe('the policy', () => {
     },
     {
       policy: { rules: [{ match: { scoreMin: 11 }, grace: '1d' }] },
-      fault: 'rules[0].match.scoreMin: 11 is too large: at most 10',
+      fault: 'rules[0].match.scoreMin: 11 is too large: it must be at most 10',
     },
     {
       policy: { rules: [{ match: { severity: ['hihg'] }, grace: '1d' }] },
@@ -81,7 +84,7 @@ describe('the policy', () => {
     {
       policy: { escalation: [{ at: '2d', to: ['owner'] }] },
       fault:
-        'escalation[0].at: "2d" is neither first nor a number of days relative to the due date (-2d, +0d, +3wd)',
+        'escalation[0].at: "2d" must be "first" or a number of days relative to the due date (-2d, +0d, +3wd)',
     },
     {
       policy: { escalation: [{ at: 'first', to: ['owner'], propose: ['delete'] }] },
@@ -89,7 +92,7 @@ describe('the policy', () => {
     },
     {
       policy: { resolve: { afterCompletePolls: 0 } },
-      fault: 'resolve.afterCompletePolls: 0 is too small: at least 1',
+      fault: 'resolve.afterCompletePolls: 0 is too small: it must be at least 1',
     },
     { policy: { quietHours: { from: '18:00' } }, fault: 'quietHours.to: is missing' },
   ])('is rejected: $fault', ({ policy, fault }) => {

@@ -464,7 +464,7 @@ describe('a pitfall of Pakiti', () => {
     );
     await expect(poll(server, { silentMs: 50 })).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining('the response was interrupted: no data for 0.05 s'),
+      message: expect.stringContaining('the response was interrupted: no data was received for 0.05 s'),
     });
     await expect(poll(server, { wholeMs: 50 })).rejects.toMatchObject({
       retryable: true,

@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mapWithLimit } from '../../src/common/concurrency-limit.ts';
 
-describe('in parallel', () => {
-  it('returns results in order, and never exceeds the limit', async () => {
+describe('running tasks in parallel', () => {
+  it('returns the results of parallel tasks in order and never exceeds the concurrency limit', async () => {
     const cases = fc.tuple(fc.array(fc.integer({ min: 0, max: 5 })), fc.integer({ min: 1, max: 9 }));
     await fc.assert(
       fc.asyncProperty(cases, async ([turns, limit]) => {
@@ -25,7 +25,7 @@ describe('in parallel', () => {
     );
   });
 
-  it('starts nothing more after a failure', async () => {
+  it('starts no more tasks after one task has failed', async () => {
     const begun: number[] = [];
 
     const work = mapWithLimit([1, 2, 3, 4, 5, 6], 2, async (item) => {

@@ -6,6 +6,6 @@ it.each([
   ['', '811c9dc5'],
   ['a', 'e40c292c'],
   ['foobar', 'bf9cf968'],
-])('of %j is %s, as in the test vectors of FNV-1a', (text, expected) => {
+])('the fingerprint of %j is %s, as in the FNV-1a test vectors', (text, expected) => {
   expect(fingerprint(text)).toBe(expected);
 });

@@ -16,7 +16,7 @@ const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-describe('an instant', () => {
+describe('formatting a point in time', () => {
   it.each([
     ['2026-11-24T22:58:00Z', 'UTC', 'Tue 24 Nov 2026 22:58 UTC'],
     ['2026-11-24T22:58:59Z', 'Europe/London', 'Tue 24 Nov 2026 22:58 GMT'],
@@ -24,11 +24,11 @@ describe('an instant', () => {
     ['2026-11-24T22:58:00Z', 'Europe/Berlin', 'Tue 24 Nov 2026 23:58 CET'],
     ['2026-07-01T00:00:00Z', 'America/New_York', 'Tue 30 Jun 2026 20:00 EDT'],
     ['2026-11-24T22:58:00Z', 'Asia/Tokyo', 'Wed 25 Nov 2026 07:58 GMT+9'],
-  ])('%s is formatted with weekday, year and zone: %s, "%s"', (instant, zone, said) => {
+  ])('formats %s with weekday, year and time zone (%s) as "%s"', (instant, zone, said) => {
     expect(formatInstant(new Date(instant), zone)).toBe(said);
   });
 
-  it('has a date that depends on the time zone', () => {
+  it('shows the date that applies in the given time zone', () => {
     const newYear = new Date('2027-01-01T00:30:00Z');
 
     expect(formatDay(newYear, 'UTC')).toBe('Fri 1 Jan 2027');
@@ -36,18 +36,18 @@ describe('an instant', () => {
   });
 });
 
-describe('two days', () => {
+describe('formatting a range of dates', () => {
   it.each([
     ['2026-12-01', '2026-12-03', 'between 1 and 3 Dec 2026'],
     ['2026-11-28', '2026-12-03', 'between 28 Nov and 3 Dec 2026'],
     ['2026-12-28', '2027-01-03', 'between 28 Dec 2026 and 3 Jan 2027'],
     ['2026-12-01T01:00:00Z', '2026-12-01T23:00:00Z', 'on Tue 1 Dec 2026'],
-  ])('%s and %s are told apart: %s', (from, to, said) => {
+  ])('formats the range from %s to %s as %s', (from, to, said) => {
     expect(formatDateRange(new Date(from), new Date(to), 'UTC')).toBe(said);
   });
 });
 
-describe('a duration', () => {
+describe('formatting a duration', () => {
   it.each([
     [0, '0 s'],
     [400, '400 ms'],
@@ -61,15 +61,15 @@ describe('a duration', () => {
     [48 * HOUR, '2 days'],
     [3 * DAY + 4 * HOUR, '3 days 4 h'],
     [-90 * SECOND, '-2 min'],
-  ])('of %d ms is "%s"', (ms, said) => {
+  ])('formats a duration of %d ms as "%s"', (ms, said) => {
     expect(formatDuration(ms)).toBe(said);
   });
 
-  it('that is an estimate says so', () => {
+  it('marks an estimated duration as approximate', () => {
     expect(formatEstimate(6 * MINUTE)).toBe('~6 min');
   });
 
-  it('never fills a unit that has a larger one, and is never off by more than the smaller unit', () => {
+  it('always uses the largest unit that fits a duration, and rounds by no more than the smaller unit', () => {
     const size: Record<string, number> = { ms: 1, s: SECOND, min: MINUTE, h: HOUR, days: DAY };
 
     fc.assert(
@@ -89,18 +89,18 @@ describe('a duration', () => {
   });
 });
 
-describe('a count', () => {
+describe('formatting a count', () => {
   it.each([
     [formatCount(2, 'server'), '2 servers'],
     [formatCount(1, 'server'), '1 server'],
     [formatCount(0, 'server'), 'no servers'],
     [formatCount(2, 'entry', 'entries'), '2 entries'],
-  ])('agrees with its noun: %s', (said, expected) => {
+  ])('uses the singular or plural noun that matches the count: %s', (said, expected) => {
     expect(said).toBe(expected);
   });
 });
 
-describe('a list', () => {
+describe('formatting a list', () => {
   it.each([
     [0, 2, 'none'],
     [1, 2, 'hv01'],
@@ -109,7 +109,7 @@ describe('a list', () => {
     [4, 2, 'hv01, hv02 and 2 more'],
     [9, 2, 'hv01, hv02 and 7 more'],
     [4, undefined, 'hv01, hv02, hv03 and hv04'],
-  ])('of %d, %s of them shown, is "%s"', (count, shown, said) => {
+  ])('formats a list of %d items, with %s of them shown, as "%s"', (count, shown, said) => {
     const names = Array.from({ length: count }, (_, i) => `hv0${i + 1}`);
 
     expect(formatList(names, shown)).toBe(said);

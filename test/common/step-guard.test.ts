@@ -17,7 +17,7 @@ const refuse = (): never => {
   throw new Error('the lease is over');
 };
 
-describe('a step that may not act any more', () => {
+describe('a step that is no longer allowed to make changes', () => {
   let server: http.Server;
   let url: URL;
   let seen: string[];
@@ -41,12 +41,12 @@ describe('a step that may not act any more', () => {
     return callHttp(call, { timeoutMs: 10_000, signal: new AbortController().signal });
   }
 
-  it('sends no request of the step `http`', async () => {
+  it('an `http` step sends no request once it is no longer allowed to make changes', async () => {
     await expect(guarded(refuse, post)).rejects.toThrow('the lease is over');
     expect(seen).toEqual([]);
   });
 
-  it('may read from OpenStack, but changes nothing', async () => {
+  it('a step that is no longer allowed to make changes can still read from OpenStack', async () => {
     const exchange = openHttpClient().send;
     const limits = { url, headers: {}, connectMs: 10_000, answerMs: 10_000 };
 
@@ -60,7 +60,7 @@ describe('a step that may not act any more', () => {
     expect(seen).toEqual(['GET']);
   });
 
-  it('starts no command on a host, even if it was already connecting', async () => {
+  it('a step that is no longer allowed to make changes starts no command on a host, even if it was already connecting', async () => {
     const sshd = await startSshd();
     onTestFinished(() => sshd.stop());
     const { user, userKey: key, port } = sshd;
@@ -83,7 +83,7 @@ describe('a step that may not act any more', () => {
     expect(existsSync(file)).toBe(false);
   });
 
-  it('includes any step whose lease could not be renewed', async () => {
+  it('a step whose lease could not be renewed is not allowed to make changes', async () => {
     const testBed = await openTestBed();
     onTestFinished(() => testBed.close());
     const silent =
@@ -110,7 +110,7 @@ describe('a step that may not act any more', () => {
   });
 });
 
-it('work outside a step is not refused because of a step', () => {
+it('work outside any step is not blocked by a step that was stopped', () => {
   expect(() => guarded(refuse, assertMayAct)).toThrow('the lease is over');
   expect(() => guarded(refuse, () => unguarded(assertMayAct))).not.toThrow();
 });

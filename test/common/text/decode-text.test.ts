@@ -13,10 +13,10 @@ it.each([
   ['UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
   ['big-endian UTF-16 without a mark', Buffer.from(TEXT, 'utf16le').swap16()],
   ['CR line ends', Buffer.from(TEXT.replaceAll('\n', '\r'))],
-])('reads a configuration in %s', (_, bytes) => {
+])('reads a configuration file that is encoded in %s', (_, bytes) => {
   expect(parseYaml(decodeText(bytes)).data).toEqual({ reason: 'Gebühr 5 €' });
 });
 
-it('reads no-break spaces after keys and in the indentation as spaces', () => {
+it('treats no-break spaces after YAML keys and in the indentation as ordinary spaces', () => {
   expect(parseYaml('a:\u00A01\nb:\n\u00A0\u00A0c: 2\n').data).toEqual({ a: 1, b: { c: 2 } });
 });

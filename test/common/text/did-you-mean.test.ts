@@ -11,15 +11,15 @@ describe('didYouMean', () => {
     { slip: 'another case', word: 'STARTBY', meant: 'startBy' },
     { slip: 'a swap in a short word', word: 'no', meant: 'on' },
     { slip: 'two slips in a long word', word: 'Europ/Londno', meant: 'Europe/London' },
-  ])('finds the word behind $slip: $word', ({ word, meant }) => {
+  ])('suggests the intended word after a typo ($slip): $word', ({ word, meant }) => {
     expect(didYouMean(word, ['hosts', 'limit', 'startBy', 'on', 'Europe/London'])).toBe(meant);
   });
 
-  it.each(['colour', 'x', ''])('suggests nothing if no word is close: "%s"', (word) => {
+  it.each(['colour', 'x', ''])('suggests nothing if no known word is similar to "%s"', (word) => {
     expect(didYouMean(word, ['limit', 'hosts', 'armed'])).toBeUndefined();
   });
 
-  it('prefers the nearer of two near words', () => {
+  it('suggests the closer of two similar words', () => {
     expect(didYouMean('renewMz', ['renewals', 'leaseMs', 'renewMs'])).toBe('renewMs');
   });
 });

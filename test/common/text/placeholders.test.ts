@@ -7,10 +7,10 @@ it.each([
   ['{{ constructor }} {{.State}}', {}, '{{ constructor }} {{.State}}'],
   ['{{ a }} {{ b }}', { a: '{{ b }}', b: '$&' }, '{{ b }} $&'],
   ['{{{ a }}}', { a: '1' }, '{1}'],
-])('fills %j with %j', (text, values, filled) => {
+])('fills the placeholders in %j with %j', (text, values, filled) => {
   expect(fillPlaceholders(text, values)).toBe(filled);
 });
 
-it('lists the names of complete placeholders', () => {
+it('lists the names of the placeholders in a text, ignoring incomplete ones', () => {
   expect(placeholderNames('{{ a }} {{b.c}} {{ open')).toEqual(['a', 'b.c']);
 });

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asTyped, shellQuote } from '../../../src/common/text/shell-quote.ts';
 
-it('lets a shell read back any words as they are', () => {
+it('quotes any arguments so that a shell reads them back unchanged', () => {
   const word = fc.string({
     unit: fc.oneof(
       fc.constantFrom("'", '"', '\\', '$', '`', '\n', ' ', '!', '~', '*'),

@@ -12,7 +12,7 @@ describe('cronFault', () => {
     '  0   3  *  *  sun ',
     '0 0 29 2 *',
     '0 0 31 2 mon',
-  ])('accepts "%s"', (expression) => {
+  ])('accepts the cron expression "%s"', (expression) => {
     expect(cronFault(expression)).toBeUndefined();
   });
 
@@ -37,7 +37,7 @@ describe('cronFault', () => {
     ['1,,2 * * * *', '"" is not a valid minute (0–59)'],
     ['*-5 * * * *', '"*-5" is not a valid minute (0–59)'],
     ['-5 * * * *', '"-5" is not a valid minute (0–59)'],
-  ])('says what is wrong with "%s": %s', (expression, fault) => {
+  ])('rejects the cron expression "%s" with the error: %s', (expression, fault) => {
     expect(cronFault(expression)).toBe(fault);
   });
 });
@@ -71,11 +71,11 @@ describe('parseCron', () => {
     ['@hourly', { minutes: [0], hours: all(0, 23), followsClock: true }],
   ];
 
-  it.each(recorded)('reads %s as Debian’s cron does', (expression, times) => {
+  it.each(recorded)('parses the cron expression %s in the same way as Debian’s cron', (expression, times) => {
     expect(parseCron(expression)).toMatchObject(times);
   });
 
-  it('continues to the end of the range after a value with a step', () => {
+  it('treats a single cron value with a step as a range up to the maximum of the field', () => {
     expect(parseCron('5/20 * * * *').minutes).toEqual([5, 25, 45]);
   });
 });

@@ -19,14 +19,14 @@ describe('a duration', () => {
     ['86400s', 86_400_000],
     ['1h 30m', 5_400_000],
     ['1d12h', 129_600_000],
-  ])('written as %j is %i ms in settings, YAML jobs and deadlines', (text, ms) => {
+  ])('parses the duration %j as %i ms in settings, YAML jobs and deadlines', (text, ms) => {
     expect(durationMs(Span.parse(text))).toBe(ms);
     expect(Duration.parse(text)).toBe(ms);
     expect(parseDeadline(text, 'UTC', NOW)).toEqual(new Date(NOW.getTime() + ms));
   });
 
   it.each(['', '7', 'd', '-1h', '1.5h', '1y', '1H', '5ms', '5min', '1h 30', ' 1h', '1h ', '5wd'])(
-    'written as %j is refused in all of them',
+    'rejects the duration %j in settings, YAML jobs and deadlines',
     (text) => {
       const message = `"${text}" is not a valid duration (30s, 5m, 12h, 7d or 2w)`;
       expect(Span.safeParse(text).error?.issues).toMatchObject([{ message }]);
@@ -36,12 +36,12 @@ describe('a duration', () => {
     },
   );
 
-  it('may be zero in settings, but not in a YAML job', () => {
+  it('allows a duration of zero in settings, but not in a YAML job', () => {
     expect(durationFault('0h')).toBeUndefined();
     expect(Duration.safeParse('0h').error?.issues).toMatchObject([{ message: 'must be longer than zero' }]);
   });
 
-  it('is refused if it is too long for a number, or as a deadline for a date', () => {
+  it('rejects a duration that is too long to be stored as a number or a date', () => {
     expect(parseDuration(`${'9'.repeat(400)}s`)).toBeUndefined();
     expect(parseDeadline('9999999d', 'UTC', NOW)).toBeUndefined();
   });

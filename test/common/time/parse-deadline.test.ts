@@ -18,7 +18,7 @@ it.each([
   { text: '8h', means: '2026-11-25T06:41:00.000Z' },
   { text: '3d', means: '2026-11-27T22:41:00.000Z' },
   { text: '2w', means: '2026-12-08T22:41:00.000Z' },
-])('reads $text as $means in Berlin', ({ text, means }) => {
+])('parses the deadline $text as $means in Berlin time', ({ text, means }) => {
   expect(parseDeadline(text, 'Europe/Berlin', NOW)?.toISOString()).toBe(means);
 });
 
@@ -35,7 +35,7 @@ it.each([
   '3 days',
   '-3d',
   'd',
-])('rejects "%s"', (text) => {
+])('rejects the deadline "%s"', (text) => {
   expect(parseDeadline(text, 'UTC', NOW)).toBeUndefined();
 });
 
@@ -47,7 +47,7 @@ it.each([
   },
   { text: '2026-11-24T22:41', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },
   { text: '0h', fault: 'Tue 24 Nov 2026 22:41 UTC is in the past' },
-])('says what is wrong with "$text"', ({ text, fault }) => {
+])('explains why the deadline "$text" is invalid', ({ text, fault }) => {
   expect(deadlineFrom(text, { now: NOW, zone: 'UTC' })).toEqual({ fault });
 });
 
@@ -56,7 +56,7 @@ it.each([
   ['00:15', '2026-10-24T22:15:00.000Z'],
   ['today', '2026-10-24T21:59:00.000Z'],
   ['tomorrow 08:00', '2026-10-25T07:00:00.000Z'],
-])('reads %s at 00:30 in Prague, the day before clocks go back', (text, means) => {
+])('parses the deadline %s at 00:30 in Prague on the day before the clocks go back', (text, means) => {
   expect(parseDeadline(text, 'Europe/Prague', new Date('2026-10-23T22:30Z'))?.toISOString()).toBe(means);
 });
 
@@ -65,12 +65,12 @@ it.each([
   ['2027-01-14T17:00:30Z', '2027-01-14T17:00:30.000Z'],
   ['Thu 9:00', '2026-11-26T09:00:00.000Z'],
   ['9:05', '2026-11-25T09:05:00.000Z'],
-])('reads %s', (text, means) => {
+])('parses the deadline %s', (text, means) => {
   expect(parseDeadline(text, 'UTC', NOW)?.toISOString()).toBe(means);
 });
 
 it.each(['02:30', '2026-10-25T02:30'])(
-  'takes %s for its second occurrence once the first has passed',
+  'uses the second occurrence of the repeated time %s once the first has passed',
   (text) => {
     // It is 02:45 in summer time, and the clocks go back at 03:00.
     const now = new Date('2026-10-25T00:45Z');

@@ -13,7 +13,7 @@ describe('zoneFault', () => {
     'EST5EDT',
     'Singapore',
     '+01:00',
-  ])('accepts %s, and reads it as intended', (zone) => {
+  ])('accepts the time zone %s and interprets it correctly', (zone) => {
     expect(zoneFault(zone)).toBeUndefined();
   });
 
@@ -28,7 +28,7 @@ describe('zoneFault', () => {
     ['Europe/Londn', '"Europe/Londn" is not a known time zone, did you mean `Europe/London`?'],
     ['Middle-Earth', '"Middle-Earth" is not a known time zone; use a name such as Europe/London'],
     ['', '"" is not a known time zone; use a name such as Europe/London'],
-  ])('refuses "%s": %s', (zone, fault) => {
+  ])('rejects the time zone "%s" with the error: %s', (zone, fault) => {
     expect(zoneFault(zone)).toBe(fault);
   });
 });

@@ -40,7 +40,7 @@ describe('windowAt', () => {
       day: '2026-12-23',
       mayStart: true,
     },
-  ])('is open $when', ({ now, day, mayStart }) => {
+  ])('the maintenance window is open $when', ({ now, day, mayStart }) => {
     const state = windowAt(nightly, 'Europe/London', new Date(now));
 
     expect(state).toMatchObject({ current: { day }, mayStart });
@@ -56,7 +56,7 @@ describe('windowAt', () => {
       next: '2026-11-30T22:00Z',
     },
     { when: 'in an excepted night', now: '2026-12-28T23:00Z', next: '2027-01-04T22:00Z' },
-  ])('is closed $when, and says when it opens', ({ now, next }) => {
+  ])('the maintenance window is closed $when, and reports when it opens next', ({ now, next }) => {
     const state = windowAt(nightly, 'Europe/London', new Date(now));
 
     expect(state).toMatchObject({ mayStart: false, next: { opensAt: new Date(next) } });
@@ -112,15 +112,18 @@ describe('windowAt', () => {
       startBy: '2026-11-01T09:00Z',
       backBy: '2026-11-01T10:00Z',
     },
-  ])('keeps to the wall clock in the night when $night', ({ zone, now, opensAt, startBy, backBy }) => {
-    const { current } = windowAt(everyNight, zone, new Date(now));
+  ])(
+    'the maintenance window follows local time in the night when $night',
+    ({ zone, now, opensAt, startBy, backBy }) => {
+      const { current } = windowAt(everyNight, zone, new Date(now));
 
-    expect(current).toMatchObject({
-      opensAt: new Date(opensAt),
-      startBy: new Date(startBy),
-      backBy: new Date(backBy),
-    });
-  });
+      expect(current).toMatchObject({
+        opensAt: new Date(opensAt),
+        startBy: new Date(startBy),
+        backBy: new Date(backBy),
+      });
+    },
+  );
 
   it.each([
     {
@@ -135,13 +138,13 @@ describe('windowAt', () => {
       now: '2026-10-25T01:40Z',
       opensAt: '2026-10-25T00:30Z',
     },
-  ])('$what', ({ open, now, opensAt }) => {
+  ])('the maintenance window handles a daylight saving change: $what', ({ open, now, opensAt }) => {
     const window = { ...everyNight, open };
 
     expect(windowAt(window, 'Europe/Berlin', new Date(now)).current?.opensAt).toEqual(new Date(opensAt));
   });
 
-  it('may start for as long after the gap when all time for starting is skipped', () => {
+  it('moves the start period of a window forward when daylight saving time skips all of it', () => {
     const window = { ...everyNight, open: '02:00', startBy: '03:00', backBy: '06:00' };
     const whyAt = (now: string) =>
       whyNotNow({ name: 'night', times: window, zone: 'Europe/Berlin' }, new Date(now), 0);
@@ -153,13 +156,13 @@ describe('windowAt', () => {
     expect(whyAt('2027-03-29T01:00Z')).toBe('no new work may start after 03:00 (window night)');
   });
 
-  it('never opens when every day is excepted', () => {
+  it('a maintenance window never opens if every day is excluded', () => {
     const window = { ...nightly, except: [{ from: '2000-01-01', to: '2100-01-01' }] };
 
     expect(windowAt(window, 'UTC', new Date('2026-11-24T23:00Z'))).toEqual({ mayStart: false });
   });
 
-  it('is open all the time when each day ends where the next begins', () => {
+  it('a maintenance window is always open if each day ends when the next one begins', () => {
     const window = { ...everyNight, open: '00:00', startBy: '00:00', backBy: '00:00' };
 
     fc.assert(
@@ -169,7 +172,7 @@ describe('windowAt', () => {
     );
   });
 
-  it('agrees with a reference that checks the wall clock every minute', () => {
+  it('the window calculation agrees with a reference implementation that checks every minute', () => {
     fc.assert(
       fc.property(windows, zones, instants, (window, zone, now) => {
         const state = windowAt(window, zone, now);
@@ -195,7 +198,7 @@ describe('windowFault', () => {
     { open: '22:00', startBy: '05:00', backBy: '05:00' },
     { open: '09:00', startBy: '16:00', backBy: '17:00' },
     { open: '00:00', startBy: '00:00', backBy: '00:00' },
-  ])('accepts $open, $startBy, $backBy', (window) => {
+  ])('accepts a window with open $open, startBy $startBy and backBy $backBy', (window) => {
     expect(windowFault(window)).toBeUndefined();
   });
 
@@ -203,7 +206,7 @@ describe('windowFault', () => {
     { why: 'after backBy', window: { open: '22:00', startBy: '06:00', backBy: '05:00' } },
     { why: 'before open', window: { open: '22:00', startBy: '21:00', backBy: '05:00' } },
     { why: 'open itself', window: { open: '22:00', startBy: '22:00', backBy: '05:00' } },
-  ])('refuses a startBy that is $why', ({ window }) => {
+  ])('rejects a window whose startBy is $why', ({ window }) => {
     expect(windowFault(window)).toBe(
       `startBy (${window.startBy}) is not between open (22:00) and backBy (05:00)`,
     );

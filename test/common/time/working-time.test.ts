@@ -86,7 +86,7 @@ describe('endOfWork', () => {
       grace: '1d',
       due: '2026-10-25T17:00Z',
     },
-  ])('is $what', ({ start, grace, due }) => {
+  ])('the due date is $what', ({ start, grace, due }) => {
     expect(end(start, grace)).toBe(due);
   });
 
@@ -96,11 +96,11 @@ describe('endOfWork', () => {
     { zone: 'Pacific/Kiritimati', start: '2026-11-22T12:00Z', due: '2026-11-24T03:00Z' },
     { zone: 'Pacific/Pago_Pago', start: '2026-11-21T09:00Z', due: '2026-11-24T04:00Z' },
     { zone: 'Asia/Kathmandu', start: '2026-11-20T09:00Z', due: '2026-11-23T11:15Z' },
-  ])('counts the days of $zone from $start on', ({ zone, start, due }) => {
+  ])('counts days in the time zone $zone, starting from $start', ({ zone, start, due }) => {
     expect(end(start, '1wd', { ...LONDON, zone })).toBe(due);
   });
 
-  it('is earlier for a negative count', () => {
+  it('the due date is earlier than the start for a negative number of days', () => {
     const due = new Date('2026-11-30T17:00Z');
 
     expect(endOfWork(due, parseOffset('-2d')!, LONDON)).toEqual(new Date('2026-11-28T17:00Z'));
@@ -108,13 +108,13 @@ describe('endOfWork', () => {
     expect(endOfWork(due, parseOffset('+0d')!, LONDON)).toEqual(due);
   });
 
-  it('falls back to any day if holidays leave none for a year', () => {
+  it('counts every day as a working day if holidays cover a whole year', () => {
     const holidays = [{ from: '2020-01-01', to: '2099-12-31' }];
 
     expect(end('2026-11-20T09:00Z', '2wd', { ...LONDON, holidays })).toBe('2026-11-22T17:00Z');
   });
 
-  it('is a working day, later for more days, and never before the start', () => {
+  it('the due date is always a working day, is never before the start, and is later for more days', () => {
     const start = fc.date({ min: new Date('2020-01-01'), max: new Date('2060-01-01'), noInvalidDate: true });
     const zone = fc.constantFrom('Europe/London', 'Pacific/Kiritimati', 'America/St_Johns', 'UTC');
     fc.assert(
@@ -131,13 +131,13 @@ describe('endOfWork', () => {
   });
 });
 
-describe('what a policy says of days', () => {
-  it.each(['7d', '2w', '5wd', '999d'])('may be %s', (text) => {
+describe('numbers of days in a patch policy', () => {
+  it.each(['7d', '2w', '5wd', '999d'])('accepts the grace period %s', (text) => {
     expect(graceFault(text)).toBeUndefined();
   });
 
   it.each(['', '0d', '0wd', '7', 'd', '-7d', '1.5d', '7 d', '1000d', '7D', '7days'])(
-    'may not be "%s"',
+    'rejects the grace period "%s"',
     (text) => {
       expect(graceFault(text)).toContain(`${JSON.stringify(text)} is not a valid number of days`);
     },
@@ -148,20 +148,20 @@ describe('what a policy says of days', () => {
     { text: 'weekly', days: { count: 7, working: false } },
     { text: '2wd', days: { count: 2, working: true } },
     { text: 'never', days: undefined },
-  ])('reminds $text', ({ text, days }) => {
+  ])('accepts the reminder interval $text', ({ text, days }) => {
     expect(remindFault(text)).toBeUndefined();
     expect(parseRemind(text)).toEqual(days);
   });
 
-  it.each(['hourly', '0d', ''])('does not remind "%s"', (text) => {
+  it.each(['hourly', '0d', ''])('rejects the reminder interval "%s"', (text) => {
     expect(remindFault(text)).toContain('must be daily, weekly, never or a number of days');
   });
 
-  it.each(['first', '-2d', '+0d', '+3wd'])('escalates at %s', (text) => {
+  it.each(['first', '-2d', '+0d', '+3wd'])('accepts the escalation time %s', (text) => {
     expect(offsetFault(text)).toBeUndefined();
   });
 
-  it.each(['2d', '', 'last', '+-2d', '--2d', '+d'])('does not escalate at "%s"', (text) => {
+  it.each(['2d', '', 'last', '+-2d', '--2d', '+d'])('rejects the escalation time "%s"', (text) => {
     expect(offsetFault(text)).toContain('must be "first" or a number of days relative to the due date');
   });
 });

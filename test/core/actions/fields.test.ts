@@ -16,7 +16,7 @@ const body = z.strictObject({
 });
 const action = { description: 'Tries.', body, flags: { key: false, exec: { placeholder: 'command' } } };
 
-it('gives each field a flag, unless the action leaves it out', () => {
+it('creates a command-line flag for each field of an action, unless the action excludes it', () => {
   const { options } = describeAction(new Command(), action);
 
   expect(options.map((one) => [one.flags, one.description, one.mandatory, one.argChoices])).toEqual([
@@ -28,7 +28,7 @@ it('gives each field a flag, unless the action leaves it out', () => {
   ]);
 });
 
-it('returns the values of flags and the defaults under the names of their fields', () => {
+it('returns flag values and defaults under the names of the action’s fields', () => {
   const typed = '--answer no --stop-servers --exec a --exec b --reason late'.split(' ');
   const command = describeAction(new Command(), action).parse(typed, { from: 'user' });
 
@@ -41,7 +41,7 @@ it('returns the values of flags and the defaults under the names of their fields
   });
 });
 
-it('gives each field a form field, with the changes of the form', () => {
+it('creates a form field for each field of an action, and applies the form’s overrides', () => {
   expect(actionFields({ body }, { key: false, exec: false, limit: { initial: '5' } })).toMatchObject([
     {
       name: 'answer',

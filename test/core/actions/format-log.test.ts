@@ -5,7 +5,7 @@ import { asChildLine, logRenderer, renderLogLine } from '../../../src/core/actio
 const line = (time: string, more = {}) =>
   JSON.stringify({ time, level: 'info', job: 'j', run: 'r', step: 'plan', message: 'done', ...more });
 
-it('formats times in the given zone, with a heading for each day', () => {
+it('formats log times in the given time zone, with a heading for each day', () => {
   const render = logRenderer('Europe/Berlin');
   const times = ['22:40:01.5', '22:59:59', '23:00:00', '23:41:07'].map((time) => `2026-11-24T${time}Z`);
 
@@ -19,7 +19,7 @@ it('formats times in the given zone, with a heading for each day', () => {
   ]);
 });
 
-it('shows duration, attempt and other fields of a line', () => {
+it('shows the duration, the attempt number and the other fields of a log line', () => {
   const more = { try: 2, level: 'warn', tookMs: 108_741, target: 'hv03', left: [1] };
 
   expect(renderLogLine(line('2026-11-24T22:40:01Z', more))).toBe(
@@ -27,9 +27,12 @@ it('shows duration, attempt and other fields of a line', () => {
   );
 });
 
-it.each(['no JSON', '5', '{"message":"x"}'])('shows a line that is not one of ours as it is: %s', (text) => {
-  expect(logRenderer('UTC')(text)).toEqual([text]);
-});
+it.each(['no JSON', '5', '{"message":"x"}'])(
+  'shows a log line in an unknown format unchanged: %s',
+  (text) => {
+    expect(logRenderer('UTC')(text)).toEqual([text]);
+  },
+);
 
 it.each([
   [
@@ -38,7 +41,7 @@ it.each([
   ],
   [{ level: 'warn', message: 'failed' }, ['22:40:01  hv07: migrate  warn: failed']],
   [{ level: 'info', message: 'done' }, []],
-])('shows the line %j of a child run as %j', (fields, shown) => {
+])('shows the log line %j of a child run as %j', (fields, shown) => {
   const json = JSON.stringify({
     time: '2026-11-24T22:40:01Z',
     run: 'a~1~hv07',

@@ -21,8 +21,8 @@ const three = {
   hv1: failed('2026-11-23T23:00:00Z'),
 };
 
-describe('the breaker of all reboots', () => {
-  it('opens when as many hypervisors as the rule says were left disabled within its days', () => {
+describe('the circuit breaker for all reboots', () => {
+  it('the reboot breaker opens when the configured number of hypervisors were left disabled within the configured days', () => {
     const open = openBreakers({}, three, { rule: RULE, now: NOW });
 
     expect(open).toEqual({
@@ -52,11 +52,11 @@ describe('the breaker of all reboots', () => {
       records: three,
       table: { 'reboot-hypervisors': closed('2026-11-20T23:00:00Z') },
     },
-  ])('stays closed when $what', ({ records, table }) => {
+  ])('the reboot breaker stays closed when $what', ({ records, table }) => {
     expect(openBreakers(table, records, { rule: RULE, now: NOW })).toEqual({});
   });
 
-  it('stays open, with its own words, until a person closes it', () => {
+  it('the reboot breaker stays open and keeps its original reason until an operator closes it', () => {
     const row: Breaker = { state: 'open', since: '2026-10-01T22:00:00Z', why: 'hv1 was left disabled' };
 
     expect(openBreakers({ 'reboot-hypervisors': row }, {}, { rule: RULE, now: NOW })).toEqual({
@@ -65,11 +65,11 @@ describe('the breaker of all reboots', () => {
   });
 });
 
-describe('the breaker of a kernel', () => {
+describe('the circuit breaker for one kernel version', () => {
   const rule = { ...RULE, perKernel: true };
   const records = { hv1: failed('2026-11-01T23:00:00Z'), hv2: failed('2026-11-23T23:00:00Z', '6.1.0-29') };
 
-  it('opens for each kernel with which a hypervisor failed, however long ago', () => {
+  it('a breaker opens for each kernel version with which a hypervisor failed, however long ago', () => {
     expect(Object.keys(openBreakers({}, records, { rule, now: NOW }))).toEqual([
       'kernel 6.1.0-28',
       'kernel 6.1.0-29',
@@ -79,7 +79,7 @@ describe('the breaker of a kernel', () => {
     );
   });
 
-  it('opens again only for what fails after a person closed it', () => {
+  it('a kernel breaker that an operator closed opens again only for new failures', () => {
     const table = { 'kernel 6.1.0-28': closed('2026-11-02T09:00:00Z') };
     const again = { ...records, hv3: failed('2026-11-03T23:00:00Z') };
 
@@ -88,7 +88,7 @@ describe('the breaker of a kernel', () => {
   });
 });
 
-it('whyBroken says since when, why, and how it is reset', () => {
+it('whyBroken says when and why a breaker opened, and how to reset it', () => {
   const breakers = {
     'kernel 6.1': { state: 'open', since: '2026-11-23T23:00:00Z', why: 'hv1 failed' } as const,
   };

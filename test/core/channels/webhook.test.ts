@@ -69,7 +69,7 @@ async function refusal(calling: Promise<void>): Promise<HttpError> {
 }
 
 describe('the webhook', () => {
-  it('posts JSON with an idempotency key, and signs it if there is a secret', async () => {
+  it('posts JSON to the webhook with an idempotency key, and signs it if a secret is configured', async () => {
     await post({ url: urlOf(), secret: 'shared' });
     await post({ url: urlOf() });
 
@@ -98,7 +98,7 @@ describe('the webhook', () => {
     [429, true],
     [500, true],
     [503, true],
-  ])('that returns %i is retried: %s', async (status, retryable) => {
+  ])('decides whether to retry a webhook that returns status %i: %s', async (status, retryable) => {
     answer = (response) => response.writeHead(status, { location: urlOf('/elsewhere') }).end('no');
 
     const error = await refusal(post({ url: urlOf() }));
@@ -108,7 +108,7 @@ describe('the webhook', () => {
     expect(seen).toHaveLength(1);
   });
 
-  it('that closes the connection without a response has an unknown outcome', async () => {
+  it('reports an unknown outcome if the webhook closes the connection without a response', async () => {
     answer = (response) => response.destroy();
 
     expect(await refusal(post({ url: urlOf() }))).toMatchObject({
@@ -117,7 +117,7 @@ describe('the webhook', () => {
     });
   });
 
-  it('that does not respond in time, or is closed meanwhile, has an unknown outcome', async () => {
+  it('reports an unknown outcome if the webhook times out or the client is closed during the request', async () => {
     const asked = Promise.withResolvers<void>();
     answer = () => asked.resolve();
     const closed = new AbortController();
@@ -132,7 +132,7 @@ describe('the webhook', () => {
     expect(await refusal(sending)).toMatchObject({ retryable: true, outcome: 'unknown' });
   });
 
-  it('that refuses the connection was not sent', async () => {
+  it('reports a message as not sent if the webhook refuses the connection', async () => {
     const gone = createServer();
     gone.listen(0, '127.0.0.1');
     await once(gone, 'listening');
@@ -145,7 +145,7 @@ describe('the webhook', () => {
     });
   });
 
-  it('with an untrusted certificate gets no request', async () => {
+  it('sends no request to a webhook with an untrusted certificate', async () => {
     const { key, cert } = makeCertificate();
     const secure = createSecureServer({ key, cert }, (request, response) => void listen(request, response));
     secure.listen(0, '127.0.0.1');
@@ -160,7 +160,7 @@ describe('the webhook', () => {
 });
 
 describe('the heartbeat', () => {
-  it('is a GET that expects 2xx', async () => {
+  it('sends the heartbeat as a GET request and expects a 2xx status', async () => {
     await ping(urlOf());
     expect(seen).toMatchObject([{ method: 'GET', url: '/hook/s3cret-token?key=s3cret', body: '' }]);
 

@@ -74,7 +74,7 @@ function passwordOf({ mail }: Config): Secret | undefined {
 }
 
 describe('the configuration file', () => {
-  it('lets a site send the password of its monitoring over HTTP if it says so', async () => {
+  it('allows the monitoring password to be sent over HTTP if `insecure` is set', async () => {
     const api = '{ url: "http://192.0.2.1:9093", user: admin, password: env:SECRET, insecure: true }';
 
     const { alertmanager } = await read(`alertmanager: ${api}`, { SECRET: 'kolla-password' });
@@ -82,7 +82,7 @@ describe('the configuration file', () => {
     expect(alertmanager).toMatchObject({ url: 'http://192.0.2.1:9093', login: { user: 'admin' } });
   });
 
-  it('is the one given on the command line, before all others', async () => {
+  it('prefers the configuration file that is given on the command line', async () => {
     await file('config/nightshift.yaml');
     const asked = await file('asked.yaml');
 
@@ -96,7 +96,7 @@ describe('the configuration file', () => {
     expect(config).toMatchObject({ file: asked, timezone: 'Europe/London' });
   });
 
-  it('is the one in NIGHTSHIFT_CONFIG, before the default locations', async () => {
+  it('prefers the file in NIGHTSHIFT_CONFIG to the default locations', async () => {
     await file('config/nightshift.yaml');
     const named = await file('named.yaml');
 
@@ -105,13 +105,13 @@ describe('the configuration file', () => {
     expect(config.file).toBe(named);
   });
 
-  it('is config/nightshift.yaml if that exists', async () => {
+  it('uses config/nightshift.yaml if it exists', async () => {
     const usual = await file('config/nightshift.yaml');
 
     expect((await readConfig({ env: {}, cwd, jobs })).file).toBe(usual);
   });
 
-  it('may be missing: then all runs are dry and no job is armed', async () => {
+  it('allows only dry runs and arms no job if there is no configuration file', async () => {
     const config = await readConfig({ env: {}, cwd, jobs });
 
     expect(config).toEqual({
@@ -148,11 +148,14 @@ describe('the configuration file', () => {
     });
   });
 
-  it.each(['', '# all is commented out\n', '---\n'])('may be empty: %j', async (yaml) => {
-    expect((await read(yaml)).dryRun).toBe(true);
-  });
+  it.each(['', '# all is commented out\n', '---\n'])(
+    'accepts an empty configuration file: %j',
+    async (yaml) => {
+      expect((await read(yaml)).dryRun).toBe(true);
+    },
+  );
 
-  it('must exist if it was given', async () => {
+  it('reports an error if the given configuration file does not exist', async () => {
     const reading = readConfig({ path: 'missing.yaml', env: {}, cwd, jobs });
 
     await expect(reading).rejects.toThrow(
@@ -161,7 +164,7 @@ describe('the configuration file', () => {
   });
 });
 
-describe('jobs of the site', () => {
+describe('custom jobs', () => {
   const siteJobs = async (folder: string) => {
     if (!folder.endsWith('good')) throw new Error(`${folder} does not exist`);
     return { 'restart-agents': { options: z.object({ batch: z.int().default(3) }) } };
@@ -171,7 +174,7 @@ describe('jobs of the site', () => {
     return readConfig({ env: {}, cwd, jobs, siteJobs });
   };
 
-  it('are configured like those that come with Nightshift', async () => {
+  it('custom jobs are configured in the same way as built-in jobs', async () => {
     const config = await readSite('jobsDir: good\njobs: { restart-agents: { armed: true } }');
 
     expect(config.jobsDir).toBe(join(dir, 'good'));
@@ -179,13 +182,13 @@ describe('jobs of the site', () => {
     expect(Object.keys(config.jobs)).toContain('reboot-hypervisors');
   });
 
-  it('have their options validated', async () => {
+  it('validates the configured options of custom jobs', async () => {
     await expect(
       readSite('jobsDir: good\njobs:\n  restart-agents: { options: { bach: 1 } }'),
     ).rejects.toThrow('line 3  jobs.restart-agents.options.bach: unknown option, did you mean `batch`?');
   });
 
-  it('that cannot be loaded are reported with the other errors', async () => {
+  it('reports custom jobs that cannot be loaded together with the other configuration errors', async () => {
     const reading = readSite('dryRun: maybe\njobsDir: bad');
 
     await expect(reading).rejects.toThrow(`line 2  jobsDir: ${join(dir, 'bad')} does not exist`);
@@ -194,7 +197,7 @@ describe('jobs of the site', () => {
 });
 
 describe('a valid configuration', () => {
-  it('is complete, with types and absolute paths', async () => {
+  it('returns a complete configuration with typed values and absolute paths', async () => {
     await file('config/known_hosts');
     const config = await read(
       `
@@ -248,13 +251,13 @@ jobs:
     expect(config.redis.url?.reveal()).toBe('redis://127.0.0.1:6379/1');
   });
 
-  it('uses REDIS_URL from the environment if it has no Redis URL', async () => {
+  it('uses REDIS_URL from the environment if the configuration has no Redis URL', async () => {
     const config = await read('dryRun: true', { REDIS_URL: 'redis://:hunter2@redis.example.org' });
 
     expect(config.redis.url?.reveal()).toBe('redis://:hunter2@redis.example.org');
   });
 
-  it('may use monitoring over HTTP without credentials, and keeps credentials as secrets', async () => {
+  it('allows a monitoring URL with plain HTTP and no credentials, and stores credentials as secrets', async () => {
     const config = await read(
       'prometheus: { url: "http://prom.example.org:9090/p" }\nalertmanager: { url: "https://am", user: ns, password: env:PW, ca: ca.pem }',
       { PW: 's3cret' },
@@ -265,7 +268,7 @@ jobs:
     expect(secretsIn(config).map((secret) => secret.reveal())).toEqual(['s3cret']);
   });
 
-  it('keeps the credentials of an archive as secrets, and defaults to the shipped files', async () => {
+  it('stores the credentials of a mailing list archive as secrets, and defaults to the bundled files', async () => {
     await writeFile(join(dir, 'site.yaml'), '');
     const config = await read(
       'announcements: { sources: { all: { archive: env:ARCHIVE, token: env:PW }, drop: { folder: in } }, inventory: site.yaml }',
@@ -286,7 +289,7 @@ jobs:
     ]);
   });
 
-  it('has settings for each kind of feed, with credentials as secrets', async () => {
+  it('reads the settings of each kind of feed, and stores their credentials as secrets', async () => {
     const config = await read(
       `
 feeds:
@@ -314,7 +317,7 @@ feeds:
     );
   });
 
-  it('validates mail templates of the site, with line numbers', async () => {
+  it('validates custom mail templates and reports errors with line numbers', async () => {
     await mkdir(join(dir, 'mail'));
     await writeFile(join(dir, 'mail/reboot-consent.txt.liquid'), 'Subject: x\n\n{{ servr }}\n');
     const faults = await read('mailTemplates: mail').then(
@@ -331,7 +334,7 @@ feeds:
     );
   });
 
-  it('keeps webhook and heartbeat URLs as secrets, as they may contain a token', async () => {
+  it('stores webhook and heartbeat URLs as secrets, because they may contain a token', async () => {
     const config = await read(
       'operators: { webhook: env:HOOK, webhookSecret: env:SIGN }\nheartbeat: { file: beat, url: "http://[::1]:8080/ping/token" }',
       { HOOK: 'https://hooks.example.org/s3cret', SIGN: 'shared' },
@@ -343,13 +346,13 @@ feeds:
     );
   });
 
-  it('defaults to the known_hosts files of ssh', async () => {
+  it('uses the known_hosts files of OpenSSH by default', async () => {
     const config = await read('ssh: { user: ops, agent: /run/agent }', { HOME: '/home/ops' });
 
     expect(config.ssh?.knownHosts).toEqual(['/home/ops/.ssh/known_hosts', '/etc/ssh/ssh_known_hosts']);
   });
 
-  it('may use anchors; errors behind an alias have the line of the anchor', async () => {
+  it('supports YAML anchors, and reports an error in an alias at the line of the anchor', async () => {
     const yaml = 'windows:\n  a: &a\n    open: "22:00"\n    startBy: "04:00"\n    backBy: "5:00"\n  b: *a\n';
 
     expect(await faultsIn(yaml)).toEqual([
@@ -359,8 +362,8 @@ feeds:
   });
 });
 
-describe('errors', () => {
-  it('are reported together, with their lines', async () => {
+describe('configuration errors', () => {
+  it('reports all configuration errors together, with their line numbers', async () => {
     const reading = read(`# night shift
 dryRun: true
 windows: { nightly: { open: "25:00", startBy: "04:00", backBy: "05:00" } }
@@ -628,7 +631,7 @@ jobs:
       'http: { tls: { cert: cert.pem, key: env:KEY }, insecure: true }',
       'line 1 http.insecure: cannot be combined with tls',
     ],
-  ])('include %s', async (_, yaml, fault) => {
+  ])('reports a configuration error for %s', async (_, yaml, fault) => {
     expect(await faultsIn(yaml, { KEY: 'x' })).toEqual([fault]);
   });
 
@@ -660,7 +663,7 @@ jobs:
       'startBy: "06:00"',
       'line 1 windows.w: startBy (06:00) is not between open (22:00) and backBy (05:00)',
     ],
-  ])('in a window include %s', async (_, wrong, fault) => {
+  ])('reports an error in a maintenance window for %s', async (_, wrong, fault) => {
     const keys = { open: '"22:00"', startBy: '"04:00"', backBy: '"05:00"' };
     const right = Object.entries(keys).filter(([key]) => !wrong.startsWith(key));
 
@@ -737,7 +740,7 @@ jobs:
       'reboot-hypervisors: { options: { constructor: 1 } }',
       'line 2 jobs.reboot-hypervisors.options.constructor: unknown option; expected one of: limit, hosts, names, drain, reason',
     ],
-  ])('in a job include %s', async (_, job, fault) => {
+  ])('reports an error in the settings of a job for %s', async (_, job, fault) => {
     const window = 'windows: { nightly: { open: "22:00", startBy: "04:00", backBy: "05:00" } }';
 
     expect(await faultsIn(`jobs:\n  ${job}\n${window}`)).toEqual([fault]);
@@ -774,7 +777,7 @@ jobs:
       'list: { folder: x } }, bundles: { deliver: { host: b, dir: "../x" }',
       'announcements.bundles.deliver.dir: "../x" is not an absolute path of letters, digits and . _ - (/srv/bundles)',
     ],
-  ])('in a source of announcements include %s', async (_, sources, fault) => {
+  ])('reports an error in an announcement source for %s', async (_, sources, fault) => {
     const mailboxes = 'mailboxes: { announcements: { imap: "imaps://imap", user: u, password: env:PW } }';
 
     const faults = await faultsIn(`announcements: { sources: { ${sources} } }\n${mailboxes}`, { PW: 'x' });
@@ -782,7 +785,7 @@ jobs:
     expect(faults).toEqual([`line 1 ${fault}`]);
   });
 
-  it('are readable and have a line, whatever is in the file', async () => {
+  it('reports readable errors with line numbers for any content of the configuration file', async () => {
     const keys = Object.keys((await configSchema({ env: {}, cwd, jobs, windows: [] })).shape);
     const names = fc.constantFrom(
       'nightly',
@@ -818,7 +821,7 @@ jobs:
     );
   });
 
-  it('in the options of a job are reported together, except missing options, which may be given later', async () => {
+  it('reports all invalid job options together, but not missing options, which can be given when a run starts', async () => {
     const options = '{ limit: 0, limt: 3, colour: red }';
 
     expect(await faultsIn(`jobs:\n  reboot-hypervisors:\n    options: ${options}`)).toEqual([
@@ -828,7 +831,7 @@ jobs:
     ]);
   });
 
-  it('include contradictions between options of a job', async () => {
+  it('reports job options that contradict each other', async () => {
     const options = z
       .object({ from: z.int(), to: z.int() })
       .refine(({ from, to }) => from <= to, 'from is after to');
@@ -883,7 +886,7 @@ jobs:
       'timezone: *zone',
       ['Unresolved alias (the anchor must be set before the alias): zone'],
     ],
-  ])('in the syntax include %s', async (_, yaml, faults) => {
+  ])('reports a YAML syntax error for %s', async (_, yaml, faults) => {
     expect(await faultsIn(yaml)).toEqual(faults);
   });
 
@@ -932,13 +935,13 @@ jobs:
       'line 1 mail.dkim.domain: "a b" is not a valid domain name (example.org)',
       'line 1 mail.dkim.key: does not refer to a private key in PEM format',
     ],
-  ])('include mail that is %s', async (_, mail, ...faults) => {
+  ])('reports an error if mail is %s', async (_, mail, ...faults) => {
     expect(await faultsIn(`mail: ${mail}`, { KEY: 'x' })).toEqual(
       faults.map((fault) => expect.stringContaining(fault) as string),
     );
   });
 
-  it('mail has settings for sending, signing and replies', async () => {
+  it('reads the mail settings for sending, signing and replies', async () => {
     const key = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey;
     const pem = key.export({ type: 'pkcs8', format: 'pem' }).toString();
     const { mail } = await read(
@@ -982,7 +985,7 @@ jobs:
       '{ imap: "imaps://imap", user: me, password: hunter2 }',
       'password: a secret must not be written here; use env:NAME, file:/path or cmd:command',
     ],
-  ])('include a mailbox that %s', async (_, mailbox, fault) => {
+  ])('reports an error for a mailbox that %s', async (_, mailbox, fault) => {
     expect(await faultsIn(`mailboxes: { bounces: ${mailbox} }`, { KEY: 'x' })).toEqual([
       `line 1 mailboxes.bounces.${fault}`,
     ]);
@@ -994,7 +997,7 @@ describe('a secret', () => {
     ['the environment', 'env:SMTP_PASSWORD'],
     ['a file, without the trailing newline', 'file:smtp'],
     ['the output of a command, without the trailing newline', 'cmd:cat smtp'],
-  ])('comes from %s', async (_, reference) => {
+  ])('reads a secret from %s', async (_, reference) => {
     await writeFile(join(dir, 'smtp'), 'hunter 2\n');
 
     const config = await read(password(reference), { SMTP_PASSWORD: 'hunter 2' });
@@ -1002,7 +1005,7 @@ describe('a secret', () => {
     expect(passwordOf(config)?.reveal()).toBe('hunter 2');
   });
 
-  it('is never printed', async () => {
+  it('never prints a secret', async () => {
     const config = await read(password('env:SMTP_PASSWORD'), { SMTP_PASSWORD: 'hunter2' });
     const secret = passwordOf(config);
 
@@ -1012,7 +1015,7 @@ describe('a secret', () => {
     expect(JSON.stringify(secret)).toBe('"[secret]"');
   });
 
-  it('is found anywhere in the configuration', async () => {
+  it('finds secrets anywhere in the configuration', async () => {
     const config = await read(`${password('env:A')}\nssh: { user: u, key: env:B }`, {
       A: 'a',
       B: 'b',
@@ -1037,13 +1040,13 @@ describe('a secret', () => {
       '`no-such-command now` cannot be run: no-such-command does not exist',
     ],
     ['a command that fails', 'cmd:cat nowhere', '`cat nowhere` failed with exit code 1'],
-  ])('that cannot be read is an error: %s', async (_, reference, fault) => {
+  ])('reports an error for a secret that cannot be read: %s', async (_, reference, fault) => {
     await writeFile(join(dir, 'empty'), '\n');
 
     expect(await faultsIn(password(reference))).toEqual([`line 1 mail.password: ${fault}`]);
   });
 
-  it.skipIf(process.getuid?.() === 0)('in an unreadable file is an error', async () => {
+  it.skipIf(process.getuid?.() === 0)('reports an error for a secret in an unreadable file', async () => {
     await writeFile(join(dir, 'smtp'), 'hunter2');
     await chmod(join(dir, 'smtp'), 0);
 
@@ -1079,24 +1082,27 @@ describe('a secret', () => {
       'line 1 redis.url: "http://[secret]@redis" is not a valid URL of the form redis://… or rediss://…',
     ],
     ['one a level too high', 'mail: hunter2', 'line 1 mail: must be a mapping (key: value)'],
-  ])('written into the file is a fault and is not repeated: %s', async (_, yaml, fault) => {
-    const faults = await faultsIn(yaml);
+  ])(
+    'rejects a secret that is written in the configuration file, without printing it: %s',
+    async (_, yaml, fault) => {
+      const faults = await faultsIn(yaml);
 
-    expect(faults).toEqual([fault]);
-    expect(faults.join()).not.toMatch(/hunter2|4711/);
-  });
+      expect(faults).toEqual([fault]);
+      expect(faults.join()).not.toMatch(/hunter2|4711/);
+    },
+  );
 });
 
 describe('the HTTP address', () => {
   it.each(['127.0.0.1:7460', '127.8.8.8:80', '"[::1]:7460"', 'localhost:7460'])(
-    'needs no TLS on %s',
+    'does not require TLS when listening on %s',
     async (listen) => {
       expect((await read(`http: { listen: ${listen} }`)).http.tls).toBeUndefined();
     },
   );
 
   it.each(['insecure: true', 'tls: { cert: cert.pem, key: env:KEY }'])(
-    'may be public with %s',
+    'allows listening on a public address with %s',
     async (way) => {
       expect((await read(`http: { listen: "[::]:443", ${way} }`, { KEY: 'x' })).http.listen.port).toBe(443);
     },
@@ -1108,7 +1114,7 @@ describe('config/nightshift.example.yaml', () => {
 
   const withOptionalParts = async () => (await readFile(example, 'utf8')).replaceAll(/^#(?=\w| {2})/gm, '');
 
-  it('is valid with all optional parts once their files exist, and changes nothing', async () => {
+  it('the example configuration is valid with all optional parts enabled, and allows no changes', async () => {
     await writeFile(join(dir, 'secret'), 'hunter2');
     const yaml = (await withOptionalParts())
       .replace(/^mailTemplates: .*/m, '')
@@ -1133,7 +1139,7 @@ describe('config/nightshift.example.yaml', () => {
     expect(Object.values(config.jobs).map((job) => job.armed)).not.toContain(true);
   });
 
-  it('contains every key, with mutually exclusive ones commented out', async () => {
+  it('the example configuration contains every key, with mutually exclusive keys commented out', async () => {
     const site = { env: {}, cwd, jobs, windows: [] };
     const schema = z.toJSONSchema(await configSchema(site), { io: 'input', unrepresentable: 'any' });
     const text = await withOptionalParts();

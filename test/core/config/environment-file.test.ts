@@ -9,6 +9,6 @@ it.each([
   ["A='a\\b\nB=c'", { A: 'a\\b\nB=c' }],
   ['A="\\"\\$x\\n"', { A: '"$x\\n' }],
   ['A=one\\\ntwo\\\\', { A: 'onetwo\\' }],
-])('reads %j', (text, variables) => {
+])('parses the environment file %j', (text, variables) => {
   expect(parseEnvironment(text)).toEqual(variables);
 });

@@ -8,7 +8,7 @@ import {
   type StateFound,
 } from '../../../src/core/config/places.ts';
 
-describe('relative paths start', () => {
+describe('the base directories of relative paths', () => {
   it.each([
     ['nowhere is a file', undefined, '/home/kim', { own: '/home/kim', earlier: [] }],
     [
@@ -30,21 +30,24 @@ describe('relative paths start', () => {
       { own: '/etc/nightshift', earlier: ['/var/lib/nightshift', '/root'] },
     ],
     ['the command is typed beside it', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
-  ])('at the configuration file, and before that where %s', (_, file, cwd, bases) => {
-    expect(basesOf(file, cwd)).toEqual(bases);
-  });
+  ])(
+    'resolves relative paths from the configuration folder, then from the old locations, when %s',
+    (_, file, cwd, bases) => {
+      expect(basesOf(file, cwd)).toEqual(bases);
+    },
+  );
 });
 
 const BASES: Bases = { own: '/etc/ns', earlier: ['/srv/ns', '/root'] };
 
-describe('a path', () => {
+describe('resolving a configured path', () => {
   it.each([
     ['is absolute', '/a/key', [], '/a/key', false],
     ['is nowhere yet', 'key', [], '/etc/ns/key', false],
     ['is beside the file', 'key', ['/etc/ns/key'], '/etc/ns/key', false],
     ['is in both places', 'key', ['/srv/ns/key', '/etc/ns/key'], '/etc/ns/key', false],
     ['is only where earlier versions looked', 'key', ['/root/key'], '/root/key', true],
-  ])('that %s', (_, given, there, path, isEarlier) => {
+  ])('resolves the path of a file that %s', (_, given, there, path, isEarlier) => {
     expect(choosePath(given, BASES, (one) => there.includes(one))).toEqual({ path, isEarlier });
   });
 });
@@ -76,15 +79,15 @@ describe('the state directory', () => {
     ],
   ];
 
-  it.each(table)('with %s', (_, found, chosen) => {
+  it.each(table)('chooses the state directory when it finds %s', (_, found, chosen) => {
     expect(chooseState('var', BASES, (path) => found[path] ?? 'nothing')).toEqual(chosen);
   });
 
-  it('follows an absolute path, whatever exists elsewhere', () => {
+  it('uses an absolute stateDir even if there is data elsewhere', () => {
     expect(chooseState('/state', BASES, () => 'ours')).toEqual({ path: '/state', isEarlier: false });
   });
 
-  it('of a daemon is the same from every directory', () => {
+  it('finds the same state directory from every working directory', () => {
     const look = (path: string): StateFound => (path === OWN ? 'ours' : 'state');
 
     const places = ['/srv/ns', '/root', '/tmp', '/etc/ns'].map(

@@ -15,7 +15,7 @@ it.each([
   ],
   ['in a file for Windows', `\uFEFFstateDir: /state\r\n${BROKEN}`, { stateDir: '/state' }],
   ['nowhere', `${BROKEN}# redis: { url: /r.sock }\n`, {}],
-])('a section is found %s', (_, text, found) => {
+])('reads a section of a broken YAML file %s', (_, text, found) => {
   expect(readSections(text, WANTED)).toMatchObject(found);
 });
 
@@ -26,6 +26,6 @@ it.each([
   ['it lacks its colon', `${BROKEN}redis { url: /r.sock }`],
   ['it refers to another section', `a: &r /r.sock\n${BROKEN}redis: { url: *r }`],
   ['the file is one mapping in braces', '{ stateDir: /state,\nredis: { url: /r.sock }, a: [ }'],
-])('nothing is certain where %s', (_, text) => {
+])('does not guess the Redis setting in a broken YAML file when %s', (_, text) => {
   expect(readSections(text, WANTED)).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { formatIgnoredVariables, withDaemonRedis } from '../../../src/core/confi
 
 const on = (redis: string | null) => ({ config: '/etc/ns/a.yaml', redis });
 
-describe('a command goes to the Redis of the daemon', () => {
+describe('the Redis that a command connects to', () => {
   it.each([
     ['no daemon has worked here', {}, undefined, undefined, {}],
     ['the shell lacks the variable', {}, 'env:OURS', on('redis://a'), { OURS: 'redis://a' }],
@@ -29,11 +29,11 @@ describe('a command goes to the Redis of the daemon', () => {
       on('redis://a'),
       { REDIS_URL: 'redis://b' },
     ],
-  ])('where %s', (_, env, url, connection, seen) => {
+  ])('a command uses the Redis of the daemon when %s', (_, env, url, connection, seen) => {
     expect(withDaemonRedis(env, url, connection)).toEqual(seen);
   });
 
-  it('and says so where this shell names another one', () => {
+  it('a command warns when REDIS_URL in the shell differs from the Redis of the daemon', () => {
     const env = { REDIS_URL: 'redis://b' };
 
     const said = formatIgnoredVariables(env, withDaemonRedis(env, undefined, on('redis://a')), {

@@ -11,9 +11,12 @@ it.each([
   ['armed jobs with Prometheus', { ...ARMED, prometheus: { url: 'http://prometheus' } }, 0],
   ['armed jobs in dry-run mode', { ...ARMED, dryRun: true }, 0],
   ['no armed job', { jobs: { ping: { armed: false } } }, 0],
-])('warns of a silent death only where it matters: %s', (_, settings, count) => {
-  expect(warningsOf(settings)).toHaveLength(count);
-});
+])(
+  'warns about missing monitoring only if jobs are armed and nothing monitors the daemon: %s',
+  (_, settings, count) => {
+    expect(warningsOf(settings)).toHaveLength(count);
+  },
+);
 
 it.each([
   ['30 22 */2 * mon', true],
@@ -22,7 +25,7 @@ it.each([
   ['30 22 */2 * *', false],
   ['30 22 * * mon', false],
   ['@weekly', false],
-])('names "%s" as a schedule whose meaning was corrected: %s', (schedule, isNamed) => {
+])('decides whether to warn that the meaning of the schedule "%s" has changed: %s', (schedule, isNamed) => {
   const warnings = warningsOf({ jobs: { ping: { armed: false, schedule } } });
 
   expect(warnings.join().includes(`jobs.ping.schedule: "${schedule}"`)).toBe(isNamed);

@@ -39,7 +39,7 @@ async function open(settings: object) {
 }
 
 describe('a private CA', () => {
-  it('is trusted if the system trusts it', async () => {
+  it('trusts a private CA that the system trusts', async () => {
     const { url, requests } = await startWebServer({ tls });
     const client = new URL('../../../src/core/channels/webhook.ts', import.meta.url).href;
     const script = `await (await import('${client}')).ping('${url}')`;
@@ -51,7 +51,7 @@ describe('a private CA', () => {
     expect(requests).toHaveLength(1);
   });
 
-  it('can be set for the webhook, the heartbeat and the calls of jobs', async () => {
+  it('accepts a private CA for the webhook, the heartbeat and the HTTP calls of jobs', async () => {
     const { url, requests } = await startWebServer({ tls });
     const ca = write('ca.pem', tls.ca);
     const { config, alert, ctx } = await open({
@@ -71,7 +71,7 @@ describe('a private CA', () => {
     expect(requests.map((request) => request.url)).toEqual(['/webhook', '/heartbeat', '/job']);
   });
 
-  it('that is not trusted is an error that names the setting', async () => {
+  it('names the `ca` setting in the error about an untrusted certificate', async () => {
     const { url } = await startWebServer({ tls });
     const { alert } = await open({ operators: { webhook: url } });
 
@@ -82,7 +82,7 @@ describe('a private CA', () => {
 });
 
 describe('a secret in a file', () => {
-  it('is read again when it changes, kept while the file is empty or missing, and never logged', async () => {
+  it('reloads a secret when its file changes, keeps it while the file is empty or missing, and never logs it', async () => {
     const { url, requests } = await startWebServer({ body: '{"items":[]}' });
     const token = write('token', 'first\n');
     const { ctx, redact } = await open({ kubernetes: { url, token: `file:${token}` } });
@@ -100,7 +100,7 @@ describe('a secret in a file', () => {
     expect(redact('first second')).toBe('[secret] [secret]');
   });
 
-  it('is read again for each poll of a feed', async () => {
+  it('reloads a secret from its file for each poll of a feed', async () => {
     const { url, requests } = await startWebServer({ body: 'host,id\na,CVE-1\n' });
     const { ctx } = await open({
       feeds: { scans: { drop: { url, token: `file:${write('token', 'first')}` } } },
@@ -113,7 +113,7 @@ describe('a secret in a file', () => {
     expect(requests.map(({ headers }) => headers.authorization)).toEqual(['Bearer first', 'Bearer second']);
   });
 
-  it('is not replaced by a value that the configuration would reject', async () => {
+  it('keeps the old secret if its file contains an invalid new value', async () => {
     const { url, requests } = await startWebServer();
     const { alert } = await open({ operators: { webhook: `file:${write('url', `${url}/first`)}` } });
 
@@ -126,7 +126,7 @@ describe('a secret in a file', () => {
   });
 });
 
-it('logs in with the current password of clouds.yaml, unless it belongs to another cloud', async () => {
+it('logs in with the current password from clouds.yaml, unless the entry now points to another cloud', async () => {
   const cloud = await startFakeOpenStack();
   onTestFinished(() => cloud.stop());
   const writeClouds = (password: string, url = cloud.settings.authUrl) =>

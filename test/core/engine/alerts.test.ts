@@ -76,7 +76,7 @@ async function age(key: string, field: string, ms: number): Promise<void> {
 }
 
 describe('a job that fails', () => {
-  it('is reported once, and once when it recovers, however many of its runs failed', async () => {
+  it('reports a failing job once and its recovery once, however many runs failed', async () => {
     const { engine } = await alertingEngine();
 
     const runs = [];
@@ -95,7 +95,7 @@ describe('a job that fails', () => {
     expect(await redis.hlen('{nightshift}:alerts')).toBe(0);
   });
 
-  it('shows its health', async () => {
+  it('shows whether a job is failing', async () => {
     const { engine } = await alertingEngine();
     expect((await engine.health()).get('try')).toEqual({ state: 'ok' });
 
@@ -115,7 +115,7 @@ describe('a job that fails', () => {
     });
   });
 
-  it('is reported again after one, two and four days, and then weekly', async () => {
+  it('sends reminders about a failing job after one, two and four days, and then weekly', async () => {
     const { engine } = await alertingEngine();
     await have(engine, 'failed');
     const days = [];
@@ -129,7 +129,7 @@ describe('a job that fails', () => {
     expect(days).toEqual([1, 3, 7, 14, 21, 28]);
   });
 
-  it('is reported again if it fails after a recovery', async () => {
+  it('reports a job again if it fails after a recovery', async () => {
     const { engine } = await alertingEngine();
     for (const how of ['failed', 'succeeded', 'failed', 'succeeded'] as const) await have(engine, how);
     await engine.sendMails();
@@ -138,7 +138,7 @@ describe('a job that fails', () => {
     expect(new Set(testBed.sent.map(({ messageId }) => messageId)).size).toBe(4);
   });
 
-  it('recovers when the failed run is resumed and succeeds', async () => {
+  it('a failing job recovers when its failed run is resumed and succeeds', async () => {
     const { engine } = await alertingEngine();
     let fails = true;
     const steps = jobOf(async (ctx) => {
@@ -165,27 +165,30 @@ describe('a job that fails', () => {
     ['after', 'end-run'],
     ['before', 'settle-alert'],
     ['after', 'settle-alert'],
-  ] as const)('is reported once, even if the process dies just %s it sends "%s"', async (when, script) => {
-    const dying = await alertingEngine({
-      deathAt: (point) => point.when === when && point.script === script,
-    });
-    const living = await alertingEngine();
-    broken.add('try');
-    const run = await dying.engine.create({ job: 'try', ...CLI, options: { name: 'try' } });
-    void dying.engine.work(run).then(() => dying.engine.sendMails());
-    await dying.died;
+  ] as const)(
+    'reports a failing job once, even if the process dies just %s it sends "%s"',
+    async (when, script) => {
+      const dying = await alertingEngine({
+        deathAt: (point) => point.when === when && point.script === script,
+      });
+      const living = await alertingEngine();
+      broken.add('try');
+      const run = await dying.engine.create({ job: 'try', ...CLI, options: { name: 'try' } });
+      void dying.engine.work(run).then(() => dying.engine.sendMails());
+      await dying.died;
 
-    await eventually('the run to end', async () => {
-      await living.engine.work(run);
-      return (await living.engine.runs.state(run)) === 'failed';
-    });
-    await living.engine.sendMails();
-    await living.engine.sendMails();
+      await eventually('the run to end', async () => {
+        await living.engine.work(run);
+        return (await living.engine.runs.state(run)) === 'failed';
+      });
+      await living.engine.sendMails();
+      await living.engine.sendMails();
 
-    expect(told()).toMatchObject([{ kind: 'failing', run }]);
-  });
+      expect(told()).toMatchObject([{ kind: 'failing', run }]);
+    },
+  );
 
-  it('is reported once, even if ten engines check at the same time', async () => {
+  it('reports a failing job once, even if ten engines check at the same time', async () => {
     const engines = await Promise.all(Array.from({ length: 10 }, () => alertingEngine()));
     const jobs = ['try', 'other'];
     for (const job of jobs) await have((engines[0] as TestEngine<object>).engine, 'failed', job);
@@ -195,7 +198,7 @@ describe('a job that fails', () => {
     expect(told().map(({ job }) => job)).toEqual(jobs);
   });
 
-  it('blocks no other alert or mail if its alert cannot be formatted; a newer version sends it', async () => {
+  it('an alert that cannot be formatted blocks no other mail, and a newer version sends it later', async () => {
     const { engine: old } = await alertingEngine({
       alertMail: (alert) => {
         if (alert.job === 'try') throw new Error('no words');
@@ -214,7 +217,7 @@ describe('a job that fails', () => {
     expect(told().map(({ job }) => job)).toEqual(['try', 'other']);
   });
 
-  it('is reported once after an outage of Redis', async () => {
+  it('reports a failing job once after a Redis outage', async () => {
     const server = await redisServer();
     const away = await openTestBed({ url: server.socket });
     try {
@@ -236,8 +239,8 @@ describe('a job that fails', () => {
   });
 });
 
-describe('no alert is sent for', () => {
-  it('a run that was cancelled or killed', async () => {
+describe('runs that raise no alert', () => {
+  it('sends no alert for a run that was cancelled or killed', async () => {
     const { engine } = await alertingEngine();
     const { passed, open } = gate();
     const { engine: slow } = await testBed.engine({ slow: jobOf(() => passed) }, { alertMail: tell });
@@ -254,7 +257,7 @@ describe('no alert is sent for', () => {
     expect(told()).toEqual([]);
   });
 
-  it('a dry run that a person started, whether it fails or succeeds', async () => {
+  it('sends no alert for a manually started dry run, whether it fails or succeeds', async () => {
     const { engine } = await alertingEngine();
     broken.add('dry');
     const dry = { ...CLI, job: 'try', acting: false, options: { name: 'dry' } };
@@ -267,7 +270,7 @@ describe('no alert is sent for', () => {
     expect(told().map(({ kind }) => kind)).toEqual(['failing']);
   });
 
-  it('a run that another one called, unlike one that it only started', async () => {
+  it('sends no alert for a child run that its parent waits for, but does for an independent child run', async () => {
     const { engine } = await alertingEngine();
     await engine.start();
     broken.add('bad');
@@ -291,7 +294,7 @@ describe('no alert is sent for', () => {
 });
 
 describe('a scheduled dry run', () => {
-  it('raises an alert when it fails, because nobody is watching', async () => {
+  it('a scheduled dry run raises an alert when it fails, because nobody is watching it', async () => {
     const { engine } = await alertingEngine();
     broken.add('try');
     const trigger = { kind: 'cron', instant: '2026-11-24T22:30:00.000Z' } as const;
@@ -304,7 +307,7 @@ describe('a scheduled dry run', () => {
 });
 
 describe('a run that the engine stops', () => {
-  it('fails its job when it is quarantined', async () => {
+  it('a quarantined run marks its job as failing', async () => {
     const dying = await alertingEngine({
       deathAt: ({ when, script }) => when === 'after' && script === 'acquire-run',
     });
@@ -321,7 +324,7 @@ describe('a run that the engine stops', () => {
     expect(told()).toMatchObject([{ kind: 'failing', run, state: 'quarantined' }]);
   });
 
-  it('fails its job when it exceeded its time limit', async () => {
+  it('a run that exceeds its time limit marks its job as failing', async () => {
     const { engine } = await testBed.engine({ brief: jobOf(async () => {}, 1) }, { alertMail: tell });
     const run = await engine.create({ job: 'brief', ...CLI });
     await redis.hset(`{nightshift}:run:${run}`, 'deadline', '1');
@@ -345,7 +348,7 @@ describe('an outage', () => {
   const start = new Date('2027-01-01T00:00:30Z').getTime();
   const minute = (n: number): Date => new Date(start + n * 60_000);
 
-  it('is reported once with all missed runs, even if ten engines come back at once', async () => {
+  it('reports an outage once with all missed runs, even if ten engines restart at the same time', async () => {
     const schedules = [minutely];
     const daemons = await Promise.all(Array.from({ length: 10 }, () => alertingEngine({ schedules })));
     const tick = (n: number) => Promise.all(daemons.map(({ engine }) => engine.cron.tick(minute(n))));
@@ -360,7 +363,7 @@ describe('an outage', () => {
     ]);
   });
 
-  it('says whether the latest missed run is started late', async () => {
+  it('the outage alert says whether the latest missed run is started late', async () => {
     const { engine } = await alertingEngine({ schedules: [{ ...minutely, catchUp: 'last' }] });
     for (const n of [0, 5, 6, 20]) await engine.cron.tick(minute(n));
     await engine.sendMails();
@@ -371,7 +374,7 @@ describe('an outage', () => {
     ]);
   });
 
-  it('is not reported if only the schedule has changed', async () => {
+  it('reports no outage if only the schedule has changed', async () => {
     const before = await alertingEngine({ schedules: [minutely] });
     await before.engine.cron.tick(minute(0));
     const after = await alertingEngine({ schedules: [{ ...minutely, cron: '*/2 * * * *' }] });
@@ -420,7 +423,7 @@ describe('a run that waits', () => {
     );
   }
 
-  it('longer than its job allows is reported once per wait', async () => {
+  it('reports a run that waits longer than its job allows once per wait', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 25);
@@ -438,7 +441,7 @@ describe('a run that waits', () => {
     expect(ofRun()).toHaveLength(2);
   });
 
-  it('is not reported within the limit, before its expected end, or while only its child is overdue', async () => {
+  it('does not report a waiting run that is within its limit, is not due to end yet, or only has an overdue child run', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const quiet = [await waiting(engine, 'queues', 23), await waiting(engine, 'until', 200)];
@@ -451,7 +454,7 @@ describe('a run that waits', () => {
     for (const run of [...quiet, parent]) expect(named).not.toContain(run);
   });
 
-  it('is reported an hour after its expected end', async () => {
+  it('reports a waiting run one hour after its wait was expected to end', async () => {
     const engine = await daemon();
     await waiting(engine, 'holds', 0);
     const run = await waiting(engine, 'queues', 1);
@@ -470,7 +473,7 @@ describe('a run that needs a decision', () => {
     await ctx.step('reboot', options, () => Promise.reject(new Error('broken pipe')));
   });
 
-  it('is reported only by the mail with its question', async () => {
+  it('sends only the mail with the question, and no extra alert, for a run that needs a decision', async () => {
     const askOperators = (): Mail => ({ to: OPS, subject: 'did it happen?', text: '{}' });
     const { engine } = await testBed.engine({ unsure }, { alertMail: tell, askOperators });
     const run = await engine.create({ job: 'unsure', ...CLI });
@@ -480,7 +483,7 @@ describe('a run that needs a decision', () => {
     expect(testBed.sent.map(({ subject }) => subject)).toEqual(['did it happen?']);
   });
 
-  it('raises an alert if it has no question of its own', async () => {
+  it('raises an alert for a run that needs a decision but has sent no question', async () => {
     const { engine: maker } = await alertingEngine();
     const run = await maker.create({ job: 'try', ...CLI });
     const { engine } = await testBed.engine({}, { alertMail: tell, timings: { declineMs: 0 } });
@@ -494,7 +497,7 @@ describe('a run that needs a decision', () => {
 });
 
 describe('a mail for several channels', () => {
-  it('has one outbox entry per channel, so that a failure does not repeat the others', async () => {
+  it('creates one outbox entry per channel, so that a failure on one channel does not resend on the others', async () => {
     const tried: string[] = [];
     const { engine } = await alertingEngine({
       alertMail: (alert) => ({ ...tell(alert), to: [...OPS, 'kim@example.org', 'webhook:operators'] }),

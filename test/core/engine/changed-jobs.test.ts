@@ -88,7 +88,7 @@ describe('a job that declares its change', () => {
     ['a step for new runs only', skipsNewStep, []],
     ['a step for all runs', after((ctx) => act(ctx, 'new', { ...ONCE, added: true })), ['new']],
     ['a new read step', after((ctx) => act(ctx, 'new', { effect: 'read' })), ['new']],
-  ])('continues an old run after %s', async (_, job, more) => {
+  ])('a job that declares its change continues an old run after %s', async (_, job, more) => {
     await begin();
 
     expect(await (await engineWith(job)).work(ID)).toBe('succeeded');
@@ -96,13 +96,13 @@ describe('a job that declares its change', () => {
     expect(done).toEqual(['prepare', ...more, 'finish', 'clean up']);
   });
 
-  it('keeps the added step of a new run in every replay', async () => {
+  it('a new run executes an added step in every replay', async () => {
     expect(await (await begin(skipsNewStep)).work(ID)).toBe('succeeded');
     expect(done).toEqual(['new', ...ALL]);
   });
 });
 
-describe('a job that changed without saying how', () => {
+describe('a job with an undeclared change', () => {
   it.each([
     ['renamed a step', 'yes', RENAMED, 'make ready', [], 'result of prepare'],
     ['replaced a step', 'no', RENAMED, 'make ready', ['make ready'], 'result of make ready'],
@@ -110,7 +110,7 @@ describe('a job that changed without saying how', () => {
     ['changed an effect', 'no', OTHER_EFFECT, 'prepare', ['prepare'], 'result of prepare'],
     ['removed a step', 'no', preparing(async () => 'nothing'), 'finish', [], 'nothing'],
   ] as const)(
-    '%s: stops before any effect, and continues after a %s',
+    'if a job %s without declaring it, the run stops before making changes and continues after the answer %s',
     async (_, happened, job, step, more, result) => {
       await begin();
       const engine = await engineWith(job);
@@ -126,7 +126,7 @@ describe('a job that changed without saying how', () => {
     },
   );
 
-  it('asks about a renamed step even after a new one before it was allowed', async () => {
+  it('asks about a renamed step even if an earlier new step was already approved', async () => {
     await begin();
     const engine = await engineWith(preparing((ctx) => act(ctx, 'new').then(() => act(ctx, 'make ready'))));
     await engine.work(ID);
@@ -136,7 +136,7 @@ describe('a job that changed without saying how', () => {
     expect(done).toEqual(['prepare', 'new']);
   });
 
-  it('continues when the job is restored and the run resumed', async () => {
+  it('a run that stopped at an undeclared change continues when the job is restored and the run is resumed', async () => {
     const original = await begin();
     await (await engineWith(RENAMED)).work(ID);
     await original.control.resume(ID, KIM);
@@ -145,7 +145,7 @@ describe('a job that changed without saying how', () => {
     expect(done).toEqual(ALL);
   });
 
-  it('cleans up a cancelled run once the step is decided', async () => {
+  it('a cancelled run of a changed job cleans up once an operator has decided about the step', async () => {
     await begin();
     const engine = await engineWith(RENAMED);
     await engine.control.cancel(ID, KIM);
@@ -156,7 +156,7 @@ describe('a job that changed without saying how', () => {
     expect(done).toEqual(['prepare', 'clean up']);
   });
 
-  it('protects a run that returns to the version that it began with', async () => {
+  it('still detects changes when a job is reverted to the version that the run started with', async () => {
     const original = await engineWith(ORIGINAL);
     await original.create({ ...CLI, job: 'up', id: ID });
     await (await engineWith(RENAMED)).work(ID);
@@ -169,16 +169,19 @@ describe('a job that changed without saying how', () => {
   it.each([
     ['succeeded', async () => {}],
     ['failed', () => Promise.reject(new Error('broken'))],
-  ])('asks once before a run ends as %s without reaching an effect', async (state, run) => {
-    await begin();
-    const engine = await engineWith(jobOf(run));
+  ])(
+    'asks an operator once before a run of a changed job ends as %s without reaching a recorded step',
+    async (state, run) => {
+      await begin();
+      const engine = await engineWith(jobOf(run));
 
-    expect(await engine.work(ID)).toBe('needs-decision');
-    await engine.control.resume(ID, KIM);
-    expect(await engine.work(ID)).toBe(state);
-  });
+      expect(await engine.work(ID)).toBe('needs-decision');
+      await engine.control.resume(ID, KIM);
+      expect(await engine.work(ID)).toBe(state);
+    },
+  );
 
-  it('asks nobody when a branch is only ahead of another in the replay', async () => {
+  it('does not ask for a decision when one parallel branch merely replays faster than another', async () => {
     const job = jobOf(async (ctx) => {
       const slow = async () => {
         for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) await ctx.lease(name, '');
@@ -202,7 +205,7 @@ describe('the options of a waiting run', () => {
     .prefault('a');
   const nested = (n: number) => z.object({ n: z.int().default(n) }).prefault({});
 
-  it('keep their defaults, gain new ones and lose those that are gone', async () => {
+  it('a waiting run keeps its option defaults, gains new options and drops removed ones', async () => {
     await begin(taking({ n: z.int().default(1), inner: nested(1), gone: z.int().default(1), text }));
     const engine = await engineWith(
       taking({ n: z.int().default(2), inner: nested(2), added: z.int().default(2), text }),
@@ -213,7 +216,7 @@ describe('the options of a waiting run', () => {
     expect((await engine.runs.get(ID))?.result).toEqual({ n: 1, inner: { n: 1 }, added: 2, text: 'a!' });
   });
 
-  it('stop it if one was renamed, until the job converts it', async () => {
+  it('a waiting run stops if one of its options was renamed, until the job converts the option', async () => {
     await begin(taking({ minutes: z.int() }), { minutes: 120 });
     const hours = { hours: z.int().default(1) };
     const renamed = await engineWith(taking(hours), { declineMs: 0 });
@@ -238,7 +241,7 @@ describe('an older daemon', () => {
   it.each([
     [undefined, 'a daemon that has the job "up"'],
     [ORIGINAL, 'a daemon with version 2 of the job "up"'],
-  ])('leaves a run to a newer one and asks nobody (%#)', async (job, why) => {
+  ])('an older daemon leaves a run to a newer daemon without asking an operator (%#)', async (job, why) => {
     const newer = await begin(NEWER);
     const older = await engineWith(job);
 
@@ -252,7 +255,7 @@ describe('an older daemon', () => {
     expect(done).toEqual(ALL);
   });
 
-  it('asks a person when no newer one comes', async () => {
+  it('an older daemon asks an operator if no newer daemon takes the run', async () => {
     await begin(NEWER);
     const older = await engineWith(ORIGINAL, { declineMs: 50 });
     await older.start();
@@ -261,7 +264,7 @@ describe('an older daemon', () => {
     expect(done).toEqual(['prepare']);
   });
 
-  it('ends a cancelled run of an unknown job if it has done nothing', async () => {
+  it('an older daemon ends a cancelled run of an unknown job if the run has done nothing', async () => {
     await (await engineWith(NEWER)).create({ ...CLI, job: 'up', id: ID });
     const older = await engineWith(undefined);
     await older.work(ID);
@@ -270,7 +273,7 @@ describe('an older daemon', () => {
     expect(await older.work(ID)).toBe('cancelled');
   });
 
-  it.each(['state', 'effect'])('stops at a step whose %s it does not know', async (field) => {
+  it.each(['state', 'effect'])('an older daemon stops at a step with an unknown %s', async (field) => {
     const engine = await begin();
     const record = JSON.parse((await redis.hget(`${HASH}:journal`, 'prepare')) ?? '') as object;
     await redis.hset(`${HASH}:journal`, 'prepare', JSON.stringify({ ...record, [field]: 'undone' }));
@@ -282,7 +285,7 @@ describe('an older daemon', () => {
     expect(done).toEqual(['prepare']);
   });
 
-  it('does not touch a run whose state it does not know', async () => {
+  it('an older daemon does not touch a run with an unknown state', async () => {
     const engine = await begin();
     await redis.hset(HASH, 'state', 'undoing');
 
@@ -292,7 +295,7 @@ describe('an older daemon', () => {
     );
   });
 
-  it('writes nothing to a Redis with a newer format, and says why', async () => {
+  it('an older daemon writes nothing to a Redis with a newer data format, and says why', async () => {
     const engine = await begin();
     expect(await redis.hincrby('{nightshift}:meta', 'format', 1)).toBe(2);
     const before = await redis.hgetall('{nightshift}:meta');
@@ -307,7 +310,7 @@ describe('an older daemon', () => {
   it.each([
     ['2\r\n', 'has data format 2'],
     ['', 'format is damaged'],
-  ])('refuses a state directory with the format %j', async (format, message) => {
+  ])('an older daemon rejects a state directory with the data format %j', async (format, message) => {
     await engineWith(ORIGINAL);
     const file = join(testBed.stateDir, 'format');
     expect(readFileSync(file, 'utf8')).toBe('1\n');

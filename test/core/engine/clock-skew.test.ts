@@ -63,31 +63,34 @@ describe('the clock of a daemon', () => {
       said: ['error schedules paused: clock skew'],
       objection: "its clock is 300 s behind the Redis server's clock",
     },
-  ])('that is $aheadMs ms ahead of Redis', async ({ aheadMs, said, objection }) => {
-    const redis = testBed.redis.connect();
-    const heard: string[] = [];
-    const hear = (level: string) => (message: string) => void heard.push(`${level} ${message}`);
-    const log: Log = { info: hear('info'), warn: hear('warn'), error: hear('error') };
-    const clock = clockAhead(aheadMs);
-    const guard = new ClockGuard({ clock, redis, prefix: '{clocks}', node: 'a', log });
+  ])(
+    'logs the right warning when the daemon clock is $aheadMs ms ahead of Redis',
+    async ({ aheadMs, said, objection }) => {
+      const redis = testBed.redis.connect();
+      const heard: string[] = [];
+      const hear = (level: string) => (message: string) => void heard.push(`${level} ${message}`);
+      const log: Log = { info: hear('info'), warn: hear('warn'), error: hear('error') };
+      const clock = clockAhead(aheadMs);
+      const guard = new ClockGuard({ clock, redis, prefix: '{clocks}', node: 'a', log });
 
-    for (let i = 0; i < 3; i += 1) await guard.compare();
-    const objected = guard.objection;
-    clock.set(0);
-    await guard.compare();
-    redis.disconnect();
+      for (let i = 0; i < 3; i += 1) await guard.compare();
+      const objected = guard.objection;
+      clock.set(0);
+      await guard.compare();
+      redis.disconnect();
 
-    expect(heard).toEqual(
-      said.length === 0
-        ? []
-        : [...said, "info this machine's clock agrees with the Redis server's clock again"],
-    );
-    expect(objected).toBe(objection);
-    expect(guard.objection).toBeUndefined();
-  });
+      expect(heard).toEqual(
+        said.length === 0
+          ? []
+          : [...said, "info this machine's clock agrees with the Redis server's clock again"],
+      );
+      expect(objected).toBe(objection);
+      expect(guard.objection).toBeUndefined();
+    },
+  );
 
   it.each([90_000, -300_000])(
-    'that is off by %i ms starts no scheduled runs, and is reported until it is corrected',
+    'a daemon whose clock is off by %i ms starts no scheduled runs, and is reported until the clock is corrected',
     async (aheadMs) => {
       const clock = clockAhead(aheadMs);
       const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock });
@@ -111,7 +114,7 @@ describe('the clock of a daemon', () => {
     },
   );
 
-  it('is no longer reported once its daemon is gone', async () => {
+  it('stops reporting a wrong clock once its daemon has stopped', async () => {
     const wrong = await testBed.engine(jobs, { schedules: [MINUTELY], clock: clockAhead(90_000) });
     const right = await testBed.engine(jobs);
     await wrong.engine.start();
@@ -123,7 +126,7 @@ describe('the clock of a daemon', () => {
     expect(await right.engine.heldSchedules()).toEqual([]);
   });
 
-  it('may be independent of real time, as in the demo', async () => {
+  it('allows a simulated clock that is independent of real time, as in the demo', async () => {
     const clock: Clock = { now: () => new Date('2031-06-01T12:00:30Z'), realMs: (ms) => ms / 60 };
     const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY], clock });
     await engine.cron.tick(new Date('2031-06-01T11:59:30Z'));
@@ -138,7 +141,7 @@ describe('the clock of a daemon', () => {
 });
 
 describe('daemons whose clocks differ', () => {
-  it('create exactly one run per instant, even if one clock jumps back', async () => {
+  it('daemons create exactly one run per scheduled time, even if one clock jumps back', async () => {
     const aheadMs = [
       () => 0,
       () => 90_000,
@@ -178,48 +181,54 @@ describe('daemons whose clocks differ', () => {
   it.each([
     { ahead: 'five hours', aheadMs: 300 * MINUTE_MS },
     { ahead: 'a year', aheadMs: 365 * 1440 * MINUTE_MS },
-  ])('create the runs that are due after all clocks were $ahead ahead for a while', async ({ aheadMs }) => {
-    const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY] });
-    const start = Date.parse('2027-03-28T00:00:30Z');
-    for (const now of [start, start + aheadMs]) await engine.cron.tick(new Date(now));
+  ])(
+    'daemons still create scheduled runs after all clocks were $ahead ahead for a while',
+    async ({ aheadMs }) => {
+      const { engine } = await testBed.engine(jobs, { schedules: [MINUTELY] });
+      const start = Date.parse('2027-03-28T00:00:30Z');
+      for (const now of [start, start + aheadMs]) await engine.cron.tick(new Date(now));
 
-    for (const minute of [1, 2, 3]) await engine.cron.tick(new Date(start + minute * MINUTE_MS));
+      for (const minute of [1, 2, 3]) await engine.cron.tick(new Date(start + minute * MINUTE_MS));
 
-    const [third, second, first] = await engine.runs.list({});
-    expect([first?.id, second?.id, third?.id]).toEqual(
-      ['01', '02', '03'].map((minute) => `try~20270328T00${minute}00Z`),
-    );
-  });
+      const [third, second, first] = await engine.runs.list({});
+      expect([first?.id, second?.id, third?.id]).toEqual(
+        ['01', '02', '03'].map((minute) => `try~20270328T00${minute}00Z`),
+      );
+    },
+  );
 
   it.each([
     [90_000, -300_000],
     [-300_000, 90_000],
-  ])('do not take over each other’s runs: %i ms against %i ms', async (ofOwner, ofOther) => {
-    const going = gate();
-    const works = { try: jobOf((ctx) => ctx.step('work', { effect: 'once' }, () => going.passed)) };
-    const owner = await testBed.engine(works, { clock: clockAhead(ofOwner) });
-    const other = await testBed.engine(works, { clock: clockAhead(ofOther) });
-    const run = await owner.engine.create({ job: 'try', ...CLI });
-    const worked = owner.engine.work(run);
-    await eventually('the step', async () => (await other.engine.runs.get(run))?.steps.length === 1);
-    await other.engine.start();
-    const redis = testBed.redis.connect();
-    const leases = new Set<string | null>();
-    const asked = new Set<string>();
+  ])(
+    'daemons whose clocks are off by %i ms and %i ms do not take over each other’s runs',
+    async (ofOwner, ofOther) => {
+      const going = gate();
+      const works = { try: jobOf((ctx) => ctx.step('work', { effect: 'once' }, () => going.passed)) };
+      const owner = await testBed.engine(works, { clock: clockAhead(ofOwner) });
+      const other = await testBed.engine(works, { clock: clockAhead(ofOther) });
+      const run = await owner.engine.create({ job: 'try', ...CLI });
+      const worked = owner.engine.work(run);
+      await eventually('the step', async () => (await other.engine.runs.get(run))?.steps.length === 1);
+      await other.engine.start();
+      const redis = testBed.redis.connect();
+      const leases = new Set<string | null>();
+      const asked = new Set<string>();
 
-    // Eight renewals are two leases: time enough to steal it.
-    await eventually('eight renewals', async () => {
-      asked.add(await other.engine.work(run));
-      leases.add(await redis.hget(`{nightshift}:run:${run}`, 'leaseUntil'));
-      return leases.size > 8;
-    });
-    redis.disconnect();
-    going.open();
+      // Eight renewals are two leases: time enough to steal it.
+      await eventually('eight renewals', async () => {
+        asked.add(await other.engine.work(run));
+        leases.add(await redis.hget(`{nightshift}:run:${run}`, 'leaseUntil'));
+        return leases.size > 8;
+      });
+      redis.disconnect();
+      going.open();
 
-    expect(await worked).toBe('succeeded');
-    expect(asked).toEqual(new Set(['refused']));
-    expect((await other.engine.runs.get(run))?.claims).toBe(1);
-  });
+      expect(await worked).toBe('succeeded');
+      expect(asked).toEqual(new Set(['refused']));
+      expect((await other.engine.runs.get(run))?.claims).toBe(1);
+    },
+  );
 });
 
 describe("Redis's clock", () => {
@@ -272,7 +281,7 @@ describe("Redis's clock", () => {
   it.each([
     { first: 'a reconciliation', timings: { renewMs: 75, reconcileMs: 10 } },
     { first: 'a renewal of the lease', timings: { renewMs: 10, reconcileMs: HOUR_MS } },
-  ])('may jump forward by hours without ending a run, if $first follows', async ({ timings }) => {
+  ])('no run ends when the Redis clock jumps forward by hours and $first comes next', async ({ timings }) => {
     const { id, finish } = await runInStep(timings);
 
     await set(HOURS_MS);
@@ -287,7 +296,7 @@ describe("Redis's clock", () => {
     expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
   });
 
-  it('may jump forward by hours without another daemon taking the run of a living owner', async () => {
+  it('no run is taken from a healthy daemon when the Redis clock jumps forward by hours', async () => {
     const { works, id, finish } = await runInStep({ renewMs: HOUR_MS, reconcileMs: HOUR_MS });
     const other = await testBed.engine({ try: works }, { timings: { reconcileMs: HOUR_MS } });
     await other.engine.start();
@@ -298,7 +307,7 @@ describe("Redis's clock", () => {
     expect(await finish()).toMatchObject({ state: 'succeeded', claims: 1 });
   });
 
-  it('may jump back by hours: waiting runs and mails still wake up on time', async () => {
+  it('waiting runs and mails are still handled on time when the Redis clock jumps back by hours', async () => {
     let looks = 0;
     const waits = jobOf(async (ctx) => {
       await ctx.mail('begun', { to: ['ops@example.org'], subject: 'x', text: '' });

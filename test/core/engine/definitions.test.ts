@@ -48,7 +48,7 @@ async function halfDone(word: string): Promise<string> {
 it.each([
   ['has another', 'new'],
   ['has none', undefined],
-])('of a run is finished as it was begun by a process that %s', async (_, now) => {
+])('a run finishes with its original job definition even if the next process %s', async (_, now) => {
   const id = await halfDone('old');
   const { engine } = await processWith(now);
 
@@ -58,7 +58,7 @@ it.each([
   expect((await engine.runs.get(id))?.definition).toBe('sha256:old');
 });
 
-it('is the new one for new runs, and both are kept once each', async () => {
+it('new runs use the new job definition, and each definition is stored once', async () => {
   await halfDone('old');
   await halfDone('old');
   const { engine } = await processWith('new');
@@ -94,7 +94,7 @@ it.each([
     },
     says: 'a version of Nightshift that can read the job definition that the run started with: it speaks of a kind that there is not',
   },
-])('that $what makes the run wait for a person', async ({ lose, revive, says }) => {
+])('a run waits for an operator if its job definition $what', async ({ lose, revive, says }) => {
   const id = await halfDone('old');
   await lose();
   const { engine } = await testBed.engine(
@@ -108,7 +108,7 @@ it.each([
   expect(said).toEqual(['first old']);
 });
 
-it('that was never stored is replaced by the current one', async () => {
+it('a run whose job definition was never stored uses the current definition', async () => {
   const first = await testBed.engine({ say: saying('old') });
   const id = await first.engine.create({ job: 'say', ...CLI });
   const changed = { name: 'say', job: saying('new'), definition: 'sha256:new' };
@@ -119,7 +119,7 @@ it('that was never stored is replaced by the current one', async () => {
   expect(said).toEqual(['first new', 'second new']);
 });
 
-it('is also stored for scheduled runs and child runs', async () => {
+it('stores the job definition for scheduled runs and child runs too', async () => {
   const parent = jobOf(async (ctx) => void (await ctx.call('child', 'say', {})));
   const jobs = new Map([
     ['say', stored('old')],
@@ -150,7 +150,7 @@ it.each([
   ['has another effect', 'read', '"first" have changed since it ran'],
   ['is not asked for again', undefined, '"first" was run by another version of this job'],
 ] as const)(
-  'that was never stored makes the run wait for a person if a journalled step %s',
+  'a run without a stored job definition waits for an operator if a recorded step %s',
   async (_, effect, why) => {
     const deathAt = ({ when, script, key }: DeathPoint): boolean =>
       when === 'before' && script === 'begin-step' && key === 'second';

@@ -36,7 +36,7 @@ it.each([
   { when: 'between DATA and the answer, which the relay then would have given', taken: 2 },
   { when: 'before DATA', taken: 1 },
 ])(
-  'a daemon that is killed $when: the mail arrives $taken times, with one Message-ID',
+  'if a daemon is killed $when, the mail arrives $taken times with the same Message-ID',
   async ({ when, taken }) => {
     const dying = gate();
     const kept: string[] = [];

@@ -58,7 +58,7 @@ describe('a mail in the outbox', () => {
     await redis.zadd('{nightshift}:outbox:due', 'XX', 0, id);
   }
 
-  it('has a single-line subject, whatever it quotes, so that servers accept it', async () => {
+  it('puts the subject of a mail on one line, so that mail servers accept it', async () => {
     const sent: OutgoingMail[] = [];
     const quoting = jobOf(async (ctx) => {
       const subject = `About ${ctx.options.name}`;
@@ -78,7 +78,7 @@ describe('a mail in the outbox', () => {
     await composeMail(sent[0]!, { from: 'nightshift@example.org' });
   });
 
-  it('is sent once, even with two engines', async () => {
+  it('sends a mail once, even with two engines', async () => {
     const sent: OutgoingMail[] = [];
     const deliver: Deliver = async (mail) => {
       await redis.ping();
@@ -96,7 +96,7 @@ describe('a mail in the outbox', () => {
     expect(await redis.zcard('{nightshift}:outbox:due')).toBe(0);
   });
 
-  it('is sent unchanged by another engine if its sender dies, and only by that one', async () => {
+  it('exactly one other engine sends a mail unchanged if the first engine dies', async () => {
     const seen: OutgoingMail[] = [];
     const trying = gate();
     const waking = gate();
@@ -127,7 +127,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('is left to other engines by a sender that was frozen for too long', async () => {
+  it('an engine that was suspended for too long leaves its mail to other engines', async () => {
     const sent: string[] = [];
     const taken = gate();
     const thawed = gate();
@@ -158,7 +158,7 @@ describe('a mail in the outbox', () => {
     expect(sent.toSorted()).toEqual(ids.toSorted());
   });
 
-  it('that is permanently refused is kept with the reason, and not retried', async () => {
+  it('keeps a permanently refused mail with the reason, and does not retry it', async () => {
     let tries = 0;
     const engine = await sender(() => {
       tries += 1;
@@ -176,7 +176,7 @@ describe('a mail in the outbox', () => {
     expect(testBed.logged.join()).toContain('no such mailbox');
   });
 
-  it('that is deferred is retried with a backoff of up to six hours, and finally given up', async () => {
+  it('retries a deferred mail with a backoff of up to six hours, and eventually gives up', async () => {
     const engine = await sender(() => Promise.reject(new MailError('greylisted', { retryable: true })));
     const [id = ''] = await post(engine);
 
@@ -195,7 +195,7 @@ describe('a mail in the outbox', () => {
     expect(await stateOf(id)).toBe('refused: greylisted');
   });
 
-  it('with an unknown outcome is sent at most twice, however often it was deferred before', async () => {
+  it('sends a mail with an unknown outcome at most twice, however often it was deferred before', async () => {
     let tries = 0;
     const outcomes = ['not sent', 'not sent', 'unknown', 'not sent', 'unknown', 'unknown'] as const;
     const engine = await sender(() => {
@@ -215,7 +215,7 @@ describe('a mail in the outbox', () => {
     expect(await dueIn(id)).toBeUndefined();
   });
 
-  it('with an unknown outcome is retried only after ten minutes', async () => {
+  it('waits ten minutes before retrying a mail with an unknown outcome', async () => {
     const engine = await sender(() =>
       Promise.reject(new MailError('the line went dead', { retryable: true, outcome: 'unknown' })),
     );
@@ -226,7 +226,7 @@ describe('a mail in the outbox', () => {
     expect(Math.round((await dueIn(id))! / 60_000)).toBe(10);
   });
 
-  it('is sent in parallel with others, up to the limit', async () => {
+  it('sends mails in parallel, up to the connection limit', async () => {
     const rest = gate();
     const three = gate();
     let underWay = 0;
@@ -249,7 +249,7 @@ describe('a mail in the outbox', () => {
     expect(most).toBe(3);
   });
 
-  it('waits in the outbox without blocking a process once the rate limit is reached', async () => {
+  it('keeps mails in the outbox without blocking the process when the rate limit is reached', async () => {
     const sent: string[] = [];
     const deliver: Deliver = async ({ subject }) => void sent.push(subject);
     const mailPace = { perMinute: 3, atOnce: 2 };
@@ -269,7 +269,7 @@ describe('a mail in the outbox', () => {
     expect(sent.toSorted()).toEqual(Array.from({ length: 8 }, (_, i) => `No. ${i}`));
   });
 
-  it('is not attempted while the relay is down, and loses no attempt', async () => {
+  it('does not use up the delivery attempts of a mail while the relay is down', async () => {
     let away = true;
     let tries = 0;
     const engine = await sender(() => {
@@ -299,7 +299,7 @@ describe('a mail in the outbox', () => {
     expect(await redis.exists('{nightshift}:outbox:closed')).toBe(0);
   });
 
-  it('blocks no other channel while the relay is down', async () => {
+  it('delivers to other channels while the mail relay is down', async () => {
     const posted: string[] = [];
     const engine = await sender(async ({ to }) => {
       if (!to[0]!.startsWith('webhook:')) {
@@ -319,7 +319,7 @@ describe('a mail in the outbox', () => {
     expect(posted).toEqual(['webhook:operators']);
   });
 
-  it('is retried only for the remaining recipients, by any process, and records who refused it', async () => {
+  it('retries a mail only for the remaining recipients, from any process, and records which recipients were refused', async () => {
     const asked: (readonly string[])[] = [];
     const answers = [
       new MailError('ann has it, bob is refused, eve is put off', {
@@ -361,7 +361,7 @@ describe('a mail in the outbox', () => {
     ]);
   });
 
-  it('with an id of its own is sent once, whichever runs post it, and refers to earlier mails', async () => {
+  it('sends a mail with an explicit id only once, even from several runs, and threads it with earlier mails', async () => {
     const notice = jobOf(async (ctx) => {
       await ctx.mail('alice', {
         to: ['alice@example.org'],

@@ -87,7 +87,7 @@ describe('daemons in separate processes', () => {
     await control.control.decide(run, { step, happened, ...KIM });
   }
 
-  it('complete every step when killed at random, and repeat no `once` or `verify` step', async () => {
+  it('daemons that are killed at random complete every step, and repeat no `once` or `verify` step', async () => {
     const kills = 20;
     const runs = await Promise.all([1, 2, 3, 4].map(() => create({ steps: 40, stepMs: 120 })));
     await daemon(QUICK);
@@ -117,7 +117,7 @@ describe('daemons in separate processes', () => {
     console.log(`${kills} kills, ${times.length} steps, ${again} repeated`);
   });
 
-  it('repeat no finished step when one wakes up after its lease has expired', async () => {
+  it('a daemon that wakes up after its lease has expired repeats no finished step', async () => {
     await Promise.all([daemon(STEADY), daemon(STEADY)]);
     const run = await create({ steps: 30, stepMs: 60, effects: ['idempotent'] });
     const frozen = await ownerOf(run);
@@ -140,7 +140,7 @@ describe('daemons in separate processes', () => {
     await succeeded(fresh);
   });
 
-  describe('of which one has lost its lease', () => {
+  describe('when a daemon has lost its lease', () => {
     let wire: Wire;
 
     beforeEach(async () => {
@@ -151,29 +151,32 @@ describe('daemons in separate processes', () => {
     it.each<{ how: string; lose: (owner: Daemon) => void; wake: (owner: Daemon) => void }>([
       { how: 'frozen', lose: (owner) => owner.signal('SIGSTOP'), wake: (owner) => owner.signal('SIGCONT') },
       { how: 'cut off from Redis', lose: () => wire.cut(), wake: () => {} },
-    ])('because it was $how: its step does not act beside the next owner', async ({ lose, wake }) => {
-      const first = await daemon(STEADY, wire.socket);
-      const run = await control.create({ job: 'patient', ...CLI });
-      const seen = ({ pid }: Daemon, ...what: string[]): Promise<unknown> =>
-        eventually(`${pid}: ${what.join(' or ')}`, async () =>
-          effectsOf(run).some((effect) => effect.pid === pid && what.includes(effect.step)),
-        );
-      await seen(first, 'begins');
-      const second = await daemon(STEADY);
+    ])(
+      'a daemon that was $how makes no changes while another daemon executes its run',
+      async ({ lose, wake }) => {
+        const first = await daemon(STEADY, wire.socket);
+        const run = await control.create({ job: 'patient', ...CLI });
+        const seen = ({ pid }: Daemon, ...what: string[]): Promise<unknown> =>
+          eventually(`${pid}: ${what.join(' or ')}`, async () =>
+            effectsOf(run).some((effect) => effect.pid === pid && what.includes(effect.step)),
+          );
+        await seen(first, 'begins');
+        const second = await daemon(STEADY);
 
-      lose(first);
-      await seen(second, 'begins');
-      writeFileSync(leaveOf(world, first.pid), '');
-      wake(first);
-      await seen(first, 'acts', 'stops');
-      writeFileSync(leaveOf(world, second.pid), '');
-      await succeeded(run);
+        lose(first);
+        await seen(second, 'begins');
+        writeFileSync(leaveOf(world, first.pid), '');
+        wake(first);
+        await seen(first, 'acts', 'stops');
+        writeFileSync(leaveOf(world, second.pid), '');
+        await succeeded(run);
 
-      expect(effectsOf(run).filter(({ step }) => step === 'acts')).toHaveLength(1);
-    });
+        expect(effectsOf(run).filter(({ step }) => step === 'acts')).toHaveLength(1);
+      },
+    );
   });
 
-  it('take over from one that was killed, with the timings of a real daemon', async () => {
+  it('a daemon takes over the runs of a killed daemon, using the default timings', async () => {
     await Promise.all([daemon({}), daemon({})]);
     const run = await create({ steps: 60, stepMs: 200, effects: ['idempotent'] });
     const owner = await ownerOf(run);
@@ -188,7 +191,7 @@ describe('daemons in separate processes', () => {
     expect((await control.runs.get(run))?.claims).toBe(2);
   });
 
-  it('execute each of fifty runs once, with three on one Redis', async () => {
+  it('three daemons on one Redis execute each of fifty runs exactly once', async () => {
     await Promise.all([daemon({}), daemon({}), daemon({})]);
 
     const runs = await Promise.all(Array.from({ length: 50 }, () => create({ steps: 4, stepMs: 10 })));
@@ -202,7 +205,7 @@ describe('daemons in separate processes', () => {
     expect(new Set(effectsIn(world).map(({ pid }) => pid)).size).toBeGreaterThan(1);
   });
 
-  it('hand their runs over immediately at shutdown', async () => {
+  it('a daemon hands over its runs immediately when it shuts down', async () => {
     // The lease outlasts the test, so the run ends only if it is handed over.
     const timings = { leaseMs: 3_600_000 };
     await Promise.all([daemon(timings), daemon(timings)]);
@@ -217,7 +220,7 @@ describe('daemons in separate processes', () => {
     expect((await control.runs.get(run))?.claims).toBe(2);
   });
 
-  it('finish a `once` step before shutting down, and take no new runs meanwhile', async () => {
+  it('a daemon finishes a `once` step before shutting down, and accepts no new runs meanwhile', async () => {
     await Promise.all([daemon({}), daemon({})]);
     const run = await create({ steps: 2, stepMs: 3000, effects: ['once'] });
     await eventually('the first step', async () => (await control.runs.get(run))?.steps.length === 1);

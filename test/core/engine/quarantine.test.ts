@@ -15,7 +15,7 @@ const MOST_LOSSES = 2;
  * The job `poison` completes one step, then kills every process that executes it until its world contains
  * `cured`.
  */
-describe('a run that kills its owners', () => {
+describe('a run that crashes its daemons', () => {
   let server: RedisServer;
   let testBed: TestBed;
   let control: Engine;
@@ -58,7 +58,7 @@ describe('a run that kills its owners', () => {
     }
   }
 
-  it('is quarantined with its completed steps kept, and the last daemon keeps running', async () => {
+  it('quarantines a run that keeps crashing daemons, keeps its completed steps, and leaves the last daemon running', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
 
     const killed = await feed(run);
@@ -74,7 +74,7 @@ describe('a run that kills its owners', () => {
     await eventually('another run', async () => (await control.runs.state(other)) === 'succeeded');
   });
 
-  it('continues where it stopped when it is resumed after the fix', async () => {
+  it('a quarantined run continues where it stopped when it is resumed after the fix', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
     await feed(run);
     appendFileSync(world, 'cured\n');
@@ -89,7 +89,7 @@ describe('a run that kills its owners', () => {
     ]);
   });
 
-  it('may lose as many owners as before when it is resumed without a fix', async () => {
+  it('a quarantined run that is resumed without a fix is quarantined again after the same number of crashes', async () => {
     const run = await control.create({ job: 'poison', ...CLI });
     await feed(run);
     await control.control.resume(run, KIM);

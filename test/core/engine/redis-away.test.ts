@@ -72,7 +72,7 @@ function timesOf(did: readonly string[]): Record<string, number> {
   return Object.fromEntries(STEPS.map((key) => [key, did.filter((one) => one === key).length]));
 }
 
-describe.concurrent('a run whose Redis goes away', () => {
+describe.concurrent('a run during a Redis outage', () => {
   it.concurrent.for<Trouble>([
     { how: 'frozen', at: 'in a step', awayMs: 700 },
     { how: 'frozen', at: 'in a step', awayMs: 2300 },
@@ -81,7 +81,7 @@ describe.concurrent('a run whose Redis goes away', () => {
     { how: 'restarted', at: 'in a step', awayMs: 2300 },
     { how: 'restarted', at: 'at the end', awayMs: 2300 },
   ])(
-    '$how $at for $awayMs ms, with leases of 300 ms: repeats nothing but the step in flight',
+    'repeats only the step in progress when Redis is $how $at for $awayMs ms, with leases of 300 ms',
     async (trouble) => {
       const server = await redisServer();
       try {
@@ -102,7 +102,7 @@ describe.concurrent('a run whose Redis goes away', () => {
     { how: 'restarted', at: 'in a step', awayMs: 45_000 },
     { how: 'restarted', at: 'at the end', awayMs: 45_000 },
   ])(
-    '$how $at for $awayMs ms, with the timings of a real daemon: repeats nothing but a step that outlasts its lease',
+    'repeats only a step that outlasts its lease when Redis is $how $at for $awayMs ms, with the default timings',
     async (trouble) => {
       const server = await redisServer();
       try {
@@ -116,7 +116,7 @@ describe.concurrent('a run whose Redis goes away', () => {
     },
   );
 
-  it.concurrent('is refused immediately, with a clear message, if Redis has never responded', async () => {
+  it.concurrent('refuses to start a run, with a clear message, if Redis has never responded', async () => {
     const nowhere = { url: 'redis://kim:p@ss@127.0.0.1:1', stateDir: '/nowhere', onError: () => {} };
 
     await expect(openRedis(nowhere)).rejects.toThrow(
@@ -141,26 +141,29 @@ describe('an engine', () => {
     await server.remove();
   });
 
-  it.each(['frozen', 'ended'])('ends although Redis is %s and its run cannot be handed over', async (how) => {
-    const under = gate();
-    const job = jobOf((ctx) =>
-      ctx.step('wait', { effect: 'read' }, async () => {
-        under.open();
-        await new Promise<void>(() => {});
-      }),
-    );
-    const timings = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 300 };
-    const { engine } = await testBed.engine({ wait: job }, { timings });
-    await engine.start();
-    await engine.create({ job: 'wait', ...CLI });
-    await under.passed;
-    if (how === 'frozen') server.signal('SIGSTOP');
-    else await server.stop();
+  it.each(['frozen', 'ended'])(
+    'the engine shuts down even if Redis is %s and its run cannot be handed over',
+    async (how) => {
+      const under = gate();
+      const job = jobOf((ctx) =>
+        ctx.step('wait', { effect: 'read' }, async () => {
+          under.open();
+          await new Promise<void>(() => {});
+        }),
+      );
+      const timings = { leaseMs: 300, renewMs: 75, reconcileMs: 100, graceMs: 200, drainMs: 300 };
+      const { engine } = await testBed.engine({ wait: job }, { timings });
+      await engine.start();
+      await engine.create({ job: 'wait', ...CLI });
+      await under.passed;
+      if (how === 'frozen') server.signal('SIGSTOP');
+      else await server.stop();
 
-    await engine.close();
+      await engine.close();
 
-    if (how === 'ended') await server.start();
-  });
+      if (how === 'ended') await server.start();
+    },
+  );
 
   it.each([
     { trouble: 'is a replica', begin: ['REPLICAOF', '127.0.0.1', '1'], end: ['REPLICAOF', 'NO', 'ONE'] },
@@ -169,20 +172,23 @@ describe('an engine', () => {
       begin: ['CONFIG', 'SET', 'maxmemory', '1'],
       end: ['CONFIG', 'SET', 'maxmemory', '0'],
     },
-  ])('waits while Redis $trouble and cannot write, without failing a step', async ({ begin, end }) => {
-    const redis = testBed.redis.connect();
-    const job = fiveSteps(did, async () => {
-      await redis.call(...(begin as [string, ...string[]]));
-      setTimeout(() => void redis.call(...(end as [string, ...string[]])), 600);
-    });
-    const timings = { leaseMs: 6000, renewMs: 75, reconcileMs: 100, graceMs: 200 };
-    const { engine } = await testBed.engine({ five: job }, { timings });
-    const id = await engine.create({ job: 'five', ...CLI });
+  ])(
+    'the engine waits without failing a step while Redis $trouble and cannot write',
+    async ({ begin, end }) => {
+      const redis = testBed.redis.connect();
+      const job = fiveSteps(did, async () => {
+        await redis.call(...(begin as [string, ...string[]]));
+        setTimeout(() => void redis.call(...(end as [string, ...string[]])), 600);
+      });
+      const timings = { leaseMs: 6000, renewMs: 75, reconcileMs: 100, graceMs: 200 };
+      const { engine } = await testBed.engine({ five: job }, { timings });
+      const id = await engine.create({ job: 'five', ...CLI });
 
-    const outcome = await engine.work(id);
+      const outcome = await engine.work(id);
 
-    expect(outcome).toBe('succeeded');
-    expect(did).toEqual(STEPS);
-    redis.disconnect();
-  });
+      expect(outcome).toBe('succeeded');
+      expect(did).toEqual(STEPS);
+      redis.disconnect();
+    },
+  );
 });

@@ -6,7 +6,7 @@ import { openRedis } from '../../../src/core/engine/redis/redis.ts';
 import { eventually } from '../../support/engine.ts';
 import { redisServer } from './support/redis-server.ts';
 
-it('leaves a demoted primary that keeps its connections open, as behind a proxy', async () => {
+it('disconnects from a demoted Redis primary that keeps its connections open, as happens behind a proxy', async () => {
   const [demoted, promoted] = [await redisServer(), await redisServer()];
   const url = join(demoted.dir, 'primary.sock');
   symlinkSync(demoted.socket, url);

@@ -38,8 +38,8 @@ function saver(until: number): Promise<number | null> {
   return new Promise((done) => child.once('exit', done));
 }
 
-describe('the mark of a state directory', () => {
-  it('keeps the highest count that any of its processes has seen', () => {
+describe('the Redis write counter in the state directory', () => {
+  it('the state directory keeps the highest Redis write count that any process has seen', () => {
     const ahead = trusting('one', 100);
     const behind = trusting('one', 7);
     behind.saw(8);
@@ -51,14 +51,14 @@ describe('the mark of a state directory', () => {
     expect(mark()).toEqual({ epoch: 'one', seq: 101 });
   });
 
-  it('follows an accepted Redis, however low its count is', () => {
+  it('the stored write count is reset after accept-redis, even to a lower value', () => {
     trusting('one', 100);
     trusting('two', 3);
 
     expect(mark()).toEqual({ epoch: 'two', seq: 3 });
   });
 
-  it('never goes down while processes write it at the same time', async () => {
+  it('the stored write count never decreases when several processes update it at the same time', async () => {
     trusting('one', 1);
     const savers = [300, 1000, 600].map(saver);
     const seen: number[] = [];
@@ -76,7 +76,7 @@ describe('the mark of a state directory', () => {
   it.each([
     ['long ago', 0],
     ['before the clock was put back', Date.now() / 1000 + 3600],
-  ])('is written although a process died while it wrote it, %s', (_, at) => {
+  ])('updates the stored write count even if another process died while updating it, %s', (_, at) => {
     trusting('one', 1);
     closeSync(openSync(`${file}.lock`, 'wx'));
     utimesSync(`${file}.lock`, at, at);

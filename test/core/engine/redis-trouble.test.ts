@@ -52,7 +52,7 @@ describe('a Redis that has lost data', () => {
     return eventually('doubt', async () => engine.doubt);
   }
 
-  it('through a flush is noticed during a run, and nothing continues until a person accepts it', async () => {
+  it('notices a flushed Redis during a run, and stops all work until an operator accepts the loss', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -79,7 +79,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('through a restore is noticed, and runs that were in progress wait for a person', async () => {
+  it('notices a restored Redis, and makes runs that were in progress wait for an operator', async () => {
     const here = await machine('here');
     const there = await machine('there');
     for (const engine of [here, there]) await engine.start();
@@ -121,7 +121,7 @@ describe('a Redis that has lost data', () => {
     expect(did).toEqual(['one', 'two', 'two', 'three']);
   });
 
-  it('is accepted only once if the response is lost, so that the next loss is noticed', async () => {
+  it('accepts a data loss only once if the response is lost, so that the next loss is noticed', async () => {
     const redis = testBed.redis.connect();
     const { engine } = await testBed.engine(
       { try: jobOf(async () => {}) },
@@ -147,7 +147,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('starts neither queued nor scheduled runs that may have happened since the copy was made', async () => {
+  it('after a restore, starts no queued or scheduled run that may already have run since the backup', async () => {
     const redis = testBed.redis.connect();
     const twoHoursAgo = new Date(Date.now() - 2 * 3_600_000);
     const cron = `0 ${twoHoursAgo.getUTCHours()} * * *`;
@@ -174,7 +174,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('frees the slots of runs that wait for a person', async () => {
+  it('after a data loss, frees the concurrency slots of runs that wait for an operator', async () => {
     const redis = testBed.redis.connect();
     const job = jobOf(async (ctx) => {
       await ctx.slot('drains', 1, 'drains');
@@ -197,7 +197,7 @@ describe('a Redis that has lost data', () => {
     redis.disconnect();
   });
 
-  it('and a damaged mark are each reported with a clear message', async () => {
+  it('reports lost Redis data and a damaged redis-mark.json with clear messages', async () => {
     const engine = await machine('here');
     await engine.close();
     writeFileSync(join(testBed.stateDir, 'here', 'redis-mark.json'), '');
@@ -205,7 +205,7 @@ describe('a Redis that has lost data', () => {
     await expect(machine('here')).rejects.toThrow('redis-mark.json is damaged');
   });
 
-  it('is refused without leaving a connection open', async () => {
+  it('leaves no connection open after rejecting a Redis that has lost data', async () => {
     const redis = testBed.redis.connect();
     const count = async () => String(await redis.client('LIST')).split('\n').length;
     mkdirSync(join(testBed.stateDir, 'here'), { recursive: true });
@@ -237,7 +237,7 @@ describe('a private Redis', () => {
     return access;
   }
 
-  it('is started once, however many processes start together, and stopped by the last', async () => {
+  it('starts the private Redis once, however many processes start together, and stops it with the last process', async () => {
     const script = new URL('./support/redis-user.ts', import.meta.url).pathname;
     const users = Array.from({ length: 4 }, () =>
       spawn(process.execPath, [script, stateDir], { stdio: ['pipe', 'pipe', 'inherit'] }),
@@ -264,7 +264,7 @@ describe('a private Redis', () => {
     await gone(pid);
   });
 
-  it('starts in spite of a lock and a socket that a killed one left behind', async () => {
+  it('starts the private Redis even if a killed Redis left its lock and socket behind', async () => {
     await ensurePrivateRedis({ stateDir });
     const pid = privatePid(stateDir);
     process.kill(pid, 'SIGKILL');
@@ -277,7 +277,7 @@ describe('a private Redis', () => {
     await redis.quit();
   });
 
-  it('that hangs is never started a second time, which would corrupt its files', async () => {
+  it('never starts a second private Redis while the first one hangs, because that would corrupt its files', async () => {
     await ensurePrivateRedis({ stateDir });
     const pid = privatePid(stateDir);
     process.kill(pid, 'SIGSTOP');
@@ -299,7 +299,7 @@ describe('a private Redis', () => {
     await gone(pid);
   });
 
-  it('that is killed under a running engine restarts with all its data', async () => {
+  it('restarts the private Redis with all its data if it is killed while the engine is running', async () => {
     const testBed = await openTestBed({ durable: true });
     const did: string[] = [];
     const go = gate();
@@ -331,7 +331,7 @@ describe('a private Redis', () => {
     await gone(next);
   });
 
-  it('uses a shorter socket path if the state directory’s is too long', async () => {
+  it('uses a shorter socket path for the private Redis if the path in the state directory is too long', async () => {
     const deep = join(stateDir, 'a'.repeat(60), 'b'.repeat(60));
     mkdirSync(deep, { recursive: true });
 
@@ -343,7 +343,7 @@ describe('a private Redis', () => {
     await redis.quit();
   });
 
-  it('explains what to do if no Redis program is installed', async () => {
+  it('explains what to do if neither Redis nor Valkey is installed', async () => {
     await expect(findServer([stateDir])).rejects.toThrow(
       'neither redis-server nor valkey-server is installed on this machine: install one (on Debian: apt-get install redis-server), or set redis.url',
     );
@@ -373,7 +373,7 @@ describe('a Redis whose settings would lose data', () => {
       options: ['--appendonly', 'no', '--maxmemory-policy', 'volatile-ttl', '--replicaof', '127.0.0.1', '1'],
       says: /it is a replica.*volatile-ttl.*appendonly is off/,
     },
-  ])('is refused at once: $fault', async ({ options, says }) => {
+  ])('immediately rejects a Redis with unsafe settings: $fault', async ({ options, says }) => {
     const server = await redisServer(...options);
     try {
       await expect(

@@ -20,7 +20,7 @@ describe('the open runs', () => {
     await ctx.approval('second', { question: 'Reboot?', ...FOR_AN_HOUR });
   });
 
-  it('show each change that another process makes, also from one wait to the next', async () => {
+  it('the list of open runs shows every change by another process, even between two waits', async () => {
     const { engine: reader } = await testBed.engine({ try: asksTwice });
     const { engine } = await testBed.engine({ try: asksTwice });
     const seen = async () =>
@@ -44,7 +44,7 @@ describe('the open runs', () => {
     expect(await seen()).toEqual([]);
   });
 
-  it('show the progress of a running run', async () => {
+  it('the list of open runs shows the progress of a running run', async () => {
     const [first, end] = [gate(), gate()];
     const counts = jobOf(async (ctx) => {
       ctx.progress(1, 2, 'hypervisors');
@@ -65,7 +65,7 @@ describe('the open runs', () => {
   });
 });
 
-it('a run that has ended is read again after it was resumed, also if it ends in the same state', async () => {
+it('reloads a finished run after it was resumed, even if it ends in the same state again', async () => {
   let tries = 0;
   const fails = jobOf((ctx) =>
     ctx.step('check', { effect: 'read' }, () => Promise.reject(new PermanentError(`try ${(tries += 1)}`))),
@@ -87,7 +87,7 @@ it('a run that has ended is read again after it was resumed, also if it ends in 
   expect(await seen()).toEqual(Array(2).fill(expect.stringContaining('killed by kim')));
 });
 
-it('a table that is read often shows rows that were added, changed and deleted', async () => {
+it('a frequently read table reflects rows that were added, changed and deleted', async () => {
   const { control } = (await testBed.engine({})).engine;
   for (const key of ['same', 'changed', 'deleted'])
     await control.setRow({ table: 't', key, value: [1] }, KIM);
@@ -102,7 +102,7 @@ it('a table that is read often shows rows that were added, changed and deleted',
   expect([...before.values()]).toEqual([[1], [1], [1]]);
 });
 
-it('many hashes are read in order, without the fields that are not set, and a failed read is an error', async () => {
+it('reads many Redis hashes in order, omits unset fields, and throws if a read fails', async () => {
   const redis = testBed.redis.connect();
   onTestFinished(() => redis.disconnect());
   await redis

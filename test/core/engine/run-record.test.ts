@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => testBed.close());
 
-it('shows no run that waits for a child which has ended, even if it ends while it is read', async () => {
+it('never shows a run as waiting for a child run that has ended, even if the child ends during the read', async () => {
   const { engine } = await testBed.engine({
     parent: jobOf(async (ctx: Context) => void (await ctx.call('hv07', 'child', {}))),
     child: jobOf(async () => {}),

@@ -38,7 +38,7 @@ describe('dueInstants', () => {
     { cron: '0 0 * * fri', zone: 'Africa/Cairo', day: '2027-04-29', due: ['22:00'] },
     { cron: '0 0 * * sun', zone: 'America/Santiago', day: '2027-09-05', due: ['04:00'] },
     { cron: '0 0 * * sun', zone: 'America/Havana', day: '2027-03-14', due: ['05:00'] },
-  ])("agrees with Debian's cron about $cron in $zone on $day", ({ cron, zone, day, due }) => {
+  ])("agrees with Debian's cron on when $cron is due in $zone on $day", ({ cron, zone, day, due }) => {
     const after = new Date(Date.parse(day) - 1);
     const upTo = new Date(after.getTime() + 24 * 3_600_000);
 
@@ -47,7 +47,7 @@ describe('dueInstants', () => {
     expect(instants.map((at) => at.toISOString().slice(11, 16))).toEqual(due);
   });
 
-  it('agrees with a reference that checks the wall clock every minute', () => {
+  it('the scheduled times agree with a reference implementation that checks every minute', () => {
     fc.assert(
       fc.property(expressions, nights, (cron, [zone, evening]) => {
         const after = new Date(evening);
@@ -61,7 +61,7 @@ describe('dueInstants', () => {
   });
 
   it.each(['Europe/Berlin', 'America/New_York'])(
-    'leaves no hour out of an hourly job in %s, on any day of a year',
+    'an hourly schedule in %s skips no hour on any day of the year',
     (zone) => {
       const after = new Date('2027-01-01T00:00:00Z');
       const upTo = new Date('2028-01-01T00:00:00Z');
@@ -74,7 +74,7 @@ describe('dueInstants', () => {
 });
 
 describe('nextInstants', () => {
-  it('finds the next Sunday that is a 29 February, over a century without a leap day', () => {
+  it('finds the next 29 February that is a Sunday, across a century year without a leap day', () => {
     const next = nextInstants({ cron: '0 0 29 2 */7', zone: 'UTC' }, new Date('2088-03-01T00:00:00Z'), 1);
 
     expect(next).toEqual([new Date('2128-02-29T00:00:00Z')]);
@@ -156,7 +156,7 @@ function minutesOn(zone: string, from: number, upTo: number): Minute[] {
 describe('planTick', () => {
   const hourly = { cron: '0 * * * *', zone: 'UTC', overlap: 'skip' } as const;
 
-  it('runs at most the last missed instant, and reports the others', () => {
+  it('starts at most the latest missed run, and reports the other missed runs', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 72 }),
@@ -195,7 +195,7 @@ describe('cron', () => {
   });
   const jobs = { try: jobOf(async () => {}) };
 
-  it('makes exactly 2,000 runs of 2,000 instants, when ten daemons race for them', async () => {
+  it('creates exactly 2,000 runs for 2,000 scheduled times when ten daemons compete', async () => {
     const daemons = await Promise.all(
       Array.from({ length: 10 }, () => testBed.engine(jobs, { schedules: [minutely('queue')] })),
     );
@@ -218,7 +218,7 @@ describe('cron', () => {
     redis.disconnect();
   });
 
-  it('skips an instant while the previous run is open, and names that run', async () => {
+  it('skips a scheduled run while the previous run has not ended, and names that run', async () => {
     const { engine } = await testBed.engine(jobs, { schedules: [minutely('skip')] });
     const start = new Date('2027-01-01T00:00:30Z').getTime();
 
@@ -230,7 +230,7 @@ describe('cron', () => {
     ]);
   });
 
-  it('lets queued runs work one after the other', async () => {
+  it('executes queued runs of a job one after the other', async () => {
     let inside = 0;
     const alone = {
       try: jobOf((ctx) =>
@@ -256,7 +256,7 @@ describe('cron', () => {
     expect((await engine.runs.list({ state: 'failed' })).length).toBe(0);
   });
 
-  it('reports what was missed while no daemon was running', async () => {
+  it('reports the scheduled runs that were missed while no daemon was running', async () => {
     const { engine } = await testBed.engine(jobs, { schedules: [minutely('queue')] });
     const start = new Date('2027-01-01T00:00:30Z').getTime();
     await engine.cron.tick(new Date(start));

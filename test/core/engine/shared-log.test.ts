@@ -56,7 +56,7 @@ async function logOn(engine: Engine, chunkBytes = 2 ** 24): Promise<string> {
   }
 }
 
-it('shows the same bytes on every machine after a run has moved, in chunks of any size', async () => {
+it('every machine shows the same log after a run has moved to another machine, in chunks of any size', async () => {
   await a.work(run);
   await b.control.approve(run, { key: 'go', answer: 'yes', ...KIM });
   expect(await b.work(run)).toBe('succeeded');
@@ -66,7 +66,7 @@ it('shows the same bytes on every machine after a run has moved, in chunks of an
   expect([await logOn(a), await logOn(b, 37), await logOn(await machine('c'))]).toEqual([both, both, both]);
 });
 
-it('shows lines elsewhere while the log is still open', async () => {
+it('shows log lines on other machines while the run is still writing its log', async () => {
   const open = a.logs.open('job', run);
   open.log.info('working');
 
@@ -74,7 +74,7 @@ it('shows lines elsewhere while the log is still open', async () => {
   open.close();
 });
 
-it('shares what is only in a file when the daemon of that machine starts', async () => {
+it('copies log lines that exist only in a local file to Redis when the daemon starts', async () => {
   await b.work(run);
   write('a', 'left behind\n');
 
@@ -83,7 +83,7 @@ it('shares what is only in a file when the daemon of that machine starts', async
   await eventually('the line', async () => (await logOn(b)).includes('left behind\n'));
 });
 
-it('shares complete lines once, however many processes send them', async () => {
+it('copies each complete log line to Redis once, however many processes send it', async () => {
   const processes = [a, await machine('a'), await machine('a')];
   const share = () => Promise.all(processes.map(({ logs }) => logs.share(run)));
 
@@ -97,7 +97,7 @@ it('shares complete lines once, however many processes send them', async () => {
   expect(await logOn(b)).toBe('one\nother\ntwo\n');
 });
 
-it('keeps 4 MiB of a longer file in Redis, and says once where the rest is', async () => {
+it('keeps 4 MiB of a longer log in Redis, and says once where the rest is', async () => {
   const line = `${'x'.repeat(999_999)}\n`;
   for (const count of [5, 1]) {
     write('a', line.repeat(count));
@@ -113,7 +113,7 @@ it('keeps 4 MiB of a longer file in Redis, and says once where the rest is', asy
   expect(await logOn(a)).toHaveLength(6 * line.length);
 });
 
-it('can be read while Redis is full, and catches up afterwards', async () => {
+it('a log can be read while Redis is full, and its copy in Redis catches up afterwards', async () => {
   await redis.config('SET', 'maxmemory', '1');
   write('a', 'one\n');
   expect([await logOn(a), await logOn(b)]).toEqual(['one\n', '']);
@@ -123,7 +123,7 @@ it('can be read while Redis is full, and catches up afterwards', async () => {
   await eventually('the line', async () => (await logOn(b)) === 'one\n');
 });
 
-it('deletes the copy in Redis with the last file', async () => {
+it('deletes the copy of a log in Redis when its last file is deleted', async () => {
   write('a', 'one\n');
   write('b', 'two\n');
   for (const { logs } of [a, b]) await logs.share(run);

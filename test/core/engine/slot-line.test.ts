@@ -5,7 +5,7 @@ import { eventually, openTestBed, type TestBed } from '../../support/engine.ts';
 import { CLI, type Gate, gate, jobOf, KIM } from './support/jobs.ts';
 
 /** No worker listens here: the test executes runs one by one, in the order that it needs. */
-describe('the queue for a slot', () => {
+describe('the queue for a concurrency slot', () => {
   let testBed: TestBed;
   let engine: Engine;
   let places: number;
@@ -62,7 +62,7 @@ describe('the queue for a slot', () => {
     };
   }
 
-  it('advances when the first run is cancelled before it takes the slot', async () => {
+  it('the slot queue advances when the first run is cancelled before it takes the slot', async () => {
     const first = await holder();
     const [cancelled, next] = [await create('stands'), await create('stands')];
     await engine.work(cancelled);
@@ -76,7 +76,7 @@ describe('the queue for a slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
-  it('lets no run join one that asked to be alone', async () => {
+  it('no run gets a slot while another run holds exclusive access', async () => {
     const alone = await holder();
     places = 3;
     const sharing = [await create('stands'), await create('stands')];
@@ -87,7 +87,7 @@ describe('the queue for a slot', () => {
     for (const id of sharing) expect(await engine.runs.state(id)).toBe('queued');
   });
 
-  it('lets no run overtake one that waits to be alone', async () => {
+  it('no run overtakes a run that is waiting for exclusive access', async () => {
     places = 3;
     const sharing = await holder();
     const [alone, later] = [await create('stands'), await create('stands')];
@@ -101,7 +101,7 @@ describe('the queue for a slot', () => {
     expect([await engine.runs.state(alone), await engine.runs.state(later)]).toEqual(['queued', 'waiting']);
   });
 
-  it('advances when a queued run waits for a person', async () => {
+  it('the slot queue advances when a queued run is waiting for an operator', async () => {
     const first = await holder();
     const [asking, next] = [await create('asks'), await create('stands')];
     await engine.work(asking);
@@ -113,7 +113,7 @@ describe('the queue for a slot', () => {
     expect(await engine.work(next)).toBe('succeeded');
   });
 
-  it('advances when a later run holds a lease that an earlier one has released', async () => {
+  it('the slot queue advances when a later run holds a lease that an earlier run has released', async () => {
     const first = await holder();
     const [ahead, behind] = [await create('leases'), await create('keeps')];
     await engine.work(ahead);
@@ -124,7 +124,7 @@ describe('the queue for a slot', () => {
     expect(await engine.work(behind)).toBe('succeeded');
   });
 
-  it('admits one run per place when several become free at once', async () => {
+  it('admits one run per slot when several slots become free at once', async () => {
     places = 2;
     const holders = [await holder(), await holder()];
     const waiting = [await create('stands'), await create('stands')];

@@ -178,7 +178,7 @@ function linesOf(file: string): string[] {
   return readFileSync(file, 'utf8').split('\n').slice(0, -1);
 }
 
-it(`${RUNS} runs end with every step done and none done too often, whoever is killed when (seed ${SEED})`, {
+it(`${RUNS} runs complete every step without forbidden repeats while daemons are killed at random (seed ${SEED})`, {
   timeout: 60_000 + RUNS * 1000,
 }, async () => {
   const chance = chanceOf(SEED);

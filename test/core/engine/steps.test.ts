@@ -42,7 +42,7 @@ describe('a run', () => {
     );
   }
 
-  it('keeps the details of a failed step, and what `verify` writes about an effect that happened', async () => {
+  it('keeps the details of a failed step, and the table rows that `verify` writes when the step took effect', async () => {
     const { engine } = await engineFor(async (ctx) => {
       const verify: StepOptions<null>['verify'] = async ({ table }) => {
         table('moves').set('a', 'verified');
@@ -65,7 +65,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('executes each step once, records its result, and ends', async () => {
+  it('a run executes each step once, records its result, and ends', async () => {
     const { engine } = await engineFor(async (ctx) => {
       const a = await ctx.step('first', { effect: 'read' }, () => Promise.resolve({ n: 1 }));
       await ctx.step(
@@ -92,7 +92,7 @@ describe('a run', () => {
     expect(await engine.work(id)).toBe('refused');
   });
 
-  describe('whose owner dies at a boundary of its step', () => {
+  describe('whose daemon dies just before or after a step', () => {
     interface Case {
       readonly effect: 'read' | 'idempotent' | 'verify' | 'once' | 'once, verified';
       readonly at: 'before begin-step' | 'after begin-step' | 'before finish-step' | 'after finish-step';
@@ -122,44 +122,47 @@ describe('a run', () => {
       { effect: 'once, verified', at: 'after finish-step', outcome: 'succeeded', effects: 1 },
     ];
 
-    it.each(cases)('$effect, $at: $outcome, $effects effects', async ({ effect, at, outcome, effects }) => {
-      const look: StepOptions<string>['verify'] = async () =>
-        world.happened('acted') ? { happened: 'yes', value: 'acted' } : { happened: 'no' };
-      const options: StepOptions<string> =
-        effect === 'once, verified'
-          ? { effect: 'once', verify: look }
-          : effect === 'verify'
-            ? { effect, verify: look }
-            : { effect };
-      const run = async (ctx: Context): Promise<void> => {
-        const said = await ctx.step('act', options, async ({ idempotencyKey }) => {
-          ctx.world.effects.push('acted');
-          ctx.world.keys.add(idempotencyKey);
-          return 'acted';
+    it.each(cases)(
+      'recovers from a crash in a $effect step at $at: the outcome is $outcome, with $effects effects',
+      async ({ effect, at, outcome, effects }) => {
+        const look: StepOptions<string>['verify'] = async () =>
+          world.happened('acted') ? { happened: 'yes', value: 'acted' } : { happened: 'no' };
+        const options: StepOptions<string> =
+          effect === 'once, verified'
+            ? { effect: 'once', verify: look }
+            : effect === 'verify'
+              ? { effect, verify: look }
+              : { effect };
+        const run = async (ctx: Context): Promise<void> => {
+          const said = await ctx.step('act', options, async ({ idempotencyKey }) => {
+            ctx.world.effects.push('acted');
+            ctx.world.keys.add(idempotencyKey);
+            return 'acted';
+          });
+          await ctx.step('after', { effect: 'read' }, async () => void ctx.world.keys.add(`after ${said}`));
+        };
+        const [when, script] = at.split(' ');
+        const first = await engineFor(
+          run,
+          (point) => `${point.when} ${point.script} ${point.key}` === `${when} ${script} act`,
+        );
+        const second = await engineFor(run);
+
+        const id = await first.engine.create({ job: 'try', ...CLI });
+        void first.engine.work(id);
+        await first.died;
+        const ended = await eventually('the take-over', async () => {
+          const worked = await second.engine.work(id);
+          return worked !== 'refused' && worked;
         });
-        await ctx.step('after', { effect: 'read' }, async () => void ctx.world.keys.add(`after ${said}`));
-      };
-      const [when, script] = at.split(' ');
-      const first = await engineFor(
-        run,
-        (point) => `${point.when} ${point.script} ${point.key}` === `${when} ${script} act`,
-      );
-      const second = await engineFor(run);
 
-      const id = await first.engine.create({ job: 'try', ...CLI });
-      void first.engine.work(id);
-      await first.died;
-      const ended = await eventually('the take-over', async () => {
-        const worked = await second.engine.work(id);
-        return worked !== 'refused' && worked;
-      });
-
-      expect(ended).toBe(outcome);
-      expect(world.effects).toHaveLength(effects);
-      const actKeys = [...world.keys].filter((key) => key.startsWith('try~'));
-      expect(actKeys).toEqual(effects === 0 ? [] : [`${id}/act`]);
-      expect(world.keys.has('after acted')).toBe(outcome === 'succeeded');
-    });
+        expect(ended).toBe(outcome);
+        expect(world.effects).toHaveLength(effects);
+        const actKeys = [...world.keys].filter((key) => key.startsWith('try~'));
+        expect(actKeys).toEqual(effects === 0 ? [] : [`${id}/act`]);
+        expect(world.keys.has('after acted')).toBe(outcome === 'succeeded');
+      },
+    );
   });
 
   describe('with a step whose outcome is unknown', () => {
@@ -194,17 +197,20 @@ describe('a run', () => {
       { happened: 'yes', effects: ['rebooted', 'after theirs'], outcome: 'succeeded' },
       { happened: 'no', effects: ['rebooted', 'rebooted', 'after mine'], outcome: 'succeeded' },
       { happened: 'failed', effects: ['rebooted'], outcome: 'failed' },
-    ] as const)('continues as a person decides: $happened', async ({ happened, effects, outcome }) => {
-      const { id, engine } = await parked();
+    ] as const)(
+      'a run with an unknown step outcome continues as the operator decides: $happened',
+      async ({ happened, effects, outcome }) => {
+        const { id, engine } = await parked();
 
-      await engine.control.decide(id, { step: 'reboot', happened, value: 'theirs', ...KIM });
-      const ended = await engine.work(id);
+        await engine.control.decide(id, { step: 'reboot', happened, value: 'theirs', ...KIM });
+        const ended = await engine.work(id);
 
-      expect(ended).toBe(outcome);
-      expect(world.effects).toEqual(effects);
-    });
+        expect(ended).toBe(outcome);
+        expect(world.effects).toEqual(effects);
+      },
+    );
 
-    it('accepts no decision about another step, and cannot be resumed without one', async () => {
+    it('a run with an unknown step outcome rejects a decision about another step, and cannot be resumed without a decision', async () => {
       const { id, engine } = await parked();
 
       await expect(engine.control.decide(id, { step: 'after', happened: 'yes', ...KIM })).rejects.toThrow(
@@ -214,7 +220,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.state).toBe('needs-decision');
     });
 
-    it('ends when it is cancelled, without another reboot', async () => {
+    it('a run with an unknown step outcome ends when it is cancelled, without repeating the reboot', async () => {
       const { id, engine } = await parked();
 
       await engine.control.cancel(id, KIM);
@@ -238,7 +244,7 @@ describe('a run', () => {
       { error: 'a network error', fields: { code: 'ECONNRESET' }, tries: 3, outcome: 'succeeded' },
       { error: 'one that says not retryable', fields: { retryable: false }, tries: 1, outcome: 'failed' },
       { error: 'one that says nothing', fields: {}, tries: 1, outcome: 'failed' },
-    ])('tries again after $error: $tries tries', async ({ fields, tries, outcome }) => {
+    ])('a step that fails with $error is attempted $tries times', async ({ fields, tries, outcome }) => {
       const fail = failing(fields, 2);
       const { engine } = await engineFor((ctx) =>
         ctx.step('ask', { effect: 'idempotent', retry: QUICK }, async ({ attempt }) => fail(attempt)),
@@ -255,7 +261,7 @@ describe('a run', () => {
     it.each([
       { acting: true, tries: 5 },
       { acting: false, tries: 2 },
-    ])('makes $tries attempts by default if acting is $acting', async (run) => {
+    ])('a step is attempted $tries times by default if `acting` is $acting', async (run) => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('ask', { effect: 'read', retry: { firstMs: 1, maxMs: 2 } }, async ({ attempt }) =>
           failing({ retryable: true }, 9)(attempt),
@@ -281,7 +287,7 @@ describe('a run', () => {
       expect(step).toMatchObject({ state: 'unknown', why: 'the line went dead' });
     });
 
-    it('starts the evidence with the error if verification did not help', async () => {
+    it('shows the original error first if verifying a failed step is inconclusive', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step(
           'reboot',
@@ -301,7 +307,7 @@ describe('a run', () => {
       ['its own code', new PermanentError('no valid host', { code: 'no-host' }), 'no-host'],
       ['a general code', new Error('no valid host'), 'failed'],
     ])(
-      'throws the same error with %s in a replay, so that the job takes the same path',
+      'a replay throws the same error with %s, so that the job takes the same path',
       async (_, thrown, code) => {
         const run = async (ctx: Context): Promise<void> => {
           const fails = ctx.step('move', { effect: 'idempotent' }, async () => {
@@ -336,7 +342,7 @@ describe('a run', () => {
       },
     );
 
-    it('resumes at the failed step, keeps earlier steps and repeats later ones', async () => {
+    it('a resumed run continues at the failed step, keeps earlier steps and repeats later ones', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('first', { effect: 'idempotent' }, async () => void ctx.world.effects.push('first'));
         const proof = ctx.step('prove', { effect: 'read' }, async () => {
@@ -365,7 +371,7 @@ describe('a run', () => {
       await expect(engine.control.resume(id, KIM)).rejects.toThrow('it has succeeded');
     });
 
-    it('finishes the steps in progress in other branches, and starts no more', async () => {
+    it('after a step fails, other branches finish their current steps and start no more', async () => {
       const { engine } = await engineFor(async (ctx) => {
         const slow = ctx
           .step('slow', { effect: 'idempotent' }, async () => {
@@ -397,7 +403,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.error).toContain('it said');
     });
 
-    it('redacts and shortens errors', async () => {
+    it('redacts secrets from the errors of steps, and shortens long errors', async () => {
       const fail = (ctx: Context, effect: 'read' | 'once', says: string) =>
         ctx.step(`${effect} it`, { effect }, () => Promise.reject(new Error(`hunter2 ${says}`)));
       const jobs = {
@@ -423,7 +429,7 @@ describe('a run', () => {
       expect((await engine.runs.get(failed))?.error).toBe('… is wrong');
     });
 
-    it('times a step out and retries it, even if the function ignores its signal', async () => {
+    it('stops a step after its timeout and retries it, even if the step ignores its abort signal', async () => {
       const { engine } = await engineFor((ctx) =>
         ctx.step('hang', { effect: 'read', timeoutMs: 20, retry: QUICK }, ({ attempt }) =>
           attempt < 2 ? new Promise<void>(() => {}) : Promise.resolve(),
@@ -477,7 +483,7 @@ describe('a run', () => {
           await ctx.start('hv/1', 'try', {});
         },
       },
-    ])('fails because of $fault', async ({ says, run }) => {
+    ])('a run fails if its job misuses the engine with $fault', async ({ says, run }) => {
       const { engine } = await engineFor(run);
       const id = await engine.create({ job: 'try', ...CLI });
 
@@ -485,7 +491,7 @@ describe('a run', () => {
       expect((await engine.runs.get(id))?.error).toContain(says);
     });
 
-    it('lets a step of a dry run write tables and mail operators', async () => {
+    it('a step in a dry run can write to tables and send mail to operators', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.step('look', { effect: 'read' }, async (scope) => {
           scope.table('seen').set('hv1', 'up');
@@ -502,7 +508,7 @@ describe('a run', () => {
       expect(testBed.sent.map(({ subject }) => subject)).toEqual(['hv1 is up']);
     });
 
-    it('refuses every effect in a dry run, mails nobody and holds no lease', async () => {
+    it('a dry run refuses every step that makes changes, skips `ctx.mail` and holds no lease', async () => {
       const { engine } = await engineFor(async (ctx) => {
         await ctx.lease('fleet', 'looking');
         await ctx.mail('report', { to: ['ops@example.org'], subject: 'x', text: '' });
@@ -518,7 +524,7 @@ describe('a run', () => {
       expect(await engine.sendMails()).toBe(0);
     });
 
-    it('parks when another version of the job no longer asks for a step, or declares it otherwise', async () => {
+    it('a run waits for a decision if a new version of the job drops a step or declares it differently', async () => {
       let version = 1;
       const { engine } = await engineFor(async (ctx) => {
         if (version < 3) await ctx.step('old', { effect: 'idempotent', inputs: { version } }, async () => {});
@@ -541,7 +547,7 @@ describe('a run', () => {
     });
   });
 
-  it('keeps results over 64 KiB beside the journal, and notices when one was changed', async () => {
+  it('stores step results over 64 KiB outside the journal, and detects when such a result was modified', async () => {
     const large = { rows: Array.from({ length: 20_000 }, (_, i) => `row ${i}`) };
     const run = async (ctx: Context): Promise<void> => {
       const plan = await ctx.step('plan', { effect: 'read' }, async () => {
@@ -571,7 +577,7 @@ describe('a run', () => {
     redis.disconnect();
   });
 
-  it('writes tables and mails together with the end of the step, or not at all', async () => {
+  it('writes table rows and mails atomically with the end of their step', async () => {
     const run = async (ctx: Context): Promise<void> => {
       await ctx.step('remember', { effect: 'idempotent' }, async (scope) => {
         const table = scope.table('seen');

@@ -44,7 +44,7 @@ async function open(
   return virtual;
 }
 
-it('a run that waits for days is woken by the clock of its engine, and by no other', async () => {
+it('a run that waits for days is woken only by the simulated clock of its engine', async () => {
   const looks: string[] = [];
   const { engine, clock, play } = await open(async (ctx) => {
     await ctx.waitUntil('day', { why: 'a day', withinMs: 100 * HOUR_MS, everyMs: HOUR_MS }, async (scope) => {
@@ -62,7 +62,7 @@ it('a run that waits for days is woken by the clock of its engine, and by no oth
   expect(clock.now().getTime()).toBe(START + 29 * HOUR_MS);
 });
 
-it('advances only to the given time, and continues from there', async () => {
+it('the simulated clock advances only to the given time, and continues from there', async () => {
   const { engine, clock, play } = await open((ctx) => ctx.sleep('two hours', 2 * HOUR_MS));
   const run = await engine.create({ job: 'try', ...CLI });
 
@@ -75,7 +75,7 @@ it('advances only to the given time, and continues from there', async () => {
   expect(clock.now().getTime()).toBe(START + 2 * HOUR_MS);
 });
 
-it('creates scheduled runs on time, and skips those that would overlap', async () => {
+it('the simulated engine creates scheduled runs on time, and skips runs that would overlap', async () => {
   const began: string[] = [];
   const schedule = { cron: '0 22 * * *', zone: 'UTC', overlap: 'skip', catchUp: 'none' } as const;
   const { engine, play } = await open(
@@ -98,7 +98,7 @@ it('creates scheduled runs on time, and skips those that would overlap', async (
   ]);
 });
 
-it('stops when it is aborted', async () => {
+it('the simulated engine stops when it is aborted', async () => {
   const { engine, play } = await open((ctx) => ctx.sleep('a year', 8760 * HOUR_MS));
   await engine.create({ job: 'try', ...CLI });
 

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { HOUR_MS } from '../../../src/common/time/duration.ts';
 import { within } from '../../../src/core/engine/within.ts';
 
-it('passes on a result or a failure that comes in time', async () => {
+it('returns a result or an error that arrives before the timeout', async () => {
   expect(await within(HOUR_MS, Promise.resolve('answer'), 'late')).toBe('answer');
   await expect(within(HOUR_MS, Promise.reject(new Error('refused')))).rejects.toThrow('refused');
 });
 
-it('returns the substitute for a result that does not come, and ignores a later failure', async () => {
+it('returns the fallback value after the timeout, and ignores a later error', async () => {
   const { promise, reject } = Promise.withResolvers<string>();
   expect(await within(1, promise, 'late')).toBe('late');
   expect(await within(1, promise)).toBeUndefined();

@@ -13,7 +13,7 @@ async function openWithIdleConnection() {
   return { ...web, send };
 }
 
-it('sends a GET again if the server has closed the idle connection', async () => {
+it('retries a GET request if the server has closed the idle connection', async () => {
   const { server, requests, send } = await openWithIdleConnection();
 
   server.closeAllConnections();
@@ -22,7 +22,7 @@ it('sends a GET again if the server has closed the idle connection', async () =>
   expect(requests).toHaveLength(2);
 });
 
-it('does not send a change again, because its outcome is unknown', async () => {
+it('does not retry a request that makes changes, because its outcome is unknown', async () => {
   const { server, send } = await openWithIdleConnection();
 
   server.closeAllConnections();
@@ -30,7 +30,7 @@ it('does not send a change again, because its outcome is unknown', async () => {
   await expect(send('PUT')).rejects.toMatchObject({ sent: true });
 });
 
-it('gives up if the server closes new connections too', async () => {
+it('stops retrying a request if the server also closes new connections', async () => {
   const { server, send } = await openWithIdleConnection();
 
   server.on('connection', (socket) => socket.destroy()).closeAllConnections();

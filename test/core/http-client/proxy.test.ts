@@ -15,7 +15,7 @@ describe('the proxy', () => {
     [{ HTTPS_PROXY: 'a:3128' }, 'http://a:3128/'],
     [{ https_proxy: 'http://a', HTTPS_PROXY: 'http://b' }, 'http://a/'],
     [{ https_proxy: '', ALL_PROXY: 'http://b' }, 'http://b/'],
-  ])('for https with %j is %s', (env, proxy) => {
+  ])('the proxy for an https URL with the environment %j is %s', (env, proxy) => {
     expect(proxyFor(new URL('https://service.test'), env)?.href).toBe(proxy);
   });
 
@@ -34,11 +34,11 @@ describe('the proxy', () => {
     ['192.0.2.7', '192.0.2.128/25,2.7,192.0.2.0/99', false],
     ['[2001:db8::1]', '2001:db8::/32', true],
     ['[2001:db8::1]:5000', '[2001:db8::1]:5000', true],
-  ])('for %s with NO_PROXY=%s is skipped: %s', (host, NO_PROXY, isDirect) => {
+  ])('decides whether %s bypasses the proxy with NO_PROXY=%s: %s', (host, NO_PROXY, isDirect) => {
     expect(proxyFor(new URL(`https://${host}`), { https_proxy: 'a', NO_PROXY }) === undefined).toBe(isDirect);
   });
 
-  it('is rejected by the name of its variable if it is no HTTP proxy', () => {
+  it('names the environment variable if its value is not an HTTP proxy', () => {
     expect(() => proxyFor(new URL('https://service.test'), { ALL_PROXY: 'socks5://u:secret@a' })).toThrow(
       /^ALL_PROXY is not the URL of an HTTP proxy; write http:\/\/host:port, or add service.test to no_proxy$/,
     );
@@ -55,13 +55,13 @@ describe('a request through a proxy that never opens the tunnel', () => {
     return { server, response: openHttpClient().send(request) };
   }
 
-  it('times out, and is known not to have been sent', async () => {
+  it('a request times out and counts as not sent if the proxy never opens the tunnel', async () => {
     const { response } = await send({ answerMs: 100 });
 
     await expect(response).rejects.toMatchObject({ retryable: true, sent: false });
   });
 
-  it('can be aborted', async () => {
+  it('a request can be aborted while it waits for the proxy tunnel', async () => {
     const stop = new AbortController();
     const { server, response } = await send({ answerMs: 600_000, signal: stop.signal });
     const [, socket] = (await once(server, 'connect')) as [unknown, Duplex];

@@ -36,7 +36,7 @@ afterAll(() => server.close());
 describe('the audit trail', () => {
   const read = async (query: string) => (await server.ask(`/api/v1/activity?${query}`)).json;
 
-  it('says who did what, from where and why, without the events of daemons', async () => {
+  it('the audit log shows who did what, from where and why, and hides daemon events by default', async () => {
     expect((await read('')).entries).toMatchObject([
       { by: 'kim', via: 'api', what: 'froze all jobs', why: 'storage', run: '' },
       { by: 'kim', via: 'api', what: 'answered no to "go: on"', why: 'too late', run: id },
@@ -50,11 +50,11 @@ describe('the audit trail', () => {
     ['search=FROZE', 1],
     ['search=broken', 0],
     ['search=broken&all=true', 1],
-  ])('filters by %s', async (query, count) => {
+  ])('filters the audit log by %s', async (query, count) => {
     expect((await read(query)).entries).toHaveLength(count);
   });
 
-  it('continues on the next page without a gap', async () => {
+  it('the next page of the audit log continues without a gap', async () => {
     const first = await read('limit=2');
 
     expect(await read(`limit=2&cursor=${String(first.next)}`)).toEqual({
@@ -75,7 +75,7 @@ it.each([
   expect(json).toMatchObject({ lines: messages.map((message) => ({ message })), complete });
 });
 
-it('folds child runs into their parent, except those that failed or ask a question', async () => {
+it('hides child runs under their parent, unless they failed or are asking a question', async () => {
   const { runs } = server.engine;
 
   expect(await withChildren(runs, await runs.list({ topLevel: true }))).toMatchObject([
@@ -85,7 +85,7 @@ it('folds child runs into their parent, except those that failed or ask a questi
   ]);
 });
 
-it('finds a run by its job or the end of its id, but only to read it', async () => {
+it('finds a run by its job name or the end of its id, but only for commands that read', async () => {
   expect(await findRunToRead(server.engine, 'parent')).toBe(id);
   expect(await findRunToRead(server.engine, 'hv01')).toBe(`${id}~hv01`);
   await expect(findRun(server.engine, 'parent')).rejects.toThrow('several run ids start with parent');

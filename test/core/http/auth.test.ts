@@ -79,7 +79,7 @@ describe('authentication', () => {
     ['no token', 'GET', '/nothing', false] as const,
     ['no token', 'DELETE', '/api/v1/runs', false] as const,
     ['a read-only token', 'DELETE', '/api/v1/runs', false] as const,
-  ])('with %s, %s %s is allowed: %s', async (who, method, path, isOpen) => {
+  ])('decides whether a request with %s may call %s %s: %s', async (who, method, path, isOpen) => {
     const token = {
       'no token': null,
       'a wrong token': 'guessed',
@@ -93,7 +93,7 @@ describe('authentication', () => {
     if (status === 401) expect(headers.get('www-authenticate')).toBe('Bearer realm="nightshift"');
   });
 
-  it('protects every documented route except the health checks', async () => {
+  it('requires a token for every documented route except the health checks', async () => {
     const { json } = await testServer.ask('/api/openapi.json');
     const paths = Object.entries(json.paths as Record<string, object>);
 
@@ -112,7 +112,7 @@ describe('authentication', () => {
     expect(unprotected.toSorted()).toEqual(OPEN_ROUTES.toSorted());
   });
 
-  it('says what is missing without repeating the token that was sent', async () => {
+  it('explains an authentication failure without repeating the token that was sent', async () => {
     const none = await testServer.ask('/api/v1/jobs', { token: null });
     const wrong = await testServer.ask('/api/v1/jobs', { token: 'guessed' });
 
@@ -123,7 +123,7 @@ describe('authentication', () => {
 });
 
 describe('without any token in the configuration', () => {
-  it('refuses every request and says how to create one', async () => {
+  it('refuses every request and explains how to create a token if none is configured', async () => {
     const testServer = await open({ http: 'tokens: []' });
 
     const asked = await testServer.ask('/api/v1/runs', { token: OPERATE });
@@ -137,7 +137,7 @@ describe('without any token in the configuration', () => {
 });
 
 describe('the rate limit', () => {
-  it('applies to each token separately, and not to health checks', async () => {
+  it('the rate limit applies to each token separately, and not to health checks', async () => {
     const testServer = await open({ limits: { perMinute: 5, anonymousPerMinute: 3 } });
     const statuses = async (times: number, token: string | null, path = '/api/v1/jobs') => {
       const answers = await Promise.all(Array.from({ length: times }, () => testServer.ask(path, { token })));
@@ -156,7 +156,7 @@ describe('the rate limit', () => {
 });
 
 describe('listening', () => {
-  it('uses TLS with the configured certificate', async () => {
+  it('the API uses TLS with the configured certificate', async () => {
     const testServer = await open({
       http: `${TOKENS}, tls: { cert: ${tls('server')}, key: "file:${tls('server-key')}" }`,
     });

@@ -19,11 +19,11 @@ describe('parseRange', () => {
     ['several ranges, which are ignored', 'bytes=0-1,3-4', undefined],
     ['another unit', 'lines=0-1', undefined],
     ['not a number', 'bytes=a-b', undefined],
-  ])('of ten bytes: %s', (_, header, range) => {
+  ])('parses a Range header for a file of ten bytes: %s', (_, header, range) => {
     expect(parseRange(header, 10)).toEqual(range);
   });
 
-  it('returns only ranges that are not empty and within the size', () => {
+  it('returns only byte ranges that are not empty and lie within the file', () => {
     const number = fc.option(fc.nat(50), { nil: '' });
 
     fc.assert(

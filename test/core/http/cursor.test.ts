@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { readCursor, writeCursor } from '../../../src/core/http/cursor.ts';
 
 describe('a cursor', () => {
-  it('survives a round trip', () => {
+  it('a page cursor is unchanged after encoding and decoding', () => {
     fc.assert(
       fc.property(fc.record({ atMs: fc.maxSafeNat(), id: fc.string() }), (position) => {
         expect(readCursor(writeCursor(position))).toEqual(position);
@@ -13,13 +13,13 @@ describe('a cursor', () => {
   });
 
   it.each(['', 'x', 'bnVsbA', btoa('[1]'), btoa('["1","a"]'), btoa('[1.5,"a"]'), btoa('{}'), btoa('[1,"a"')])(
-    'is undefined for the invalid text %j',
+    'decoding the invalid cursor %j returns undefined',
     (cursor) => {
       expect(readCursor(cursor)).toBeUndefined();
     },
   );
 
-  it('never throws, whatever the text', () => {
+  it('decoding a cursor never throws, whatever the input', () => {
     fc.assert(fc.property(fc.string(), (text) => void readCursor(text)));
   });
 });

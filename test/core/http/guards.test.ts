@@ -28,7 +28,7 @@ describe('a permission for single jobs', () => {
   const tokenEntry = (name: string, withinScope: boolean) =>
     `{ name: ${name}, may: { operate: [own, reboot-hypervisors], withinScope: ${withinScope} }, sha256: "${createHash('sha256').update(name).digest('hex')}" }`;
 
-  it('never overrides the window, and only narrows the configured scope if the site says so', async () => {
+  it('a token for specific jobs cannot override the maintenance window, and with withinScope can only narrow the configured options', async () => {
     const server = await open({
       http: `tokens: [${tokenEntry('free', false)}, ${tokenEntry('scoped', true)}]`,
       settings:
@@ -62,18 +62,21 @@ describe('a permission for single jobs', () => {
     ['max', 'campaign', true, false],
     [3, 'campaign', true, false],
     ['hv1', undefined, true, true],
-  ])('judges %j against %j (built-in job: %s) as narrower: %s', (value, bound, isBuiltIn, expected) => {
-    expect(narrows(value, bound, isBuiltIn)).toBe(expected);
-  });
+  ])(
+    'decides whether the option value %j is narrower than %j (built-in job: %s): %s',
+    (value, bound, isBuiltIn, expected) => {
+      expect(narrows(value, bound, isBuiltIn)).toBe(expected);
+    },
+  );
 
-  it('stays within the scope of a job unless another group of the person allows more for that job', () => {
+  it('limits a user to the configured scope of a job, unless another of their groups allows more for that job', () => {
     const groups = { desk: { operate: ['a', 'b'], withinScope: true }, dba: { operate: ['b'] } };
 
     expect(permissionOfGroups(['desk', 'dba'], groups)).toEqual({ operate: ['a', 'b'], withinScope: ['a'] });
   });
 });
 
-it('refuses the largest wrong requests with a short answer', async () => {
+it('rejects very large invalid requests with a short response', async () => {
   const server = await open();
 
   for (const [name, { path, ...request }] of Object.entries(WRONG_REQUESTS)) {
@@ -88,22 +91,25 @@ describe('behind a proxy', () => {
     ['trustedProxies: [127.0.0.0/8]', 401],
     ['trustedProxies: [192.0.2.1]', 429],
     ['trustedProxies: []', 429],
-  ])('with %s, a second visitor gets %d after the first has used up the limit', async (setting, status) => {
-    const server = await open({ http: `${TOKENS}, ${setting}`, limits: { anonymousPerMinute: 1 } });
-    const from = async (addresses: string) =>
-      (await server.ask('/api/v1/runs', { token: null, headers: { 'x-forwarded-for': addresses } })).status;
+  ])(
+    'with %s, a second client gets status %d after the first client has used up the rate limit',
+    async (setting, status) => {
+      const server = await open({ http: `${TOKENS}, ${setting}`, limits: { anonymousPerMinute: 1 } });
+      const from = async (addresses: string) =>
+        (await server.ask('/api/v1/runs', { token: null, headers: { 'x-forwarded-for': addresses } })).status;
 
-    expect([await from('203.0.113.1'), await from('198.51.100.9, 203.0.113.1')]).toEqual([401, 429]);
-    expect(await from('203.0.113.2')).toBe(status);
-  });
+      expect([await from('203.0.113.1'), await from('198.51.100.9, 203.0.113.1')]).toEqual([401, 429]);
+      expect(await from('203.0.113.2')).toBe(status);
+    },
+  );
 
-  it('refuses to trust the whole Internet', () => {
+  it('rejects a trustedProxies entry that covers the whole Internet', () => {
     expect(['0.0.0.0/0', '10.0.0.0/33', 'proxy', '10.0.0.0/8', '::1'].map((one) => !proxyFault(one))).toEqual(
       [false, false, false, true, true],
     );
   });
 
-  it('names the base path in the location of a run and in the OpenAPI document', async () => {
+  it('includes the base path in the Location header of a run and in the OpenAPI document', async () => {
     const url = 'https://example.org/ops/ns';
     const server = await open({ http: `${TOKENS}, publicUrl: "${url}"` });
 
@@ -115,7 +121,7 @@ describe('behind a proxy', () => {
   });
 });
 
-it('finds a run and an entry of the activity on the first page, however much came after them', async () => {
+it('finds a matching run and audit log entry on the first page, however many newer entries there are', async () => {
   const server = await open();
   const { json } = await server.post('/api/v1/jobs/own/runs');
   await server.post(`/api/v1/runs/${String(json.id)}/cancel`, { why: 'the needle' });

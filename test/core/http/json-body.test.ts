@@ -8,7 +8,7 @@ function nested(times: number): unknown {
   return value;
 }
 
-describe('a body', () => {
+describe('a JSON request body', () => {
   it.each([
     ['plain', { a: [1, 'two', null, true, 'ü 🙂'] }, undefined],
     ['nested as deep as allowed', nested(32), undefined],
@@ -17,7 +17,7 @@ describe('a body', () => {
     ['half a character', ['\ud83d'], 'contains invalid Unicode: an unpaired surrogate'],
     ['half a character in a key', { '\ude42': 1 }, 'contains invalid Unicode: an unpaired surrogate'],
     ['an infinite number', { a: JSON.parse('1e999') as number }, 'contains a number that is too large'],
-  ])('with %s', (_, value, fault) => {
+  ])('checks the limits of a JSON body with %s', (_, value, fault) => {
     expect(findJsonFault(value)).toBe(fault);
   });
 });

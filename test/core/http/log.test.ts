@@ -47,7 +47,7 @@ async function finished(job: string): Promise<{ id: string; log: Buffer }> {
 }
 
 describe('the log of a run', () => {
-  it('is sent as a whole', async () => {
+  it('returns the whole log of a run', async () => {
     const { id, log } = await finished('talks');
 
     const { status, headers, text } = await testServer.ask(`/api/v1/runs/${id}/log`);
@@ -60,7 +60,7 @@ describe('the log of a run', () => {
     expect(text.trim().split('\n')).toHaveLength(20);
   });
 
-  it('is empty before anything is logged', async () => {
+  it('returns an empty log before anything is logged', async () => {
     writing = gate();
     const id = await run('waits');
 
@@ -74,7 +74,7 @@ describe('the log of a run', () => {
     expect(more.json.detail).toBe('The log currently has 0 bytes.');
   });
 
-  it('is sent in byte ranges that add up to the whole', async () => {
+  it('returns byte ranges that add up to the whole log', async () => {
     const { id, log } = await finished('talks');
     const parts: Buffer[] = [];
 
@@ -97,7 +97,7 @@ describe('the log of a run', () => {
     expect(behind.status).toBe(416);
   });
 
-  it('has its length reported by HEAD', async () => {
+  it('reports the length of the log in response to a HEAD request', async () => {
     const { id, log } = await finished('talks');
 
     const { status, headers, text } = await testServer.ask(`/api/v1/runs/${id}/log`, { method: 'HEAD' });
@@ -109,7 +109,7 @@ describe('the log of a run', () => {
 });
 
 describe('following a log', () => {
-  it('loses and repeats no byte, however often the connection drops', async () => {
+  it('a log stream neither loses nor repeats bytes, however often the connection drops', async () => {
     writing = gate();
     const id = await run('writes');
     const url = `${testServer.url}/api/v1/runs/${id}/log`;
@@ -149,7 +149,7 @@ describe('following a log', () => {
     expect(Number(last)).toBe(log.length);
   });
 
-  it('tells a client that reconnects after the end not to reconnect', async () => {
+  it('tells a client not to reconnect to the log stream of a run that has ended', async () => {
     const { id, log } = await finished('talks');
     const url = `${testServer.url}/api/v1/runs/${id}/log`;
 
@@ -163,7 +163,7 @@ describe('following a log', () => {
     expect(events.at(-1)).toEqual({ event: 'end', data: '{"state":"succeeded"}' });
   });
 
-  it('sends only complete lines, of any length', async () => {
+  it('a log stream sends only complete lines, of any length', async () => {
     writing = gate();
     const id = await run('waits');
     await eventually('it to be worked', async () => (await testServer.engine.runs.state(id)) === 'running');
@@ -189,7 +189,7 @@ describe('following a log', () => {
     ]);
   });
 
-  it('ends when the run is killed', async () => {
+  it('a log stream ends when the run is killed', async () => {
     writing = gate();
     const id = await run('waits');
     const stream = await openEvents(`${testServer.url}/api/v1/runs/${id}/log`, HEADERS);
@@ -203,7 +203,7 @@ describe('following a log', () => {
     expect(await stream.next()).toBeUndefined();
   });
 
-  it('is limited to a number of clients, and frees the slot of a client that disconnects', async () => {
+  it('limits the number of log streams, and frees the slot of a client that disconnects', async () => {
     writing = gate();
     const id = await run('waits');
     const url = `${testServer.url}/api/v1/runs/${id}/log`;
@@ -237,7 +237,7 @@ describe('following a log', () => {
     expect(last).toBe(true);
   });
 
-  it.each(['-1', 'x', '1e3', '9'.repeat(16)])('refuses %j as the id of an event', async (id) => {
+  it.each(['-1', 'x', '1e3', '9'.repeat(16)])('rejects %j as a Last-Event-ID', async (id) => {
     const { id: run } = await finished('talks');
 
     const { status, json } = await testServer.ask(`/api/v1/runs/${run}/log`, {
@@ -248,7 +248,7 @@ describe('following a log', () => {
     expect(json.faults).toMatchObject([{ path: 'header.last-event-id' }]);
   });
 
-  it('ends when the server closes, without claiming that the run is over', async () => {
+  it('a log stream ends when the server closes, without claiming that the run has ended', async () => {
     writing = gate();
     const other = await openTestServer({
       jobs: { waits: jobOf(() => writing.passed) },

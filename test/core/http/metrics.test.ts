@@ -41,7 +41,7 @@ async function readMetrics(): Promise<Record<string, number>> {
 }
 
 describe('the metrics', () => {
-  it('are 0 before anything happens, so that alert rules can be written', async () => {
+  it('metrics are 0 before anything happens, so that alert rules can use them', async () => {
     expect(await readMetrics()).toMatchObject({
       'nightshift_runs{job="holds",state="needs-decision"}': 0,
       'nightshift_runs{job="mails",state="running"}': 0,
@@ -56,7 +56,7 @@ describe('the metrics', () => {
     });
   });
 
-  it('change with runs, leases, mails and the mode', async () => {
+  it('metrics reflect runs, leases, mails and the freeze', async () => {
     for (const job of ['holds', 'holds', 'mails']) {
       await testServer.post(`/api/v1/jobs/${job}/runs`, { go: true });
     }
@@ -78,7 +78,7 @@ describe('the metrics', () => {
     });
   });
 
-  it('show which job is failing, as does the list of jobs', async () => {
+  it('both the metrics and the list of jobs show which job is failing', async () => {
     const { json: run } = await testServer.post('/api/v1/jobs/fails/runs', { go: true });
 
     const seen = await eventually('the failure', async () => {
@@ -95,7 +95,7 @@ describe('the metrics', () => {
     );
   });
 
-  it('are labelled by route, not by path, so that clients cannot create new series', async () => {
+  it('HTTP metrics are labelled by route, not by path, so that clients cannot create new series', async () => {
     for (let i = 0; i < 20; i += 1) {
       await testServer.ask(`/api/v1/runs/holds~${i}`);
       await testServer.ask(`/nothing/${i}`);

@@ -60,7 +60,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
   });
   afterAll(() => Promise.all([prometheus.stop(), server.close()]));
 
-  it('raises one alert for each problem', async () => {
+  it('Prometheus raises one alert for each problem', async () => {
     const summaries = async () =>
       (await api<{ alerts: { annotations: { summary: string } }[] }>('alerts')).alerts
         .map(({ annotations }) => annotations.summary)
@@ -78,7 +78,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
       ]);
   });
 
-  it('fills every panel of the dashboard, and counts nothing twice', async () => {
+  it('every dashboard panel has data, and nothing is counted twice', async () => {
     const { panels } = JSON.parse(readFileSync(join(FOLDER, 'dashboard.json'), 'utf8')) as {
       panels: { title: string; targets: [{ expr: string }] }[];
     };
@@ -109,7 +109,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
     });
   });
 
-  it('fires the remaining alerts when their cause lasts', () => {
+  it('Prometheus fires the remaining alerts when their cause persists', () => {
     const causes = [
       ['NightshiftDown', 'up', 0],
       ['NightshiftRedisDown', 'nightshift_redis_up', 0],
@@ -132,7 +132,7 @@ describe.skipIf(!HAS_PROMETHEUS)('monitoring', () => {
     expect(testRules(tests)).toContain('SUCCESS');
   });
 
-  it('names an installation that is down while another is up, and ignores other targets', () => {
+  it('Prometheus alerts on an installation that is down while another is up, and ignores other targets', () => {
     const series = {
       'up{job="prod",instance="a"}': '1 0x20',
       'nightshift_redis_up{job="prod",instance="a"}': '1 stale',

@@ -27,14 +27,14 @@ beforeAll(async () => {
 afterAll(() => testServer.close());
 
 describe('the OpenAPI document', () => {
-  it('is valid', async () => {
+  it('the OpenAPI document is valid', async () => {
     // oxlint-disable-next-line import/no-named-as-default-member -- Node finds no named exports in this package
     const validated = await SwaggerParser.validate(structuredClone(document));
 
     expect(validated.info.title).toBe('Nightshift');
   });
 
-  it('names each operation once, with a summary and error responses', () => {
+  it('the OpenAPI document lists each operation once, with a summary and error responses', () => {
     const operations = Object.values(document.paths ?? {}).flatMap((path) =>
       Object.values(path as Record<string, OpenAPIV3_1.OperationObject>),
     );
@@ -49,7 +49,7 @@ describe('the OpenAPI document', () => {
     }
   });
 
-  it('contains no unused schemas', () => {
+  it('the OpenAPI document contains no unused schemas', () => {
     const text = JSON.stringify(document);
 
     for (const name of Object.keys(document.components?.schemas ?? {})) {
@@ -57,7 +57,7 @@ describe('the OpenAPI document', () => {
     }
   });
 
-  it('is sufficient for a generated client to start a run and read its log', async () => {
+  it('a client generated from the OpenAPI document can start a run and read its log', async () => {
     const api = new OpenAPIClientAxios({
       definition: document as never,
       withServer: { url: testServer.url },

@@ -74,7 +74,7 @@ describe('an invalid request', () => {
       415,
       'body-not-json',
     ],
-  ])('gets a problem document: %s', async (_, path, asked, status, kind) => {
+  ])('responds to an invalid request with a problem document: %s', async (_, path, asked, status, kind) => {
     const answer = await testServer.ask(path, asked);
 
     expect(answer.status).toBe(status);
@@ -87,7 +87,7 @@ describe('an invalid request', () => {
     expect(answer.text).not.toMatch(/FST_ERR|node_modules|\bat .*:\d+:\d+/);
   });
 
-  it('with the wrong method is told the supported ones', async () => {
+  it('lists the supported methods in the response to a request with the wrong method', async () => {
     const jobs = await testServer.ask('/api/v1/jobs', { method: 'DELETE' });
     const freeze = await testServer.ask('/api/v1/freeze');
 
@@ -118,7 +118,7 @@ describe('an invalid request', () => {
       400,
       'unreadable-request',
     ],
-  ])('that cannot be parsed gets a problem document: %s', async (_, bytes, status, kind) => {
+  ])('responds to an unparseable request with a problem document: %s', async (_, bytes, status, kind) => {
     const answer = await responseTo(bytes);
     const [head = '', body = ''] = answer.split('\r\n\r\n');
 
@@ -130,7 +130,7 @@ describe('an invalid request', () => {
     });
   });
 
-  it('that causes an internal error is told no details; they are in the log', async () => {
+  it('logs the details of an internal error, and does not send them to the client', async () => {
     const redis = testServer.testBed.redis.connect();
     await redis.hset('{nightshift}:run:quiet~bad', { state: 'succeeded', job: 'quiet', options: 'no JSON' });
     redis.disconnect();

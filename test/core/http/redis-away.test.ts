@@ -34,7 +34,7 @@ function resumeRedis(): void {
   process.kill(privatePid(testServer.testBed.stateDir), 'SIGCONT');
 }
 
-describe('while Redis does not respond', () => {
+describe('while Redis is not responding', () => {
   beforeEach(pauseRedis);
   afterEach(resumeRedis);
 
@@ -47,7 +47,7 @@ describe('while Redis does not respond', () => {
     ['POST', '/api/v1/jobs/quiet/runs'],
     ['POST', '/api/v1/runs/quiet~1/cancel'],
     ['POST', '/api/v1/freeze'],
-  ])('%s %s says so, and that nothing was done', async (method, path) => {
+  ])('%s %s reports that Redis is not responding and that nothing was done', async (method, path) => {
     const { status, headers, json } = await testServer.ask(path, { method });
 
     expect(status).toBe(503);
@@ -56,20 +56,20 @@ describe('while Redis does not respond', () => {
     expect(json.detail).toMatch(/^Redis is not responding, so (nothing|there is no data)/);
   });
 
-  it('shows a page that says what this means, and that reloads when Redis is back', async () => {
+  it('shows a page that explains the Redis outage and reloads when Redis is back', async () => {
     const { status, text } = await testServer.ask('/');
 
     expect(status).toBe(503);
     expect(text).toMatch(/data-events=.*Redis is not responding.*Servers keep running/s);
   });
 
-  it('answers many concurrent requests', async () => {
+  it('answers many concurrent requests during a Redis outage', async () => {
     const all = await Promise.all(Array.from({ length: 100 }, () => testServer.ask('/api/v1/runs')));
 
     expect(new Set(all.map(({ status }) => status))).toEqual(new Set([503]));
   });
 
-  it('still serves health, jobs, the OpenAPI document and its own metrics', async () => {
+  it('still serves the health check, jobs, the OpenAPI document and process metrics during a Redis outage', async () => {
     const answers = await Promise.all(
       ['/healthz', '/api/v1/jobs', '/api/openapi.json', '/metrics'].map((path) => testServer.ask(path)),
     );
@@ -81,7 +81,7 @@ describe('while Redis does not respond', () => {
 });
 
 describe('when Redis is back', () => {
-  it('responds again, and does not execute refused requests', async () => {
+  it('responds again when Redis is back, and does not execute the requests that it refused', async () => {
     pauseRedis();
     const refused = await testServer.post('/api/v1/jobs/quiet/runs', { options: { name: 'refused' } });
     resumeRedis();
@@ -99,7 +99,7 @@ describe('when Redis is back', () => {
     expect(runs.map(({ options }) => options)).toEqual([{ name: 'asked again' }]);
   });
 
-  it('a followed log has continued', async () => {
+  it('a log stream continues when Redis is back', async () => {
     const id = await testServer.engine.create({ job: 'talks', ...CLI });
     const working = testServer.engine.work(id);
     const headers = { authorization: `Bearer ${OPERATE}` };
@@ -120,7 +120,7 @@ describe('when Redis is back', () => {
 });
 
 describe('when Redis has lost data', () => {
-  it('refuses to start runs, says why and what to do, and still shows existing runs', async () => {
+  it('after Redis has lost data, refuses to start runs, explains what to do, and still shows existing runs', async () => {
     const other = await openTestServer({ jobs: { quiet: jobOf(async () => {}) } });
     const { json: run } = await other.post('/api/v1/jobs/quiet/runs');
     const redis = other.testBed.redis.connect();

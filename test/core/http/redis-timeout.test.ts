@@ -22,15 +22,15 @@ function redis() {
 
 const QUICK = { silenceMs: 20, answerMs: 10_000 };
 
-describe('a query with timeout', () => {
-  it('returns its result', async () => {
+describe('a Redis query with a timeout', () => {
+  it('returns the result of a Redis query that responds in time', async () => {
     const ask = withRedisTimeout({ probe: redis().probe, ...QUICK });
 
     expect(await ask(async () => 'answer')).toBe('answer');
     await expect(ask(() => Promise.reject(new Error('no')))).rejects.toThrow('no');
   });
 
-  it('is not sent while Redis does not respond, and probes do not pile up', async () => {
+  it('sends no query while Redis is not responding, and does not pile up health probes', async () => {
     const server = redis();
     const ask = withRedisTimeout({ probe: server.probe, ...QUICK });
     server.leave();
@@ -53,7 +53,7 @@ describe('a query with timeout', () => {
     expect(await ask(async () => 'answer')).toBe('answer');
   });
 
-  it('fails when Redis stops responding meanwhile, and its late rejection is handled', async () => {
+  it('fails a query if Redis stops responding during it, and handles the query’s late rejection', async () => {
     const server = redis();
     const ask = withRedisTimeout({ probe: server.probe, ...QUICK });
     const late = Promise.withResolvers<never>();
@@ -68,7 +68,7 @@ describe('a query with timeout', () => {
     await new Promise((resolve) => setImmediate(resolve));
   });
 
-  it('may take long while Redis responds to probes', async () => {
+  it('allows a slow query as long as Redis responds to health probes', async () => {
     const server = redis();
     const ask = withRedisTimeout({ probe: server.probe, ...QUICK });
     const slow = Promise.withResolvers<string>();
@@ -80,7 +80,7 @@ describe('a query with timeout', () => {
     expect(await asking).toBe('answer');
   });
 
-  it('fails after the time limit', async () => {
+  it('fails a Redis query after its time limit', async () => {
     const ask = withRedisTimeout({ probe: redis().probe, silenceMs: 10, answerMs: 50 });
 
     await expect(ask(() => new Promise(() => {}))).rejects.toMatchObject({ name: 'RedisAway', asked: true });

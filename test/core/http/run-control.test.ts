@@ -73,7 +73,7 @@ async function auditOf(run: string): Promise<{ act: string; by: string; why: str
 }
 
 describe('controlling a run', () => {
-  it('cancel stops it gracefully and records who asked in the audit log', async () => {
+  it('cancel stops a run gracefully and records the user in the audit log', async () => {
     const id = await start('works');
     await reaches(id, 'running');
 
@@ -87,7 +87,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'create', by: 'kim', why: '' });
   });
 
-  it('does not accept other Redis keys of a run as run ids', async () => {
+  it('rejects a run id that would address another Redis key of the run', async () => {
     const id = await start('works');
     await eventually('its step to begin', async () => (await testServer.engine.stats()).stepsUnderWay === 1);
 
@@ -99,7 +99,7 @@ describe('controlling a run', () => {
     expect(found.map(({ status }) => status)).toEqual([404, 404, 404, 404]);
   });
 
-  it('kill ends it and lists the steps in progress', async () => {
+  it('kill ends a run and lists the steps that were in progress', async () => {
     const id = await start('works');
     await eventually('its step to begin', async () => {
       const { json } = await testServer.ask(`/api/v1/runs/${id}`);
@@ -121,7 +121,7 @@ describe('controlling a run', () => {
     });
   });
 
-  it('resume continues it', async () => {
+  it('resume continues a run', async () => {
     const id = await start('breaks');
     await reaches(id, 'failed');
     broken = false;
@@ -134,7 +134,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'resume', by: 'kim', why: 'mended' });
   });
 
-  it('decide settles a step with unknown outcome', async () => {
+  it('decide resolves a step with an unknown outcome', async () => {
     const id = await start('reboots');
     await reaches(id, 'needs-decision');
     const early = await testServer.post(`/api/v1/runs/${id}/resume`);
@@ -151,7 +151,7 @@ describe('controlling a run', () => {
     expect(await auditOf(id)).toContainEqual({ act: 'decide', by: 'kim', why: 'saw it on the console' });
   });
 
-  it('approve answers its question, and the first answer counts', async () => {
+  it('approve answers the question of a run, and only the first answer counts', async () => {
     const id = await start('asks');
     await reaches(id, 'waiting');
 
@@ -209,7 +209,7 @@ describe('controlling a run', () => {
     ['decide', undefined, ['body']],
     ['decide', { happened: 'maybe' }, ['step', 'happened']],
     ['approve', { key: '', answer: 'perhaps' }, ['key', 'answer']],
-  ])('%s refuses the invalid body %j', async (act, body, paths) => {
+  ])('%s rejects the invalid body %j', async (act, body, paths) => {
     const { status, json } = await testServer.post(`/api/v1/runs/works~1/${act}`, body);
 
     expect(status).toBe(422);
@@ -243,7 +243,7 @@ describe('controlling the installation', () => {
   });
 
   it.each(['freeze', 'halt', 'thaw', 'runs/x/cancel', 'runs/x/kill', 'jobs/works/runs'])(
-    'refuses a read-only token: %s',
+    'rejects a read-only token for %s',
     async (path) => {
       const { status, json } = await testServer.ask(`/api/v1/${path}`, { method: 'POST', token: READ });
 
@@ -252,7 +252,7 @@ describe('controlling the installation', () => {
     },
   );
 
-  it('logs who requested what', () => {
+  it('logs which user requested which action', () => {
     expect(testServer.testBed.logged).toContainEqual(
       'HTTP API request {"by":"kim","method":"POST","path":"/api/v1/halt","status":200}',
     );

@@ -56,7 +56,7 @@ async function ended(id: unknown): Promise<Record<string, unknown>> {
 }
 
 describe('starting a run', () => {
-  it('responds with the run and its location, and executes it', async () => {
+  it('starting a run returns the run and its location, and executes it', async () => {
     const started = await testServer.post('/api/v1/jobs/reboot/runs', {
       options: { hosts: ['hv03'] },
       go: true,
@@ -87,7 +87,7 @@ describe('starting a run', () => {
     expect(run).toEqual(JSON.parse(JSON.stringify(await testServer.engine.runs.get(String(run.id)))));
   });
 
-  it('shows the state of its child runs', async () => {
+  it('shows the states of the child runs of a run', async () => {
     const id = 'campaign~1';
     await testServer.engine.create({
       job: 'campaign',
@@ -120,7 +120,7 @@ describe('starting a run', () => {
     ['with no body at all', undefined, {}],
     ['with an empty body', {}, {}],
     ['with options only', { options: { limit: 1 } }, { limit: 1 }],
-  ])('%s is a dry run, and says how to act', async (_, body, options) => {
+  ])('a request %s starts a dry run, and the response says how to make changes', async (_, body, options) => {
     const { status, json } = await testServer.post('/api/v1/jobs/reboot/runs', body);
 
     expect(status).toBe(201);
@@ -155,7 +155,7 @@ describe('starting a run', () => {
     ['an unknown key', 'reboot', { goo: true }, 'goo: unknown key, did you mean `go`?', ['goo']],
     ['a string for a boolean', 'reboot', { go: 'yes' }, 'go: "yes" must be true or false.', ['go']],
     ['a list as body', 'reboot', [], 'body: must be a mapping (key: value).', ['body']],
-  ])('is refused with %s', async (_, job, body, detail, paths) => {
+  ])('refuses to start a run with %s', async (_, job, body, detail, paths) => {
     const before = await testServer.engine.runs.list({ limit: 1000 });
 
     const { status, headers, json } = await testServer.post(`/api/v1/jobs/${job}/runs`, body);
@@ -167,7 +167,7 @@ describe('starting a run', () => {
     expect(await testServer.engine.runs.list({ limit: 1000 })).toHaveLength(before.length);
   });
 
-  it('of an unknown job suggests a similar name', async () => {
+  it('suggests a similar job name when asked to start an unknown job', async () => {
     const { status, json } = await testServer.post('/api/v1/jobs/rebot/runs');
 
     expect(status).toBe(404);
@@ -175,7 +175,7 @@ describe('starting a run', () => {
   });
 });
 
-it('passes string options on unchanged', async () => {
+it('passes string options to the job unchanged', async () => {
   const name = ` kernel update, ticket #4711: [x] {y} "q" 'r' \\ & * ! % ~ 0x10 1_000\r\n\t\0 é 😀 `;
 
   const { json } = await testServer.post('/api/v1/jobs/quiet/runs', { options: { name } });
@@ -187,7 +187,7 @@ describe('an Idempotency-Key', () => {
   const ask = (key: string, body: unknown, job = 'quiet') =>
     testServer.post(`/api/v1/jobs/${job}/runs`, body, { 'idempotency-key': key });
 
-  it('with the same body starts one run, however often and however many at once', async () => {
+  it('starts one run for an Idempotency-Key and body, even for repeated or concurrent requests', async () => {
     const all = await Promise.all(Array.from({ length: 8 }, () => ask('same', { options: { name: 'a' } })));
     const later = await ask('same', { go: false, options: { name: 'a' } });
 
@@ -201,24 +201,27 @@ describe('an Idempotency-Key', () => {
     ['other options', { options: { name: 'b' } }, 'quiet'],
     ['another value of go', { options: { name: 'a' }, go: true }, 'quiet'],
     ['another job', { options: { name: 'a' } }, 'fails'],
-  ])('with %s is refused, naming the run it was used for', async (what, body, job) => {
-    const first = await ask(`other ${what}`.replaceAll(' ', '-'), { options: { name: 'a' } });
+  ])(
+    'rejects a used Idempotency-Key with %s, and names the run that it was used for',
+    async (what, body, job) => {
+      const first = await ask(`other ${what}`.replaceAll(' ', '-'), { options: { name: 'a' } });
 
-    const second = await ask(`other ${what}`.replaceAll(' ', '-'), body, job);
+      const second = await ask(`other ${what}`.replaceAll(' ', '-'), body, job);
 
-    expect(first.status).toBe(201);
-    expect(second.status).toBe(422);
-    expect(second.json.type).toBe('urn:nightshift:problem:key-reused');
-    expect(second.json.detail).toContain(String(first.json.id));
-  });
+      expect(first.status).toBe(201);
+      expect(second.status).toBe(422);
+      expect(second.json.type).toBe('urn:nightshift:problem:key-reused');
+      expect(second.json.detail).toContain(String(first.json.id));
+    },
+  );
 
-  it('can be used again after a refused request', async () => {
+  it('an Idempotency-Key can be used again after a rejected request', async () => {
     expect((await ask('refused', { options: { nam: 'a' } })).status).toBe(422);
 
     expect((await ask('refused', { options: { name: 'a' } })).status).toBe(201);
   });
 
-  it.each(['', 'a b', 'x'.repeat(201)])('in an invalid form is refused: %j', async (key) => {
+  it.each(['', 'a b', 'x'.repeat(201)])('rejects the malformed Idempotency-Key %j', async (key) => {
     const { status, json } = await ask(key, {});
 
     expect(status).toBe(422);
@@ -227,7 +230,7 @@ describe('an Idempotency-Key', () => {
 });
 
 describe('reading runs', () => {
-  it('lists jobs with where they are armed and their options', async () => {
+  it('lists jobs with their options and where they are armed', async () => {
     const { json } = await testServer.ask('/api/v1/jobs', { token: READ });
 
     expect(json.jobs).toHaveLength(5);
@@ -278,7 +281,7 @@ describe('reading runs', () => {
       'is not a valid cursor: pass `next` of the previous page, or omit it for the first page',
     ],
     ['jobs=reboot', 'query.jobs', 'unknown key, did you mean `job`?'],
-  ])('refuses ?%s', async (query, path, message) => {
+  ])('rejects a request to list runs with the query ?%s', async (query, path, message) => {
     const { status, json } = await testServer.ask(`/api/v1/runs?${query}`);
 
     expect(status).toBe(422);
@@ -286,7 +289,7 @@ describe('reading runs', () => {
   });
 
   it.each(['reboot~1', 'reboot~1:journal', '..%2F..%2Fetc%2Fpasswd', '%00', 'ü', 'x'.repeat(400)])(
-    'responds 404 for the run %s, its log and operations on it',
+    'responds with 404 for the unknown run %s, for its log and for operations on it',
     async (id) => {
       for (const [method, path] of [
         ['GET', ''],
@@ -300,7 +303,7 @@ describe('reading runs', () => {
     },
   );
 
-  it('explains the state of a subject', async () => {
+  it('explains the state of a subject, such as a hypervisor', async () => {
     const { json: run } = await testServer.post('/api/v1/jobs/reboot/runs');
     await ended(run.id);
 
@@ -315,7 +318,7 @@ describe('reading runs', () => {
     expect((await testServer.ask('/api/v1/why/hypervisor/hv11', { token: READ })).json).toEqual(json);
   });
 
-  it('responds 404 for a subject without notes', async () => {
+  it('responds with 404 when asked to explain a subject that no run has recorded', async () => {
     const { status, json } = await testServer.ask('/api/v1/why/hypervisor%20hv%2F99');
 
     expect(status).toBe(404);

@@ -30,7 +30,7 @@ beforeAll(async () => {
 
 afterAll(() => testServer.close());
 
-it('an invalid schedule delays no other job, and is reported everywhere', async () => {
+it('an invalid schedule is reported everywhere, and does not delay other jobs', async () => {
   const start = Math.floor(Date.now() / 60_000) * 60_000 + 1000;
   for (const minute of [0, 1, 2]) await testServer.engine.cron.tick(new Date(start + minute * 60_000));
   await testServer.engine.sendMails();

@@ -36,7 +36,7 @@ interface Row {
 }
 
 describe('GET /schedule', () => {
-  it('lists upcoming runs and the outcome of past ones, with reasons', async () => {
+  it('lists upcoming scheduled runs and the outcome of past ones, with reasons', async () => {
     const { status, json } = await testServer.ask('/api/v1/schedule', { token: READ });
 
     expect(status).toBe(200);
@@ -57,7 +57,7 @@ describe('GET /schedule', () => {
     });
   });
 
-  it('lists as many as requested, upcoming soonest first and past newest first', async () => {
+  it('lists the requested number of scheduled runs, with the soonest upcoming and the newest past runs first', async () => {
     const { json } = await testServer.ask('/api/v1/schedule?next=2&limit=1', { token: READ });
 
     const ahead = json.ahead as Row[];
@@ -67,7 +67,7 @@ describe('GET /schedule', () => {
   });
 
   it.each([['next=0'], ['next=101'], ['limit=1001'], ['limit=some'], ['nxt=3']])(
-    'refuses %s',
+    'rejects a request for the schedule with %s',
     async (query) => {
       expect((await testServer.ask(`/api/v1/schedule?${query}`)).status).toBe(422);
     },
@@ -83,7 +83,7 @@ describe('a paused schedule', () => {
     for (const { id } of await testServer.engine.runs.open()) await testServer.engine.work(id);
   };
 
-  it('starts no run until it is resumed, and says who paused it', async () => {
+  it('a paused schedule starts no run until it is resumed, and shows who paused it', async () => {
     await endRuns();
     await testServer.post('/api/v1/jobs/often/pause', { why: 'storage work' });
 
@@ -97,7 +97,7 @@ describe('a paused schedule', () => {
     expect((await testServer.post('/api/v1/jobs/often/unpause')).status).toBe(409);
   });
 
-  it('resumes by itself at the given time', async () => {
+  it('a paused schedule resumes automatically at the given time', async () => {
     await endRuns();
     await testServer.post('/api/v1/jobs/often/pause', {
       until: new Date(MINUTE + 30 * 60_000).toISOString(),

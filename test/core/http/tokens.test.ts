@@ -20,7 +20,7 @@ describe('the token of a request', () => {
     ['two', 'Bearer first second', undefined],
     ['none', 'Bearer ', undefined],
     ['no header', undefined, undefined],
-  ])('is looked up: %s', (_, header, name) => {
+  ])('looks up the token of a request: %s', (_, header, name) => {
     expect(findToken(header, TOKENS)?.name).toBe(name);
   });
 });

@@ -40,7 +40,7 @@ function payload(...alerts: [status: string, host?: string][]) {
   };
 }
 
-it('starts one dry run for each firing alert, and none when the alert is repeated', async () => {
+it('a webhook starts one dry run for each firing alert, and none when the alert is repeated', async () => {
   const body = payload(['firing', 'db01'], ['resolved', 'db02'], ['firing', '007']);
   const { json } = await server.post(PATH, body);
   const runs = await Promise.all((json.runs as string[]).map((id) => server.engine.runs.get(id)));
@@ -52,7 +52,7 @@ it('starts one dry run for each firing alert, and none when the alert is repeate
   expect((await server.post(PATH, body)).json).toEqual(json);
 });
 
-it('names a missing field, and still starts the runs of the other alerts', async () => {
+it('a webhook reports a missing field in one alert, and still starts runs for the other alerts', async () => {
   const { status, text } = await server.post(PATH, payload(['firing'], ['firing', 'db03']));
 
   expect([status, text]).toEqual([422, expect.stringContaining('{{ item.labels.host }}')]);
@@ -62,6 +62,6 @@ it('names a missing field, and still starts the runs of the other alerts', async
   });
 });
 
-it('needs a token that may operate the job', async () => {
+it('a webhook requires a token that may operate the job', async () => {
   expect((await server.ask(PATH, { method: 'POST', body: payload(), token: READ })).status).toBe(403);
 });

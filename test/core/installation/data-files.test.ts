@@ -19,7 +19,7 @@ it.each([
   ['without a byte order mark', 'windows.json', '\ufeff{"name":"ü"}'],
   ['decompressed', 'fleet.json.gz', gzipSync('{"name":"ü"}')],
   ['decompressed, regardless of its name', 'renamed.json', gzipSync('{"name":"ü"}')],
-])('returns the text %s', async (_, name, bytes) => {
+])('reads the text of a data file %s', async (_, name, bytes) => {
   expect(await readDataFile(file(name, bytes))).toBe('{"name":"ü"}');
 });
 
@@ -31,11 +31,11 @@ it.each([
     file('cut.gz', gzipSync('{"name":"a"}').subarray(0, 20)),
     'the file cannot be decompressed: unexpected end of file',
   ],
-])('refuses a file %s', async (_, path, why) => {
+])('rejects a data file %s', async (_, path, why) => {
   await expect(readDataFile(path)).rejects.toThrow(`${path}\n  ${why}\n1 error; nothing was done.`);
 });
 
-it('writes a line of JSON, compressed if the name ends in .gz', async () => {
+it('writes a data file as one line of JSON, compressed if its name ends in .gz', async () => {
   for (const name of ['plan.json', 'plan.json.gz'])
     await (await dataFileAt(join(dir, name), { mayReplace: false }))({ name: 'ü' });
 
@@ -47,11 +47,11 @@ it.each([
   ['a folder', dir, true, 'cannot be written: it is a folder'],
   ['a file in a missing folder', join(dir, 'none/x'), true, 'cannot be written: the folder does not exist'],
   ['an existing file', file('mine.json', 'mine'), false, 'already exists; use --force to replace it'],
-])('refuses %s before producing data', async (_, path, mayReplace, why) => {
+])('rejects %s as the output file before producing any data', async (_, path, mayReplace, why) => {
   await expect(dataFileAt(path, { mayReplace })).rejects.toThrow(`${path} ${why}`);
 });
 
-it('does not replace a file that was created in the meantime', async () => {
+it('does not overwrite an output file that was created in the meantime', async () => {
   const write = await dataFileAt(join(dir, 'late.json'), { mayReplace: false });
   file('late.json', 'mine');
 

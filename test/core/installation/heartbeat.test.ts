@@ -84,7 +84,7 @@ async function beats(count = 2): Promise<void> {
 }
 
 describe('the heartbeat', () => {
-  it('starts with the daemon; the file has the time of the last one and the name of the daemon', async () => {
+  it('the heartbeat starts with the daemon, and writes the time and the daemon’s name to its file', async () => {
     const engine = await daemon();
     expect(existsSync(file)).toBe(false);
     expect(engine.unhealthyReason).toContain('the open runs have not been checked');
@@ -99,7 +99,7 @@ describe('the heartbeat', () => {
     expect(said()).toEqual([]);
   });
 
-  it('stops while Redis does not respond, and logs that once', async () => {
+  it('the heartbeat stops while Redis is not responding, and this is logged once', async () => {
     const engine = await daemon({ timings: { leaseMs: 3000, reconcileMs: 100 } });
     await engine.start();
     await beats();
@@ -118,7 +118,7 @@ describe('the heartbeat', () => {
     ]);
   });
 
-  it('stops if Redis has lost data', async () => {
+  it('the heartbeat stops if Redis has lost data', async () => {
     const engine = await daemon();
     await engine.start();
     await beats();
@@ -130,7 +130,7 @@ describe('the heartbeat', () => {
     expect(said()).toEqual([expect.stringContaining('has lost') as string]);
   });
 
-  it('stops if a run is due and not started although a worker is free', async () => {
+  it('the heartbeat stops if a run is due and is not started although a worker is free', async () => {
     const engine = await daemon();
     const run = await engine.create({ job: 'try', ...CLI });
     await engine.work(run);
@@ -146,7 +146,7 @@ describe('the heartbeat', () => {
     ]);
   });
 
-  it('does not start while schedules are paused because of clock skew, unless there are no schedules', async () => {
+  it('sends no heartbeat while clock skew pauses the schedules, unless there are no schedules', async () => {
     const clock: Clock = { now: () => new Date(Date.now() + 3_600_000), realMs: (ms) => ms, isReal: true };
     const held = await daemon({ clock });
     await held.start();
@@ -158,7 +158,7 @@ describe('the heartbeat', () => {
     await beats();
   });
 
-  it('stops when the daemon shuts down', async () => {
+  it('the heartbeat stops when the daemon shuts down', async () => {
     const engine = await daemon();
     await engine.start();
     await engine.handOver();
@@ -166,7 +166,7 @@ describe('the heartbeat', () => {
     expect(engine.unhealthyReason).toBe('this daemon is shutting down and handing over its runs');
   });
 
-  it('uses one method if the other fails; the failure and the recovery are logged once', async () => {
+  it('keeps sending one kind of heartbeat if the other fails, and logs the failure and the recovery once', async () => {
     status = 500;
     const engine = await daemon();
     await engine.start();
@@ -185,7 +185,7 @@ describe('the heartbeat', () => {
 });
 
 describe('without a configured heartbeat', () => {
-  it('there is no periodic task', () => {
+  it('creates no periodic task if no heartbeat is configured', () => {
     const living = { unhealthyReason: () => undefined, node: () => '' };
     const log = { info: () => {}, warn: () => {}, error: () => {} };
 

@@ -10,14 +10,14 @@ const EXAMPLES = join(import.meta.dirname, '../../../config');
 const read = (file: string): unknown => parse(readFileSync(file, 'utf8'));
 const compile = (schema: object) => new Ajv({ strict: false, logger: false }).compile(schema);
 
-it('describes job files', () => {
+it('generates a JSON Schema for job files', () => {
   const isValid = compile(jobJsonSchema());
 
   expect(globSync(join(EXAMPLES, 'jobs/*.yaml')).filter((file) => !isValid(read(file)))).toEqual([]);
   expect(isValid({ summary: 'x', steps: [{ ssh: ['id'], timeot: '1m' }] })).toBe(false);
 });
 
-it('describes the configuration', async () => {
+it('generates a JSON Schema for the configuration', async () => {
   const file = join(EXAMPLES, 'nightshift.example.yaml');
   const isValid = compile(await configJsonSchema(file));
 

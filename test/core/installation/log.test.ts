@@ -30,7 +30,7 @@ async function written(
 }
 
 describe('the daemon’s log', () => {
-  it('has a line of JSON for each message, in the form of the logs of runs', async () => {
+  it('the daemon log has one JSON line per message, in the same format as run logs', async () => {
     const lines = await written({}, (log) => {
       log.info('started', { node: 'a' });
       log.warn('Redis is away');
@@ -42,7 +42,7 @@ describe('the daemon’s log', () => {
     ]);
   });
 
-  it('omits lines below its level', async () => {
+  it('the daemon log omits lines below the log level', async () => {
     const lines = await written({ level: 'warn' }, (log) => {
       log.debug('d');
       log.info('i');
@@ -53,7 +53,7 @@ describe('the daemon’s log', () => {
     expect(lines.map((line) => line.message)).toEqual(['w', 'e']);
   });
 
-  it('adds common fields to every line', async () => {
+  it('the daemon log adds common fields to every line', async () => {
     const lines = await written({}, (log) =>
       log.with({ job: 'reboot' }).with({ run: 'r1' }).info('begun', { step: 'plan' }),
     );
@@ -61,7 +61,7 @@ describe('the daemon’s log', () => {
     expect(lines).toMatchObject([{ job: 'reboot', run: 'r1', step: 'plan', message: 'begun' }]);
   });
 
-  it('includes errors with their causes', async () => {
+  it('the daemon log includes errors with their causes', async () => {
     const [line] = await written({}, (log) =>
       log.error('lost', { error: new Error('no answer', { cause: new Error('ECONNRESET') }) }),
     );
@@ -69,7 +69,7 @@ describe('the daemon’s log', () => {
     expect(line?.error).toMatchObject({ type: 'Error', message: 'no answer: ECONNRESET' });
   });
 
-  it('never contains secrets, not even in an error or a common field', async () => {
+  it('the daemon log never contains secrets, not even in an error or a common field', async () => {
     const error = Object.assign(new Error('login as kim:hunter2 refused'), {
       headers: { 'x-auth-token': 'gAAAA' },
     });
@@ -84,7 +84,7 @@ describe('the daemon’s log', () => {
     ]);
   });
 
-  it('goes to standard error, and loses nothing in a crash', () => {
+  it('the daemon log goes to standard error, and loses no lines in a crash', () => {
     const module = new URL('../../../src/core/installation/log.ts', import.meta.url).href;
     const code = `import { createLog } from ${JSON.stringify(module)}; createLog({}).info('last words'); process.abort();`;
 

@@ -29,7 +29,7 @@ describe('a registered secret', () => {
       encodeURIComponent(PASSWORD).replaceAll('!', '%21').replaceAll('(', '%28').replaceAll(')', '%29'),
     ],
     ['escaped as JSON twice', JSON.stringify({ body: PASSWORD })],
-  ])('is masked in every value and name: %s', (_, spelling) => {
+  ])('masks a secret in every value and field name of a log line: %s', (_, spelling) => {
     const line = {
       message: `said ${spelling} twice ${spelling}.`,
       deep: [{ list: [spelling] }],
@@ -43,7 +43,7 @@ describe('a registered secret', () => {
     expect(text).toMatch(/said .*twice/);
   });
 
-  it('is masked as a number, and the line stays valid JSON', () => {
+  it('masks a secret that appears as a number, and keeps the line valid JSON', () => {
     expect(redact({ time: 1764000000123, pin: 47114711, level: 30 }, '1764000000', '47114711')).toEqual({
       time: '[secret]',
       pin: '[secret]',
@@ -51,7 +51,7 @@ describe('a registered secret', () => {
     });
   });
 
-  it('that contains another is masked completely', () => {
+  it('completely masks a secret that contains another secret', () => {
     expect(redact('abcd abcdefgh', 'abcd', 'abcdefgh')).toBe('[secret] [secret]');
   });
 
@@ -60,21 +60,21 @@ describe('a registered secret', () => {
     ['the password of a URL', 'redis://:p%40ssword@redis/1', 'AUTH p@ssword'],
     ['the password of a URL with a stray %', 'redis://:100%p%40ss@redis/1', 'AUTH 100%p@ss'],
     ['the password of a URL in its encoded form', 'redis://:p%40ssword@redis/1', 'to :p%40ssword@elsewhere'],
-  ])('is also masked in part: %s', (_, secret, text) => {
+  ])('also masks parts of a secret: %s', (_, secret, text) => {
     expect(redact(text, secret)).toMatch(/\[secret\]/);
   });
 
-  it.each(['', 'abc'])('that is too short is ignored: "%s"', (secret) => {
+  it.each(['', 'abc'])('does not mask a secret that is too short: "%s"', (secret) => {
     expect(redact({ message: 'abc and more' }, secret)).toEqual({ message: 'abc and more' });
   });
 
-  it('is masked in lines that are not JSON', () => {
+  it('masks a secret in log lines that are not JSON', () => {
     expect(redactor([new Secret('hunter2')])('{ half a line with hunter2')).toBe(
       '{ half a line with [secret]',
     );
   });
 
-  it('never appears, in any surrounding text', () => {
+  it('a secret never appears in the log, whatever text surrounds it', () => {
     fc.assert(
       fc.property(
         fc.string({ minLength: 6, unit: 'grapheme' }),
@@ -96,7 +96,7 @@ describe('a registered secret', () => {
   });
 });
 
-describe('a field', () => {
+describe('a log field', () => {
   it.each([
     'password',
     'adminPass',
@@ -109,13 +109,13 @@ describe('a field', () => {
     'privateKey',
     'api_key',
     'passphrase',
-  ])('named %s is masked with any value, at any depth', (name) => {
+  ])('masks a log field named %s, with any value and at any depth', (name) => {
     const line = { a: [{ b: { [name]: { id: 'gAAAA', extra: [1] } } }], [name]: 'x' };
 
     expect(redact(line)).toEqual({ a: [{ b: { [name]: '[secret]' } }], [name]: '[secret]' });
   });
 
-  it('with another name is unchanged', () => {
+  it('leaves log fields with other names unchanged', () => {
     const line = {
       time: '2026',
       level: 'info',

@@ -17,18 +17,21 @@ it.each([
   { kind: 'of an earlier version', before: '755', after: '700' },
   { kind: 'that everybody shares', before: '1777', after: '1777' },
   { kind: 'with a heartbeat file', before: '755', after: '755', beat: 'beat' },
-])('closes the folders in a directory $kind, and leaves it at $after', ({ before, after, beat }) => {
-  mkdirSync(join(dir, 'redis'), { mode: 0o755 });
-  chmodSync(dir, before);
-  const heartbeat = { file: beat && join(dir, beat), everySeconds: 60 };
+])(
+  'restricts access to the subfolders of a state directory $kind, and leaves the directory with mode $after',
+  ({ before, after, beat }) => {
+    mkdirSync(join(dir, 'redis'), { mode: 0o755 });
+    chmodSync(dir, before);
+    const heartbeat = { file: beat && join(dir, beat), everySeconds: 60 };
 
-  prepareStateDirectory({ stateDir: dir, file: undefined, heartbeat });
+    prepareStateDirectory({ stateDir: dir, file: undefined, heartbeat });
 
-  expect([modeOf('.'), modeOf('redis')]).toEqual([after, '700']);
-});
+    expect([modeOf('.'), modeOf('redis')]).toEqual([after, '700']);
+  },
+);
 
 it.each(['.', 'logs', 'logs/state'])(
-  'names the file that is in the way of the state directory %s',
+  'names the file that prevents creating the state directory %s',
   (path) => {
     writeFileSync(join(dir, 'logs'), '');
 

@@ -26,7 +26,7 @@ function mailOf(alert: Alert): { subject: string; lines: string[] } {
 }
 
 describe('the mail about a failing job', () => {
-  it('says what failed, why and since when, with commands to inspect and to resume it', () => {
+  it('the failure mail says what failed, why and since when, with commands to inspect and resume the run', () => {
     expect(mailOf(FAILING)).toEqual({
       subject: '[nightshift] reboot-hypervisors has been failing since Tue 24 Nov 2026 22:41 GMT',
       lines: [
@@ -44,7 +44,7 @@ describe('the mail about a failing job', () => {
     });
   });
 
-  it('proposes a new run if no step can be retried', () => {
+  it('the failure mail suggests a new run if no step can be retried', () => {
     const { failedStep: _, ...whole } = FAILING;
 
     expect(mailOf(whole).lines).toContain(
@@ -52,7 +52,7 @@ describe('the mail about a failing job', () => {
     );
   });
 
-  it('has the number of failures in reminders', () => {
+  it('a reminder about a failing job includes the number of failures', () => {
     const { subject, lines } = mailOf({ ...FAILING, kind: 'reminder', failures: 3, at: at('27T22:45:00') });
 
     expect(subject).toBe('[nightshift] reboot-hypervisors is still failing, since Tue 24 Nov 2026 22:41 GMT');
@@ -62,7 +62,7 @@ describe('the mail about a failing job', () => {
     ]);
   });
 
-  it('is followed by one about the recovery', () => {
+  it('the recovery mail says how long the job had been failing', () => {
     const alert: Alert = {
       kind: 'recovered',
       job: 'reboot-hypervisors',
@@ -96,7 +96,7 @@ describe('the mail about an outage', () => {
     at: at('27T09:00:00'),
   } as const;
 
-  it('lists missed times, the reason and what to do', () => {
+  it('the outage mail lists the missed runs, the reason and what to do', () => {
     expect(mailOf(missed)).toEqual({
       subject: '[nightshift] reboot-hypervisors missed 3 scheduled runs since Tue 24 Nov 2026 22:30 GMT',
       lines: [
@@ -109,7 +109,7 @@ describe('the mail about an outage', () => {
     });
   });
 
-  it('says that the run starts late', () => {
+  it('the outage mail says when a missed run is started late', () => {
     const { subject, lines } = mailOf({ ...missed, last: missed.first, missed: 1, late: true });
 
     expect(subject).toBe(
@@ -122,7 +122,7 @@ describe('the mail about an outage', () => {
   });
 });
 
-it('the mail about a schedule that cannot be read names the job and what is wrong', () => {
+it('the mail about an invalid schedule names the job and the error', () => {
   const why = '"every" is not a valid minute (0–59)';
   const { subject, lines } = mailOf({ kind: 'unscheduled', job: 'audit-cloud', why, at: 0 });
 
@@ -131,7 +131,7 @@ it('the mail about a schedule that cannot be read names the job and what is wron
 });
 
 describe('the mail about a run', () => {
-  it('with a long wait says what it waits for, how long, and how to cancel it', () => {
+  it('the mail about a long wait says what the run is waiting for, for how long, and how to cancel it', () => {
     const alert: Alert = {
       kind: 'waiting',
       job: 'reboot-hypervisors',
@@ -155,7 +155,7 @@ describe('the mail about a run', () => {
     });
   });
 
-  it('that stopped for a decision says why', () => {
+  it('the mail about a run that needs a decision says why it stopped', () => {
     const why = 'a job "reboot-hypervisors", which this version does not have';
     const { subject, lines } = mailOf({ kind: 'undecided', job: 'reboot-hypervisors', run: RUN, why, at: 0 });
 
@@ -165,7 +165,7 @@ describe('the mail about a run', () => {
 });
 
 describe('without operators', () => {
-  it('there is no mail', () => {
+  it('sends no alert mail if no operators are configured', () => {
     expect(alertMail(FAILING, { ...READERS, operators: [] })).toBeUndefined();
   });
 });

@@ -53,7 +53,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
     it.each([
       ['TLS', () => peers.imapsUrl],
       ['STARTTLS', () => peers.imapUrl],
-    ])('is read by %s, oldest mail first, and from where it was left', async (_, url) => {
+    ])('reads a mailbox over %s, oldest mail first, and continues from the last position', async (_, url) => {
       inbox('one', 'two', 'three');
       const mailbox = open({ url: url() });
 
@@ -75,7 +75,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(Math.abs(first.mails[0]!.receivedAt.getTime() - Date.now())).toBeLessThan(600_000);
     });
 
-    it('that is empty can be read, and returns later mails', async () => {
+    it('reads an empty mailbox, and returns mails that arrive later', async () => {
       inbox();
       const empty = await read(open());
       put('one');
@@ -84,7 +84,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), empty.cursor)).texts).toEqual(['one']);
     });
 
-    it('is left unchanged: mails are not marked as read', async () => {
+    it('leaves the mailbox unchanged, and does not mark mails as read', async () => {
       inbox('one');
 
       await read(open());
@@ -103,7 +103,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), undefined, { maxBytes: 2_000_000 })).mails[0]?.isCut).toBe(false);
     });
 
-    it('that was renumbered is read from its beginning, and reports that', async () => {
+    it('reads a renumbered mailbox from the beginning, and reports the renumbering', async () => {
       inbox('one', 'two');
       const before = await read(open());
       peers.renumber(user);
@@ -117,7 +117,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect((await read(open(), after.cursor)).renumbered).toBe(false);
     });
 
-    it('with a wrong password is not retried at once, so that the account is not locked', async () => {
+    it('does not retry a wrong mailbox password immediately, so that the account is not locked', async () => {
       inbox('one');
       const mailbox = open({ password: 'hunter2' });
 
@@ -132,7 +132,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(String(refused) + String(held)).not.toContain('hunter2');
     });
 
-    it('is tried again at once when the refused password has been replaced', async () => {
+    it('retries the mailbox login immediately when the rejected password has been replaced', async () => {
       inbox('one');
       let password = 'expired';
       const mailbox = open({ password: () => Promise.resolve(password) });
@@ -146,7 +146,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
     it.each([
       { title: 'an untrusted CA', change: () => ({ ca: makeCertificate().ca }) },
       { title: 'another name', change: () => ({ url: peers.imapsUrl.replace('127.0.0.1', 'localhost') }) },
-    ])('with a certificate from $title is not read', async ({ change }) => {
+    ])('does not read a mailbox whose server has a certificate from $title', async ({ change }) => {
       inbox('one');
 
       const failed = read(open(change()));
@@ -155,7 +155,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       await expect(failed).rejects.toThrow('its certificate is not trusted');
     });
 
-    it('that does not exist is a permanent error, and an unreachable one is retryable', async () => {
+    it('treats a missing mailbox as a permanent error, and an unreachable server as retryable', async () => {
       inbox('one');
       const url = `imaps://127.0.0.1:${await freePort()}`;
 
@@ -183,7 +183,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       return heard;
     }
 
-    it('that is watched notifies at once, and for each new mail', async () => {
+    it('watching a mailbox calls the listener immediately, and again for each new mail', async () => {
       inbox('one');
       const heard = watch(open());
       await eventually('a first word', async () => heard.told === 1);
@@ -194,7 +194,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(heard.troubles).toEqual([]);
     });
 
-    it('that is watched is polled in addition to IDLE', async () => {
+    it('polls a watched mailbox in addition to using IMAP IDLE', async () => {
       inbox('one');
       const heard = watch(open({ pollMs: 10 }));
       await eventually('a first word', async () => heard.told === 1);
@@ -207,7 +207,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(heard.troubles).toEqual([]);
     });
 
-    it('that is watched reconnects after the server dies, and notifies of mails that came meanwhile', async () => {
+    it('reconnects to a watched mailbox after the server dies, and reports mails that arrived meanwhile', async () => {
       inbox('one');
       const heard = watch(open());
       await eventually('a first word', async () => heard.told === 1);
@@ -229,7 +229,7 @@ describe('settings of a mailbox', () => {
   it.each([
     { url: 'https://imap.example.org', says: 'must have the form imaps://host' },
     { url: 'imaps://kim:hunter2@imap.example.org', says: 'set user and password with their own keys' },
-  ])('that cannot work are refused beforehand: $says', ({ url, says }) => {
+  ])('rejects invalid mailbox settings before connecting: $says', ({ url, says }) => {
     const open = () => imapMailbox({ name: 'bounces', url, user: 'kim', password: 'x' });
     expect(open).toThrow(says);
     expect(open).not.toThrow('hunter2');

@@ -15,7 +15,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 const asFile = (facts: unknown) => ({ text: JSON.stringify(facts), place: 'facts.json' });
 
 it.each(MAIL_TEMPLATES)(
-  'every example of %s is valid as a data file, and renders the same from one',
+  'every example of the mail %s is valid as a data file, and renders the same from that file',
   async (template) => {
     for (const [example, facts] of Object.entries(TEMPLATES[template].examples)) {
       const shown = await previewMail({ template, example }, SITE);
@@ -26,7 +26,7 @@ it.each(MAIL_TEMPLATES)(
   },
 );
 
-it('reports all errors in a data file', async () => {
+it('reports all errors in the data file of a mail preview', async () => {
   const { kind: _, ...facts } = TEMPLATES['patch-notice'].examples.first!;
   const wrong = { ...facts, cuont: 1, askedBy: 'tomorrow', late: 'no' };
 
@@ -44,7 +44,7 @@ it('reports all errors in a data file', async () => {
   ).rejects.toThrow('is not valid JSON');
 });
 
-it('escapes markup in the subject', () => {
+it('escapes HTML in the subject of a mail preview', () => {
   const page = pageOf({ subject: '</title><script>&', text: '', html: '<p>x</p>' });
 
   expect(page).toContain('<title>&lt;/title>&lt;script>&amp;</title>');

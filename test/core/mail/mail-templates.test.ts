@@ -30,35 +30,38 @@ const FACTS: MaintenanceMailData = {
   deadline: DEADLINE,
 };
 
-it('finds no errors in the shipped templates', () => {
+it('finds no errors in the built-in mail templates', () => {
   expect(templateFaults(ours)).toEqual([]);
 });
 
-it.each(MAIL_TEMPLATES)('signs every %s, says how to verify it, and uses no internal terms', (name) => {
-  const links = exampleLinks('https://cloud.example.org');
-  const templates = openTemplates(ours, 'UTC', EXAMPLE_SITE);
-  for (const facts of Object.values(TEMPLATES[name].examples)) {
-    const { subject, text, html } = templates.write(name, facts, links);
+it.each(MAIL_TEMPLATES)(
+  'every %s mail has a signature, says how to verify it, and uses no internal terms',
+  (name) => {
+    const links = exampleLinks('https://cloud.example.org');
+    const templates = openTemplates(ours, 'UTC', EXAMPLE_SITE);
+    for (const facts of Object.values(TEMPLATES[name].examples)) {
+      const { subject, text, html } = templates.write(name, facts, links);
 
-    for (const words of [
-      'The Example Cloud team',
-      'support@example.org',
-      links.verify,
-      'You are receiving this mail because',
-    ])
-      expect(text).toContain(words);
-    expect(subject + text).not.toMatch(
-      /hypervisor|hv19|drain|migrat|escalat|finding|nightshift|reboot-required/i,
-    );
-    expect(wordsOf(html.replaceAll(/<[^>]*>|&amp;/g, ' '))).toEqual(wordsOf(text));
-  }
-});
+      for (const words of [
+        'The Example Cloud team',
+        'support@example.org',
+        links.verify,
+        'You are receiving this mail because',
+      ])
+        expect(text).toContain(words);
+      expect(subject + text).not.toMatch(
+        /hypervisor|hv19|drain|migrat|escalat|finding|nightshift|reboot-required/i,
+      );
+      expect(wordsOf(html.replaceAll(/<[^>]*>|&amp;/g, ' '))).toEqual(wordsOf(text));
+    }
+  },
+);
 
 function wordsOf(text: string) {
   return text.replaceAll(/https:\S+/g, '').match(/\w+/g);
 }
 
-it('renders a patch notice from the data of the first release', () => {
+it('renders a patch notice from data stored by the first release', () => {
   const { mentioned: _, measures: __, ...old } = TEMPLATES['patch-notice'].examples.first!;
 
   expect(openTemplates(ours, 'UTC').write('patch-notice', old).text).toContain('you created these servers');
@@ -75,11 +78,11 @@ it.each([
     'Example Cloud team',
     'extension 12',
   ],
-])('with the site %j and the sender %s, the %s signs', (site, from, team, contact) => {
+])('with the site settings %j and the sender %s, mails are signed by the %s', (site, from, team, contact) => {
   expect(siteIdentityOf({ site, ...(from && { mail: { from } }) })).toMatchObject({ team, contact });
 });
 
-it('says what happens, why and when, and lists the choices', () => {
+it('the mail to an owner says what will happen, why and when, and lists the choices', () => {
   const { subject, text } = openTemplates(ours, 'Europe/London').write('reboot-consent', FACTS);
 
   expect(subject).toBe('May we restart 1 of your servers? Please answer by Tue 8 Dec 2026');
@@ -89,7 +92,7 @@ it('says what happens, why and when, and lists the choices', () => {
   expect(text).toContain('openstack server set --property nightshift:drain=stop 3f2a');
 });
 
-it('lists the servers of several hypervisors under the first deadline', () => {
+it('lists the servers of several hypervisors under the earliest deadline', () => {
   const gpuB = { ...GPU_A, id: '91cc', name: 'gpu-b' };
   const other = {
     name: 'hv20',
@@ -110,7 +113,7 @@ it('lists the servers of several hypervisors under the first deadline', () => {
   expect(html).toContain('<b>gpu-b</b>');
 });
 
-it('does not let names start a header or a line, or contain markup', () => {
+it('prevents names from injecting headers, lines or HTML into a mail', () => {
   const name = 'a\r\nBcc: all@example.org\n\n<script>alert(1)</script>\u202e';
   const servers = [{ ...GPU_A, name }];
   const hypervisors = [{ ...FACTS.hypervisors[0]!, name, servers }];
@@ -131,7 +134,7 @@ it.each([
   ['Subject: x\n\n{% if why %}', 'tag {% if why %} not closed', 3],
   ['Subject: x\n\n{% include "package.json" %}', 'ENOENT: Failed to lookup "package.json" in "."', 3],
   ['Hello', 'the first line must be `Subject: …`, and the second line must be empty', undefined],
-])('reports the error in %j and its line', (text, message, line) => {
+])('reports the error in the template %j with its line number', (text, message, line) => {
   expect(templateFaults({ ...ours, 'reboot-consent.txt': text })).toEqual([
     { file: 'reboot-consent.txt.liquid', message, ...(line !== undefined && { line }) },
   ]);

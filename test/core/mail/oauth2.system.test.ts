@@ -63,7 +63,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       };
     }
 
-    it('sends and reads mail as the client itself, with one token for many logins', async () => {
+    it('sends and reads mail with the client credentials grant, and reuses one token for many logins', async () => {
       const { send, read } = await open();
 
       await send('first');
@@ -75,7 +75,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(tokens.grants).toEqual(['client_credentials', 'client_credentials']);
     });
 
-    it('uses the replaced refresh token when the relay refuses a revoked access token', async () => {
+    it('uses the rotated refresh token when the relay rejects a revoked access token', async () => {
       const { send } = await open({ refreshToken: 'env:REFRESH' });
       await send('before');
       tokens.revokeTokens();
@@ -87,7 +87,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(tokens.grants).toEqual(['refresh_token', 'refresh_token']);
     });
 
-    it('says why there is no token, without the secret, and pauses all mail', async () => {
+    it('explains why no OAuth2 token was issued without showing the secret, and pauses all mail', async () => {
       const { send, read } = await open({}, 'expired-secret');
       const message = expect.stringContaining(
         'did not issue an OAuth2 token: invalid_client [secret] is not valid',

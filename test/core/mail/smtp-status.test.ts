@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { classifyStatus, quoteReply } from '../../../src/core/mail/smtp-status.ts';
 
-describe('a reply about an address', () => {
+describe('an SMTP reply about a recipient', () => {
   it.each([
     ['550 5.1.1 no such user', 'bounced'],
     ['5.1.1', 'bounced'],
@@ -27,7 +27,7 @@ describe('a reply about an address', () => {
     ['', 'passing'],
     ['nonsense 9.9.9', 'passing'],
     ['192.0.2.5.1.1 is no code', 'passing'],
-  ])('%j: %s', (answer, verdict) => {
+  ])('classifies the SMTP reply %j as %s', (answer, verdict) => {
     expect(classifyStatus(answer)).toBe(verdict);
   });
 
@@ -36,11 +36,11 @@ describe('a reply about an address', () => {
     [['5.2.2', 'smtp; 550 5.1.1 no such user'], 'doubtful'],
     [['', '550 5.1.1 no such user'], 'bounced'],
     [['', '550 no such user'], 'bounced'],
-  ])('uses the first specific status: %j: %s', (texts, verdict) => {
+  ])('uses the first specific status code in the SMTP reply %j: %s', (texts, verdict) => {
     expect(classifyStatus(...texts)).toBe(verdict);
   });
 
-  it('is quoted on one line, without control characters, and shortened', () => {
+  it('quotes an SMTP reply on one shortened line, without control characters', () => {
     expect(quoteReply('550\r\n  no\u001B[31m \u202Esuch user\t')).toBe('550 no [31m such user');
     expect(quoteReply('x'.repeat(10_000))).toHaveLength(302);
   });

@@ -34,7 +34,7 @@ const mail: MailMessage = {
 };
 
 describe('a mail', () => {
-  it('arrives with its headers, its text and its recipients', async () => {
+  it('delivers a mail with its headers, text and recipients', async () => {
     const { sink, smtp } = await relay();
 
     await sink.send(mail);
@@ -59,7 +59,7 @@ describe('a mail', () => {
     expect(decodedText(headers, body)).toBe('Line one\r\n.a line that begins with a dot\r\nGrüße\r\n');
   });
 
-  it('may have its own sender, a thread and an HTML version', async () => {
+  it('a mail can have its own sender, threading headers and an HTML version', async () => {
     const { sink, smtp } = await relay();
 
     await sink.send({
@@ -81,7 +81,7 @@ describe('a mail', () => {
     expect(parts).toEqual(['text/plain; charset=utf-8', 'text/html; charset=utf-8']);
   });
 
-  it('has a List-Id if one is configured', async () => {
+  it('adds a List-Id header if one is configured', async () => {
     const { sink, smtp } = await relay({ settings: { listId: 'Cloud patching <patching.example.org>' } });
 
     await sink.send(mail);
@@ -89,7 +89,7 @@ describe('a mail', () => {
     expect(parsed(smtp.received[0]!.raw).headers['list-id']).toBe('Cloud patching <patching.example.org>');
   });
 
-  it('has the time of sending as its date, unless one is given', async () => {
+  it('dates a mail with the time of sending, unless a date is given', async () => {
     const { sink, smtp } = await relay();
     const before = Date.now();
 
@@ -148,7 +148,7 @@ describe('a mail', () => {
       change: { headers: { bcc: 'eve@example.org' } },
       says: 'header bcc cannot be set',
     },
-  ])('with $fault is refused before anybody is asked', async ({ change, says }) => {
+  ])('rejects a mail with $fault before connecting to the relay', async ({ change, says }) => {
     const { sink, smtp } = await relay();
 
     const failed = sink.send({ ...mail, ...change });
@@ -204,7 +204,7 @@ describe('a relay', () => {
     { answer: '552 to the mail', options: { onData: afterData(reply(552, 'too much')) }, retryable: false },
     { answer: 'a size that the mail exceeds', options: { size: 10 }, retryable: false },
   ] satisfies { answer: string; options: SMTPServerOptions; retryable: boolean }[])(
-    'that answers $answer: sending again helps = $retryable',
+    'decides whether to retry when the relay answers $answer: $retryable',
     async ({ options, retryable }) => {
       const { sink, smtp } = await relay({ options });
 
@@ -217,7 +217,7 @@ describe('a relay', () => {
     },
   );
 
-  it('that refuses a recipient is quoted', async () => {
+  it('quotes the reply of a relay that refuses a recipient', async () => {
     const { sink } = await relay({ options: { onRcptTo: everybody(reply(550, 'no such user')) } });
 
     await expect(sink.send(mail)).rejects.toThrow(
@@ -225,7 +225,7 @@ describe('a relay', () => {
     );
   });
 
-  it('that refuses one recipient has delivered it to the others', async () => {
+  it('delivers a mail to the other recipients if the relay refuses one', async () => {
     const { sink, smtp } = await relay({
       options: { onRcptTo: onRcpt({ 'bob@example.org': reply(550, 'no such user') }) },
     });
@@ -239,7 +239,7 @@ describe('a relay', () => {
     expect(smtp.received.map(({ to }) => to)).toEqual([['ann@example.org']]);
   });
 
-  it('that defers one recipient gets only that one again', async () => {
+  it('retries only the recipient that the relay deferred', async () => {
     const answers: Record<string, Error> = { 'bob@example.org': reply(451, 'greylisted') };
     const { sink, smtp } = await relay({ options: { onRcptTo: onRcpt(answers) } });
 
@@ -266,14 +266,14 @@ describe('a relay', () => {
     expect(parsed(smtp.received[1]!.raw).headers.to).toBe('Ann <ann@example.org>, bob@example.org');
   });
 
-  it('that is down is retried later', async () => {
+  it('retries later if the relay is down', async () => {
     const sink = transport({ url: `smtp://127.0.0.1:${await freePort()}` });
 
     await expect(sink.send(mail)).rejects.toMatchObject({ retryable: true, outcome: 'not sent' });
     await expect(sink.send(mail)).rejects.toThrow('ECONNREFUSED');
   });
 
-  it('whose name does not resolve is retried later', async () => {
+  it('retries later if the name of the relay does not resolve', async () => {
     await expect(transport({ url: 'smtp://relay.invalid' }).send(mail)).rejects.toMatchObject({
       retryable: true,
       outcome: 'not sent',
@@ -285,11 +285,14 @@ describe('a relay', () => {
     { when: 'at the sender', options: { onMailFrom: cutIt }, outcome: 'not sent' },
     { when: 'at a recipient', options: { onRcptTo: cutIt }, outcome: 'not sent' },
     { when: 'when it has the mail', options: { onData: cutAtEnd }, outcome: 'unknown' },
-  ])('that vanishes $when: $outcome, and sending again is right', async ({ options, outcome }) => {
-    const { sink } = await relay({ options });
+  ])(
+    'allows a retry if the relay disconnects $when, and reports the outcome as $outcome',
+    async ({ options, outcome }) => {
+      const { sink } = await relay({ options });
 
-    await expect(sink.send(mail)).rejects.toMatchObject({ name: 'MailError', retryable: true, outcome });
-  });
+      await expect(sink.send(mail)).rejects.toMatchObject({ name: 'MailError', retryable: true, outcome });
+    },
+  );
 
   it.each([
     { title: 'says nothing at all', options: { onConnect: () => {} }, outcome: 'not sent' },
@@ -298,7 +301,7 @@ describe('a relay', () => {
       options: { onData: (stream: NodeJS.ReadableStream) => void stream.resume() },
       outcome: 'unknown',
     },
-  ])('that $title is not waited for for ever', async ({ options, outcome }) => {
+  ])('times out if the relay $title', async ({ options, outcome }) => {
     const { sink } = await relay({ options, settings: { timeoutMs: 500 } });
 
     const failed = sink.send(mail);
@@ -307,7 +310,7 @@ describe('a relay', () => {
     await expect(failed).rejects.toThrow(/sending took longer than 0.5 s/);
   });
 
-  it('with another protocol is a permanent error', async () => {
+  it('treats a server that does not speak SMTP as a permanent error', async () => {
     const server = net
       .createServer((socket) => socket.on('error', () => {}).end('SSH-2.0-OpenSSH_9.2\r\n'))
       .listen(0, '127.0.0.1');
@@ -341,7 +344,7 @@ describe('connections', () => {
     return { sink, smtp, send, count };
   }
 
-  it('carry mail after mail', async () => {
+  it('sends several mails over one connection', async () => {
     const { send, smtp, count } = await counting();
 
     for (let n = 0; n < 5; n += 1) await send(n);
@@ -350,7 +353,7 @@ describe('connections', () => {
     expect(count.connections).toBe(1);
   });
 
-  it('are as many as concurrent mails, and are reused for the next ones', async () => {
+  it('opens one connection per concurrent mail, and reuses the connections', async () => {
     const { send, smtp, count } = await counting();
 
     await Promise.all([0, 1, 2].map(send));
@@ -360,7 +363,7 @@ describe('connections', () => {
     expect(count.connections).toBe(3);
   });
 
-  it('are closed after a hundred mails, because relays limit them', async () => {
+  it('closes a connection after a hundred mails, because relays limit the mails per connection', async () => {
     const { send, smtp, count } = await counting();
 
     for (let n = 0; n < 101; n += 1) await send(n);
@@ -369,7 +372,7 @@ describe('connections', () => {
     expect(count.connections).toBe(2);
   });
 
-  it('that the relay has closed are replaced without an error', async () => {
+  it('replaces a connection that the relay has closed, without an error', async () => {
     const { send, smtp, count } = await counting();
     await Promise.all([0, 1].map(send));
 
@@ -381,7 +384,7 @@ describe('connections', () => {
     expect(count.connections).toBeGreaterThan(2);
   });
 
-  it('that the relay closes with 421 are replaced, too', async () => {
+  it('replaces a connection that the relay closes with status 421', async () => {
     let mails = 0;
     const { send, smtp } = await counting({
       onMailFrom(_, __, done) {
@@ -397,7 +400,7 @@ describe('connections', () => {
     expect(mails).toBe(3);
   });
 
-  it('carry the next mail after one whose recipients were refused', async () => {
+  it('reuses a connection after a mail whose recipients were refused', async () => {
     const { sink, send, smtp, count } = await counting({
       onRcptTo: onRcpt({ 'gone@example.org': reply(550, 'no such user') }),
     });
@@ -409,7 +412,7 @@ describe('connections', () => {
     expect(count.connections).toBe(1);
   });
 
-  it('that break after the mail was transmitted are not retried', async () => {
+  it('does not immediately resend a mail if the connection breaks after it was transmitted', async () => {
     let mails = 0;
     const { send, smtp } = await counting({
       onData(stream, _, done) {
@@ -460,7 +463,7 @@ describe('a relay that accepts no mail', () => {
       forAll: false,
     },
   ] satisfies { title: string; how: Parameters<typeof relay>[0]; change?: Changes; forAll: boolean }[])(
-    '$title says so: $forAll',
+    'decides whether a failure ($title) affects all mails: $forAll',
     async ({ how, change, forAll }) => {
       const { sink } = change === undefined ? await relay(how) : { sink: transport(change) };
 
@@ -472,7 +475,7 @@ describe('a relay that accepts no mail', () => {
 describe('the envelope sender', () => {
   const bounces = { address: 'patchd@example.org', verp: true };
 
-  it('encodes each recipient, so that a bounce names the one it did not reach', async () => {
+  it('encodes each recipient in the envelope sender, so that a bounce identifies the failed address', async () => {
     const { sink, smtp } = await relay({ settings: { bounces } });
 
     await sink.send(mail);
@@ -486,7 +489,7 @@ describe('the envelope sender', () => {
     expect(parsed(smtp.received[0]!.raw).headers.from).toBe('Cloud patching <patching@example.org>');
   });
 
-  it('is the same for all recipients without VERP', async () => {
+  it('uses the same envelope sender for all recipients without VERP', async () => {
     const { sink, smtp } = await relay({ settings: { bounces: { ...bounces, verp: false } } });
 
     await sink.send(mail);
@@ -496,7 +499,7 @@ describe('the envelope sender', () => {
     ]);
   });
 
-  it('reports who has the mail if one recipient is refused and the connection then breaks', async () => {
+  it('reports which recipients got the mail if one is refused and the connection then breaks', async () => {
     let mails = 0;
     const { sink } = await relay({
       settings: { bounces },
@@ -524,7 +527,7 @@ describe('the envelope sender', () => {
 });
 
 describe('a signed mail', () => {
-  it('has a valid DKIM signature, the same each time', async () => {
+  it('a signed mail has a valid DKIM signature that is the same each time', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
     const { sink, smtp } = await relay({
@@ -547,7 +550,7 @@ describe('a signed mail', () => {
     expect(checkDkim(changed, publicKey).isSigned).toBe(false);
   });
 
-  it('is not sent unsigned if its key cannot sign', async () => {
+  it('does not send a mail unsigned if the DKIM key cannot be used', async () => {
     const { sink, smtp } = await relay({
       settings: { dkim: { domain: 'example.org', selector: 'night', key: 'no key' } },
     });
@@ -558,7 +561,7 @@ describe('a signed mail', () => {
 });
 
 describe('TLS', () => {
-  it('is used from the start with smtps', async () => {
+  it('uses TLS from the start of the connection with smtps://', async () => {
     const { sink, smtp } = await relay({ scheme: 'smtps', options: { secure: true } });
 
     await sink.send(mail);
@@ -566,7 +569,7 @@ describe('TLS', () => {
     expect(smtp.received[0]?.secure).toBe(true);
   });
 
-  it('is started by STARTTLS with smtp', async () => {
+  it('uses STARTTLS with smtp://', async () => {
     const { sink, smtp } = await relay({ settings: { insecure: false } });
 
     await sink.send(mail);
@@ -574,7 +577,7 @@ describe('TLS', () => {
     expect(smtp.received[0]?.secure).toBe(true);
   });
 
-  it('is not used on the loopback or if plain text is configured', async () => {
+  it('does not use TLS on the loopback interface or if plain text is configured', async () => {
     for (const insecure of [undefined, true]) {
       const { sink, smtp } = await relay({ settings: { insecure } });
 
@@ -584,7 +587,7 @@ describe('TLS', () => {
     }
   });
 
-  it('that is refused is an error, and no mail is sent in plain text', async () => {
+  it('fails instead of sending in plain text if the relay refuses STARTTLS', async () => {
     const { sink, smtp } = await relay({
       settings: { insecure: false },
       options: { disabledCommands: ['STARTTLS'] },
@@ -616,7 +619,7 @@ describe('TLS', () => {
       change: { host: 'localhost' },
       says: /certificate is not trusted: .*localhost/,
     },
-  ] as const)('with a certificate from $title is refused', async ({ scheme, change, says }) => {
+  ] as const)('rejects a relay with a certificate from $title', async ({ scheme, change, says }) => {
     const { sink, smtp } = await relay({ scheme, settings: change, options: { secure: scheme === 'smtps' } });
 
     const failed = sink.send(mail);
@@ -630,7 +633,7 @@ describe('TLS', () => {
 describe('a login', () => {
   const login = { user: 'nightshift', password: 'pa:ss' };
 
-  it('is made before the mail', async () => {
+  it('logs in to the relay before sending the mail', async () => {
     const { sink, smtp } = await relay({
       scheme: 'smtps',
       settings: login,
@@ -642,7 +645,7 @@ describe('a login', () => {
     expect(smtp.received[0]?.user).toBe('nightshift');
   });
 
-  it('that is refused is a permanent error without the password', async () => {
+  it('treats a refused login as a permanent error, and does not show the password', async () => {
     const { sink } = await relay({
       scheme: 'smtps',
       settings: { ...login, password: 'hunter2' },
@@ -657,7 +660,7 @@ describe('a login', () => {
     expect(everythingIn(error)).not.toContain(Buffer.from('\0nightshift\0hunter2').toString('base64'));
   });
 
-  it('that is not offered is an error', async () => {
+  it('fails if a user is configured but the relay offers no authentication', async () => {
     const { sink, smtp } = await relay({ settings: login, options: { disabledCommands: ['AUTH'] } });
 
     await expect(sink.send(mail)).rejects.toThrow('the relay does not offer authentication');
@@ -674,20 +677,20 @@ describe('settings', () => {
       says: 'set user and password with their own keys',
     },
     { change: { user: 'kim' }, says: 'set both user and password, or neither' },
-  ])('that cannot work are refused beforehand: $change', ({ change, says }) => {
+  ])('rejects invalid SMTP settings before connecting: $change', ({ change, says }) => {
     expect(() => transport(change)).toThrow(says);
     expect(() => transport(change)).not.toThrow('secret');
   });
 
-  it('of a closed client: mails that were being sent are aborted', async () => {
+  it('aborts mails that are being sent when the client is closed', async () => {
     const { sink } = await relay({ options: { onConnect: () => sink.close() } });
 
     await expect(sink.send(mail)).rejects.toMatchObject({ retryable: true, outcome: 'not sent' });
   });
 });
 
-describe('a folder', () => {
-  it('keeps the mail as a relay would receive it', async () => {
+describe('saving mails in a folder', () => {
+  it('saves a mail in the folder exactly as a relay would receive it', async () => {
     const dir = folder();
     const { sink, smtp } = await relay();
 
@@ -698,7 +701,7 @@ describe('a folder', () => {
     expect(readFileSync(join(dir, `${mail.messageId}.eml`), 'utf8')).toBe(smtp.received[0]?.raw);
   });
 
-  it('keeps one identical file of a mail that is sent twice', async () => {
+  it('saves only one file for a mail that is sent twice', async () => {
     const dir = folder();
     const twoForms = { ...mail, html: '<p>x</p>' };
 
@@ -711,7 +714,7 @@ describe('a folder', () => {
     expect(readFileSync(join(dir, file))).toEqual(first);
   });
 
-  it('cannot be left by the Message-ID of a mail', async () => {
+  it('does not let a Message-ID write a file outside the mail folder', async () => {
     const dir = folder();
 
     await mailFolder(dir).send({ ...mail, messageId: '../../etc/passwd%00@host' });
@@ -719,7 +722,7 @@ describe('a folder', () => {
     expect(readdirSync(dir)).toEqual(['..%2F..%2Fetc%2Fpasswd%2500@host.eml']);
   });
 
-  it('that cannot be created is an error, and no partial file remains', async () => {
+  it('fails without leaving a partial file if the mail folder cannot be created', async () => {
     const dir = folder();
     writeFileSync(dir, 'a file');
 

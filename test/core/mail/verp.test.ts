@@ -5,11 +5,11 @@ import { bounceAddress, readerIn } from '../../../src/core/mail/verp.ts';
 
 const OURS = 'patchd@example.org';
 
-describe('the sender of a mail', () => {
+describe('the VERP envelope sender', () => {
   it.each([
     ['alice@site.example', 'patchd+b=alice=site.example@example.org'],
     ['a.b+c=d@site.example', 'patchd+b=a.b+c=d=site.example@example.org'],
-  ])('for %s is %s, which names that recipient', (reader, sender) => {
+  ])('the envelope sender for %s is %s, which encodes that recipient', (reader, sender) => {
     expect(bounceAddress(OURS, reader)).toBe(sender);
     expect(readerIn(OURS, sender)).toBe(reader);
   });
@@ -20,7 +20,7 @@ describe('the sender of a mail', () => {
     ['one that is not written in ASCII', 'grüße@site.example'],
     ['one without a domain', 'root@localhost'],
     ['what is no address', 'alice'],
-  ])('for %s names nobody', (_, reader) => {
+  ])('the envelope sender for %s does not encode a recipient', (_, reader) => {
     expect(bounceAddress(OURS, reader)).toBe(OURS);
   });
 
@@ -33,15 +33,15 @@ describe('the sender of a mail', () => {
     'other+b=alice=site.example@example.org',
     'patchd+b=alice=site.example@elsewhere.example',
     '',
-  ])('%j names no recipient', (given) => {
+  ])('decodes no recipient from the address %j', (given) => {
     expect(readerIn(OURS, given)).toBeUndefined();
   });
 
-  it('is recognized in any case', () => {
+  it('recognizes a VERP address in upper or lower case', () => {
     expect(readerIn(OURS, 'Patchd+B=Alice=Site.example@EXAMPLE.ORG')).toBe('Alice@Site.example');
   });
 
-  it('can be decoded for any recipient', () => {
+  it('decodes any recipient from its VERP address', () => {
     fc.assert(
       fc.property(fc.emailAddress(), (reader) => {
         const sender = bounceAddress(OURS, reader);

@@ -47,7 +47,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
   const fire = (instance: string, more: Record<string, string> = {}) =>
     call('/alerts', [{ labels: { alertname: 'HostDown', severity: 'critical', instance, ...more } }]);
 
-  it('creates one silence, however often it is called', async () => {
+  it('creates only one silence for repeated identical requests', async () => {
     const until = inMinutes(30);
 
     const ends = await manager.silence({ mark: newMark(), matchers: MATCHERS, until });
@@ -89,7 +89,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     expect((await silences()).map(({ status }) => status.state).toSorted()).toEqual(['active', 'expired']);
   });
 
-  it('ends all silences of a mark once, and no others', async () => {
+  it('ends all silences with the given marker once, and no other silences', async () => {
     const other = newMark();
     await manager.silence({ mark: other, matchers: MATCHERS, until: inMinutes(30) });
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
@@ -103,7 +103,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     expect((await silences()).map(({ status }) => status.state)).toEqual(['active']);
   });
 
-  it('prints commands that end them', async () => {
+  it('prints shell commands that end the silences', async () => {
     await manager.silence({ mark: newMark(), matchers: MATCHERS, until: inMinutes(30) });
     await manager.silence({ mark, matchers: { hostname: 'hv01' }, until: inMinutes(30) });
 
@@ -133,7 +133,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('Alertmanager (prometheus-alertmanager is ins
     ]);
   });
 
-  it('reports a refusal with its own message, as a permanent error', async () => {
+  it('reports a request that Alertmanager rejects as a permanent error, with Alertmanager’s message', async () => {
     await expect(manager.alerts({ instance: 'hv(' })).rejects.toMatchObject({
       name: 'HttpError',
       retryable: false,

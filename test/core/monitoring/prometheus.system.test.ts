@@ -27,11 +27,11 @@ describe.skipIf(!HAS_PROMETHEUS)('a query to Prometheus (prometheus is installed
       samples: [{ labels: { site: 'a' }, value: 1 }],
     },
     { query: 'no_such_series', samples: [] },
-  ])('$query', async ({ query, samples }) => {
+  ])('returns the samples of the Prometheus query $query', async ({ query, samples }) => {
     expect(await prometheus.query(query)).toEqual(samples);
   });
 
-  it('that is invalid is a permanent error with its message', async () => {
+  it('treats an invalid query as a permanent error, with the message from Prometheus', async () => {
     await expect(prometheus.query('sum(')).rejects.toMatchObject({
       name: 'HttpError',
       retryable: false,
@@ -40,7 +40,7 @@ describe.skipIf(!HAS_PROMETHEUS)('a query to Prometheus (prometheus is installed
     });
   });
 
-  it('for a range has no single value', async () => {
+  it('rejects a range query, because it has no single value', async () => {
     await expect(prometheus.query('prometheus_build_info[1m]')).rejects.toMatchObject({
       retryable: false,
       message: expect.stringContaining('an unexpected response'),
@@ -74,20 +74,23 @@ describe('a server at the URL of Prometheus', () => {
       credential: { login: { user: 'ns', password: 's3cret' } },
       header: 'Basic bnM6czNjcmV0',
     },
-  ])('sees $who sign in, below the path that it is served under', async ({ credential, header }) => {
-    const seen: IncomingMessage[] = [];
-    const at = await listen(
-      createServer((request, response) => void (seen.push(request), response.end(ANSWER))),
-    );
+  ])(
+    'authenticates to Prometheus as $who, under the configured base path',
+    async ({ credential, header }) => {
+      const seen: IncomingMessage[] = [];
+      const at = await listen(
+        createServer((request, response) => void (seen.push(request), response.end(ANSWER))),
+      );
 
-    await openPrometheus({ url: `http://${at}/prom/`, ...credential }).query('1 + 1');
+      await openPrometheus({ url: `http://${at}/prom/`, ...credential }).query('1 + 1');
 
-    expect(seen.map(({ url, headers }) => [url, headers.authorization])).toEqual([
-      ['/prom/api/v1/query?query=1+%2B+1', header],
-    ]);
-  });
+      expect(seen.map(({ url, headers }) => [url, headers.authorization])).toEqual([
+        ['/prom/api/v1/query?query=1+%2B+1', header],
+      ]);
+    },
+  );
 
-  it('needs a certificate of the configured CA', async () => {
+  it('requires the Prometheus server to have a certificate from the configured CA', async () => {
     const { ca, key, cert } = makeCertificate();
     let asked = 0;
     const at = await listen(
@@ -109,17 +112,20 @@ describe('a server at the URL of Prometheus', () => {
     { status: 503, retryable: true },
     { status: 429, retryable: true },
     { status: 401, retryable: false },
-  ])('and answers $status may be asked again: $retryable', async ({ status, retryable }) => {
-    const at = await listen(createServer((_, response) => void response.writeHead(status).end('not now')));
+  ])(
+    'decides whether to retry when Prometheus responds with $status: $retryable',
+    async ({ status, retryable }) => {
+      const at = await listen(createServer((_, response) => void response.writeHead(status).end('not now')));
 
-    await expect(openPrometheus({ url: `http://${at}` }).query('1')).rejects.toMatchObject({
-      retryable,
-      status,
-      message: `Prometheus at ${at}: GET /api/v1/query returned ${status}: not now`,
-    });
-  });
+      await expect(openPrometheus({ url: `http://${at}` }).query('1')).rejects.toMatchObject({
+        retryable,
+        status,
+        message: `Prometheus at ${at}: GET /api/v1/query returned ${status}: not now`,
+      });
+    },
+  );
 
-  it('that hangs is a retryable error', async () => {
+  it('treats a Prometheus server that hangs as a retryable error', async () => {
     const at = await listen(createServer(() => {}));
 
     await expect(openPrometheus({ url: `http://${at}`, timeoutMs: 50 }).query('1')).rejects.toMatchObject({
@@ -128,7 +134,7 @@ describe('a server at the URL of Prometheus', () => {
     });
   });
 
-  it('that returns a web page is an error', async () => {
+  it('reports an error if the Prometheus URL returns a web page', async () => {
     const at = await listen(createServer((_, response) => void response.end('<html>Sign in</html>')));
 
     await expect(openPrometheus({ url: `http://${at}` }).query('1')).rejects.toMatchObject({

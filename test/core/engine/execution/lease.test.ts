@@ -11,7 +11,7 @@ function clocksAt(steady: number, wall: number, up: number) {
   return { steadyMs: () => steady, wallMs: () => wall, upMs: () => up };
 }
 
-describe('the time that has passed for a lease of a minute', () => {
+describe('the elapsed time of a one-minute lease', () => {
   it.each([
     { what: 'a second', clocks: clocksAt(1000, 1000, 1000), passed: 1000 },
     { what: 'an hour in a stopped process', clocks: clocksAt(3.6e6, 3.6e6, 3.6e6), passed: 3.6e6 },
@@ -22,13 +22,13 @@ describe('the time that has passed for a lease of a minute', () => {
       passed: 1000,
     },
     { what: 'two minutes in which it was put back', clocks: clocksAt(1.2e5, -3.6e6, 1.2e5), passed: 1.2e5 },
-  ])('is $passed ms after $what', ({ clocks, passed }) => {
+  ])('counts $passed ms as elapsed on a lease after $what', ({ clocks, passed }) => {
     expect(passedMs(momentNow(clocksAt(0, 0, 0)), MINUTE, clocks)).toBe(passed);
   });
 });
 
 describe('a lease', () => {
-  it('counts from when its renewal was sent, not from the response', async () => {
+  it('a lease is measured from when its renewal was sent, not from the response', async () => {
     const answered = gate();
     const over = gate();
     const asked: number[] = [];
@@ -50,7 +50,7 @@ describe('a lease', () => {
     lease.giveUp();
   });
 
-  it('that expired while Redis was silent is valid again after a renewal', async () => {
+  it('a lease that expired while Redis was unresponsive is valid again after a renewal', async () => {
     let silent = true;
     const renew = async (): Promise<boolean> => !silent;
     const lease = new Lease(

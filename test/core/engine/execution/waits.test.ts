@@ -31,7 +31,7 @@ function inState(engine: Engine, id: string, state: string) {
 }
 
 describe('a run that waits', () => {
-  it('holds no worker between checks, and continues with the last result', async () => {
+  it('a waiting run uses no worker between checks, and continues with the result of the last check', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -59,7 +59,7 @@ describe('a run that waits', () => {
     expect(did.at(-1)).toBe('open');
   });
 
-  it('fails when its time is over, saying what it waited for', async () => {
+  it('a wait that times out fails and says what it was waiting for', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         await ctx.waitUntil('port', { why: 'the port to open', withinMs: 30, everyMs: 10 }, () =>
@@ -74,7 +74,7 @@ describe('a run that waits', () => {
     expect(run.error).toContain('timed out waiting for the port to open');
   });
 
-  it('checks again after a temporary error, and fails on a permanent one', async () => {
+  it('a wait checks again after a temporary error, and fails on a permanent error', async () => {
     let failure = Object.assign(new Error('busy'), { retryable: true });
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -93,7 +93,7 @@ describe('a run that waits', () => {
     expect(run.error).toContain('no such port');
   });
 
-  it('keeps waiting after a cancel if the work cannot be stopped, and reports each check', async () => {
+  it('a cancelled run keeps waiting for work that cannot be stopped, and reports each check', async () => {
     let open = false;
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -123,7 +123,7 @@ describe('a run that waits', () => {
     expect(did).toEqual([]);
   });
 
-  it('ends when it is cancelled', async () => {
+  it('a waiting run ends when it is cancelled', async () => {
     const engine = await daemonFor({ try: (ctx) => ctx.sleep('night', 3_600_000) });
     const id = await engine.create({ job: 'try', ...CLI });
     expect((await inState(engine, id, 'waiting')).waiting?.for).toBe('a pause to end');
@@ -133,7 +133,7 @@ describe('a run that waits', () => {
     await inState(engine, id, 'cancelled');
   });
 
-  it('does not restart its sleep after a takeover', async () => {
+  it('a sleep does not start over when another daemon takes over the run', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         await ctx.sleep('nap', 60);
@@ -158,7 +158,7 @@ describe('an approval', () => {
     did.push(`${answer} by ${by}`);
   };
 
-  it('is waited for, and the first answer holds', async () => {
+  it('a run waits for an approval, and only the first answer counts', async () => {
     const engine = await daemonFor({ try: asks });
     const id = await engine.create({ job: 'try', ...CLI });
     await inState(engine, id, 'waiting');
@@ -176,7 +176,7 @@ describe('an approval', () => {
     expect(did.at(-1)).toBe('yes by kim');
   });
 
-  it('may be given in advance, even before the run exists', async () => {
+  it('an approval can be given in advance, even before the run exists', async () => {
     const engine = await daemonFor({ try: asks });
 
     await engine.control.approve('try~20261124T030000Z', { key: 'go', answer: 'yes', ...KIM });
@@ -186,7 +186,7 @@ describe('an approval', () => {
     expect(did).toEqual(['yes by kim']);
   });
 
-  it('takes its default when the time is over', async () => {
+  it('an approval uses its default answer when it times out', async () => {
     const engine = await daemonFor({
       try: async (ctx) => {
         const { answer, by } = await ctx.approval('go', { question: 'Well?', withinMs: 20, otherwise: 'no' });
@@ -201,7 +201,7 @@ describe('an approval', () => {
   });
 });
 
-describe('what a run is about to wait for', () => {
+describe('an event that happens just before a run starts waiting', () => {
   /** An engine that parks a run of `job` only after `meanwhile`. */
   async function lateToPark(
     jobs: Record<string, Run>,
@@ -223,7 +223,7 @@ describe('what a run is about to wait for', () => {
     return engine.create({ job, ...CLI }).then((id) => ({ engine, id }));
   }
 
-  it('is not missed when it is the end of a child', async () => {
+  it('a run notices a child run that ends just before it starts waiting', async () => {
     const jobs = {
       parent: async (ctx: Context) => (await ctx.call('hv07', 'child', {})).state,
       child: () => Promise.resolve(),
@@ -238,7 +238,7 @@ describe('what a run is about to wait for', () => {
     expect((await inState(engine, id, 'succeeded')).result).toBe('succeeded');
   });
 
-  it('is not missed when it is an answer', async () => {
+  it('a run notices an answer that arrives just before it starts waiting', async () => {
     const jobs = {
       asks: async (ctx: Context) =>
         (await ctx.approval('go', { question: 'Go on?', withinMs: 60_000, otherwise: 'no' })).answer,
@@ -253,7 +253,7 @@ describe('what a run is about to wait for', () => {
 });
 
 describe('a subject that a run is working on', () => {
-  it('is listed with that run and those that wait for it, until the run ends', async () => {
+  it('shows which run has locked a subject and which runs are waiting for it, until the run ends', async () => {
     let over = false;
     const hold = async (ctx: Context) => {
       await ctx.lease('thing x', 'mends it');
@@ -282,8 +282,8 @@ describe('a subject that a run is working on', () => {
   });
 });
 
-describe('a lease that a run has given up', () => {
-  it('is not acquired again by a replay, which would wait for its new holder', async () => {
+describe('a lease that a run has released', () => {
+  it('a replay does not acquire a lease again that the run has already released', async () => {
     let open = false;
     const engine = await daemonFor({
       passes: async (ctx) => {
@@ -317,7 +317,7 @@ describe('a lease that a run has given up', () => {
     expect((await inState(engine, other, 'waiting')).waiting?.for).toBe('its end');
   });
 
-  it('can pass back and forth between two runs, and both finish', async () => {
+  it('two runs can pass a lease back and forth, and both finish', async () => {
     const engine = await daemonFor({
       passes: async (ctx) => {
         for (let round = 1; round <= 4; round += 1) {
@@ -339,8 +339,8 @@ describe('a lease that a run has given up', () => {
   });
 });
 
-describe('an answer that a person gave to one run', () => {
-  it('can be read by another run, but does not answer its questions', async () => {
+describe('an answer given to one run', () => {
+  it('an answer to one run can be read by another run, but does not answer that run’s questions', async () => {
     const engine = await daemonFor({
       one: async () => 'asks nothing',
       two: async (ctx) =>
@@ -359,7 +359,7 @@ describe('an answer that a person gave to one run', () => {
 });
 
 describe('a child run', () => {
-  it('is made once and waited for; its parent holds no worker meanwhile', async () => {
+  it('a child run is created once, and its parent uses no worker while waiting for it', async () => {
     let release = false;
     const engine = await daemonFor({
       parent: async (ctx) => {
@@ -385,7 +385,7 @@ describe('a child run', () => {
     expect(did).toEqual([`${child} succeeded`]);
   });
 
-  it('hands what it returned to the run that waits for it', async () => {
+  it('a child run passes its return value to the parent that waits for it', async () => {
     const engine = await daemonFor({
       parent: async (ctx) => (await ctx.call('hv07', 'child', {})).result,
       child: () => Promise.resolve({ verdict: 'done', drainMs: 12 }),
@@ -397,7 +397,7 @@ describe('a child run', () => {
     expect(result).toEqual({ verdict: 'done', drainMs: 12 });
   });
 
-  it('fails when it returns more than a run may', async () => {
+  it('a child run fails if its return value is too large', async () => {
     const engine = await daemonFor({ job: () => Promise.resolve('x'.repeat(70_000)) });
     const id = await engine.create({ job: 'job', ...CLI });
 
@@ -409,36 +409,39 @@ describe('a child run', () => {
   it.each([
     { said: 'cancel', becomes: 'cancelled' },
     { said: 'kill', becomes: 'lost' },
-  ] as const)('is not created by an owner that has not yet seen the $said', async ({ said, becomes }) => {
-    const about = gate();
-    const heard = gate();
-    const jobs = {
-      parent: jobOf(async (ctx) => void (await ctx.call('hv07', 'child', {}))),
-      child: jobOf(async () => void did.push('rebooted')),
-    };
-    const { engine: owner } = await testBed.engine(jobs, {
-      around: (call) => async (name, args, blob) => {
-        if (name === 'create-run' && 'parent' in args) {
-          about.open();
-          await heard.passed;
-        }
-        return call(name, args, blob);
-      },
-    });
-    const { engine: other } = await testBed.engine(jobs);
-    const id = await other.create({ job: 'parent', ...CLI });
-    const working = owner.work(id);
-    await about.passed;
+  ] as const)(
+    'a daemon creates no child run after a $said that it has not noticed yet',
+    async ({ said, becomes }) => {
+      const about = gate();
+      const heard = gate();
+      const jobs = {
+        parent: jobOf(async (ctx) => void (await ctx.call('hv07', 'child', {}))),
+        child: jobOf(async () => void did.push('rebooted')),
+      };
+      const { engine: owner } = await testBed.engine(jobs, {
+        around: (call) => async (name, args, blob) => {
+          if (name === 'create-run' && 'parent' in args) {
+            about.open();
+            await heard.passed;
+          }
+          return call(name, args, blob);
+        },
+      });
+      const { engine: other } = await testBed.engine(jobs);
+      const id = await other.create({ job: 'parent', ...CLI });
+      const working = owner.work(id);
+      await about.passed;
 
-    await other.control[said](id, KIM);
-    heard.open();
+      await other.control[said](id, KIM);
+      heard.open();
 
-    expect(await working).toBe(becomes);
-    expect(await other.runs.get(`${id}~hv07`)).toBeUndefined();
-    expect(did).toEqual([]);
-  });
+      expect(await working).toBe(becomes);
+      expect(await other.runs.get(`${id}~hv07`)).toBeUndefined();
+      expect(did).toEqual([]);
+    },
+  );
 
-  it('outlives a parent that only started it, and is cancelled with one that waits for it', async () => {
+  it('cancelling a parent cancels the child runs that it waits for, but not those that it only started', async () => {
     const engine = await daemonFor({
       starts: async (ctx) => void (await ctx.start('hv01', 'child', {})),
       calls: async (ctx) => void (await ctx.call('hv02', 'child', {})),
@@ -458,8 +461,8 @@ describe('a child run', () => {
   });
 });
 
-describe('a slot', () => {
-  it('is released when its run parks, and must be acquired again', async () => {
+describe('a concurrency slot', () => {
+  it('a run releases its concurrency slot while it waits, and must acquire it again', async () => {
     const go = new Set<string>();
     const engine = await daemonFor({
       try: async (ctx) => {
@@ -485,7 +488,7 @@ describe('a slot', () => {
     expect(did).toEqual(['a begins', 'b begins', 'b ends', 'a ends']);
   });
 
-  it('never has more holders than places', async () => {
+  it('no more runs hold a concurrency slot than the limit allows', async () => {
     let inside = 0;
     let most = 0;
     const engine = await daemonFor({
@@ -507,7 +510,7 @@ describe('a slot', () => {
   });
 });
 
-it('quarantines a run whose owners are lost one after the other with nothing done between', async () => {
+it('quarantines a run whose process dies repeatedly without completing a step', async () => {
   const jobs = { try: jobOf((ctx) => ctx.step('poison', { effect: 'idempotent' }, async () => {})) };
   const doomed = await Promise.all(
     Array.from({ length: 4 }, () =>

@@ -6,8 +6,8 @@ import { countTo, describeThread, fail, spin } from '../support/computed.ts';
 const MODULE = new URL('../support/computed.ts', import.meta.url).href;
 const never = new AbortController().signal;
 
-describe('computing', () => {
-  it('returns the function’s result, including Maps', async () => {
+describe('computing in a worker thread', () => {
+  it('returns the result of a function from the worker thread, including Maps', async () => {
     const counted = await openComputeThread(never)(MODULE, countTo, 3, new Map([['a', 1]]));
     expect(counted).toEqual(
       new Map([
@@ -17,12 +17,12 @@ describe('computing', () => {
     );
   });
 
-  it('happens in another thread', async () => {
+  it('runs the function in another thread', async () => {
     expect(await openComputeThread(never)(MODULE, describeThread)).toEqual({ main: false });
     expect(describeThread()).toEqual({ main: true });
   });
 
-  it('leaves this thread free, so that leases are renewed', async () => {
+  it('keeps the main thread free during a computation, so that leases are renewed', async () => {
     const stop = new AbortController();
     const spinning = openComputeThread(stop.signal)(MODULE, spin);
     let turns = 0;
@@ -35,13 +35,13 @@ describe('computing', () => {
     expect(await settled).toMatchObject({ name: 'AbortError' });
   });
 
-  it('rejects with what the function threw', async () => {
+  it('rejects with the error that the function threw in the worker thread', async () => {
     await expect(openComputeThread(never)(MODULE, fail, 'no hypervisor is left')).rejects.toThrow(
       'no hypervisor is left',
     );
   });
 
-  it('says so when the module has no such function', async () => {
+  it('reports an error if the module does not export the function', async () => {
     const missing = (): void => {};
     await expect(openComputeThread(never)(MODULE, missing)).rejects.toThrow(
       /computed\.ts does not export a function named missing/,

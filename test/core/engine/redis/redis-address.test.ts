@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { addressOptions, formatAddress } from '../../../../src/core/engine/redis/redis-address.ts';
 
-it('reads Sentinels with their credentials, and encrypts the connections to them as well', () => {
+it('parses Sentinel addresses and credentials from the URL, and uses TLS for the Sentinels too', () => {
   const query = 'sentinel=main&sentinel_fallback=b:1&sentinel_fallback=[::1]&sentinel_password=x%26y';
 
   expect(addressOptions(`rediss://:secret@a?${query}`, ['PEM'])).toMatchObject({
@@ -18,7 +18,7 @@ it('reads Sentinels with their credentials, and encrypts the connections to them
   });
 });
 
-it.each(['', 'b:port', 'b:1,c:1', 'redis://b'])('rejects the Sentinel "%s"', (fallback) => {
+it.each(['', 'b:port', 'b:1,c:1', 'redis://b'])('rejects the Sentinel address "%s"', (fallback) => {
   expect(() => addressOptions(`redis://a?sentinel=main&sentinel_fallback=${fallback}`)).toThrow('HOST:PORT');
 });
 
@@ -26,6 +26,6 @@ it.each([
   ['redis://user:se@cret@a:1/2', 'redis://a:1/2'],
   ['redis://a?sentinel_password=se@cret&sentinel=main', 'redis://a?sentinel=main'],
   ['/run/redis.sock?password=secret', '/run/redis.sock'],
-])('shows %s as %s', (address, shown) => {
+])('displays the Redis address %s as %s', (address, shown) => {
   expect(formatAddress(address)).toBe(shown);
 });

@@ -5,7 +5,7 @@ import { storageProblems, unmetRequirements } from '../../../../src/core/engine/
 const GOOD = { redis_version: '7.2.4', role: 'master', maxmemory_policy: 'noeviction', aof_enabled: '1' };
 
 it.each([{ redis_version: '6.2.0' }, { redis_version: '8.10.3' }, { server_name: 'valkey' }])(
-  'accepts %o',
+  'accepts a Redis server that reports %o',
   (info) => {
     expect(unmetRequirements({ ...GOOD, ...info }, {})).toEqual([]);
   },
@@ -24,7 +24,7 @@ it.each([
   [{ cluster_enabled: '1' }, 'it is a node of a Redis Cluster,'],
   [{ sentinel_masters: '1', master0: 'name=kolla,status=ok' }, '?sentinel=kolla'],
   [{ sentinel_masters: '2', master0: 'name=kolla,status=ok' }, '?sentinel=NAME'],
-])('rejects %o by name, without advice on its settings', (info, says) => {
+])('rejects the unsupported server %o by name, without advice about its settings', (info, says) => {
   expect(unmetRequirements({ ...GOOD, aof_enabled: '0', ...info }, {})).toEqual([
     expect.stringContaining(says),
   ]);
@@ -35,6 +35,6 @@ it.each([
   [{ maxmemory: '100', used_memory: '200', mem_not_counted_for_evict: '150' }, /^$/],
   [{ maxmemory: '100', used_memory: '200' }, /out of memory/],
   [{ aof_last_write_status: 'err' }, /disk is full/],
-])('describes the storage of %o as %s', (info, says) => {
+])('describes the storage problem of a Redis that reports %o as %s', (info, says) => {
   expect(storageProblems(info).join()).toMatch(says);
 });

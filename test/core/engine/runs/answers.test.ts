@@ -48,7 +48,7 @@ async function work(id: string) {
 }
 
 describe('a question', () => {
-  it('shows what it affects and which value it needs, in the run and in the mail', async () => {
+  it('a question shows what it affects and which value it needs, in the run and in the mail', async () => {
     const run = await work(await create('ask'));
     const mail = questionMail({ ...QUESTION, operators: ['ops@example.org'], run: run.id, key: 'size' });
 
@@ -61,36 +61,39 @@ describe('a question', () => {
     [yes('Kim', 5), 'someone else must approve'],
     [yes('lee'), 'requires a value'],
     [yes('lee', 51), '51 is not a whole number from 1 to 50'],
-  ])('refuses %j, ignores it if it came early, and accepts the next valid answer', async (wrong, why) => {
-    const id = await create('ask');
-    await engine.control.approve(id, wrong);
-    expect((await work(id)).state).toBe('waiting');
-    await expect(engine.control.approve(id, wrong)).rejects.toThrow(why);
+  ])(
+    'rejects the invalid answer %j, ignores it if it was given in advance, and accepts the next valid answer',
+    async (wrong, why) => {
+      const id = await create('ask');
+      await engine.control.approve(id, wrong);
+      expect((await work(id)).state).toBe('waiting');
+      await expect(engine.control.approve(id, wrong)).rejects.toThrow(why);
 
-    await Promise.all([
-      engine.control.approve(id, yes('lee', '20')),
-      engine.control.approve(id, yes('sam', 30)),
-    ]);
-    const run = await work(id);
-    expect(run.result).toMatchObject({ by: 'lee', value: 20 });
-    expect(run.questions).toBeUndefined();
-  });
+      await Promise.all([
+        engine.control.approve(id, yes('lee', '20')),
+        engine.control.approve(id, yes('sam', 30)),
+      ]);
+      const run = await work(id);
+      expect(run.result).toMatchObject({ by: 'lee', value: 20 });
+      expect(run.questions).toBeUndefined();
+    },
+  );
 
-  it('of a child run can be declined, but not approved, by whoever started the parent', async () => {
+  it('the user who started a run can decline a question of its child run, but cannot approve it', async () => {
     const { id } = await work(await create('parent'));
     await expect(engine.control.approve(`${id}~child`, yes('kim', 5))).rejects.toThrow('someone else');
     await engine.control.approve(`${id}~child`, { ...yes('kim'), answer: 'no' });
     expect((await work(id)).result).toMatchObject({ result: { answer: 'no' } });
   });
 
-  it('is listed beside those of other branches until it is answered', async () => {
+  it('lists the open questions of all parallel branches until they are answered', async () => {
     const { id, questions } = await work(await create('both'));
     expect(questions).toHaveLength(2);
     await engine.control.approve(id, yes('lee', 5));
     expect((await work(id)).questions).toMatchObject([{ key: 'other' }]);
   });
 
-  it('has its default value if nobody answers', async () => {
+  it('a question uses its default value if nobody answers', async () => {
     expect((await work(await create('late'))).result).toMatchObject({ by: 'nobody', value: 5 });
   });
 });
@@ -103,6 +106,6 @@ it.each<[ValueSpec, Scalar, Scalar | undefined]>([
   [{ type: 'enum', values: ['1', '2'] }, 2, '2'],
   [{ type: 'string', pattern: 'a|b' }, 'ab', undefined],
   [{ type: 'string' }, 'two\nlines', undefined],
-])('a value for %j: %j is read as %j', (spec, given, value) => {
+])('for a question that expects %j, parses the value %j as %j', (spec, given, value) => {
   expect(parseValue(spec, given)).toBe(value);
 });

@@ -15,8 +15,8 @@ afterEach(() => testBed.close());
 const quiet = jobOf(async () => {});
 const asked = { by: 'kim', key: 'tonight', asks: { job: 'quiet', options: { a: 1, b: 2 } } } as const;
 
-describe('a request with a key', () => {
-  it('creates one run, however often and to whichever engine it is sent', async () => {
+describe('a request with an idempotency key', () => {
+  it('creates one run per idempotency key, however often the request is sent and to whichever engine', async () => {
     const [first, second] = await Promise.all([testBed.engine({ quiet }), testBed.engine({ quiet })]);
     const ask = () => ({ job: 'quiet', ...CLI, request: asked });
 
@@ -29,7 +29,7 @@ describe('a request with a key', () => {
     expect(await second.engine.runOf(asked)).toBe(ids[0]);
   });
 
-  it('is the same request in any order of its fields', async () => {
+  it('treats two requests as the same if only the order of their fields differs', async () => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });
 
@@ -39,7 +39,7 @@ describe('a request with a key', () => {
     expect(await engine.create({ job: 'quiet', ...CLI, request: turned })).toBe(id);
   });
 
-  it('is refused if its content differs, naming the run of that key', async () => {
+  it('rejects a different request with the same idempotency key, and names the existing run', async () => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });
 
@@ -56,7 +56,7 @@ describe('a request with a key', () => {
   it.each([
     ['another key', { ...asked, key: 'tomorrow' }],
     ['the same key of somebody else', { ...asked, by: 'lee' }],
-  ])('is new with %s', async (_, other) => {
+  ])('starts a new run for a request with %s', async (_, other) => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });
 
@@ -64,7 +64,7 @@ describe('a request with a key', () => {
     expect(await engine.create({ job: 'quiet', ...CLI, request: other })).not.toBe(id);
   });
 
-  it('leaves nothing behind if the run could not be created', async () => {
+  it('does not store the idempotency key if the run could not be created', async () => {
     const { engine } = await testBed.engine({ quiet });
 
     await expect(
@@ -74,7 +74,7 @@ describe('a request with a key', () => {
     expect(await engine.runOf(asked)).toBeUndefined();
   });
 
-  it('expires after a day, and its key is never stored in readable form', async () => {
+  it('an idempotency key expires after a day, and is never stored in readable form', async () => {
     const { engine } = await testBed.engine({ quiet });
     const redis = testBed.redis.connect();
     await engine.create({ job: 'quiet', ...CLI, request: asked });

@@ -62,7 +62,7 @@ describe('a lease', () => {
     { holder: 'is cancelled', away: (engine: Engine, id: string) => engine.control.cancel(id, KIM) },
     { holder: 'is killed', away: (engine: Engine, id: string) => engine.control.kill(id, KIM) },
     { holder: 'gives it up early', away: undefined },
-  ])('goes to whoever asked first when its holder $holder', async ({ holder, away }) => {
+  ])('a lease goes to the run that requested it first when its holder $holder', async ({ holder, away }) => {
     const holding = gate();
     const leave = gate();
     const after = gate();
@@ -103,7 +103,7 @@ describe('a lease', () => {
     );
   });
 
-  it('is not waited for by the run that has it, nor by a dry run', async () => {
+  it('neither the holder of a lease nor a dry run waits for that lease', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.lease('fleet', 'once');
       await ctx.lease('fleet', 'twice');
@@ -119,7 +119,7 @@ describe('a lease', () => {
     expect(did).toEqual(['dry run succeeded']);
   });
 
-  it('stays with a run whose owner died, and is there when the run goes on', async () => {
+  it('a run keeps its lease when its daemon dies and another daemon continues it', async () => {
     const run: Run = async (ctx) => {
       await ctx.lease('fleet', 'mine');
       await ctx.step('work', { effect: 'idempotent' }, async () => void did.push(ctx.runId));
@@ -140,7 +140,7 @@ describe('a lease', () => {
     expect(did).toEqual([dead, dead, other]);
   });
 
-  it('blocks only one branch of a run, which parks when the other has finished', async () => {
+  it('waiting for a lease blocks only one branch of a run, and the run pauses once the other branch has finished', async () => {
     const release = gate();
     const working = gate();
     const finish = gate();
@@ -176,7 +176,7 @@ describe('a lease', () => {
     expect(did.toSorted()).toEqual(['has hv1', 'one', 'two', 'two']);
   });
 
-  it('that is released while another branch is still working is not missed', async () => {
+  it('a run notices a lease that is released while its other branch is still working', async () => {
     const finish = gate();
     const working = gate();
     const engine = await engineFor(async (ctx) => {
@@ -211,7 +211,7 @@ describe('a lease', () => {
     expect(await engine.work(id)).toBe('succeeded');
   });
 
-  it('drops a cancelled run from its queue, and that run cleans up', async () => {
+  it('a cancelled run leaves the queue for a lease and cleans up', async () => {
     const stay = gate();
     const holding = gate();
     const engine = await engineFor(async (ctx) => {
@@ -243,7 +243,7 @@ describe('a lease', () => {
 });
 
 describe('a freeze', () => {
-  it('blocks disruptive steps until the thaw, and lets others continue', async () => {
+  it('a freeze blocks disruptive steps until it is lifted, and lets other steps continue', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.step('put back', { effect: 'idempotent' }, async () => void did.push('put back'));
       await ctx.step(
@@ -267,7 +267,7 @@ describe('a freeze', () => {
 });
 
 describe('a halt', () => {
-  it('aborts disruptive steps, whose outcome is verified after the thaw', async () => {
+  it('a halt aborts disruptive steps, and their outcome is verified after it is lifted', async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step(
@@ -301,7 +301,7 @@ describe('a halt', () => {
     expect(did).toEqual(['migrates, try 1', 'aborted', 'asked', 'migrates, try 2']);
   });
 
-  it('does not abort `once` steps or harmless ones', async () => {
+  it('a halt does not abort `once` steps or steps that are not disruptive', async () => {
     const both = gate();
     let begun = 0;
     const go = gate();
@@ -336,8 +336,8 @@ describe('a halt', () => {
   }
 });
 
-describe('a cancel', () => {
-  it('immediately ends a run that never started', async () => {
+describe('cancelling a run', () => {
+  it('cancelling a run that never started ends it immediately', async () => {
     const engine = await engineFor(async () => void did.push('ran'));
     const id = await create(engine);
 
@@ -348,7 +348,7 @@ describe('a cancel', () => {
     await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has already ended (cancelled)');
   });
 
-  it('aborts disruptive steps and refuses new ones, but allows cleanup', async () => {
+  it('cancelling a run aborts its disruptive steps and refuses new ones, but allows cleanup', async () => {
     const under = gate();
     const run: Run = async (ctx) => {
       try {
@@ -381,7 +381,7 @@ describe('a cancel', () => {
     await expect(engine.control.resume(id, KIM)).rejects.toThrow('it was cancelled and has cleaned up');
   });
 
-  it('is not lost if it arrives while the run is parking', async () => {
+  it('a cancellation is not lost if it arrives just as the run starts waiting', async () => {
     const parking = gate();
     const cancelled = gate();
     const around =
@@ -408,7 +408,7 @@ describe('a cancel', () => {
     expect(await other.work(id)).toBe('cancelled');
   });
 
-  it('does not wait for the pause before another try', async () => {
+  it('a cancellation interrupts the pause between two attempts of a step', async () => {
     const tried = gate();
     const engine = await engineFor(async (ctx) => {
       const retry = { tries: 3, firstMs: 60_000, maxMs: 60_000 };
@@ -427,8 +427,8 @@ describe('a cancel', () => {
   });
 });
 
-describe('a kill', () => {
-  it('ends a run whose owner hangs, and refuses that owner’s next write', async () => {
+describe('killing a run', () => {
+  it('kills a run whose daemon hangs, and refuses that daemon’s next write', async () => {
     const under = gate();
     const thawed = gate();
     // Every call of the first owner to Redis hangs from its first `finish-step`, as if the process were
@@ -466,7 +466,7 @@ describe('a kill', () => {
     expect(testBed.logged.join('\n')).toContain('has stopped updating the run');
   });
 
-  it('leaves a resumable run, whose interrupted step is handled according to its effect', async () => {
+  it('a killed run can be resumed, and its interrupted step is handled according to its declared effect', async () => {
     const under = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step('cordon', { effect: 'idempotent' }, async () => void did.push('cordoned'));
@@ -501,7 +501,7 @@ describe('a kill', () => {
 });
 
 describe('a decision', () => {
-  it('may come from any process, and the run continues on any worker', async () => {
+  it('a decision can be made from any process, and the run continues on any worker', async () => {
     const run: Run = async (ctx) => {
       await ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead')));
       await ctx.step('after', { effect: 'read' }, async () => void did.push('after'));
@@ -518,7 +518,7 @@ describe('a decision', () => {
     expect(did).toEqual(['after']);
   });
 
-  it('blocks the whole run, even if another branch is due soon', async () => {
+  it('a pending decision blocks the whole run, even if another branch is due soon', async () => {
     const engine = await engineFor(async (ctx) => {
       await Promise.all([
         ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
@@ -532,7 +532,7 @@ describe('a decision', () => {
     expect(await redis.zscore('{nightshift}:open', id)).toBe('inf');
   });
 
-  it('does not reacquire a released lease, whose holder may be waiting for this run', async () => {
+  it('a run that continues after a decision does not acquire a released lease again, which could deadlock', async () => {
     const { engine } = await testBed.engine({
       reboots: jobOf(async (ctx) => {
         await ctx.lease('hv1', 'reboots it');
@@ -556,7 +556,7 @@ describe('a decision', () => {
     expect(await engine.work(plans)).toBe('succeeded');
   });
 
-  it('does not bring a cancelled run back', async () => {
+  it('a decision does not restart a cancelled run', async () => {
     const engine = await engineFor((ctx) =>
       ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
     );
@@ -572,8 +572,8 @@ describe('a decision', () => {
   });
 });
 
-describe('a deadline', () => {
-  it('of a step is enforced by another engine if the owner misses it', async () => {
+describe('time limits', () => {
+  it('another engine enforces the time limit of a step if the executing engine does not', async () => {
     const under = gate();
     const stuck = gate();
     const around =
@@ -604,7 +604,7 @@ describe('a deadline', () => {
     expect(await audited(id)).toContain('seize');
   });
 
-  it('of a run aborts disruptive steps, refuses new ones, and leaves time for cleanup', async () => {
+  it('the time limit of a run aborts disruptive steps, refuses new ones, and leaves time for cleanup', async () => {
     const engine = await engineFor(
       async (ctx) => {
         const options = { effect: 'idempotent', disruptive: true } as const;
@@ -627,7 +627,7 @@ describe('a deadline', () => {
     expect((await engine.runs.get(id))?.error).toContain('the run exceeded its time limit');
   });
 
-  it('of a run is enforced by another engine if the owner misses it or is gone', async () => {
+  it('another engine enforces the time limit of a run if the executing engine does not or has stopped', async () => {
     const under = gate();
     const run: Run = (ctx) =>
       ctx.step('hang', { effect: 'read' }, async () => {
@@ -650,7 +650,7 @@ describe('a deadline', () => {
     expect((await other.runs.get(id))?.resumes).toBe(1);
   });
 
-  it('of a run stops the children that it waits for, and then leaves time for cleanup', async () => {
+  it('the time limit of a run stops the child runs that it waits for, and then leaves time for cleanup', async () => {
     const putBack = (ctx: Context, ms: number) =>
       ctx.step('put back', { effect: 'idempotent' }, async ({ timers, signal }) => {
         await timers.pause(ms, signal);
@@ -693,7 +693,7 @@ describe('a request whose response was lost', () => {
       return call(name, args, blob);
     };
 
-  it('is confirmed: cancel, of a run that never began', async () => {
+  it('confirms the cancellation of a run that never started, even if the first response was lost', async () => {
     const engine = await engineFor(async () => {}, { around: twice });
     const id = await create(engine);
 
@@ -701,7 +701,7 @@ describe('a request whose response was lost', () => {
     await expect(engine.control.cancel(id, KIM)).rejects.toThrow('has already ended');
   });
 
-  it('is confirmed: kill, with the steps that were under way, and resume', async () => {
+  it('confirms a kill, with the steps in progress, and a resume, even if the first response was lost', async () => {
     const under = gate();
     const engine = await engineFor(
       (ctx) =>
@@ -725,8 +725,8 @@ describe('a request whose response was lost', () => {
   });
 });
 
-describe('a deadline that passes', () => {
-  it('begins again when a person resumes the run', async () => {
+describe('a run that exceeds its time limit', () => {
+  it('the time limit of a run starts again when an operator resumes it', async () => {
     let fails = true;
     const engine = await engineFor(
       (ctx) =>
@@ -747,7 +747,7 @@ describe('a deadline that passes', () => {
     expect((await engine.runs.get(id))?.error).toBe('the run exceeded its time limit');
   });
 
-  it('while all workers are busy leaves the run to the next free one, with time for cleanup', async () => {
+  it('a run that times out while all workers are busy cleans up on the next free worker', async () => {
     const busy = gate();
     const { engine } = await testBed.engine(
       {
@@ -782,7 +782,7 @@ describe('a deadline that passes', () => {
     expect(did).toEqual(['put back']);
   });
 
-  it('while the run is waiting wakes it, so that it cleans up', async () => {
+  it('a run that times out while waiting wakes up and cleans up', async () => {
     const hold = jobOf(async (ctx) => {
       await ctx.lease('hv1', 'held');
       await ctx.step('hold', { effect: 'once' }, () => Promise.reject(new Error('the line went dead')));
@@ -809,7 +809,7 @@ describe('a deadline that passes', () => {
 });
 
 describe('many runs created at once', () => {
-  it('get distinct ids, even within one second', async () => {
+  it('runs that are created within the same second get distinct ids', async () => {
     const engine = await engineFor(async () => {});
     // With four random characters, two of 700 ids in one second almost certainly collide.
     const ids = await Promise.all(Array.from({ length: 700 }, () => create(engine)));
@@ -819,7 +819,7 @@ describe('many runs created at once', () => {
 });
 
 describe('a run that is requested twice at once', () => {
-  it('is executed once, and the other request is refused', async () => {
+  it('a run that is requested twice at once is executed once, and the other request is refused', async () => {
     const engine = await engineFor(async (ctx) => {
       await ctx.step('one', { effect: 'idempotent' }, async () => void did.push('one'));
     });
@@ -833,7 +833,7 @@ describe('a run that is requested twice at once', () => {
 });
 
 describe('a write that is repeated because its response was lost', () => {
-  it('changes nothing: ends, waits, decisions and mails each count once', async () => {
+  it('repeating a write after a lost response does not duplicate ends, waits, decisions or mails', async () => {
     const around =
       (call: CallScript): CallScript =>
       async (name, args, blob) => {
@@ -872,7 +872,7 @@ describe('a write that is repeated because its response was lost', () => {
 });
 
 describe('the end of a step that is repeated because its response was lost', () => {
-  it('overwrites nothing that another run has written since', async () => {
+  it('recording the end of a step again does not overwrite what another run has written since', async () => {
     const carriedOut = gate();
     const writtenOver = gate();
     const around =
@@ -900,8 +900,8 @@ describe('the end of a step that is repeated because its response was lost', () 
   });
 });
 
-describe('a hand-over', () => {
-  it('does not wait for a job that hangs outside a step', async () => {
+describe('handing over runs at shutdown', () => {
+  it('a shutdown does not wait for a job that hangs outside a step', async () => {
     const stuck = gate();
     const engine = await engineFor(async (ctx) => {
       await ctx.step('one', { effect: 'read' }, async () => {});
@@ -916,7 +916,7 @@ describe('a hand-over', () => {
     expect(await working).toBe('queued');
   });
 
-  it('does not wait for the pause before another try', async () => {
+  it('a cancellation interrupts the pause between two attempts of a step', async () => {
     const tried = gate();
     const run: Run = async (ctx) => {
       const retry = { tries: 3, firstMs: 60_000, maxMs: 60_000 };
@@ -940,7 +940,7 @@ describe('a hand-over', () => {
     expect(did).toEqual(['try 1', 'try 2']);
   });
 
-  it('stops a step that was just about to begin, and waits for a `once` step', async () => {
+  it('a shutdown stops a step that is about to begin, and waits for a `once` step', async () => {
     const beginning = gate();
     const answered = gate();
     const around =
@@ -979,7 +979,7 @@ describe('a hand-over', () => {
     expect(did).toEqual(['once', 'about to']);
   });
 
-  it('waits only a limited time for a `once` step, whose outcome is then unknown', async () => {
+  it('a shutdown waits only a limited time for a `once` step, whose outcome is then unknown', async () => {
     const under = gate();
     const run: Run = (ctx) =>
       ctx.step('reboot', { effect: 'once' }, async () => {
@@ -1001,7 +1001,7 @@ describe('a hand-over', () => {
 });
 
 describe('parallel steps', () => {
-  it('keep their large results apart, also in a resumed run', async () => {
+  it('parallel steps do not mix up their large results, even in a resumed run', async () => {
     const rows = (name: string): string[] => Array.from({ length: 10_000 }, (_, i) => `${name} row ${i}`);
     let broken = true;
     const engine = await engineFor(async (ctx) => {
@@ -1038,8 +1038,8 @@ describe('parallel steps', () => {
   });
 });
 
-describe('the audit', () => {
-  it('keeps who asked for what, and why', async () => {
+describe('the audit log', () => {
+  it('the audit log records who requested what, and why', async () => {
     const engine = await engineFor((ctx) =>
       ctx.step('reboot', { effect: 'once' }, () => Promise.reject(new Error('the line went dead'))),
     );

@@ -19,7 +19,7 @@ describe('the log of a run', () => {
     return logs.read(run, 0, 100_000).text.toString();
   }
 
-  it('has one redacted JSON line per message, with job, run, step and attempt', () => {
+  it('the run log has one redacted JSON line per message, with the job, run, step and attempt', () => {
     const logs = new RunLogs(dir, (line) => line.replaceAll('hunter2', '…'));
     const log = logs.open('try', 'try~1');
 
@@ -41,7 +41,7 @@ describe('the log of a run', () => {
     expect(second).toMatchObject({ level: 'warn', step: 'migrate', try: 2, message: 'slow' });
   });
 
-  it('can be read by byte ranges while it grows', () => {
+  it('the run log can be read by byte ranges while it grows', () => {
     const logs = new RunLogs(dir);
     const log = logs.open('try', 'try~1');
     log.log.info('one');
@@ -56,7 +56,7 @@ describe('the log of a run', () => {
     expect(logs.read('try~unheard', 0, 10)).toEqual({ text: Buffer.alloc(0), next: 0, size: 0 });
   });
 
-  it('keeps buffered lines in order, for readers and when it is closed', () => {
+  it('the run log keeps buffered lines in order when it is read or closed', () => {
     const logs = new RunLogs(dir);
     const log = logs.open('try', 'try~1');
     const soon = log.forStep('migrate', 1, { soon: true });
@@ -72,7 +72,7 @@ describe('the log of a run', () => {
     expect(messages()).toEqual(['begins', 'moves', 'done', 'last']);
   });
 
-  it('ignores messages after it is closed, because its descriptor may have been reused', () => {
+  it('the run log ignores messages after it is closed, because its file descriptor may have been reused', () => {
     const logs = new RunLogs(dir);
     const left = logs.open('try', 'try~left');
     const late = left.forStep('migrate', 1);

@@ -64,7 +64,7 @@ async function tenNewer(engine: Engine, ...jobs: string[]): Promise<void> {
 }
 
 describe('runs', () => {
-  it('are deleted with all their keys', async () => {
+  it('deletes expired runs with all their Redis keys', async () => {
     const rich = jobOf(async (ctx) => {
       await ctx.lease('hypervisor hv01', 'it is drained');
       await ctx.slot('migrations', 2, 'they are slow');
@@ -105,7 +105,7 @@ describe('runs', () => {
     expect(await engine.forget()).toEqual(NOTHING);
   });
 
-  it('are kept while they are among the latest ten of their job, however old', async () => {
+  it('keeps the latest ten runs of each job, however old they are', async () => {
     const engine = await engineOf();
     for (let i = 0; i < 25; i += 1) await age(await worked(engine, 'quiet', `quiet~${i}`), 500 - i);
 
@@ -115,7 +115,7 @@ describe('runs', () => {
     expect(left).toEqual(Array.from({ length: 10 }, (_, i) => `quiet~${24 - i}`));
   });
 
-  it('are kept for the retention period after their end', async () => {
+  it('keeps runs for the retention period after they end', async () => {
     const engine = await engineOf();
     const id = await worked(engine);
     await tenNewer(engine, 'quiet');
@@ -125,12 +125,12 @@ describe('runs', () => {
     expect((await engine.forget()).runs).toBe(0);
   });
 
-  describe('of one run tree', () => {
+  describe('with parent and child runs', () => {
     const starts = (how: 'start' | 'call') =>
       jobOf(async (ctx: Context) => void (await ctx[how]('child', 'waits', {})));
     const waits = jobOf((ctx) => ctx.sleep('rest', 3_600_000));
 
-    it('stay together while a child that outlives its parent is open', async () => {
+    it('keeps a finished parent run while one of its child runs has not ended', async () => {
       const engine = await engineOf({ parent: starts('start'), waits });
       const id = await worked(engine, 'parent');
       await engine.work(`${id}~child`);
@@ -147,7 +147,7 @@ describe('runs', () => {
       expect([before.runs, justEnded.runs, after.runs]).toEqual([0, 0, 2]);
     });
 
-    it('stay together while the parent is open, whose replay asks for their end', async () => {
+    it('keeps finished child runs while their parent has not ended, because its replay needs their results', async () => {
       const engine = await engineOf({ parent: starts('call'), waits });
       const id = await worked(engine, 'parent');
       await engine.control.kill(`${id}~child`, KIM);
@@ -160,7 +160,7 @@ describe('runs', () => {
     });
   });
 
-  it('are deleted in one pass, even if there are many and some between them are kept', async () => {
+  it('deletes many expired runs in one pass, even if some runs between them are kept', async () => {
     const engine = await engineOf({ parent: quiet, quiet });
     for (let i = 0; i < 60; i += 1) {
       const id = `parent~${i}`;
@@ -182,7 +182,7 @@ describe('runs', () => {
     expect((await engine.runs.list({ limit: 1000 })).length).toBe(6 * 4 + 20);
   });
 
-  it('that a person resumes are not deleted', async () => {
+  it('does not delete an expired run that an operator resumes', async () => {
     const engine = await engineOf();
     for (const id of ['quiet~left', 'quiet~resumed']) {
       await engine.create({ job: 'quiet', ...CLI, id });
@@ -197,7 +197,7 @@ describe('runs', () => {
     expect(await engine.work('quiet~resumed')).toBe('succeeded');
   });
 
-  it('are deleted once, however many daemons try at the same time', async () => {
+  it('deletes an expired run once, however many daemons try at the same time', async () => {
     const engine = await engineOf();
     const others = await Promise.all(Array.from({ length: 9 }, () => engineOf()));
     const ids = Array.from({ length: 300 }, (_, i) => `quiet~${i}`);
@@ -213,7 +213,7 @@ describe('runs', () => {
     expect((await engine.runs.list({ limit: 1000 })).length).toBe(10);
   });
 
-  it('and their logs are kept while Redis is not trusted', async () => {
+  it('deletes no runs or logs while the data in Redis cannot be trusted', async () => {
     const engine = await engineOf();
     const id = await worked(engine);
     await tenNewer(engine, 'quiet');
@@ -225,7 +225,7 @@ describe('runs', () => {
     expect(existsSync(logOf(id))).toBe(true);
   });
 
-  it('that may have expired are reported as deleted, and others as unknown', async () => {
+  it('reports a missing run as deleted if it is old enough to have expired, and otherwise as unknown', async () => {
     const engine = await engineOf();
 
     expect(engine.describeMissingRun('quiet~20200102T030405Z')).toBe(
@@ -239,7 +239,7 @@ describe('runs', () => {
 });
 
 describe('logs', () => {
-  it('expire after their own retention period, unless their run is still open', async () => {
+  it('deletes logs after their own retention period, unless their run has not ended', async () => {
     const { engine } = await testBed.engine(
       { quiet, waits: jobOf((ctx) => ctx.sleep('rest', 3_600_000)) },
       { keep: { logsDays: 14 } },
@@ -271,7 +271,7 @@ describe('mails', () => {
     }
   }
 
-  it('lose their text, and are not sent again by a run that continues later', async () => {
+  it('deletes the text of old mails, and a run that continues later does not send them again', async () => {
     const asks = jobOf(async (ctx) => {
       await ctx.approval('go', { question: 'Go?', withinMs: 60 * DAY_MS, otherwise: 'no' });
     });
@@ -293,7 +293,7 @@ describe('mails', () => {
     expect(await engine.forget()).toEqual(NOTHING);
   });
 
-  it('that were refused lose the server’s reply, but stay marked as refused', async () => {
+  it('deletes the server’s reply to an old refused mail, but keeps the mail marked as refused', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const deliver = () => Promise.reject(new Error('no mailbox bob@example.org'));
     const { engine } = await testBed.engine({ posts }, { deliver });
@@ -306,7 +306,7 @@ describe('mails', () => {
     expect(Object.values(await redis.hgetall('{nightshift}:outbox:state'))).toEqual(['refused']);
   });
 
-  it('that have not been sent are kept, and so is their run', async () => {
+  it('keeps mails that have not been sent yet, and their runs', async () => {
     const posts = jobOf((ctx) => ctx.mail('hello', { to: ['bob@example.org'], subject: 'Hi', text: 'Hi' }));
     const engine = await engineOf({ posts });
     const id = await worked(engine, 'posts');
@@ -336,7 +336,7 @@ describe('the history of a schedule', () => {
     await engine.cron.tick(new Date(DAYS_AGO_500 + minute * 60_000 + 1000));
   }
 
-  it('forgets old instants, and none of them runs again, whatever a daemon remembers', async () => {
+  it('deletes old entries from the schedule history, and never starts those runs again', async () => {
     const { engine } = await testBed.engine({ quiet }, { schedules: [minutely] });
     for (let minute = 0; minute <= 60; minute += 1) await tick(engine, minute);
     const cursors = await redis.hgetall('{nightshift}:cursor');
@@ -360,7 +360,7 @@ describe('the history of a schedule', () => {
     expect(await redis.zcard('{nightshift}:runs')).toBe(runs + 1);
   });
 
-  it('keeps newer entries', async () => {
+  it('keeps recent entries in the schedule history', async () => {
     const { engine } = await testBed.engine({ quiet }, { schedules: [minutely], keep: { ledgerDays: 501 } });
     for (const minute of [0, 1, 2]) await tick(engine, minute);
 

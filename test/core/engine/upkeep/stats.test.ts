@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(() => testBed.close());
 
 describe('stats', () => {
-  it('are empty in a new installation', async () => {
+  it('the statistics are empty in a new installation', async () => {
     const { engine } = await testBed.engine({});
 
     expect(await engine.stats()).toEqual({
@@ -25,7 +25,7 @@ describe('stats', () => {
     });
   });
 
-  it('count running, waiting and finished runs, on any engine', async () => {
+  it('the statistics count running, waiting and finished runs, on every engine', async () => {
     const { passed, open } = gate();
     const jobs = {
       holds: jobOf(async (ctx) => {

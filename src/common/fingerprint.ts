@@ -1,7 +1,4 @@
-/**
- * Short, non-cryptographic fingerprint of a text: always the same for the same text, and rarely that of
- * another.
- */
+/** A short, non-cryptographic hash of a string. It is stable across processes, and collisions are rare. */
 
 /** Eight hexadecimal digits, by FNV-1a. For modules that may not import `node:crypto`. */
 export function fingerprint(text: string): string {

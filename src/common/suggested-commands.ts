@@ -1,6 +1,6 @@
 /**
- * Adaptation of suggested commands to the way Nightshift is called. Jobs write `nightshift resume …` into reports and
- * journals without knowing who will read them, so this happens on output.
+ * Rewrites suggested commands to match how Nightshift was started. Jobs write `nightshift resume …` into reports and
+ * journals without knowing who will read them, so the rewriting happens on output.
  */
 
 /** The commands that texts suggest and that depend on the installation. */

@@ -1,4 +1,4 @@
-/** The description of a value that a person is asked for, and the check of what they enter. */
+/** Describes the value that a question asks an operator for, and validates what the operator enters. */
 import { z } from 'zod';
 import { type RecordOf, Strings } from './record-type.ts';
 

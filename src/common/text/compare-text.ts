@@ -1,4 +1,4 @@
-/** The order of texts where it must be the same on every machine. For names that people read, see `byName`. */
+/** Compares strings in an order that is the same on every machine. To sort names for display, use `byName`. */
 
 /** Compares by UTF-16 code unit, which is many times faster than by locale. Times in ISO 8601 sort correctly. */
 export function compareText(a: string, b: string): number {

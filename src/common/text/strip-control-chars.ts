@@ -1,4 +1,4 @@
-/** Makes text from outside safe to display: it can neither control a terminal nor reorder the text around it. */
+/** Makes untrusted text safe to display, so that it can neither control a terminal nor reorder the text around it. */
 
 /** Replaces control characters and bidirectional formatting characters. */
 export function stripControlChars(text: string): string {

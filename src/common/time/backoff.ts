@@ -1,4 +1,4 @@
-/** Exponential backoff between tries. */
+/** Exponential backoff between attempts. */
 
 export interface Backoff {
   readonly firstMs: number;

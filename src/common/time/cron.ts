@@ -1,10 +1,10 @@
 /**
  * Parses cron expressions of five fields into sets of numbers.
  *
- * They mean the same as in Debian's cron; the test contains its answers. Expressions that cron accepts but
- * nobody can intend are errors: `fri-mon`, 30 February, letters after a number. This does not use
- * cron-parser, because that throws at run time if the items of a list overlap, and runs a job on either day
- * where cron requires both.
+ * Expressions mean the same as in Debian's cron, whose results the tests contain. Expressions that cron accepts but
+ * that are certainly mistakes are rejected: `fri-mon`, 30 February, or letters after a number. This does not use
+ * cron-parser, because that library throws at run time if the items of a list overlap, and runs a job when either day
+ * field matches even where cron requires both.
  *
  * Three forms come from Quartz: `L` for the last day of the month, `fri#3` for its third Friday, and `friL` for its last.
  */

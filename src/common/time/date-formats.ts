@@ -1,4 +1,4 @@
-/** Intl's date formats, each created once, because that takes far longer than using one. */
+/** Caches `Intl` date formats, because creating one takes far longer than using it. */
 
 /** Returns the format for a time zone. That throws a RangeError for an unknown zone. */
 export function formatPerZone(

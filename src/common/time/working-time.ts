@@ -1,7 +1,4 @@
-/**
- * Deadlines in calendar or working days. A deadline ends with the working time of its last day, in the time
- * zone `zone`.
- */
+/** Computes deadlines in calendar days or working days. A deadline is the end of working hours on its last day. */
 
 import { quoteValue } from '../validation-messages.ts';
 import { DAY_MS, MINUTE_MS } from './duration.ts';

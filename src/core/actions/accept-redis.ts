@@ -1,4 +1,4 @@
-/** What the command line and the console say before a person accepts a Redis that lost data. */
+/** Lists the manual changes that were lost, for the operator who is about to accept a Redis that lost data. */
 import { formatInstant } from '../../common/format.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { AuditEntry } from '../engine/audit-trail.ts';

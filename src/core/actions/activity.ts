@@ -1,4 +1,4 @@
-/** The audit trail in words: who did what, from where, and why. */
+/** The operator action that lists the audit log: who did what, from where, and why. */
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';
@@ -83,6 +83,8 @@ const PHRASES: AuditPhrases = {
   claim: 'started executing a run',
   decline: 'passed a run on to another daemon',
   seize: 'took over a run from its daemon',
+  expire: 'stopped a run that exceeded its time limit',
+  'follow the clock': 'adjusted time limits after the Redis clock jumped',
   'leave out': 'skipped a scheduled run',
   [`set ${BREAKERS}`]: 'reset the breaker',
   [`set ${PAUSED_SCHEDULES}`]: 'paused the schedule of',

@@ -1,4 +1,4 @@
-/** Asks the modules to explain a subject of `why` from their tables. */
+/** Collects what the modules know about a subject of `nightshift why`, such as a hypervisor. */
 import type { JobConfig } from '../config/schema.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { SubjectNote } from '../engine/runs/runs.ts';

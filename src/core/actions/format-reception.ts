@@ -1,4 +1,4 @@
-/** Reports of which daemons received a request, such as a cancellation. */
+/** Reports which daemons have received a request, such as a cancellation. */
 import { formatList } from '../../common/format.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Reception } from '../engine/runs/reception.ts';

@@ -1,4 +1,4 @@
-/** The warning of commands that announce runs which only a daemon would start or continue. */
+/** Warnings for commands that show scheduled or waiting runs while no daemon is running to execute them. */
 import type { Engine } from '../engine/engine.ts';
 
 const HOW = 'Start the service, or run: nightshift daemon';

@@ -1,4 +1,4 @@
-/** Values as people type them after an option. */
+/** Parses the values of command-line options. */
 import { parseYamlValue } from '../../common/yaml-documents.ts';
 import type { Json } from '../engine/job.ts';
 

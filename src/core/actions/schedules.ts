@@ -1,4 +1,4 @@
-/** Operator actions on schedules: list, pause and resume. A pause never stops a run, and its runs are not made up. */
+/** Operator actions on schedules: list, pause and resume. A pause stops no run, and skipped runs are not started later. */
 import { z } from 'zod';
 import { formatInstant } from '../../common/format.ts';
 import { type RecordOf, Timestamp } from '../../common/record-type.ts';

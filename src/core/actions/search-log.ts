@@ -1,4 +1,4 @@
-/** A search in the log of a run and of the runs that it started. Reads a bounded amount, and says if there is more. */
+/** Searches the log of a run and of its child runs. It reads a limited amount, and reports if there may be more. */
 
 import { z } from 'zod';
 import { compareText } from '../../common/text/compare-text.ts';

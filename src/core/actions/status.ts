@@ -1,4 +1,4 @@
-/** The state of the whole installation at a glance. It reads what the start page of the console reads. */
+/** The operator action that summarizes the whole installation. It uses the same data as the console's start page. */
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../common/record-type.ts';
 import { type WindowState, windowAt } from '../../common/time/window.ts';

@@ -1,4 +1,4 @@
-/** Labels of steps for people. Keys identify steps in stored journals and cannot change, but labels can. */
+/** Display labels for steps. Keys identify steps in stored journals and cannot change, but labels can. */
 import type { JournalEntry } from '../engine/job.ts';
 import { contributions } from '../module-api/contributions.ts';
 

@@ -1,4 +1,4 @@
-/** The list of channel types. Their configuration keys, routing and delivery follow from it. */
+/** The list of channel types. Their configuration keys, routing and delivery are derived from this list. */
 import type { ChannelType } from './channel-type.ts';
 import matrix from './types/matrix.ts';
 import slack from './types/slack.ts';

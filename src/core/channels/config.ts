@@ -1,4 +1,4 @@
-/** Schema of `notifications`: where messages about jobs go besides `operators`, for which jobs and events. */
+/** Schema of `notifications`: additional destinations for messages, and the jobs and events that each receives. */
 
 import { z } from 'zod';
 import { matchesWildcard } from '../../common/text/wildcard.ts';

@@ -1,4 +1,4 @@
-/** Delivery of the outbox to mail addresses and channels. Messages to operators get a link to their run. */
+/** Delivers outbox entries to mail addresses and channels. Messages to operators get a link to their run. */
 
 import { readFile } from 'node:fs/promises';
 import { PermanentError } from '../../common/errors.ts';

@@ -1,4 +1,4 @@
-/** Recipients of messages about jobs. An address or channel that several entries name gets one message, from the first. */
+/** Chooses the recipients of a message about a job. A recipient that appears in several entries gets it only once. */
 
 import { matchesWildcard } from '../../common/text/wildcard.ts';
 import { chosenType } from '../config/one-of-types.ts';

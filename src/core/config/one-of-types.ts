@@ -1,4 +1,4 @@
-/** Settings that name one of several types by their key, as in `{ slack: URL }`. Feeds and channels are written so. */
+/** Helpers for settings that select one of several types by their key, as in `{ slack: URL }`. */
 import type { z } from 'zod';
 import type { ResolveContext } from './secret.ts';
 

@@ -52,7 +52,7 @@ export interface ChosenState extends ChosenPath {
    * Another folder that also contains a state, if it is not clear which of the two belongs to this
    * installation.
    */
-  readonly rival?: string;
+  readonly conflicting?: string;
 }
 
 /** Resolves the state directory. `look` receives absolute paths. */
@@ -66,5 +66,7 @@ export function chooseState(given: string, bases: Bases, look: (path: string) =>
   if (ours !== undefined) return { path: ours, isEarlier: true };
   const other = earlier.find((place) => look(place) === 'state');
   if (other === undefined) return { path, isEarlier: false };
-  return own === 'nothing' ? { path: other, isEarlier: true } : { path, isEarlier: false, rival: other };
+  return own === 'nothing'
+    ? { path: other, isEarlier: true }
+    : { path, isEarlier: false, conflicting: other };
 }

@@ -114,8 +114,8 @@ async function readWith<Settings extends { readonly mailTemplates?: string | und
   });
   const parsed = broken ? undefined : await schema.safeParseAsync(data, { error: zodMessage });
   const found = [...ownJobs.faults, ...issuesOf(parsed?.error)];
-  if (forDaemon && state?.rival !== undefined)
-    found.push({ path: ['stateDir'], message: formatRival(state.path, state.rival) });
+  if (forDaemon && state?.conflicting !== undefined)
+    found.push({ path: ['stateDir'], message: formatConflict(state.path, state.conflicting) });
   const faults = [...yaml.faults, ...found.map((fault) => withLine(fault, yaml))];
   if (parsed?.data?.mailTemplates !== undefined)
     for (const fault of await faultsOfTemplates(parsed.data.mailTemplates))
@@ -159,8 +159,8 @@ export function stateDirIn(data: unknown): string {
 }
 
 /** Notes that the state is where an earlier version put it, or that there are two state directories. */
-export function formatState({ path, isEarlier, rival }: StateDirectory, { own }: Bases): string[] {
-  if (rival !== undefined) return [formatRival(path, rival)];
+export function formatState({ path, isEarlier, conflicting }: StateDirectory, { own }: Bases): string[] {
+  if (conflicting !== undefined) return [formatConflict(path, conflicting)];
   return isEarlier
     ? [
         `The state directory is ${path}, where an earlier version created it, instead of under ${own}. To keep it there, set \`stateDir: ${path}\`.`,
@@ -168,8 +168,8 @@ export function formatState({ path, isEarlier, rival }: StateDirectory, { own }:
     : [];
 }
 
-function formatRival(path: string, rival: string): string {
-  return `both ${path} and ${rival} contain Nightshift data; set the full path of the directory that belongs to this installation`;
+function formatConflict(path: string, conflicting: string): string {
+  return `both ${path} and ${conflicting} contain Nightshift data; set the full path of the directory that belongs to this installation`;
 }
 
 function formatEarlier(paths: readonly string[], { own }: Bases): string[] {

@@ -1,6 +1,6 @@
 /**
- * Reads top-level sections of a YAML file that has a syntax error elsewhere. Returns only what is certain:
- * each section is parsed alone, and a missing one must not be mentioned anywhere else either.
+ * Reads top-level sections of a YAML file that has a syntax error elsewhere. It never guesses: each section is
+ * parsed on its own, and a section counts as absent only if its key appears nowhere in the file.
  */
 import { parseYaml } from './yaml.ts';
 

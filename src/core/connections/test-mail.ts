@@ -1,4 +1,4 @@
-/** A test mail to the operators, sent past the outbox so that the caller learns the result. */
+/** Sends a test mail to the operators. It bypasses the outbox, so that the caller gets the result immediately. */
 import { randomUUID } from 'node:crypto';
 import { formatList } from '../../common/format.ts';
 import { type Config, secretsIn } from '../config/read-config.ts';

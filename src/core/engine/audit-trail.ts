@@ -1,4 +1,4 @@
-/** The audit trail that the scripts write together with each change. Read-only. */
+/** Reads the audit log, which the Lua scripts write together with each change. */
 import type { Redis } from 'ioredis';
 
 export type FrontEnd = 'cli' | 'api' | 'console' | 'link';

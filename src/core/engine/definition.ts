@@ -1,6 +1,6 @@
 /**
- * The job definition with which a run continues: the stored one that it began with, or the current one if that
- * understands the run.
+ * Chooses the job definition with which a run continues: the stored definition that the run started with, or the
+ * current definition if it is compatible with the run.
  */
 import type { Redis } from 'ioredis';
 import type { z } from 'zod';

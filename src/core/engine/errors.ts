@@ -1,4 +1,4 @@
-/** Errors by which the engine stops working on something. Jobs never need to catch them. */
+/** Errors that the engine throws to stop a step or a run. Jobs never need to catch them. */
 
 import { PermanentError } from '../../common/errors.ts';
 import type { Effect } from './job.ts';

@@ -1,9 +1,9 @@
 /**
- * What a job sees of the engine: how a job is declared, and the context that its runs receive.
+ * The engine's interface for jobs: how a job is declared, and the context that its runs receive.
  *
- * job: a definition · run: one execution of it · step: a named, journalled part of a run · effect: what
- * repeating a step would do · unknown: a step that began and whose outcome is not known · park: free the
- * worker and wait.
+ * A job is a definition, and a run is one execution of it. A step is a named part of a run whose result is recorded in
+ * the run's journal. The effect of a step says whether it is safe to repeat. A step is unknown if it started and its
+ * outcome is not known. A parked run is waiting without occupying a worker.
  */
 
 import type { z } from 'zod';

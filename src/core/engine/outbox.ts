@@ -1,7 +1,4 @@
-/**
- * Outbox of mails: stores them in Redis from the moment that the step which created them is journalled until
- * a server has accepted them.
- */
+/** The outbox, which keeps each mail in Redis from the end of the step that created it until a server accepts it. */
 
 import { createHash } from 'node:crypto';
 import { isRetryable, messageOf } from '../../common/errors.ts';

@@ -1,4 +1,4 @@
-/** A simulated clock that stands still while anything is being done, and otherwise jumps from event to event. */
+/** A simulated clock that stands still while any work is in progress, and otherwise jumps to the next event. */
 import type { Alarms, Clock, Timers } from './clock.ts';
 
 export interface VirtualClock extends Clock {

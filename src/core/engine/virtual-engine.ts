@@ -1,5 +1,5 @@
 /**
- * An engine that runs on simulated time: its clock jumps to the next event as soon as nothing is being done.
+ * An engine that runs on simulated time: its clock jumps to the next event as soon as no work is in progress.
  * It executes every run itself, so no daemon may use the same Redis.
  */
 

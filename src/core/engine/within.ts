@@ -1,4 +1,4 @@
-/** A time limit for waiting on a promise. It runs on the machine's clock, also in a rehearsal. */
+/** Waits for a promise with a timeout. The timeout uses real time, even in a simulation. */
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 
 /** The result of the promise, or `whenLate` if it takes longer than `ms`. The work behind the promise is not stopped. */

@@ -1,7 +1,7 @@
 /**
- * The options that a permission for single jobs may override. Other options of built-in jobs hold shell commands or turn
- * safeguards off, and would give the holder the rights of the SSH user. A site's own jobs offer what their authors chose,
- * except for the override of the maintenance window.
+ * Decides which options a user may override if their permission covers only some jobs. The other options of built-in
+ * jobs contain shell commands or disable safeguards, and would give that user the rights of the SSH user. All options of
+ * a site's own jobs are allowed, except the option that overrides the maintenance window.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-/** Schemas of requests, and of responses that are more than a record of the engine. They also give the OpenAPI document. */
+/** Schemas of API requests, and of responses that extend the engine's records. The OpenAPI document uses them too. */
 import { z } from 'zod';
 import { Timestamp } from '../../common/record-type.ts';
 import { integerUpTo, QueryFlag } from '../actions/action.ts';

@@ -1,4 +1,4 @@
-/** How a module does work in the daemon outside runs, such as watching a mailbox. */
+/** The interface for background work that a module does in the daemon, such as watching a mailbox. */
 import type { Clients } from '../../context.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Engine } from '../engine/engine.ts';

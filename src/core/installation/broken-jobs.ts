@@ -1,6 +1,6 @@
 /**
- * Jobs whose files cannot be loaded. A stand-in takes the place of each, so that other jobs keep running. Its runs fail
- * with the faults of the file, which reach operators like any other failure.
+ * Replaces each job whose file cannot be loaded with a placeholder, so that the other jobs keep running. Runs of the
+ * placeholder fail with the errors of the file, which are reported to operators like any other failure.
  */
 import { z } from 'zod';
 import { PermanentError } from '../../common/errors.ts';

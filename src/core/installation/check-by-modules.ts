@@ -1,4 +1,4 @@
-/** The checks of the configuration that modules add to its schema. */
+/** Runs the configuration checks that modules provide in addition to their schemas. */
 import type { Config } from '../config/read-config.ts';
 import { contributions } from '../module-api/contributions.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Status files in `stateDir/daemons`: which settings each daemon on this machine uses, and how its last reload ended.
- * A file counts only while the very process that wrote it is alive, so a reused process id is never signalled.
+ * A file is valid only while the process that wrote it is alive, so a reused process id never receives a signal.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';

@@ -1,4 +1,4 @@
-/** Reads and writes data files named by people, compressed or not. */
+/** Reads and writes the data files that users name on the command line, with or without compression. */
 import { access, constants, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';

@@ -1,6 +1,6 @@
 /**
- * Hand-back files tell people how to undo by hand what Nightshift currently holds. The last line of each is a comment
- * for Nightshift itself, which names the run that wrote it.
+ * Hand-back files tell operators how to undo Nightshift's temporary changes by hand. The last line of each file is a
+ * comment for Nightshift itself, which names the run that wrote the file.
  */
 import { mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';

@@ -1,4 +1,4 @@
-/** Warnings about the site's YAML jobs for `check-config`: doubtful commands, and groups or tags that no host has. */
+/** Warnings about the site's YAML jobs for `check-config`: suspicious commands, and groups or tags that no host has. */
 import { messageOf } from '../../common/errors.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import type { Config } from '../config/read-config.ts';

@@ -1,4 +1,4 @@
-/** How a module adds its clients to the `ctx` of runs. */
+/** The interface through which a module adds its clients to the `ctx` of runs. */
 import type { Clients } from '../../context.ts';
 import type { Config } from '../config/read-config.ts';
 import type { Secret } from '../config/secret.ts';

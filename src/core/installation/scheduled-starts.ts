@@ -1,4 +1,4 @@
-/** The future starts of a schedule, as jobs see them. */
+/** Tells jobs when their schedule will next start them. */
 import type { JobSchedule } from '../../context.ts';
 import { PAUSED_SCHEDULES } from '../engine/cron.ts';
 import { dueInstants } from '../engine/schedule.ts';

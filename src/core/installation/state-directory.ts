@@ -1,4 +1,4 @@
-/** The state directory: checked for write access before any work begins, and closed to other users. */
+/** Checks that the state directory is writable before any work begins, and makes it inaccessible to other users. */
 import { accessSync, chmodSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { messageOf } from '../../common/errors.ts';

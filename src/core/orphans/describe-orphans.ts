@@ -1,4 +1,4 @@
-/** Orphans in words, the same for the command line and the mail. */
+/** Describes orphans, in the same words for the command line and for mails. */
 import { formatCount, formatList } from '../../common/format.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { Orphan } from '../engine/runs/orphan.ts';

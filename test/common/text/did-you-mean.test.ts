@@ -5,12 +5,12 @@ import { didYouMean } from '../../../src/common/text/did-you-mean.ts';
 describe('didYouMean', () => {
   it.each([
     { slip: 'a letter left out', word: 'limt', meant: 'limit' },
-    { slip: 'a letter too many', word: 'limmit', meant: 'limit' },
+    { slip: 'an extra letter', word: 'limmit', meant: 'limit' },
     { slip: 'a wrong letter', word: 'linit', meant: 'limit' },
     { slip: 'two letters swapped', word: 'limti', meant: 'limit' },
-    { slip: 'another case', word: 'STARTBY', meant: 'startBy' },
+    { slip: 'different capitalization', word: 'STARTBY', meant: 'startBy' },
     { slip: 'a swap in a short word', word: 'no', meant: 'on' },
-    { slip: 'two slips in a long word', word: 'Europ/Londno', meant: 'Europe/London' },
+    { slip: 'two typos in a long word', word: 'Europ/Londno', meant: 'Europe/London' },
   ])('suggests the intended word after a typo ($slip): $word', ({ word, meant }) => {
     expect(didYouMean(word, ['hosts', 'limit', 'startBy', 'on', 'Europe/London'])).toBe(meant);
   });

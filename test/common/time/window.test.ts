@@ -17,13 +17,13 @@ describe('windowAt', () => {
     { when: 'on a Thursday evening', now: '2026-11-26T22:30Z', day: '2026-11-26', mayStart: true },
     { when: 'at the moment it opens', now: '2026-11-26T22:00Z', day: '2026-11-26', mayStart: true },
     {
-      when: 'on Friday at 02:00, for it opened on Thursday',
+      when: 'on Friday at 02:00, because it opened on Thursday',
       now: '2026-11-27T02:00Z',
       day: '2026-11-26',
       mayStart: true,
     },
     {
-      when: 'at startBy, for handing back only',
+      when: 'at startBy, but only for finishing work',
       now: '2026-11-27T04:00Z',
       day: '2026-11-26',
       mayStart: false,
@@ -35,7 +35,7 @@ describe('windowAt', () => {
       mayStart: false,
     },
     {
-      when: 'in a night that reaches into an excepted day',
+      when: 'in a night that extends into an excluded day',
       now: '2026-12-24T02:00Z',
       day: '2026-12-23',
       mayStart: true,
@@ -51,11 +51,11 @@ describe('windowAt', () => {
     { when: 'a minute before it opens', now: '2026-11-26T21:59Z', next: '2026-11-26T22:00Z' },
     { when: 'on a Friday night', now: '2026-11-27T23:00Z', next: '2026-11-30T22:00Z' },
     {
-      when: 'on Monday at 02:00, for it does not open on Sundays',
+      when: 'on Monday at 02:00, because it does not open on Sundays',
       now: '2026-11-30T02:00Z',
       next: '2026-11-30T22:00Z',
     },
-    { when: 'in an excepted night', now: '2026-12-28T23:00Z', next: '2027-01-04T22:00Z' },
+    { when: 'in an excluded night', now: '2026-12-28T23:00Z', next: '2027-01-04T22:00Z' },
   ])('the maintenance window is closed $when, and reports when it opens next', ({ now, next }) => {
     const state = windowAt(nightly, 'Europe/London', new Date(now));
 
@@ -127,13 +127,13 @@ describe('windowAt', () => {
 
   it.each([
     {
-      what: 'opens at the jump when its time is skipped',
+      what: 'it opens right after the change if its opening time is skipped',
       open: '02:30',
       now: '2026-03-29T01:10Z',
       opensAt: '2026-03-29T01:00Z',
     },
     {
-      what: 'opens once, the first time, when its time happens twice',
+      what: 'it opens only the first time if its opening time occurs twice',
       open: '02:30',
       now: '2026-10-25T01:40Z',
       opensAt: '2026-10-25T00:30Z',
@@ -205,7 +205,7 @@ describe('windowFault', () => {
   it.each([
     { why: 'after backBy', window: { open: '22:00', startBy: '06:00', backBy: '05:00' } },
     { why: 'before open', window: { open: '22:00', startBy: '21:00', backBy: '05:00' } },
-    { why: 'open itself', window: { open: '22:00', startBy: '22:00', backBy: '05:00' } },
+    { why: 'equal to open', window: { open: '22:00', startBy: '22:00', backBy: '05:00' } },
   ])('rejects a window whose startBy is $why', ({ window }) => {
     expect(windowFault(window)).toBe(
       `startBy (${window.startBy}) is not between open (22:00) and backBy (05:00)`,

@@ -35,20 +35,24 @@ describe('the circuit breaker for all reboots', () => {
   });
 
   it.each([
-    { what: 'they are fewer', records: { hv1: three.hv1, hv2: three.hv2 }, table: {} },
-    { what: 'one is too long ago', records: { ...three, hv10: failed('2026-11-17T22:41:00Z') }, table: {} },
+    { what: 'too few hypervisors have failed', records: { hv1: three.hv1, hv2: three.hv2 }, table: {} },
     {
-      what: 'one was mended and rebooted since',
+      what: 'one of the failures is too old',
+      records: { ...three, hv10: failed('2026-11-17T22:41:00Z') },
+      table: {},
+    },
+    {
+      what: 'one hypervisor has since been repaired and rebooted',
       records: { ...three, hv10: { ...three.hv10, verdict: 'done' as const } },
       table: {},
     },
     {
-      what: 'one drain only was given back',
+      what: 'one hypervisor was only returned to service without a reboot',
       records: { ...three, hv10: { ...three.hv10, verdict: 'given back' as const } },
       table: {},
     },
     {
-      what: 'a person has closed it since the first',
+      what: 'an operator has closed it since the first failure',
       records: three,
       table: { 'reboot-hypervisors': closed('2026-11-20T23:00:00Z') },
     },

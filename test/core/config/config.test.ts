@@ -423,14 +423,14 @@ jobs:
       'line 1 timezone: "Middle-Earth" is not a known time zone; use a name such as Europe/London',
     ],
     [
-      'a number instead of a text',
+      'a number instead of a string',
       'clouds: { main: { cloud: 7 } }',
       'line 1 clouds.main.cloud: 7 must be a string; put quotes around the value',
     ],
     ['a missing key', 'clouds:\n  main: {}', 'line 2 clouds.main.cloud: is missing'],
-    ['an empty text', 'clouds: { main: { cloud: "" } }', 'line 1 clouds.main.cloud: is empty'],
+    ['an empty string', 'clouds: { main: { cloud: "" } }', 'line 1 clouds.main.cloud: is empty'],
     [
-      'a text instead of a number',
+      'a string instead of a number',
       'engine: { concurrency: many }',
       'line 1 engine.concurrency: "many" is not a number',
     ],
@@ -456,12 +456,12 @@ jobs:
       'line 1 ssh.port: 65536 is too large: it must be at most 65535',
     ],
     [
-      'a text instead of a list',
+      'a string instead of a list',
       'operators: { mail: ops@example.org }',
       'line 1 operators.mail: "ops@example.org" is not a list',
     ],
     [
-      'an item of a list',
+      'an invalid item in a list',
       'operators:\n  mail:\n    - ops@example.org\n    - ops',
       'line 4 operators.mail[1]: "ops" is not a valid mail address',
     ],
@@ -506,7 +506,7 @@ jobs:
       'line 1 prometheus.url: http://prom.example.org is not encrypted, so credentials would be sent in plain text; use https, or set `insecure: true` if the network is trusted',
     ],
     [
-      'a feed without a kind',
+      'a feed without a type',
       'feeds: { pakiti: {} }',
       'line 1 feeds.pakiti: has no type; set one of pakiti, prometheus or drop',
     ],
@@ -516,7 +516,7 @@ jobs:
       'line 1 feeds.p.pakiti.url: http://p.example.org is not encrypted, so credentials would be sent in plain text',
     ],
     [
-      'half a client certificate',
+      'a client certificate without its key',
       'feeds: { p: { pakiti: { url: "https://p.example.org", cert: me.pem } } }',
       'line 1 feeds.p.pakiti.cert: must be set together with key',
     ],
@@ -526,7 +526,7 @@ jobs:
       'line 1 feeds.e.prometheus.targets.a-b: is not allowed as a key',
     ],
     [
-      'a drop in two places',
+      'a file feed with two locations',
       'feeds: { d: { drop: { file: a.csv, machineFiles: b } } }',
       'line 1 feeds.d.drop.machineFiles: cannot be combined with file; set only one of file, url or machineFiles',
     ],
@@ -642,7 +642,7 @@ jobs:
       'days: [mon, tus]',
       'line 1 windows.w.days[1]: "tus" is not one of sun, mon, tue, wed, thu, fri, sat, did you mean `tue`?',
     ],
-    ['no day at all', 'days: []', 'line 1 windows.w.days: is empty'],
+    ['an empty list of days', 'days: []', 'line 1 windows.w.days: is empty'],
     [
       'a date',
       'except: [2026-02-30]',
@@ -691,12 +691,12 @@ jobs:
       'line 2 jobs.watch-announcements.schedule: "25" is not a valid hour (0–23)',
     ],
     [
-      'a half-armed job',
+      'an invalid value of `armed`',
       'watch-announcements: { armed: canary }',
       'line 2 jobs.watch-announcements.armed: "canary" is not one of true, false, { aggregates: [name, …] }, { projects: [name, …] }',
     ],
     [
-      'an item of `armed`',
+      'an invalid item in `armed`',
       'watch-announcements: { armed: { aggregates: [canary, 5] } }',
       'line 2 jobs.watch-announcements.armed.aggregates[1]: 5 must be a string; put quotes around the value',
     ],
@@ -716,22 +716,22 @@ jobs:
       'line 2 jobs.reboot-hypervisors.options.limit: 0 is too small: it must be more than 0',
     ],
     [
-      'a part of an option',
+      'an invalid part of an option',
       'reboot-hypervisors: { options: { drain: { parallel: 9 } } }',
       'line 2 jobs.reboot-hypervisors.options.drain.parallel: 9 is too large: it must be at most 8',
     ],
     [
-      'an item of an option',
+      'an invalid item in an option',
       'reboot-hypervisors: { options: { hosts: [hv01, [hv02]] } }',
       'line 2 jobs.reboot-hypervisors.options.hosts[1]: a list is not a string',
     ],
     [
-      'an option with two forms',
+      'an option that matches neither of its two forms',
       'reboot-hypervisors: { options: { names: 5 } }',
       'line 2 jobs.reboot-hypervisors.options.names: 5 is not a list or a string',
     ],
     [
-      'an item of an option with two forms',
+      'an invalid item in an option with two forms',
       'reboot-hypervisors: { options: { names: [hv01, [hv02]] } }',
       'line 2 jobs.reboot-hypervisors.options.names[1]: a list is not a string',
     ],
@@ -748,12 +748,12 @@ jobs:
 
   it.each([
     [
-      'no kind',
+      'a missing type',
       'list: {}',
       'announcements.sources.list: has no type; set one of mailbox, maildir, mbox, folder, archive or feed',
     ],
     [
-      'two kinds',
+      'two types',
       'list: { maildir: x, mbox: y }',
       'announcements.sources.list.mbox: cannot be combined with maildir; set only one of mailbox, maildir, mbox, folder, archive or feed',
     ],
@@ -901,9 +901,9 @@ jobs:
       '{ from: a@example.org, smtp: "smtp://relay", folder: var }',
       'line 1 mail.folder: cannot be combined with smtp, because mails are either saved or sent',
     ],
-    ['without a sender', '{ smtp: "smtp://relay" }', 'line 1 mail.from: is missing'],
+    ['configured without a sender', '{ smtp: "smtp://relay" }', 'line 1 mail.from: is missing'],
     [
-      'with an invalid sender',
+      'configured with an invalid sender',
       '{ smtp: "smtp://relay", from: "Cloud <cloud>" }',
       'line 1 mail.from: "Cloud <cloud>" is not a valid sender (Name <name@example.org>)',
     ],
@@ -924,7 +924,7 @@ jobs:
       'line 1 mail.connections: ',
     ],
     [
-      'with invalid addresses for bounces and lists',
+      'configured with an invalid bounce address and List-Id',
       '{ smtp: "smtp://relay", from: a@example.org, bounces: { address: bounces }, listId: "a b" }',
       'line 1 mail.bounces.address: "bounces" is not a valid mail address',
       'line 1 mail.listId: "a b" is not a valid List-Id (Cloud patching <patching.example.org>)',
@@ -1081,7 +1081,11 @@ describe('a secret', () => {
       'redis: { url: "http://me:hunter2@redis" }',
       'line 1 redis.url: "http://[secret]@redis" is not a valid URL of the form redis://… or rediss://…',
     ],
-    ['one a level too high', 'mail: hunter2', 'line 1 mail: must be a mapping (key: value)'],
+    [
+      'a secret in place of its parent mapping',
+      'mail: hunter2',
+      'line 1 mail: must be a mapping (key: value)',
+    ],
   ])(
     'rejects a secret that is written in the configuration file, without printing it: %s',
     async (_, yaml, fault) => {

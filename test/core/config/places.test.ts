@@ -10,26 +10,26 @@ import {
 
 describe('the base directories of relative paths', () => {
   it.each([
-    ['nowhere is a file', undefined, '/home/kim', { own: '/home/kim', earlier: [] }],
+    ['there is no configuration file', undefined, '/home/kim', { own: '/home/kim', earlier: [] }],
     [
-      'it lies in a checkout',
+      'the file is in a checkout',
       '/srv/ns/config/a.yaml',
       '/srv/ns',
       { own: '/srv/ns/config', earlier: ['/srv/ns'] },
     ],
     [
-      'it is typed elsewhere',
+      'the command is run from another directory',
       '/srv/ns/config/a.yaml',
       '/root',
       { own: '/srv/ns/config', earlier: ['/srv/ns', '/root'] },
     ],
     [
-      'it is the service’s',
+      'the file belongs to the systemd service',
       '/etc/nightshift/nightshift.yaml',
       '/root',
       { own: '/etc/nightshift', earlier: ['/var/lib/nightshift', '/root'] },
     ],
-    ['the command is typed beside it', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
+    ['the command is run in that folder', '/srv/a.yaml', '/srv', { own: '/srv', earlier: [] }],
   ])(
     'resolves relative paths from the configuration folder, then from the old locations, when %s',
     (_, file, cwd, bases) => {
@@ -43,10 +43,16 @@ const BASES: Bases = { own: '/etc/ns', earlier: ['/srv/ns', '/root'] };
 describe('resolving a configured path', () => {
   it.each([
     ['is absolute', '/a/key', [], '/a/key', false],
-    ['is nowhere yet', 'key', [], '/etc/ns/key', false],
-    ['is beside the file', 'key', ['/etc/ns/key'], '/etc/ns/key', false],
-    ['is in both places', 'key', ['/srv/ns/key', '/etc/ns/key'], '/etc/ns/key', false],
-    ['is only where earlier versions looked', 'key', ['/root/key'], '/root/key', true],
+    ['does not exist yet', 'key', [], '/etc/ns/key', false],
+    ['is next to the configuration', 'key', ['/etc/ns/key'], '/etc/ns/key', false],
+    [
+      'exists in both the old and the new location',
+      'key',
+      ['/srv/ns/key', '/etc/ns/key'],
+      '/etc/ns/key',
+      false,
+    ],
+    ['exists only in the location of earlier versions', 'key', ['/root/key'], '/root/key', true],
   ])('resolves the path of a file that %s', (_, given, there, path, isEarlier) => {
     expect(choosePath(given, BASES, (one) => there.includes(one))).toEqual({ path, isEarlier });
   });
@@ -75,7 +81,7 @@ describe('the state directory', () => {
     [
       'two, and nothing to tell them apart',
       { [OWN]: 'state', [OLD]: 'state' },
-      { path: OWN, isEarlier: false, rival: OLD },
+      { path: OWN, isEarlier: false, conflicting: OLD },
     ],
   ];
 

@@ -6,22 +6,22 @@ const WANTED = ['redis', 'stateDir'];
 const BROKEN = 'windows: { nightly: {\n';
 
 it.each([
-  ['behind the fault', `${BROKEN}stateDir: /state\n`, { stateDir: '/state' }],
-  ['before it', `# ours\nredis:\n  url: env:R # its URL\n${BROKEN}`, { redis: { url: 'env:R' } }],
+  ['after the syntax error', `${BROKEN}stateDir: /state\n`, { stateDir: '/state' }],
   [
-    'behind a quote that is not closed',
-    'timezone: "UTC\nredis: { url: /r.sock }',
-    { redis: { url: '/r.sock' } },
+    'before the syntax error',
+    `# ours\nredis:\n  url: env:R # its URL\n${BROKEN}`,
+    { redis: { url: 'env:R' } },
   ],
-  ['in a file for Windows', `\uFEFFstateDir: /state\r\n${BROKEN}`, { stateDir: '/state' }],
+  ['after an unclosed quote', 'timezone: "UTC\nredis: { url: /r.sock }', { redis: { url: '/r.sock' } }],
+  ['that was saved on Windows', `\uFEFFstateDir: /state\r\n${BROKEN}`, { stateDir: '/state' }],
   ['nowhere', `${BROKEN}# redis: { url: /r.sock }\n`, {}],
 ])('reads a section of a broken YAML file %s', (_, text, found) => {
   expect(readSections(text, WANTED)).toMatchObject(found);
 });
 
 it.each([
-  ['the fault is in it', 'redis: { url: /r.sock\nstateDir: /state'],
-  ['it stands there twice', `stateDir: /a\nstateDir: /b\n${BROKEN}`],
+  ['the syntax error is in that setting', 'redis: { url: /r.sock\nstateDir: /state'],
+  ['it appears twice', `stateDir: /a\nstateDir: /b\n${BROKEN}`],
   ['it is indented by mistake', `${BROKEN} redis: { url: /r.sock }`],
   ['it lacks its colon', `${BROKEN}redis { url: /r.sock }`],
   ['it refers to another section', `a: &r /r.sock\n${BROKEN}redis: { url: *r }`],

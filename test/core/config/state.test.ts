@@ -6,30 +6,24 @@ const on = (redis: string | null) => ({ config: '/etc/ns/a.yaml', redis });
 
 describe('the Redis that a command connects to', () => {
   it.each([
-    ['no daemon has worked here', {}, undefined, undefined, {}],
+    ['no daemon has run yet', {}, undefined, undefined, {}],
     ['the shell lacks the variable', {}, 'env:OURS', on('redis://a'), { OURS: 'redis://a' }],
+    ['the daemon got its URL from REDIS_URL', {}, undefined, on('redis://a'), { REDIS_URL: 'redis://a' }],
     [
-      'nothing is configured, as the daemon had it from REDIS_URL',
-      {},
-      undefined,
-      on('redis://a'),
-      { REDIS_URL: 'redis://a' },
-    ],
-    [
-      'the daemon has a private one',
+      'the daemon has a private Redis',
       { REDIS_URL: 'redis://b' },
       undefined,
       on(null),
       { REDIS_URL: undefined },
     ],
     [
-      'the configuration names it',
+      'the configuration contains the URL',
       { REDIS_URL: 'redis://b' },
       'redis://c',
       on('redis://a'),
       { REDIS_URL: 'redis://b' },
     ],
-  ])('a command uses the Redis of the daemon when %s', (_, env, url, connection, seen) => {
+  ])('a command chooses the right Redis when %s', (_, env, url, connection, seen) => {
     expect(withDaemonRedis(env, url, connection)).toEqual(seen);
   });
 

@@ -83,10 +83,14 @@ describe('a job that declares its change', () => {
       preparing((ctx) => act(ctx, 'make ready', { ...ONCE, formerly: { key: 'prepare' } })),
       [],
     ],
-    ['another effect', preparing((ctx) => act(ctx, 'prepare', { effect: 'idempotent', formerly: ONCE })), []],
+    [
+      'a changed effect',
+      preparing((ctx) => act(ctx, 'prepare', { effect: 'idempotent', formerly: ONCE })),
+      [],
+    ],
     ['a removed step', preparing(async () => {}, { removedSteps: [/^prep/] }), []],
-    ['a step for new runs only', skipsNewStep, []],
-    ['a step for all runs', after((ctx) => act(ctx, 'new', { ...ONCE, added: true })), ['new']],
+    ['adding a step for new runs only', skipsNewStep, []],
+    ['adding a step for all runs', after((ctx) => act(ctx, 'new', { ...ONCE, added: true })), ['new']],
     ['a new read step', after((ctx) => act(ctx, 'new', { effect: 'read' })), ['new']],
   ])('a job that declares its change continues an old run after %s', async (_, job, more) => {
     await begin();

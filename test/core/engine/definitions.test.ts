@@ -46,8 +46,8 @@ async function halfDone(word: string): Promise<string> {
 }
 
 it.each([
-  ['has another', 'new'],
-  ['has none', undefined],
+  ['has a different definition', 'new'],
+  ['does not have the job', undefined],
 ])('a run finishes with its original job definition even if the next process %s', async (_, now) => {
   const id = await halfDone('old');
   const { engine } = await processWith(now);
@@ -148,7 +148,7 @@ it('stores the job definition for scheduled runs and child runs too', async () =
 
 it.each([
   ['has another effect', 'read', '"first" have changed since it ran'],
-  ['is not asked for again', undefined, '"first" was run by another version of this job'],
+  ['is no longer called', undefined, '"first" was run by another version of this job'],
 ] as const)(
   'a run without a stored job definition waits for an operator if a recorded step %s',
   async (_, effect, why) => {

@@ -33,7 +33,7 @@ async function daemon(smtp: string): Promise<Daemon> {
 }
 
 it.each([
-  { when: 'between DATA and the answer, which the relay then would have given', taken: 2 },
+  { when: 'after sending the mail but before the relay confirms it', taken: 2 },
   { when: 'before DATA', taken: 1 },
 ])(
   'if a daemon is killed $when, the mail arrives $taken times with the same Message-ID',

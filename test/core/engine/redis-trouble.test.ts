@@ -359,17 +359,17 @@ describe('a Redis whose settings would lose data', () => {
       says: 'maxmemory-policy is allkeys-lru, so it may drop data',
     },
     {
-      fault: 'the part of a replica',
+      fault: 'the role of a replica',
       options: ['--replicaof', '127.0.0.1', '1'],
       says: 'it is a replica; a primary is needed',
     },
     {
-      fault: 'a password that is not given',
+      fault: 'a missing password',
       options: ['--requirepass', 'hunter2'],
       says: /denies access \(NOAUTH .*\): check the user and password in redis.url/,
     },
     {
-      fault: 'all of that',
+      fault: 'several problems at once',
       options: ['--appendonly', 'no', '--maxmemory-policy', 'volatile-ttl', '--replicaof', '127.0.0.1', '1'],
       says: /it is a replica.*volatile-ttl.*appendonly is off/,
     },

@@ -14,10 +14,10 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 describe('a job file that cannot be loaded', () => {
   it.each([
-    ['that imports what is not there', "import x from './nope.ts';\nexport default x;", /Cannot find module/],
-    ['with a slip', 'export const a = 1;\nlet b = ;\n', /cannot be loaded/],
+    ['that imports a missing module', "import x from './nope.ts';\nexport default x;", /Cannot find module/],
+    ['with a syntax error', 'export const a = 1;\nlet b = ;\n', /cannot be loaded/],
     ['that throws', "\nthrow new Error('no luck');", /no luck/],
-    ['that is no job', 'export default 3;', /its default export must come from defineJob/],
+    ['that does not export a job', 'export default 3;', /its default export must come from defineJob/],
   ])('reports the name of a job file %s', async (_, text, why) => {
     writeFileSync(join(folder, 'restart-agents.ts'), text);
 

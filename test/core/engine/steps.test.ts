@@ -240,10 +240,10 @@ describe('a run', () => {
     }
 
     it.each([
-      { error: 'one that says retryable', fields: { retryable: true }, tries: 3, outcome: 'succeeded' },
+      { error: 'a retryable error', fields: { retryable: true }, tries: 3, outcome: 'succeeded' },
       { error: 'a network error', fields: { code: 'ECONNRESET' }, tries: 3, outcome: 'succeeded' },
-      { error: 'one that says not retryable', fields: { retryable: false }, tries: 1, outcome: 'failed' },
-      { error: 'one that says nothing', fields: {}, tries: 1, outcome: 'failed' },
+      { error: 'a permanent error', fields: { retryable: false }, tries: 1, outcome: 'failed' },
+      { error: 'an ordinary error', fields: {}, tries: 1, outcome: 'failed' },
     ])('a step that fails with $error is attempted $tries times', async ({ fields, tries, outcome }) => {
       const fail = failing(fields, 2);
       const { engine } = await engineFor((ctx) =>
@@ -462,7 +462,7 @@ describe('a run', () => {
         },
       },
       {
-        fault: 'verify without saying how',
+        fault: 'a verify step without a verify function',
         says: 'but no verify function',
         run: async (ctx: Context) => {
           await ctx.step('a', { effect: 'verify' }, async () => {});
@@ -476,7 +476,7 @@ describe('a run', () => {
         },
       },
       {
-        fault: 'two keys that make one id of a run',
+        fault: 'two keys that produce the same run id',
         says: '"hv 1" and "hv/1" would both start the run try~',
         run: async (ctx: Context) => {
           await ctx.start('hv 1', 'try', {});

@@ -11,11 +11,11 @@ function nested(times: number): unknown {
 describe('a JSON request body', () => {
   it.each([
     ['plain', { a: [1, 'two', null, true, 'ü 🙂'] }, undefined],
-    ['nested as deep as allowed', nested(32), undefined],
-    ['nested one level deeper', nested(33), 'is nested more than 32 levels deep'],
-    ['nested far deeper', nested(100_000), 'is nested more than 32 levels deep'],
-    ['half a character', ['\ud83d'], 'contains invalid Unicode: an unpaired surrogate'],
-    ['half a character in a key', { '\ude42': 1 }, 'contains invalid Unicode: an unpaired surrogate'],
+    ['the maximum nesting', nested(32), undefined],
+    ['one level too much nesting', nested(33), 'is nested more than 32 levels deep'],
+    ['far too much nesting', nested(100_000), 'is nested more than 32 levels deep'],
+    ['an unpaired surrogate', ['\ud83d'], 'contains invalid Unicode: an unpaired surrogate'],
+    ['an unpaired surrogate in a key', { '\ude42': 1 }, 'contains invalid Unicode: an unpaired surrogate'],
     ['an infinite number', { a: JSON.parse('1e999') as number }, 'contains a number that is too large'],
   ])('checks the limits of a JSON body with %s', (_, value, fault) => {
     expect(findJsonFault(value)).toBe(fault);

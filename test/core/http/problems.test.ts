@@ -35,7 +35,7 @@ describe('an invalid request', () => {
     ['an invalid path', '/%zz', {}, 400, 'unreadable-request'],
     ['an unsupported method', RUNS, { method: 'PUT' }, 405, 'method-not-allowed'],
     ['an unknown method', '/api/v1/runs', { method: 'PROPFIND' }, 404, 'not-found'],
-    ['half a body', RUNS, { method: 'POST', body: '{"go":' }, 400, 'unreadable-request'],
+    ['a truncated body', RUNS, { method: 'POST', body: '{"go":' }, 400, 'unreadable-request'],
     ['an empty body with a content type', RUNS, { method: 'POST', body: '' }, 400, 'unreadable-request'],
     [
       'a prototype',
@@ -44,16 +44,16 @@ describe('an invalid request', () => {
       400,
       'unreadable-request',
     ],
-    ['a deep body', RUNS, { method: 'POST', body: '['.repeat(100_000) }, 400, 'unreadable-request'],
+    ['a deeply nested body', RUNS, { method: 'POST', body: '['.repeat(100_000) }, 400, 'unreadable-request'],
     [
-      'a deep body that is valid JSON',
+      'a deeply nested body that is valid JSON',
       RUNS,
       { method: 'POST', body: `${'['.repeat(99_999)}${']'.repeat(99_999)}` },
       400,
       'unreadable-request',
     ],
     [
-      'half a character',
+      'an unpaired surrogate',
       RUNS,
       { method: 'POST', body: '{"options":{"name":"\\ud83d"}}' },
       400,

@@ -146,7 +146,7 @@ describe('starting a run', () => {
       ['options.limt'],
     ],
     [
-      'several faults at once',
+      'several errors at once',
       'reboot',
       { options: { limit: 0, hosts: 'hv03' } },
       'options.limit: 0 is too small: it must be more than 0; options.hosts: "hv03" is not a list.',

@@ -11,10 +11,10 @@ const TOKENS = [
 
 describe('the token of a request', () => {
   it.each([
-    ['the first', 'Bearer first', 'kim'],
-    ['another, in base64', 'Bearer se/co+nd==', 'lee'],
+    ['the first token', 'Bearer first', 'kim'],
+    ['another token, in base64', 'Bearer se/co+nd==', 'lee'],
     ['the scheme in lower case', 'bearer   first ', 'kim'],
-    ['an unknown one', 'Bearer third', undefined],
+    ['an unknown token', 'Bearer third', undefined],
     ['a hash instead of a token', `Bearer ${sha256('first')}`, undefined],
     ['another scheme', 'Basic first', undefined],
     ['two', 'Bearer first second', undefined],

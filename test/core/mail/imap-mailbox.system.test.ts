@@ -146,7 +146,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
     it.each([
       { title: 'an untrusted CA', change: () => ({ ca: makeCertificate().ca }) },
       { title: 'another name', change: () => ({ url: peers.imapsUrl.replace('127.0.0.1', 'localhost') }) },
-    ])('does not read a mailbox whose server has a certificate from $title', async ({ change }) => {
+    ])('does not read a mailbox whose server has a bad certificate ($title)', async ({ change }) => {
       inbox('one');
 
       const failed = read(open(change()));

@@ -50,7 +50,7 @@ it('escapes HTML in the subject of a mail preview', () => {
   expect(page).toContain('<title>&lt;/title>&lt;script>&amp;</title>');
 });
 
-it('is shown by `nightshift mail preview` with the site’s template, without a daemon', async () => {
+it('`nightshift mail preview` shows a mail with the custom template, without a daemon', async () => {
   writeFileSync(
     join(dir, 'patch-notice.txt.liquid'),
     'Subject: {{ count }} to patch\n\nDear {{ reader.name }}',

@@ -295,9 +295,9 @@ describe('a relay', () => {
   );
 
   it.each([
-    { title: 'says nothing at all', options: { onConnect: () => {} }, outcome: 'not sent' },
+    { title: 'never responds', options: { onConnect: () => {} }, outcome: 'not sent' },
     {
-      title: 'says nothing to the mail',
+      title: 'does not respond after receiving the mail',
       options: { onData: (stream: NodeJS.ReadableStream) => void stream.resume() },
       outcome: 'unknown',
     },
@@ -431,34 +431,34 @@ describe('connections', () => {
 
 describe('a relay that accepts no mail', () => {
   it.each([
-    { title: 'because it is down', how: {}, change: { url: 'smtp://127.0.0.1:9' }, forAll: true },
+    { title: 'the relay is down', how: {}, change: { url: 'smtp://127.0.0.1:9' }, forAll: true },
     {
-      title: 'because it refuses connections',
+      title: 'the relay refuses connections',
       how: { options: { onConnect: (_, done) => done(reply(554, 'go away')) } },
       forAll: true,
     },
     {
-      title: 'because the login is refused',
+      title: 'the login is refused',
       how: { scheme: 'smtps', settings: { user: 'kim', password: 'x' }, options: { secure: true, onAuth } },
       forAll: true,
     },
     {
-      title: 'because its certificate is wrong',
+      title: 'the certificate is wrong',
       how: { scheme: 'smtps', settings: { ca: undefined }, options: { secure: true } },
       forAll: true,
     },
     {
-      title: 'because it limits the sender',
+      title: 'the sender is rate-limited',
       how: { options: { onMailFrom: (_, __, done) => done(reply(451, 'too many')) } },
       forAll: true,
     },
     {
-      title: 'but only refuses the recipients of this mail',
+      title: 'the recipients are refused',
       how: { options: { onRcptTo: everybody(reply(451, 'greylisted')) } },
       forAll: false,
     },
     {
-      title: 'but only refuses this mail',
+      title: 'one mail is refused',
       how: { options: { onData: afterData(reply(451, 'scanner away')) } },
       forAll: false,
     },
@@ -619,7 +619,7 @@ describe('TLS', () => {
       change: { host: 'localhost' },
       says: /certificate is not trusted: .*localhost/,
     },
-  ] as const)('rejects a relay with a certificate from $title', async ({ scheme, change, says }) => {
+  ] as const)('rejects a relay with a bad certificate ($title)', async ({ scheme, change, says }) => {
     const { sink, smtp } = await relay({ scheme, settings: change, options: { secure: scheme === 'smtps' } });
 
     const failed = sink.send(mail);

@@ -15,11 +15,11 @@ describe('the VERP envelope sender', () => {
   });
 
   it.each([
-    ['one that is too long', `${'a'.repeat(60)}@site.example`],
-    ['one in quotes', '"a b"@site.example'],
-    ['one that is not written in ASCII', 'grüße@site.example'],
-    ['one without a domain', 'root@localhost'],
-    ['what is no address', 'alice'],
+    ['an address that is too long', `${'a'.repeat(60)}@site.example`],
+    ['a quoted address', '"a b"@site.example'],
+    ['a non-ASCII address', 'grüße@site.example'],
+    ['an address without a domain', 'root@localhost'],
+    ['an invalid address', 'alice'],
   ])('the envelope sender for %s does not encode a recipient', (_, reader) => {
     expect(bounceAddress(OURS, reader)).toBe(OURS);
   });

@@ -1,6 +1,6 @@
 /**
- * Tries of steps: journalled before the effect, run within their time limit until they finish or are stopped,
- * and journalled with their outcome.
+ * Executes one attempt of a step. The start is journalled before any change is made, the attempt runs until it
+ * finishes, times out or is stopped, and then its outcome is journalled.
  */
 
 import { isPermanent } from '../../../common/errors.ts';

@@ -141,7 +141,7 @@ export class Execution<Clients extends object> {
   /** The run exceeded its time limit: like `cancel`, but the run ends as failed. */
   expire(): void {
     this.#expired = true;
-    this.#steps.cancel('the clock: the run exceeded its time limit');
+    this.#steps.cancel('Nightshift: the run exceeded its time limit');
   }
 
   /** Revokes running disruptions; their steps are resumed after the thaw. */

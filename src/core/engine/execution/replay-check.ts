@@ -1,6 +1,6 @@
 /**
- * The comparison of a run's journal with the steps that its job calls today. After a job has changed, no new
- * effect begins while a journalled one has not been reached, because the two may be one step under two names.
+ * Compares the journal of a run with the steps that its job calls now. After a job has changed, no new step may make
+ * a change until the replay has reached all recorded steps, because the new step may be a recorded step under a new name.
  */
 import type { StepConflict } from '../errors.ts';
 import type { Job, Json, StepOptions } from '../job.ts';

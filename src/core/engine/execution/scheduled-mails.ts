@@ -1,5 +1,5 @@
 /**
- * Mails that a run sends if it has not got far enough by a certain time. They are not journalled: every replay
+ * Mails that are sent at a given time unless the run withdraws them first. They are not journalled: every replay
  * schedules and withdraws them again, and the outbox accepts each Message-ID only once.
  */
 import type { Clock } from '../clock.ts';

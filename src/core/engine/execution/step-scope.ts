@@ -1,4 +1,4 @@
-/** The scope passed to one try of a step. Its table writes and mails are buffered until the step has ended. */
+/** The scope passed to one attempt of a step. Its table writes and mails are buffered until the step has ended. */
 import type { Redis } from 'ioredis';
 import type { Clock } from '../clock.ts';
 import type { Answered, ChildEnd, Json, Mail, StepScope } from '../job.ts';

@@ -1,6 +1,6 @@
 /**
- * Execution of one step, from start to end: taken from the journal if it is done, resolved by its effect if
- * its owner died during it, and retried where that can help.
+ * Executes one step. A finished step returns its result from the journal, an interrupted step is handled according
+ * to its declared effect, and a failed step is retried if the error is retryable.
  */
 import { codeOf, isPermanent, isRetryable, messageOf } from '../../../common/errors.ts';
 import {

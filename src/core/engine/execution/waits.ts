@@ -1,6 +1,6 @@
 /**
- * Waits that take up no worker. Each check is a try of one read step whose record is overwritten. Between two
- * checks the run is parked; when woken it is replayed up to this point.
+ * Waits that do not occupy a worker. Each check is an attempt of one read step, whose record is overwritten. Between
+ * two checks the run is parked, and when it wakes up it is replayed up to the wait.
  */
 
 import { isRetryable, messageOf, PermanentError } from '../../../common/errors.ts';

@@ -354,7 +354,7 @@ local function expire(run)
   local deadline = redis.call('HGET', run_key(run), 'deadline')
   if not deadline or tonumber(deadline) > confirmed_now() then return nil end
   if redis.call('HSETNX', run_key(run), 'expiredAt', now_ms) == 1 then
-    cancel_called(run, 'the clock', run .. ' exceeded its time limit')
+    cancel_called(run, 'Nightshift', run .. ' exceeded its time limit')
   end
   return tonumber(redis.call('HGET', run_key(run), 'expiredAt'))
 end

@@ -1,6 +1,6 @@
 /**
- * A copy outside Redis of the rows that people change, such as claims and pauses. After a restore, it shows which of
- * these changes Redis no longer has.
+ * Keeps a copy outside Redis of the rows that operators change, such as claims and pauses. After a restore, the copy
+ * shows which of these changes were lost.
  */
 import { appendFile, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';

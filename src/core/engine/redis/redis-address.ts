@@ -1,6 +1,6 @@
 /**
- * The meaning of `redis.url` for ioredis and for people. Sentinels are written as in the configuration of OpenStack
- * services: `redis://host1:26379?sentinel=NAME&sentinel_fallback=host2:26379`.
+ * Converts `redis.url` into options for ioredis and into a name for messages. Sentinels are written as in the
+ * configuration of OpenStack services: `redis://host1:26379?sentinel=NAME&sentinel_fallback=host2:26379`.
  */
 import type { RedisOptions } from 'ioredis';
 import { RefusedError } from '../errors.ts';

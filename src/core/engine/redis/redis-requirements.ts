@@ -1,4 +1,4 @@
-/** The requirements for a Redis server, checked against its answer to INFO. Pure. */
+/** Checks the output of INFO against the requirements for a Redis server. */
 
 export type RedisInfo = Readonly<Record<string, string | undefined>>;
 

@@ -1,6 +1,6 @@
 /**
- * The rules by which an answer counts. They are applied when a person answers, and again when the run reads the answer,
- * because it may have been given before the question was asked.
+ * Validates the answer to a question. The rules apply when an operator answers, and again when the run reads the
+ * answer, because it may have been given before the question was asked.
  */
 import type { Redis } from 'ioredis';
 import { describeValue, parseValue } from '../../../common/value-spec.ts';

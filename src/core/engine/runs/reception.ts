@@ -1,9 +1,9 @@
 /**
- * Finds out which processes have received a request of a person, such as a cancel or a halt.
+ * Finds out which processes have received an operator's request, such as a cancel or a halt.
  *
- * Derived from what each process writes to Redis afterwards: a daemon checks all open runs when it renews its
- * entry, and the script that renews the lease of a run tells its owner of a cancel or a halt. A freeze needs
- * no confirmation, because Redis itself refuses what it forbids.
+ * This is derived from what each process writes to Redis afterwards: a daemon checks all open runs when it renews its
+ * entry, and the script that renews the lease of a run informs its owner of a cancel or a halt. A freeze needs
+ * no confirmation, because the Lua scripts themselves refuse to start disruptive steps.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';

@@ -1,4 +1,4 @@
-/** The records that the engine shows to people and programs. Each schema gives both the type and the API's response. */
+/** Schemas of the records that the engine exposes. Each defines both a TypeScript type and an API response. */
 
 import { z } from 'zod';
 import { type RecordOf, Strings, Timestamp } from '../../../common/record-type.ts';

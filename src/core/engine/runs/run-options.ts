@@ -1,4 +1,4 @@
-/** The options of a run across versions of its job: it keeps the defaults it began with and loses nothing it was given. */
+/** Restores the options of a run after its job has changed. The run keeps its original defaults and all given values. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { messageOf } from '../../../common/errors.ts';

@@ -1,4 +1,4 @@
-/** Reads the records of runs as people and programs see them. Read-only, so never fenced. */
+/** Reads the records of runs for the command line, the API and the console. It never writes, so it needs no fence. */
 
 import type { Redis } from 'ioredis';
 import type { StepConflict } from '../errors.ts';

@@ -1,4 +1,4 @@
-/** Health of a daemon: why this process does not do its work, if it does not. */
+/** Checks whether this daemon is doing its work, and gives the reason if it is not. */
 
 export interface LivenessOptions {
   /** The reconciler counts as stuck if it has not finished for this long, in ms. */

@@ -55,7 +55,7 @@ describe('a request with an idempotency key', () => {
 
   it.each([
     ['another key', { ...asked, key: 'tomorrow' }],
-    ['the same key of somebody else', { ...asked, by: 'lee' }],
+    ['the same key from another user', { ...asked, by: 'lee' }],
   ])('starts a new run for a request with %s', async (_, other) => {
     const { engine } = await testBed.engine({ quiet });
     const id = await engine.create({ job: 'quiet', ...CLI, request: asked });

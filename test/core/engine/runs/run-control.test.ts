@@ -680,7 +680,7 @@ describe('time limits', () => {
 
     expect(did).toEqual([`${id}~hv1`, id]);
     expect((await engine.runs.get(id))?.error).toBe('hv1 is cancelled');
-    expect((await engine.runs.get(`${id}~hv1`))?.cancel).toBe(`the clock: ${id} exceeded its time limit`);
+    expect((await engine.runs.get(`${id}~hv1`))?.cancel).toBe(`Nightshift: ${id} exceeded its time limit`);
   });
 });
 

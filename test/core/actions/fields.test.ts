@@ -24,7 +24,7 @@ it('creates a command-line flag for each field of an action, unless the action e
     ['--limit <n>', 'number of rows', false, undefined],
     ['--stop-servers', 'stop them', false, undefined],
     ['--exec <command>', 'commands; repeatable', false, undefined],
-    ['--reason <text>', 'recorded in the audit log', false, undefined],
+    ['--reason <text>', 'the reason, which is recorded in the audit log', false, undefined],
   ]);
 });
 

@@ -106,7 +106,7 @@ describe('the clock of a daemon', () => {
       await eventually('all to hear of it', async () => (await right.engine.heldSchedules()).length === 0);
 
       expect(held.why).toBe(
-        `its clock is ${Math.abs(aheadMs) / 1000} s ${aheadMs > 0 ? 'ahead of' : 'behind'} Redis's`,
+        `its clock is ${Math.abs(aheadMs) / 1000} s ${aheadMs > 0 ? 'ahead of' : 'behind'} the Redis server's clock`,
       );
       expect(before).toEqual([]);
       expect(after.length).toBeGreaterThanOrEqual(2);

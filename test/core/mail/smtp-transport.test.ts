@@ -126,7 +126,7 @@ describe('a mail', () => {
     {
       fault: 'a sender with a line break',
       change: { from: 'a@example.org\nX: y' },
-      says: 'from "a@example.org\\nX: y"',
+      says: 'the sender "a@example.org\\nX: y"',
     },
     {
       fault: 'a subject with a line break',

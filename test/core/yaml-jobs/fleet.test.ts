@@ -255,7 +255,9 @@ it('disables only the job whose file is broken, and tells operators when the dae
   await daemon.says('The job other is disabled');
   await eventually('the mail', async () =>
     globSync(path('state/mail/**/*.eml')).some((file) =>
-      /other fails.*The job other is disabled/s.test(readFileSync(file, 'utf8').replaceAll(/=\r?\n/g, '')),
+      /other has been failing.*The job other is disabled/s.test(
+        readFileSync(file, 'utf8').replaceAll(/=\r?\n/g, ''),
+      ),
     ),
   );
   expect((await site.nightshift('jobs')).out).toContain('Disabled, because the job file has errors');

@@ -20,7 +20,15 @@ const RESERVED_PACKAGES: Record<string, RegExp> = {
 };
 
 /** Rules and steps reach the outside world only through `ctx`, so their packages only compute. */
-const COMPUTING_PACKAGES = ['zod', 'highs', 'ipaddr.js', 'htmlparser2', 'fast-xml-parser', 'yaml'];
+const COMPUTING_PACKAGES = [
+  'zod',
+  'highs',
+  'ipaddr.js',
+  'htmlparser2',
+  'fast-xml-parser',
+  'yaml',
+  'any-ascii',
+];
 
 /** The files and folders of a module that connect it to the core and to the outside world. */
 const WIRING =

@@ -1,5 +1,6 @@
 /** Conversion of the steps of Rundeck's Ansible plugin that run a playbook. Values reach the playbook as variables. */
-import { isPair, isScalar, parseDocument, Scalar, visit } from 'yaml';
+import { isPair, isScalar, Scalar, visit } from 'yaml';
+import { parseYamlDocuments, parseYamlValue } from '../../common/yaml-documents.ts';
 import { type CommandConversion, environmentOf } from './convert-commands.ts';
 import { type Fields, isMapping } from './fields.ts';
 import { NotConvertible } from './notes.ts';
@@ -107,8 +108,8 @@ function withVariables(playbook: string): string {
   const refusal = new NotConvertible(
     `Rundeck pasted values such as ${first} into an expression or the structure of the playbook; pass them in \`ansible.vars\``,
   );
-  const document = parseDocument(playbook, { schema: 'failsafe' });
-  if (document.errors.length > 0) throw refusal;
+  if (parseYamlValue(playbook, { schema: 'failsafe' }) === undefined) throw refusal;
+  const document = parseYamlDocuments(playbook, { schema: 'failsafe' }).documents[0]!;
   const toJinja = (text: string) => text.replaceAll(IN_COMMAND, (written) => `{{ ${variableFor(written)} }}`);
   let [result, copied] = ['', 0];
   visit(document, {
@@ -129,8 +130,7 @@ function withVariables(playbook: string): string {
 }
 
 function extraVarsOf(text: string, { variables }: CommandConversion): object {
-  const document = parseDocument(text, { version: '1.1' });
-  const vars: unknown = document.errors.length === 0 ? (document.toJS() ?? {}) : undefined;
+  const vars = parseYamlValue(text.trim() === '' ? '{}' : text, { version: '1.1' });
   if (!isMapping(vars) || /\{[{%]/.test(text))
     throw new NotConvertible(
       'its extra variables are not a YAML mapping without Jinja; write them in `ansible.vars` or in the playbook',

@@ -1,6 +1,6 @@
 /** Conversion of the steps that Rundeck's plugins provide. */
-import { parseDocument } from 'yaml';
 import { shellQuote } from '../../common/text/shell-quote.ts';
+import { parseYamlValue } from '../../common/yaml-documents.ts';
 import { type CommandConversion, convertCommand, convertScript } from './convert-commands.ts';
 import { convertPlaybook } from './convert-playbook.ts';
 import { Fields, isMapping } from './fields.ts';
@@ -113,8 +113,7 @@ function convertRequest(settings: Fields, { variables, notes, place }: CommandCo
 
 /** The plugin takes them as JSON or YAML. */
 function headersOf(text: string): [name: string, value: string][] {
-  const document = parseDocument(text, { schema: 'failsafe' });
-  const headers: unknown = document.errors.length === 0 ? (document.toJS() ?? {}) : undefined;
+  const headers = parseYamlValue(text.trim() === '' ? '{}' : text, { schema: 'failsafe' });
   if (!isMapping(headers) || Object.values(headers).some((value) => typeof value !== 'string'))
     throw new NotConvertible('its headers are neither JSON nor `Name: value` lines; write an `http` step');
   const pairs = Object.entries(headers as Record<string, string>);

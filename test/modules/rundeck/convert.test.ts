@@ -241,6 +241,17 @@ it.each([
     steps({ type: 'nixy-local-workflow-step', configuration: { script: '#!/bin/sh\necho ${option.x}' } }),
     { steps: [{ script: { text: '#!/bin/sh\necho ${RD_OPTION_X?}', local: true } }] },
   ],
+  [
+    steps({
+      type: 'edu.ohio.ais.rundeck.HttpWorkflowStepPlugin',
+      configuration: { remoteUrl: 'https://example.org/', headers: '{"X-Release": "${option.x}"}' },
+    }),
+    { steps: [{ http: { headers: { 'X-Release': '{{ options.x }}' } } }] },
+  ],
+  [
+    playbook({ 'ansible-playbook-inline': '- hosts: ${option.x} # all' }),
+    { steps: [{ ansible: { text: '- hosts: "{{ rd_option_x }}" # all' } }] },
+  ],
   [playbook({}), { steps: [{ ansible: { limit: 'localhost' } }] }],
   [
     playbook({

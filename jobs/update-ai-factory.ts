@@ -12,56 +12,61 @@ import { awaitOtherUpdates, runUpdate } from '../src/modules/ai-factory/steps/ru
 const Command = z.array(z.string().min(1)).min(1);
 
 const Options = z.strictObject({
-  release: z.string().min(1).describe('Version to update to, as listed by `nightshift releases`'),
+  release: z.string().min(1).describe('The version to update to, as listed by `nightshift releases`'),
   envFile: z
     .string()
-    .regex(/^\/[\w./-]+$/, { error: 'is not an absolute path' })
+    .regex(/^\/[\w./-]+$/, { error: 'must be an absolute path' })
     .default('/etc/ai-factory/env')
     .describe(
-      'Shell file on the bastion that sets VAULT_PASSWORD and other variables of the site: INVENTORY, KEYRINGS_DIR, ASSETS_DIR, KUBECONFIG, OS_CLOUD',
+      'Path of a shell file on the bastion that sets VAULT_PASSWORD and your other site variables: INVENTORY, KEYRINGS_DIR, ASSETS_DIR, KUBECONFIG and OS_CLOUD',
     ),
   backup: z
     .array(z.string().min(1))
     .min(1)
     .optional()
     .describe(
-      'Command on the bastion that backs up the controllers without overwriting earlier backups. It runs before each component that needs a maintenance window. Without it, a person has to agree',
+      'A command that backs up the controllers. It runs on the bastion before each component that needs a maintenance window, and must not overwrite earlier backups. Without a backup command, an operator must approve the update of these components',
     ),
   provision: z
     .strictObject({
-      run: Command.describe('Command on the bastion that provisions {{ node }} and ends when it has booted'),
-      verify: Command.describe('Command on the node that exits 0 if it runs the new operating system'),
+      run: Command.describe(
+        'A command that reprovisions {{ node }} and exits when the node has booted. It runs on the bastion',
+      ),
+      verify: Command.describe(
+        'A command that exits with 0 if the node is running the new operating system. It runs on the node',
+      ),
       withinMinutes: z
         .number()
         .positive()
         .default(60)
-        .describe('How long the provisioning of one node may take'),
+        .describe('Timeout for reprovisioning one node, in minutes'),
     })
     .optional()
     .describe(
-      'Update the operating system of compute nodes, one at a time. Without it, people do that by hand',
+      'Commands for updating the operating system of compute nodes, one node at a time. Without this option, operators update the nodes manually',
     ),
   settleMinutes: z
     .number()
     .positive()
     .default(15)
-    .describe('Time that a component has after its update to pass its checks'),
-  pollSeconds: z.number().positive().default(15).describe('Polling interval for the bastion'),
+    .describe('How many minutes a component may take to pass its checks after it is updated'),
+  pollSeconds: z
+    .number()
+    .positive()
+    .default(15)
+    .describe('How often to check the progress of commands on the bastion, in seconds'),
   again: z
     .boolean()
     .default(false)
     .describe(
-      'Repeat everything, including components and notices that are already done, for example after a restored backup',
+      'Repeat the whole update, including components that are already updated and notices that were already sent. Use this after restoring a backup, for example',
     ),
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even if the configured maintenance window is closed'),
+  outsideWindow: z.boolean().default(false).describe('Update even if the maintenance window is closed'),
 });
 
 export default defineJob({
   title: 'Update AI Factory',
-  summary: 'Carry out the update to a release of AI Factory, component by component',
+  summary: 'Update AI Factory to a new release, one component at a time',
   options: Options,
 
   async run(ctx) {
@@ -69,7 +74,7 @@ export default defineJob({
     const planned = await planUpdateSteps(ctx);
     const { plan } = planned;
     if (plan.installed === plan.version)
-      return ctx.report({ headline: `${nameOf(plan)} is installed already: there is nothing to do.` });
+      return ctx.report({ headline: `${nameOf(plan)} is already installed. There is nothing to do.` });
     if (!ctx.acting) return previewUpdate(ctx, planned);
     await runUpdate(ctx, planned);
   },

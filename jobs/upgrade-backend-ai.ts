@@ -29,94 +29,109 @@ import { type Hop, planUpgradePath } from '../src/modules/backend-ai/upgrade-pat
 const NonEmptyList = z.array(z.string().min(1)).min(1);
 const ComponentName = z.enum(Object.keys(COMPONENTS) as BackendAiComponent[]);
 /** It appears in reports and in the host's process list. */
-const HealthUrl = z
-  .string()
-  .regex(/^https?:\/\/[^@?]+$/, { error: 'must be an http or https URL without a password or query' });
+const HealthUrl = z.string().regex(/^https?:\/\/[^@?]+$/, {
+  error: 'must be an http or https URL without a user name, password or query string',
+});
 
 const Options = z.strictObject({
   release: z
     .string()
     .min(1)
     .optional()
-    .describe('Release to upgrade to, as 24.09.2; default: the newest of the installed line'),
+    .describe(
+      'The release to upgrade to, such as 24.09.2. The default is the newest release of the installed release series',
+    ),
   shortest: z
     .boolean()
     .default(false)
-    .describe('Enter each intermediate line at its last release, instead of installing all its releases'),
+    .describe(
+      'When the upgrade passes through a release series, such as 24.03, install only the last release of that series instead of all its releases',
+    ),
   components: z
     .partialRecord(ComponentName, NonEmptyList)
     .refine(({ manager, agent }) => manager !== undefined && agent !== undefined, {
-      error: 'must name the hosts of manager and agent',
+      error: 'must list hosts for at least `manager` and `agent`',
     })
-    .describe('Hosts of each component. The database is migrated from the first host of the manager'),
+    .describe('The hosts that run each component. Database migrations run on the first manager host'),
   environment: z
     .string()
     .min(1)
     .default('/home/bai/{{ package }}/.venv')
-    .describe('Python environment of the components; {{ package }} stands for manager, agent, webserver …'),
-  folder: z.string().min(1).default('/home/bai/manager').describe('Folder of the manager, with alembic.ini'),
+    .describe(
+      'Path of the Python environment of each component. {{ package }} is replaced with the package name, such as manager, agent or webserver',
+    ),
+  folder: z
+    .string()
+    .min(1)
+    .default('/home/bai/manager')
+    .describe("The manager's folder, which contains alembic.ini"),
   appProxyAlembic: z
     .string()
     .startsWith('/')
     .default('/home/bai/appproxy-coordinator/alembic-appproxy.ini')
-    .describe('Alembic configuration of the app-proxy database, on the first host of the coordinator'),
+    .describe(
+      'Path of the Alembic configuration file for the app proxy database, on the first coordinator host',
+    ),
   user: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Owner of the environments and the folder; commands there run as this user by sudo. Default: the user of ssh',
+      "The user who owns the Python environments and the manager's folder. Nightshift uses sudo to run commands as this user. The default is the SSH user",
     ),
   backup: NonEmptyList.describe(
-    'Command that backs up the databases, as [/usr/local/bin/save-database]. It runs on the first host of the manager and must not overwrite earlier backups',
+    'A command that backs up the databases, such as [/usr/local/bin/save-database]. It runs on the first manager host and must not overwrite earlier backups',
   ),
   minorMinutes: z
     .number()
     .positive()
     .default(20)
     .describe(
-      'Expected downtime of a minor upgrade; an upgrade that would outlast the window is not started',
+      'Expected downtime of a minor upgrade, in minutes. An upgrade only starts if it is expected to finish before the maintenance window closes',
     ),
   majorMinutes: z
     .number()
     .positive()
     .default(180)
     .describe(
-      'Expected downtime of a major upgrade, including manual steps; if these are not done in this time, the old release is started again',
+      'Expected downtime of a major upgrade in minutes, including manual steps. If nobody confirms the manual steps within this time, the old release is restarted',
     ),
   notify: z
     .array(z.email())
     .default([])
     .describe(
-      'Mail addresses that reach the users; they are told when an upgrade is approved, and when it is done',
+      'Mail addresses of your Backend.AI users. They are notified when an upgrade is approved and when it is finished',
     ),
   noticeHours: z
     .number()
     .nonnegative()
     .default(0)
-    .describe('Time between the mail to users, which names the date, and the start of the upgrade'),
+    .describe('How many hours to wait between notifying the users and starting the upgrade'),
   health: z
     .partialRecord(ComponentName, HealthUrl)
     .default({})
     .describe(
-      'URLs of components that do not listen at their default address, as { webserver: "https://{{ host }}:8443/readyz" }; requested on their own hosts',
+      'Health check URLs for components that do not listen at their default address, such as { webserver: "https://{{ host }}:8443/readyz" }. Each URL is requested from the component\'s own host',
     ),
   answerWithinSeconds: z
     .number()
     .nonnegative()
     .max(1200)
     .default(120)
-    .describe('How long a component may take to answer, after settleSeconds'),
+    .describe(
+      'How many seconds a component may take to pass its health check after settleSeconds have passed',
+    ),
   settleSeconds: z
     .number()
     .nonnegative()
     .default(20)
-    .describe('How long a component has to run before its health is checked'),
-  pollSeconds: z.number().positive().default(5).describe('Polling interval for commands'),
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even if the configured maintenance window is closed'),
+    .describe('How many seconds to wait after starting the components before checking their health'),
+  pollSeconds: z
+    .number()
+    .positive()
+    .default(5)
+    .describe('How often to check the progress of commands and health checks, in seconds'),
+  outsideWindow: z.boolean().default(false).describe('Upgrade even if the maintenance window is closed'),
 });
 
 type Inspection = {
@@ -135,12 +150,12 @@ function entriesAsPlanned(hops: readonly Hop[]): MigrationPlan {
 
 export default defineJob({
   title: 'Upgrade Backend.AI',
-  summary: 'Upgrade a Backend.AI cluster, release by release',
+  summary: 'Upgrade a Backend.AI cluster, one release at a time',
   version: 2,
   options: Options,
 
   async run(ctx) {
-    if (ctx.acting) await ctx.lease('Backend.AI', 'one upgrade at a time');
+    if (ctx.acting) await ctx.lease('Backend.AI', 'upgrading Backend.AI');
     const { parts, published } = await ctx.step('look', LONG_READ, async (scope) => ({
       parts: await inspectInstallation(ctx, scope),
       published: await readPublishedReleases(ctx, scope),
@@ -148,12 +163,12 @@ export default defineJob({
     const now = releaseOf(parts);
     if ('refused' in now)
       throw new PermanentError(
-        `nothing was started: ${now.refused}. To continue a failed upgrade, resume its run, which this lists: nightshift runs --job upgrade-backend-ai`,
+        `the upgrade was not started: ${now.refused}. If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai`,
       );
     const path = planUpgradePath({ from: now.release, to: ctx.options.release }, published, ctx.options);
-    if ('refused' in path) throw new PermanentError(`nothing was started: ${path.refused}`);
+    if ('refused' in path) throw new PermanentError(`the upgrade was not started: ${path.refused}`);
     if (path.hops[0] === undefined)
-      return ctx.report({ headline: `Backend.AI is at ${now.release} already.` });
+      return ctx.report({ headline: `Backend.AI ${now.release} is already installed.` });
 
     const seen = await ctx.step('look at what runs there', LONG_READ, async (scope): Promise<Inspection> => {
       await assertBackupCommand(ctx, scope);

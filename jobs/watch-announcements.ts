@@ -14,19 +14,21 @@ const Options = z.strictObject({
     .string()
     .min(1)
     .optional()
-    .describe('Read only this one of `announcements.sources`; default: all'),
+    .describe(
+      'Read only the source with this name in `announcements.sources`. By default, all sources are read',
+    ),
 });
 
 type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
-  summary: 'Notice new releases, fetch and verify their bundles, and plan their updates',
+  summary: 'Watch for new AI Factory releases, download and verify their bundles, and plan the updates',
   options: Options,
 
   async run(ctx) {
     const clients = clientsOf(ctx);
     const sources = sourcesOf(ctx, clients);
-    await ctx.lease(ANNOUNCEMENTS, 'reads announcements of releases');
+    await ctx.lease(ANNOUNCEMENTS, 'reading release announcements');
     const { reading, errors: unread } = await readAnnouncements(ctx, clients.announcements, sources);
     // Known releases are processed even if a source could not be read.
     const undelivered = await fetchBundles(ctx, clients);
@@ -42,7 +44,7 @@ export default defineJob({
 function clientsOf({ announcements, bundles, releaseSite: site }: Ctx): ReleaseClients {
   if (announcements === undefined || bundles === undefined || site === undefined)
     throw new PermanentError(
-      '`announcements` is not configured, so releases are not known: config/nightshift.example.yaml shows how',
+      'Nightshift cannot read release announcements, because `announcements` is not configured. See config/nightshift.example.yaml for an example',
     );
   return { announcements, bundles, site };
 }
@@ -54,7 +56,7 @@ function sourcesOf({ options }: Ctx, { announcements: { sources } }: ReleaseClie
   const names = sources.map(({ name }) => name).join(', ');
   throw new PermanentError(
     source === undefined
-      ? '`announcements.sources` names no source, so releases are not known'
-      : `\`announcements.sources\` has no ${source}; there is ${names === '' ? 'none' : names}`,
+      ? `\`announcements.sources\` is empty. Add a mailbox, archive or feed to read release announcements from`
+      : `\`announcements.sources\` has no source named ${source}. Configured sources: ${names === '' ? 'none' : names}`,
   );
 }

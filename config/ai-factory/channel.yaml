@@ -1,34 +1,35 @@
-# Whom does this site believe about releases of AI Factory?
-# Everything here carries names under .example, which nobody owns: they are those of the examples. Put your own, or
-# nothing will be believed. Keys and names are to be had from your vendor, on another way than the list itself.
+# The mailing lists, senders, hosts and keys that you trust for AI Factory releases.
+# All values here are placeholders. Copy this file, fill in your own values, and set `announcements.channel` to your copy.
+# Until you do, no real announcement is trusted. Get the names and keys from your vendor, not from the mailing list itself.
 
-# How subjects call the product; the first is today's name.
+# The names of the product in mail subjects. The first one is the current name.
 products: [AI Factory, AIsware]
 
-# List-Id of the announcement list, without < and >: the name, a dot, the host.
+# The List-Id of each announcement list, without the angle brackets.
 lists: [ai-factory-announce.lists.ai-factory.example]
 
-# Addresses that announce. Exactly these: what anybody else writes to the list is ignored or rejected.
+# The exact addresses that may announce releases. Mail from any other sender is ignored or rejected.
 senders: [release@ai-factory.example]
 
-# Hosts that bundles, checksums, signatures and notes come from, by https. Exactly these, no host below them.
+# The hosts that bundles, checksums, signatures and release notes may be downloaded from, over https.
+# Host names must match exactly: subdomains are not included.
 hosts: [downloads.ai-factory.example]
 
-# What the file of a release is called; {version} once.
+# The file name of a release bundle. It must contain {version} exactly once.
 bundle: "ai-factory-{version}.tar.gz"
 
-# Domains whose DKIM signature counts: the list's, and the vendor's.
+# The domains whose DKIM signatures are trusted: usually those of the mailing list and the vendor.
 dkim: [lists.ai-factory.example, ai-factory.example]
 
-# The name with which your own mail server begins its Authentication-Results. It must take out those that came with
-# a mail and bear this name (RFC 8601, section 5). Left out, nobody's are believed.
+# The name that your own mail server writes at the start of its Authentication-Results headers. The server must remove
+# incoming headers that use this name (RFC 8601, section 5). Without this setting, all such headers are ignored.
 ownMx: mx.bastion.example
 
-# Keys that may sign announcements, checksums and bundles. Only the fingerprints count: the file may hold other keys
-# (this one does, of nearly the same name), and they sign nothing.
+# The PGP keys that may sign announcements, checksums and bundles. Only keys with a listed fingerprint are trusted, even if
+# the key file contains others. The example file contains an untrusted key with almost the same name.
 pgp:
   fingerprints: [C43DDEB8AFDA547B24614FED6F402FEAA743A941]
-  keys: keys/release.asc # beside this file
+  keys: keys/release.asc # relative to this file
 
-# Public keys of minisign that may sign checksums and bundles.
+# The minisign public keys that may sign checksums and bundles.
 minisign: [RWQBN2xYPxKYKGMBEssf5dWaIcRxwZXlm7ZVKSJ+EkboVU3mukUx7bK5]

@@ -1,26 +1,34 @@
-# What an update of each component of AI Factory costs in downtime, in which order the components are updated, and with
-# which commands. Update plans are made from this file, and update-ai-factory carries them out: of `verify`, it makes each
-# check itself that is a command, or a command with what it has to list ("kubectl get nodes: each is Ready"); all others are
-# for people, as is what stands under `before` and `after`, and what is done node by node.
+# The update order, commands and downtime of each AI Factory component. Nightshift builds update plans from this file,
+# and the job update-ai-factory runs them.
 #
-# Classes, from the one that nobody notices on: none, management-plane-only, depends (a person has to look),
-# maintenance-window (tenants are told before), full-node (one node's capacity is gone meanwhile).
+# The job runs each entry under `verify` that is a command, or a command followed by the expected status
+# ("kubectl get nodes: each is Ready"). All other checks are instructions for operators. So are the entries under `before`
+# and `after`, and the steps of components that are updated one node at a time.
 #
-# From the product's own documentation: classes, commands, gates, checks, minutes where they are given.
-# Not documented there, and inferred here: the order between components (what is cheap or fenced first, the nodes'
-# operating system last, one node at a time). If your minor releases bring a new OpenStack, add `minor` to its `changesWith`.
-# `minutes` are left out where nobody has said how long it takes: the plan says so then.
+# The values of `downtime`, from least to most disruptive:
+#   none                   nobody notices the update
+#   management-plane-only  only management services are unavailable
+#   depends                an operator must work out the impact
+#   maintenance-window     tenants are notified in advance
+#   full-node              the capacity of one node at a time is unavailable
+#
+# The downtime values, commands, preconditions (`gates`), checks and durations come from the AI Factory documentation.
+# Where it gives no duration, `minutes` is left out, and plans report the duration as unknown. The documentation does not
+# give an order for the components. The order here is an assumption: quick changes and those that need a maintenance window
+# come first, and the operating system of the nodes comes last.
+#
+# If your minor releases include a new OpenStack version, add `minor` to `changesWith` of the openstack component.
 product: AI Factory
 source: "AI Factory documentation, service operator runbooks: SOFTWARE_UPDATES and updates/{CONFIGURATION,OPENSTACK,MANAGEMENT_CLUSTER,PAAS,NODES}, as of 21 Aug 2026"
 
 components:
-  # Changes of the inventory alone. What it costs depends on which setting changes, so no plan can say it by itself.
+  # Changes to the AI Factory inventory only. The downtime depends on which setting changes, so a plan cannot predict it.
   - id: inventory-config
     name: Configuration (inventory)
     order: 1
     downtime: depends
     impacts:
-      - change: a major OpenStack setting (a service or a node is enabled)
+      - change: a major OpenStack setting (enabling a service or a node)
         affects: all OpenStack services
         minutes: [20, 40]
         apply: [platform-setup.sh, --tags, openstack]
@@ -28,16 +36,16 @@ components:
         affects: the OpenStack services that use it
         minutes: [5, 10]
         apply: [platform-setup.sh, --reconfigure]
-      - change: variables of the management cluster, of observability or of remote metrics
-        affects: management cluster, iaas-console, observability, the scraper of remote metrics
+      - change: variables for the management cluster, observability or remote metrics
+        affects: management cluster, iaas-console, observability, the remote metrics scraper
         minutes: [10, 20]
         apply: [platform-setup.sh, --update]
-      - change: new defaults, images of glance
+      - change: new defaults or Glance images
         affects: glance, nova, neutron; ironic, magnum and designate where they are enabled
         minutes: [1, 40]
         apply: [platform-setup.sh, --tags, provision]
     verify: [platform-setup.sh --check, openstack service list, openstack endpoint list]
-    rollback: put the previous inventory.yml back and apply the same option again
+    rollback: restore the previous inventory.yml and run the same command again
 
   - id: openstack
     name: OpenStack
@@ -47,30 +55,30 @@ components:
     minutes: [60, 120]
     affected: [OpenStack API]
     tell:
-      - { who: tenants, why: "services restart, and the API is away for a short time" }
+      - { who: tenants, why: "services restart, and the API is briefly unavailable" }
     before:
-      - have a snapshot or backup of the controllers and their databases (how is the site's own matter)
+      - take a snapshot or backup of the controllers and their databases, using your own procedure
     steps:
       - [platform-setup.sh, --bootstrap, --tags, docker-registry]
       - [platform-setup.sh, --upgrade]
     verify: [platform-setup.sh --check, openstack endpoint list, openstack service list]
-    rollback: "none in place: run `platform-setup.sh --upgrade -vvv` again, else restore the snapshot and call support"
+    rollback: "there is no in-place rollback; run `platform-setup.sh --upgrade -vvv` again, and if that fails, restore the snapshot and contact support"
 
   - id: management-cluster
     name: Management cluster
     order: 3
     downtime: management-plane-only
     affected: [iaas-console, observability]
-    unaffected: [OpenStack API, tenants' workloads]
+    unaffected: [OpenStack API, tenant workloads]
     tell:
-      - { who: operators, why: "iaas-console and observability are away for a short time" }
+      - { who: operators, why: "iaas-console and observability are briefly unavailable" }
     steps:
       - [platform-setup.sh, --tags, management]
     verify:
       - "kubectl get nodes: each is Ready"
       - "kubectl get pods -A: each is Running or Completed"
     after:
-      - hand assets/kubeconfig out to operators again if it changed
+      - if assets/kubeconfig has changed, distribute the new file to operators
 
   - id: paas
     name: PaaS (iaas-console, observability)
@@ -78,28 +86,28 @@ components:
     order: 4
     downtime: none
     before:
-      - have the bundle downloaded, verified and unpacked on the bastion
-      - have the kubeconfig in the assets folder
+      - make sure that the verified bundle is unpacked on the bastion
+      - make sure that the kubeconfig is in the assets folder
     steps:
       - [platform-setup.sh, --tags, management-provision]
     verify:
       - "kubectl get pods -A: each is Running or Completed"
       - kubectl get pods -n iaas-console
       - kubectl get pods -n phoenix-observability
-    rollback: run the step again from the folder of the previous bundle, else helm rollback <release> <revision> -n <namespace>
-    note: pods restart one after the other
+    rollback: run the same command from the folder of the previous bundle, or run helm rollback <release> <revision> -n <namespace>
+    note: pods restart one at a time
 
   - id: guest-images
     name: Guest images
     changesWith: [patch, minor, major]
     order: 5
     downtime: none
-    unaffected: [instances that exist]
+    unaffected: [existing instances]
     steps:
       - [platform-setup.sh, --tags, provision]
-    verify: [openstack image list --public --status active, the new images are in that list]
+    verify: [openstack image list --public --status active, the image list includes the new images]
 
-  # Only where a release names it: point releases, kernel security patches.
+  # Only updated when an announcement names it, for example for a point release or a kernel security patch.
   - id: node-os
     name: Node OS
     order: 6
@@ -111,18 +119,18 @@ components:
     before:
       - openstack compute service set --disable --reason Re-provisioning {node}
       - live-migrate every instance off {node}
-    # Credentials of the BMC are never written into a plan; ipmitool reads the password from a file (-f).
+    # BMC credentials are never written into a plan: ipmitool reads the password from a file (-f).
     steps:
       - [platform-setup.sh, --bootstrap]
       - [ipmitool, -I, lanplus, -L, OPERATOR, -H, "{node.ipmi}", -U, "{ipmi.user}", -f, "{ipmi.passwordFile}", chassis, bootdev, pxe, options=efiboot]
       - [ipmitool, -I, lanplus, -L, OPERATOR, -H, "{node.ipmi}", -U, "{ipmi.user}", -f, "{ipmi.passwordFile}", chassis, bootparam, get, "5"]
       - [ipmitool, -I, lanplus, -L, OPERATOR, -H, "{node.ipmi}", -U, "{ipmi.user}", -f, "{ipmi.passwordFile}", power, cycle]
     gates:
-      - 0 instances are left on {node} before anything is done to it (compute nodes)
-      - "bootparam get 5 says EFI and not 'BIOS PC Compatible (legacy) boot' before the power cycle"
+      - no instances are left on {node} before you change it (compute nodes only)
+      - "'bootparam get 5' shows EFI, not 'BIOS PC Compatible (legacy) boot' before the power cycle"
     verify:
-      - /etc/os-release and uname -r are those of the release notes
+      - /etc/os-release and uname -r match the release notes
     after:
       - openstack compute service set --enable {node}
-      - move instances back if that is wanted
-    rollback: put the previous inventory.yml back, platform-setup.sh --bootstrap, power cycle again
+      - optionally, move the instances back
+    rollback: restore the previous inventory.yml, run platform-setup.sh --bootstrap, and power-cycle the node again

@@ -1,25 +1,25 @@
-# What the site has, as update plans need to know it. Copy it, put your own there, and name it as
-# `announcements.inventory`. Change `installed` once you have updated by hand: then reminders of it end. What
-# `update-ai-factory` has installed is known without that.
+# The facts about your site that update plans need. Copy this file, fill in your own values, and set
+# `announcements.inventory` to your copy. After a manual update, change `installed` to stop the reminders.
+# Nightshift keeps its own record of the versions that `update-ai-factory` installs.
 site: example
 
-# Product, by the name that it has now or had before, and the version that is installed.
+# The installed version. You can use the current name of the product or a former one.
 installed:
   AI Factory: 2.3.9
-  # Optional: components that are also released by themselves. Without an entry there are no reminders.
+  # Optional: components that also have their own releases. Without an entry, you get no reminders for that component.
   #Node OS: 2026.11.1
   #Management cluster: 1.31.3
-  #Guest images: 2026-12-15     # the day of the announcement, if it has no version
+  #Guest images: 2026-12-15     # the date of the announcement, if the release has no version number
 
-# Nodes whose operating system comes with the product, in groups of your own.
+# The nodes whose operating system is provided by AI Factory, in groups of your choice.
 nodes:
   control: [ctl1, ctl2, ctl3]
   compute: [cmp1, cmp2, cmp3]
-# How long one of them takes here, its emptying included; left out: the plan says that it does not know.
+# How many minutes it takes to drain and reprovision one node. Without this setting, plans report the time as unknown.
 minutesPerNode: 45
 
-# Who is to be told of what the downtime matrix has them told of, how long before (7d, 2w, or 5wd for working days),
-# and where.
+# For each group that the downtime matrix says to notify: the notice period (7d, 2w, or 5wd for five working days)
+# and the mail addresses.
 tell:
   tenants: { before: 5wd, at: [cloud-users@example.org] }
   operators: { before: 1d, at: [cloud-ops@example.org] }

@@ -1,5 +1,5 @@
 tests:
-  - name: installs a release that was delivered
+  - name: installs a release whose bundle is on the bastion
     before: [{ job: watch-announcements }]
     options: { release: 2.4.0 }
     answers: { update: yes }

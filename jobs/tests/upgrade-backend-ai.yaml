@@ -1,5 +1,5 @@
 tests:
-  - name: tells users the date, then stops, backs up, installs, migrates and starts
+  - name: notifies users of the start time, then stops, backs up, upgrades and restarts the cluster
     options:
       release: 24.03.11
       components: { manager: [m1], agent: [a1] }

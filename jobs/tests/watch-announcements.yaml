@@ -1,5 +1,5 @@
 tests:
-  - name: fetches and delivers an announced release, and tells operators
+  - name: downloads an announced release, copies it to the bastion, and notifies operators
     releases:
       site: example
       installed: { AI Factory: 2.3.9 }

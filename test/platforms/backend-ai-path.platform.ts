@@ -84,8 +84,8 @@ describe.skipIf(!isDebian())('Backend.AI on its real revision graphs', { timeout
     for (const to of downgrades) {
       const { report } = await run.waits(`manual steps for ${to}`);
       // The operator does what the plan announced before the first stop.
-      const step = report?.lines?.find((line) => line.startsWith(`manual step for ${to}: downgrade`)) ?? '';
-      expect(step).toMatch(/This (loses no|damages) data/);
+      const step = report?.lines?.find((line) => line.startsWith(`Manual step for ${to}: downgrade`)) ?? '';
+      expect(step).toMatch(/The downgrade (loses no|damages) data/);
       await sh(`${ENVIRONMENT}/bin/${/alembic downgrade \w+/.exec(step)![0]}`);
       await run.answer(`${to}: by hand`, 'yes');
     }

@@ -62,7 +62,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     const asked = await daemon.until(id, ({ waiting }) => waiting?.for.includes('manual steps') === true);
     expect(asked.error).toBeUndefined();
     expect(asked.report?.lines?.[0]).toMatch(
-      /^manual step for 25\.13\.0: replace wsproxy with app-proxy-coordinator/,
+      /^Manual step for 25\.13\.0: replace wsproxy with app-proxy-coordinator/,
     );
     addUnit(machines, 'app-proxy-coordinator', 10200);
     addUnit(machines, 'app-proxy-worker', 10201);
@@ -72,7 +72,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     const { error, report } = await daemon.until(id);
 
     expect(error).toBeUndefined();
-    expect(report?.headline).toBe('Backend.AI is upgraded to 25.13.0, and every component answers.');
+    expect(report?.headline).toBe(
+      'Backend.AI has been upgraded to 25.13.0, and all components passed their health checks.',
+    );
     expect(await sh('systemctl show --value -p ActiveState backendai-wsproxy')).toBe('inactive');
     expect(await sh(listApplied(`${COORDINATOR}/sqlite`))).toBe('p1 p3');
     expect(await daemon.mail('end your sessions')).toContain('To: users@example.org');
@@ -91,7 +93,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
   it('is not stopped if the app-proxy database cannot be read', async () => {
     const { error } = await daemon.run('--go', '--option', 'appProxyAlembic=/home/bai/missing.ini');
 
-    expect(error).toMatch(/^nothing was stopped, because the app-proxy database .*No config file/);
+    expect(error).toMatch(/^Backend\.AI was not stopped, because the app proxy database .*No config file/);
   });
 
   it('migrates the app-proxy database, and fails if a component is active but does not answer', async () => {
@@ -101,7 +103,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     await approve(id, 'upgrade to 25.13.1');
 
     expect((await daemon.until(id)).error).toMatch(
-      /not healthy in 25\.13\.1: .*app-proxy-worker on bai \(\S+ curl: \(7\)/,
+      /unhealthy after starting 25\.13\.1: .*app-proxy-worker on bai \(\S+ curl: \(7\)/,
     );
     expect(await sh('systemctl is-active backendai-app-proxy-worker')).toBe('active');
     expect(await sh(listApplied(`${COORDINATOR}/sqlite`))).toBe('p1 p2 p3 p4');

@@ -165,7 +165,7 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     };
 
     expect(await get([])).toBe('bundle');
-    await expect(get(['127.0.0.1'])).rejects.toThrow('not a public one');
+    await expect(get(['127.0.0.1'])).rejects.toThrow('not a public address');
     vi.stubEnv('https_proxy', `http://night:wrong@${proxy}`);
     expect(await get([], { 'service.test': '127.0.0.1' })).toBe('bundle');
   });

@@ -11,3 +11,11 @@ export async function stepLabeller(journal: readonly JournalEntry[] = []): Promi
   // A later module takes precedence: `remember 1` of patch-compliance also fits a pattern for hypervisors.
   return (key) => labellers.map((label) => label(key)).findLast(Boolean) ?? key;
 }
+
+/** Labels each step by the first pattern that matches its whole key. `$1` in a label stands for the first group. */
+export function labelsByPattern(labels: readonly (readonly [key: RegExp, label: string])[]): StepLabels {
+  return () => (key) => {
+    const match = labels.find(([pattern]) => pattern.test(key));
+    return match && key.replace(...match);
+  };
+}

@@ -68,11 +68,15 @@ export function releaseOf(
   const found = Map.groupBy(parts, ({ release }) => release);
   const [release] = found.keys();
   if (found.size > 1 || typeof release !== 'string') {
-    const says = [...found].map(([release, those]) => `${formatParts(those)} (${release ?? 'nothing'})`);
-    return { refused: `not all components have the same release: ${formatList(says)}` };
+    const says = [...found].map(
+      ([release, those]) => `${formatParts(those)} (${release ?? 'not installed'})`,
+    );
+    return { refused: `the components have different releases installed: ${formatList(says)}` };
   }
   const stopped = parts.filter(({ runs }) => !runs);
-  return stopped.length === 0 ? { release } : { refused: `not running: ${formatParts(stopped)}` };
+  return stopped.length === 0
+    ? { release }
+    : { refused: `these components are not running: ${formatParts(stopped)}` };
 }
 
 /** Each environment once: parts may share one, and two pip processes must not change it at the same time. */

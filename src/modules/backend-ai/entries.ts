@@ -30,11 +30,11 @@ export type MigrationPlan = {
 export const TAKE_BACK: Readonly<Record<string, { readonly to: string; readonly harm: string }>> = {
   '24.12': {
     to: 'e9e574a6e22d',
-    harm: 'This loses no data, but it fails if an endpoint has no image or the name of a virtual folder has more than 64 characters',
+    harm: 'The downgrade loses no data, but it fails if an endpoint has no image or if the name of a virtual folder is longer than 64 characters',
   },
   '26.7': {
     to: 'c7e1a9d4f6b2',
-    harm: 'This damages data: the usage figures for fair share (table usage_bucket_entries) are wrong until 26.8 recalculates them from the records that are still kept',
+    harm: 'The downgrade damages data: the fair-share usage figures (table usage_bucket_entries) will be wrong until 26.8 recalculates them from the remaining records',
   },
 };
 
@@ -80,18 +80,18 @@ export async function planMigrations(
 export function whyNotMigratable({ from, to }: Hop, way: MigrationMethod): string | undefined {
   if (way.by !== 'none') return undefined;
   if ('unknown' in way)
-    return `the database of ${from} has ${formatCount(way.unknown.length, 'revision')} that ${to} does not know (${formatList(way.unknown, 3)})`;
-  return `the database of ${from} lacks ${formatCount(way.missing.length, 'revision')} that ${to} has no way to add (${formatList(way.missing, 3)})`;
+    return `the ${from} database has ${formatCount(way.unknown.length, 'Alembic revision')} that ${to} does not recognize (${formatList(way.unknown, 3)})`;
+  return `the ${from} database is missing ${formatCount(way.missing.length, 'Alembic revision')} that ${to} cannot apply (${formatList(way.missing, 3)})`;
 }
 
 function formatRefusal(hop: Hop, way: MigrationMethod, entry: string | undefined): string {
   const why = whyNotMigratable(hop, way);
   if (entry !== undefined)
-    return `${why}. ${entry} can migrate it, and the line may be entered there as well: --option release=${entry}`;
+    return `${why}. ${entry} can migrate the database, and you can upgrade to it directly with --option release=${entry}`;
   const line = hop.major
-    ? `no later release of ${lineOf(hop.to)} can migrate it either`
-    : 'no release may be skipped';
-  return `${why}, and ${line}. Ask the developers of Backend.AI, or wait for a release that can; --option release=${hop.from} upgrades as far as possible`;
+    ? `no later ${lineOf(hop.to)} release can migrate the database either`
+    : 'releases cannot be skipped';
+  return `${why}, and ${line}. Ask the Backend.AI developers, or wait for a release that can migrate it. To upgrade as far as possible, use --option release=${hop.from}`;
 }
 
 /** Later releases of the same line, oldest first. */

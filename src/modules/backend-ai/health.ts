@@ -47,7 +47,8 @@ export function healthFaultOf(
 ): HealthFault | undefined {
   const status = stdout.slice(-3);
   if (exit === 0 && /^[2-4]\d\d$/.test(status)) return undefined;
-  const what = exit === 0 ? `HTTP ${status}` : stderr.trim().split('\n')[0] || `exit ${exit}`;
+  const what =
+    exit === 0 ? `HTTP ${status}` : stderr.trim().split('\n')[0] || `curl exited with code ${exit}`;
   return { part, why: `${urlOf(part, urls)}: ${what}`, unreachable: exit !== 0 && exit !== CURL_TIMED_OUT };
 }
 

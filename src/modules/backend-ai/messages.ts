@@ -16,7 +16,7 @@ export interface UpgradeDurations {
 const SOURCES = 'https://github.com/lablup/backend.ai/blob/main';
 
 export const SET_WATCHER_TOKEN =
-  'set a token for the agent watchers, unless it is set: backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"';
+  'set a token for the agent watchers, unless one is already set: backend.ai mgr etcd put config/watcher/token "$(openssl rand -hex 32)"';
 
 /**
  * Manual steps by the line that is entered. They are done in this order while everything is stopped and the old release
@@ -25,20 +25,20 @@ export const SET_WATCHER_TOKEN =
  */
 const BY_HAND: Readonly<Record<string, readonly string[]>> = {
   '23.03': [
-    'remove every container of a compute session: none may run when an agent of 23.03 starts',
-    'migrate virtual folders to the v3 structure, now or soon: python -m ai.backend.storage.migration -h',
+    'remove all compute session containers, because none may be running when a 23.03 agent starts',
+    'migrate virtual folders to the v3 structure, now or soon after the upgrade: python -m ai.backend.storage.migration -h',
   ],
   '23.09': [
-    'add the sections webserver, logging and debug to webserver.conf, and write session.redis.host and session.redis.port as session.redis.addr',
+    'add the sections [webserver], [logging] and [debug] to webserver.conf, and replace session.redis.host and session.redis.port with session.redis.addr',
   ],
-  '24.09': ['upgrade PostgreSQL from 15.1 to 16.3: dump its data first, restore it afterwards'],
+  '24.09': ['upgrade PostgreSQL from 15.1 to 16.3: dump its data first, and restore the dump afterwards'],
   '24.12': [
     'move the etcd key config/network/overlay to config/plugins/network/overlay',
-    'adapt everything that reads the database column endpoints.desired_session_count: its new name is replicas',
+    'update any tool that reads the database column endpoints.desired_session_count, which is renamed to replicas',
   ],
   '26.10': [
     SET_WATCHER_TOKEN,
-    'copy the etcd keys under config/redis to the table [redis] of manager.toml, agent.toml and storage-proxy.toml, then delete them',
+    'copy the etcd keys under config/redis to the [redis] section of manager.toml, agent.toml and storage-proxy.toml, then delete the keys from etcd',
   ],
 };
 
@@ -55,13 +55,13 @@ export function byHandFor(
   const back = takesBack.includes(to) ? TAKE_BACK[lineOf(to)] : undefined;
   const taking =
     back &&
-    `downgrade the database, with ${from} still installed and in the manager's folder: alembic downgrade ${back.to}. ${back.harm}. First make sure that the backup can be restored`;
+    `downgrade the database while ${from} is still installed, by running this in the manager's folder: alembic downgrade ${back.to}. ${back.harm}. Before you start, make sure that the backup can be restored`;
   const ofLine = major ? [...(taking === undefined ? [] : [taking]), ...(BY_HAND[lineOf(to)] ?? [])] : [];
   const known = [...new Set([...ofLine, ...(forecast?.hops[to]?.byHand ?? [])])];
   if (python === null) return known;
   return [
     ...known,
-    `recreate each Python environment in its old place, with Python ${python} and the other packages that were installed there`,
+    `recreate each Python environment at the same path with Python ${python}, and reinstall the other packages that it contained`,
   ];
 }
 
@@ -112,9 +112,9 @@ export function describeUpgrades(
   );
   const unreachable = Map.groupBy(forecast?.unreachable ?? [], ({ part }) => part.component);
   return {
-    headline: `Backend.AI ${first.from} to ${last.to}: ${formatCount(hops.length, 'upgrade')}, ${majors === 0 ? 'none' : majors} of them major. Total downtime: ${formatEstimate(allDownMs(hops, minutes))}.`,
+    headline: `Upgrading Backend.AI from ${first.from} to ${last.to} takes ${formatCount(hops.length, 'upgrade')} (${majors === 0 ? 'no' : majors} major). Total downtime: ${formatEstimate(allDownMs(hops, minutes))}.`,
     sheet: {
-      columns: ['#', 'from', 'to', 'kind', 'stands still', 'database', 'needs you'],
+      columns: ['#', 'from', 'to', 'kind', 'downtime', 'database', 'manual work'],
       rows: hops.map((hop, i) => [
         i + 1,
         hop.from,
@@ -122,22 +122,22 @@ export function describeUpgrades(
         hop.major ? 'major' : 'minor',
         formatEstimate(downMs(hop, minutes)),
         expected[i] === undefined ? 'unknown' : formatRevisions(expected[i].revisions),
-        byHand[i]!.length === 0 ? 'no' : formatCount(byHand[i]!.length, 'step'),
+        byHand[i]!.length === 0 ? 'none' : formatCount(byHand[i]!.length, 'step'),
       ]),
     },
     lines: [
-      ...hops.flatMap(({ to }, i) => byHand[i]!.map((what) => `manual step for ${to}: ${what}`)),
+      ...hops.flatMap(({ to }, i) => byHand[i]!.map((what) => `Manual step for ${to}: ${what}`)),
       ...[...unreachable.values()].map(
         (faults) =>
-          `only systemd is asked about ${formatList(faults.map(formatHealthFault), 2)}: the option health names another address`,
+          `The health check cannot reach ${formatList(faults.map(formatHealthFault), 2)}, so only the systemd state will be checked. To use a different URL, set the \`health\` option.`,
       ),
       ...(expected.some((one) => one?.revisions.appProxy)
-        ? ['the app-proxy database is migrated: the backup has to include it']
+        ? ['The app proxy database will be migrated. Make sure that the backup includes it.']
         : []),
       sessions.length === 0
-        ? 'no compute session runs now'
-        : `it waits for ${formatSessions(sessions)} to end: tell their users`,
-      `read the changes of each release first: ${changelogsOf(hops)}`,
+        ? 'No compute sessions are running.'
+        : `The upgrade will wait for ${formatSessions(sessions)} to end. Notify the users who own them.`,
+      `Read the changelog of each release first: ${changelogsOf(hops)}`,
     ],
   };
 }
@@ -160,19 +160,19 @@ export function askToBegin(
   const next = hops[asked.length];
   const later = asked.slice(1).flatMap((hop) => {
     const steps = byHandFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast);
-    return steps.length === 0 ? [] : `${hop.to} needs you to ${steps.join('; to ')}.`;
+    return steps.length === 0 ? [] : `For ${hop.to}, you will need to ${steps.join('; to ')}.`;
   });
   const through = asked.slice(1).map((hop) => hop.to);
   return [
-    `May Backend.AI be upgraded from ${from} to ${to}${through.length === 0 ? '' : `, and on to ${formatList(through, 3)}`}?`,
-    `${major ? 'This is a major upgrade. ' : ''}Everything is down for ${formatEstimate(allDownMs(asked, minutes))} in total.`,
+    `Upgrade Backend.AI from ${from} to ${to}${through.length === 0 ? '' : `, and then to ${formatList(through, 3)}`}?`,
+    `${major ? 'This is a major upgrade. ' : ''}The whole cluster will be down for ${formatEstimate(allDownMs(asked, minutes))} in total.`,
     isAtLeast(from, '26.4.0')
-      ? 'Before that, the upgrade waits until no compute session runs. The manager is frozen, but its v2 API still accepts new ones: tell the users.'
-      : 'Before that, the manager accepts no new compute sessions, and the upgrade waits for running ones: tell their users.',
-    byHand.length > 0 && `You are needed again while everything is down, to ${byHand.join('; to ')}.`,
+      ? 'The upgrade first waits for all compute sessions to end. The manager will be frozen, but its v2 API still accepts new sessions, so ask the users not to start any.'
+      : 'The upgrade first stops the manager from accepting new compute sessions, and waits for running sessions to end. Notify the users who own them.',
+    byHand.length > 0 && `While the cluster is down, you will need to ${byHand.join('; to ')}.`,
     ...later,
-    next !== undefined && `You will be asked again before ${next.to}.`,
-    `Read what changes: ${changelogsOf(asked)}`,
+    next !== undefined && `You will be asked again before the upgrade to ${next.to}.`,
+    `Read the changelog: ${changelogsOf(asked)}`,
   ]
     .filter(Boolean)
     .join(' ');
@@ -200,5 +200,5 @@ export function backMail(release: string) {
 /** Asked once everything is stopped. */
 export function askWhetherDone({ from, to }: Hop, byHand: readonly string[]): string {
   const tasks = byHand.map((what, i) => `(${i + 1}) ${what}`).join('; ');
-  return `Are the manual steps for ${to} done? Backend.AI is down, and its database is backed up. In this order: ${tasks}. Yes installs ${to}. No starts ${from} again as it is: first undo what you have done.`;
+  return `Have you completed the manual steps for ${to}? Backend.AI is down, and its database has been backed up. Do these steps in order: ${tasks}. Answer yes to install ${to}. To restart ${from} instead, first undo your changes, then answer no.`;
 }

@@ -49,10 +49,10 @@ export function environmentsAt(
 export function whyNoSuccessor(hosts: ComponentHosts, hops: readonly Hop[]): string | undefined {
   const hop = hops.find((one) => replacesWsproxy(hosts, one));
   if (hop === undefined || SUCCESSORS.every((component) => hosts[component] !== undefined)) return undefined;
-  return `${hop.to} replaces wsproxy with ${formatList(SUCCESSORS)}. Add their hosts to the option components, and keep wsproxy there; they need not be installed yet. --option release=${hop.from} upgrades as far as possible without them`;
+  return `${hop.to} replaces wsproxy with ${formatList(SUCCESSORS)}. Add their hosts to the \`components\` option, and keep wsproxy in that option too. The new components do not have to be installed yet. To upgrade as far as possible without them, use --option release=${hop.from}`;
 }
 
 /** The manual step. `alembicIni`: where the job expects the coordinator's Alembic configuration. */
 export function describeReplacement(alembicIni: string): string {
-  return `replace wsproxy with ${formatList(SUCCESSORS)}: disable the unit backendai-wsproxy, create their Python environments, configuration files and units, the coordinator's database and ${alembicIni}, and point the resource groups at the coordinator (the job installs, migrates and starts them)`;
+  return `replace wsproxy with ${formatList(SUCCESSORS)}: disable the unit backendai-wsproxy; create Python environments, configuration files and systemd units for the new components; create the coordinator's database and ${alembicIni}; and point the resource groups at the coordinator (the job installs, migrates and starts the new components)`;
 }

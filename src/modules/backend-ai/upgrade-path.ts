@@ -43,7 +43,9 @@ export function planUpgradePath(
   const last = to === undefined ? newestOf(releases, first.line)! : find(releases, to);
   if (last === undefined) return { refused: whyUnknown(to!, releases) };
   if (compare(first, last) > 0)
-    return { refused: `${first.name} is newer than ${last.name}: downgrades are not possible` };
+    return {
+      refused: `the installed release ${first.name} is newer than ${last.name}, and downgrades are not possible`,
+    };
 
   const way: ParsedRelease[] = [first];
   for (let at = first; at !== last; way.push(at)) at = next(at, last, { releases, shortest });
@@ -92,7 +94,7 @@ function compare(a: ParsedRelease, b: ParsedRelease): number {
 function whyUnknown(text: string, releases: readonly ParsedRelease[]): string {
   const wanted = parse(text);
   const newest = releases.at(-1)?.name ?? 'none';
-  if (wanted === undefined) return `${text} is not a final release; the newest is ${newest}`;
+  if (wanted === undefined) return `${text} is not a final release. The newest release is ${newest}`;
   const near = newestOf(releases, wanted.line);
-  return `${text} was not published; the newest${near ? ' of its line' : ''} is ${near?.name ?? newest}`;
+  return `${text} is not in the package index. The newest release${near ? ' of that series' : ''} is ${near?.name ?? newest}`;
 }

@@ -244,7 +244,7 @@ describe('an mbox', () => {
 
     await expect(failed).rejects.toMatchObject({ name: 'SourceError', retryable: false });
     await expect(failed).rejects.toThrow(
-      /^announcements\.sources\.archive: not an mbox file: it does not begin with/,
+      /^announcements\.sources\.archive: the file is not in mbox format: its first line is not/,
     );
   });
 });

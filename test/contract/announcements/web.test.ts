@@ -182,7 +182,7 @@ describe('an archive', () => {
       title: 'that is no archive',
       body: Buffer.from('<html>Sign in</html>'),
       retryable: false,
-      says: 'not an mbox file',
+      says: 'not in mbox format',
     },
   ])(
     '$title is an error that names no secret, and leaves nothing half',
@@ -250,9 +250,9 @@ describe('a feed', () => {
     [
       'declares entities of its own',
       '<!DOCTYPE x [<!ENTITY a "b">]><rss/>',
-      'it declares XML entities, which is not allowed',
+      'the feed declares XML entities, which are not allowed',
     ],
-    ['is no feed', '<html><body>Sign in</body></html>', 'not a feed: neither RSS nor Atom'],
+    ['is no feed', '<html><body>Sign in</body></html>', 'the document is not an RSS or Atom feed'],
     ['is nothing', '', ''],
   ])('that %s is rejected', (_, xml, says) => {
     expect(() => readNewsFeed(xml)).toThrow(says);

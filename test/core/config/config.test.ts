@@ -770,12 +770,12 @@ jobs:
     [
       'credentials for a source that needs none',
       'list: { folder: x, ca: ca.pem }',
-      'announcements.sources.list.ca: requires archive or feed',
+      'announcements.sources.list.ca: can only be used with an `archive` or `feed` source',
     ],
     [
       'a delivery to a relative path',
       'list: { folder: x } }, bundles: { deliver: { host: b, dir: "../x" }',
-      'announcements.bundles.deliver.dir: "../x" is not an absolute path of letters, digits and . _ - (/srv/bundles)',
+      'announcements.bundles.deliver.dir: "../x" must be an absolute path such as /srv/bundles. It may contain letters, digits, spaces, dots, underscores and hyphens, but no ".."',
     ],
   ])('reports an error in an announcement source for %s', async (_, sources, fault) => {
     const mailboxes = 'mailboxes: { announcements: { imap: "imaps://imap", user: u, password: env:PW } }';

@@ -24,7 +24,7 @@ function seen(text: string): readonly InstalledPart[] {
   }));
 }
 
-it('lists managers first, and an agent and its watcher in one environment', () => {
+it('lists managers first, and puts an agent and its watcher in the same Python environment', () => {
   expect(PARTS.map(({ component, host, environment }) => `${component} ${host} ${environment}`)).toEqual([
     'manager m1 /home/bai/manager/.venv',
     'manager m2 /home/bai/manager/.venv',
@@ -42,32 +42,35 @@ it('lists managers first, and an agent and its watcher in one environment', () =
 
 it.each([
   ['24.03.9 24.03.9 24.03.9 24.03.9', { release: '24.03.9' }],
-  ['24.03.9 24.03.9! 24.03.9 24.03.9!', { refused: 'not running: manager on m2 and agent on a1' }],
+  [
+    '24.03.9 24.03.9! 24.03.9 24.03.9!',
+    { refused: 'these components are not running: manager on m2 and agent on a1' },
+  ],
   [
     '24.03.9 24.03.9 24.03.10 24.03.10!',
     {
       refused:
-        'not all components have the same release: manager on m1 and manager on m2 (24.03.9) and agent-watcher on a1 and agent on a1 (24.03.10)',
+        'the components have different releases installed: manager on m1 and manager on m2 (24.03.9) and agent-watcher on a1 and agent on a1 (24.03.10)',
     },
   ],
   [
     '- - - -',
     {
       refused:
-        'not all components have the same release: manager on m1, manager on m2, agent-watcher on a1 and agent on a1 (nothing)',
+        'the components have different releases installed: manager on m1, manager on m2, agent-watcher on a1 and agent on a1 (not installed)',
     },
   ],
-])('has a release if all parts have it and are running: %s', (parts, release) => {
+])('reports the installed release only if all components have it and are running: %s', (parts, release) => {
   expect(releaseOf(seen(parts))).toEqual(release);
 });
 
-it('counts a session once, however many containers on however many hosts it has', () => {
+it('counts a compute session once, even if it has several containers on several hosts', () => {
   const sessions = [...readSessions('a1', '4f1c s1\n77aa s1\n9b0d s2'), ...readSessions('a2', '01ee s1')];
 
   expect(formatSessions(sessions)).toBe('2 compute sessions on a1 and a2');
 });
 
-it('counts a container without a session label', () => {
+it('counts a container without a session label as a separate session', () => {
   expect(readSessions('a1', '4f1c \n77aa')).toEqual([
     { id: '4f1c', host: 'a1' },
     { id: '77aa', host: 'a1' },

@@ -11,7 +11,7 @@ import {
   revisionsOf,
 } from '../../../src/modules/backend-ai/database.ts';
 
-it('reads a history from either command', () => {
+it('parses the revision history from both Alembic and apply-missing-revisions', () => {
   expect(
     revisionsOf(`r3 -> r4 (head), turn a -> b round
 r1, r2 -> r3 (mergepoint), merge
@@ -26,23 +26,37 @@ r1, r2 -> r3 (mergepoint), merge
 /** A history written with the oldest revision first. */
 const history = (text: string): readonly string[] => text.split(' ').toReversed();
 
-describe('a database under another release', () => {
+describe('comparing a database with the revisions of a new release', () => {
   it.each([
-    ['lacks nothing if the new release only adds revisions at the end', 'a b c', 'a b c', 'a b c d', [], 'c'],
-    ['lacks revisions that were inserted before', 'a b d', 'a b c d', 'a b c d e', ['c'], 'b'],
-    ['lacks nothing after a downgrade', 'a b d', 'a b', 'a b c d e', [], 'b'],
-  ])('%s', (_, had, upToNow, all, missing, fork) => {
+    [
+      'is missing no revisions if the new release only adds revisions at the end',
+      'a b c',
+      'a b c',
+      'a b c d',
+      [],
+      'c',
+    ],
+    [
+      'is missing revisions that were inserted before its current revision',
+      'a b d',
+      'a b c d',
+      'a b c d e',
+      ['c'],
+      'b',
+    ],
+    ['is missing no revisions after a downgrade', 'a b d', 'a b', 'a b c d e', [], 'b'],
+  ])('the database %s', (_, had, upToNow, all, missing, fork) => {
     expect(missingOf(history(had), history(upToNow))).toEqual(missing);
     expect(forkOf(history(had), history(all))).toBe(fork);
   });
 
-  it('shares the history up to the last common revision', () => {
+  it('finds the last revision that two histories have in common', () => {
     expect(forkOf(history('a b x y'), history('a b c d'))).toBe('b');
     expect(forkOf(history('x y'), history('a b'))).toBeUndefined();
   });
 });
 
-it('tries the histories of the old line, from the installed release down', () => {
+it('tries the revision histories of the old release series, from the installed release backwards', () => {
   const published = ['24.03.9', '24.03.10', '24.03.11', '24.09.0', '23.09.10', '24.03.2'];
   expect(likelyDumps('24.03.10', published)).toEqual(['24.03.10', '24.03.9', '24.03.2']);
 });
@@ -51,11 +65,14 @@ it.each([
   [['c', 'e'], true],
   [['e'], false],
   [['b', 'c', 'e'], false],
-])('accepts a history that adds all missing revisions and no applied one: %s', (adds, isRight) => {
-  expect(isRightDump(adds, { had: ['d', 'b', 'a'], missing: ['c'] })).toBe(isRight);
-});
+])(
+  'accepts a stored history only if it adds every missing revision and no revision that is already applied: %s',
+  (adds, isRight) => {
+    expect(isRightDump(adds, { had: ['d', 'b', 'a'], missing: ['c'] })).toBe(isRight);
+  },
+);
 
-it('reads what a release ships', () => {
+it('parses the revisions and stored histories in a release package', () => {
   expect(parseShippedMigrations('<base> -> r1\nr1, r2 -> r3\ndump 24.03.11 r1 r2\n')).toEqual({
     revisions: [
       { id: 'r1', follows: [] },
@@ -66,11 +83,14 @@ it('reads what a release ships', () => {
 });
 
 it.each<[string, string, readonly string[], object | undefined]>([
-  ['one revision', 'a -> b\nb -> c', ['b'], { after: 'a', last: 'b' }],
-  ['several in a row', 'a -> b\nb -> c\nc -> d', ['c', 'b'], { after: 'a', last: 'c' }],
-  ['two with another between them', 'a -> b\nb -> c\nc -> d', ['b', 'd'], undefined],
-  ['two side by side', 'a -> b\na -> c\nb, c -> d', ['b', 'c'], undefined],
+  ['a single revision', 'a -> b\nb -> c', ['b'], { after: 'a', last: 'b' }],
+  ['consecutive', 'a -> b\nb -> c\nc -> d', ['c', 'b'], { after: 'a', last: 'c' }],
+  ['separated by an applied revision', 'a -> b\nb -> c\nc -> d', ['b', 'd'], undefined],
+  ['on parallel branches', 'a -> b\na -> c\nb, c -> d', ['b', 'c'], undefined],
   ['a merge', 'a -> b\na -> c\nb, c -> d', ['d'], undefined],
-])('decides whether %s can be applied separately', (_, history, missing, gap) => {
-  expect(gapOf(missing, historyOf(history))).toEqual(gap);
-});
+])(
+  'decides whether missing revisions can be applied on their own if they are %s',
+  (_, history, missing, gap) => {
+    expect(gapOf(missing, historyOf(history))).toEqual(gap);
+  },
+);

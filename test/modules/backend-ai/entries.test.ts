@@ -72,12 +72,12 @@ function between(release: string, last: string): ReadonlySet<string> {
   return found;
 }
 
-describe('the database of Backend.AI', () => {
+describe('planning Backend.AI database migrations', () => {
   it.each<[string, boolean, number, readonly string[]]>([
     ['release by release', false, 131, ['24.12.0', '26.7.0']],
-    ['by the last release of each line', true, 29, ['24.12.1', '26.7.0']],
+    ['through the last release of each series', true, 29, ['24.12.1', '26.7.0']],
   ])(
-    'is migrated from 23.03.12 to 26.8.1 %s, with no revision missing on the way',
+    'migrates the database from 23.03.12 to 26.8.1 %s, without missing a revision',
     async (_, shortest, count, back) => {
       const entries = await plan(pathOf('23.03.12', '26.8.1', shortest));
 
@@ -104,26 +104,30 @@ describe('the database of Backend.AI', () => {
     },
   );
 
-  it('cannot be migrated in two of 136 upgrades, and is downgraded for two others', async () => {
+  it('finds that 2 of 136 real upgrades cannot migrate the database, and that 2 others need a downgrade first', async () => {
     const hops = pathOf('23.03.12', '26.8.1');
     const ends = await Promise.all(hops.map((hop) => plan([hop])));
 
     expect(hops).toHaveLength(136);
     expect(ends.flatMap((end) => ('refused' in end ? end.refused : []))).toEqual([
-      expect.stringMatching(/^the database of 23\.09\.11 lacks 6 revisions .* --option release=24\.03\.2$/),
-      expect.stringMatching(/^the database of 24\.03\.11 lacks 4 revisions .* --option release=24\.09\.4$/),
+      expect.stringMatching(
+        /^the 23\.09\.11 database is missing 6 Alembic revisions .* --option release=24\.03\.2$/,
+      ),
+      expect.stringMatching(
+        /^the 24\.03\.11 database is missing 4 Alembic revisions .* --option release=24\.09\.4$/,
+      ),
     ]);
     expect(ends.flatMap((end) => ('refused' in end ? [] : end.takesBack))).toEqual(['24.12.0', '26.7.0']);
   });
 
-  it('stops at a release that no later one can upgrade', async () => {
+  it('refuses the upgrade if no later release can migrate the database', async () => {
     const revisions = [...shipped('26.8.1').revisions, { id: 'fix', follows: [headOf('26.8.1')] }];
     const next = { from: '26.8.1', to: '26.9.0', major: true };
     const shippedBy = async (release: string) => shipped(release === '26.9.0' ? '26.8.1' : release);
 
     expect(await planMigrations([next], { had: wholeHistory(revisions), published, shippedBy })).toEqual({
       refused:
-        'the database of 26.8.1 has 1 revision that 26.9.0 does not know (fix), and no later release of 26.9 can migrate it either. Ask the developers of Backend.AI, or wait for a release that can; --option release=26.8.1 upgrades as far as possible',
+        'the 26.8.1 database has 1 Alembic revision that 26.9.0 does not recognize (fix), and no later 26.9 release can migrate the database either. Ask the Backend.AI developers, or wait for a release that can migrate it. To upgrade as far as possible, use --option release=26.8.1',
     });
   });
 });

@@ -7,11 +7,14 @@ it.each([
   ['>=3.12,<3.13', '<3.13,>=3.12', null],
   ['==3.12.*', '>=3.12,<3.13', null],
   ['>=3.12,<3.13', undefined, null],
-])('from Python %s to %s, the new version is %s', (before, after, needed) => {
-  expect(changedPython(before, after)).toBe(needed);
-});
+])(
+  'when the Python requirement changes from %s to %s, reports the new requirement as %s',
+  (before, after, needed) => {
+    expect(changedPython(before, after)).toBe(needed);
+  },
+);
 
-it("knows which releases may need the watcher's token", () => {
+it('identifies the releases that may need a token for the agent watcher', () => {
   const releases = ['24.09.14', '26.4.9', '26.4.10', '26.4.11', '26.8.1', '26.9.0', '26.10.0'];
 
   expect(releases.filter(mayNeedWatcherToken)).toEqual(['26.4.11', '26.9.0', '26.10.0']);

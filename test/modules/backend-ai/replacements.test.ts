@@ -12,18 +12,21 @@ it.each([
   ['25.13.0', BOTH, NEW],
   ['26.1.0', BOTH, NEW],
   ['25.12.1', NEW, NEW],
-])('runs %s with the proxy that it has', (release, configured, running) => {
-  expect(componentsAt(configured, release)).toEqual(running);
-});
+])(
+  'selects either wsproxy or the app proxy, as appropriate for release %s',
+  (release, configured, running) => {
+    expect(componentsAt(configured, release)).toEqual(running);
+  },
+);
 
-it('names the successors of wsproxy if a later upgrade needs their hosts', () => {
+it('names the app proxy components if a later upgrade needs hosts for them', () => {
   const hops = [
     { from: '25.12.0', to: '25.12.1', major: false },
     { from: '25.12.1', to: '25.13.4', major: true },
   ];
 
   expect(whyNoSuccessor(OLD, hops)).toMatch(
-    /^25\.13\.4 replaces wsproxy with app-proxy-coordinator and app-proxy-worker\..*release=25\.12\.1 /,
+    /^25\.13\.4 replaces wsproxy with app-proxy-coordinator and app-proxy-worker\..*release=25\.12\.1$/,
   );
   expect(whyNoSuccessor(OLD, hops.slice(0, 1))).toBeUndefined();
   expect(whyNoSuccessor(BOTH, hops)).toBeUndefined();

@@ -26,7 +26,7 @@ function wayOf(from: string, wanted: string | undefined, published = MANUAL, sho
   return 'refused' in path ? path.refused : path.hops.map((hop) => `${hop.to}${hop.major ? '!' : ''}`);
 }
 
-describe('the path to a release', () => {
+describe('planning the upgrade path', () => {
   it.each<[string, string, readonly string[]]>([
     ['23.09.10', '24.03.0', ['24.03.0!']],
     ['23.09.10', '24.03.5', ['24.03.5!']],
@@ -39,7 +39,7 @@ describe('the path to a release', () => {
     ],
     ['24.03.3', '24.03.5', ['24.03.4', '24.03.5']],
     ['24.3.5', '24.03.5', []],
-  ])('is that of the manual from %s to %s', (from, wanted, way) => {
+  ])('follows the Backend.AI manual when upgrading from %s to %s', (from, wanted, way) => {
     expect(wayOf(from, wanted)).toEqual(way);
   });
 
@@ -49,21 +49,36 @@ describe('the path to a release', () => {
     ['24.09.14', '25.2.0', false, ['24.12.0!', '24.12.1', '25.1.0!', '25.1.1', '25.2.0!']],
     ['23.09.8', undefined, false, ['23.09.10', '23.09.11']],
     ['24.09.13', '25.2.0', true, ['24.09.14', '24.12.1!', '25.1.1!', '25.2.0!']],
-  ])('contains only published releases, from %s to %s (shortest: %s)', (from, wanted, shortest, way) => {
-    expect(wayOf(from, wanted, PUBLISHED, shortest)).toEqual(way);
-  });
+  ])(
+    'uses only published releases when upgrading from %s to %s (shortest: %s)',
+    (from, wanted, shortest, way) => {
+      expect(wayOf(from, wanted, PUBLISHED, shortest)).toEqual(way);
+    },
+  );
 
   it.each([
-    ['24.03.5', '23.09.10', '24.03.5 is newer than 23.09.10: downgrades are not possible'],
-    ['24.03.5', '24.03.1', '24.03.1 was not published; the newest of its line is 24.03.11'],
-    ['23.09.9', '23.09.10', '23.09.9 was not published; the newest of its line is 23.09.11'],
-    ['24.03.5', 'latest', 'latest is not a final release; the newest is 25.2.0'],
-    ['23.09.9rc1', '24.03.5', '23.09.9rc1 is not a final release; the newest is 25.2.0'],
-  ])('is refused from %s to %s', (from, wanted, why) => {
+    [
+      '24.03.5',
+      '23.09.10',
+      'the installed release 24.03.5 is newer than 23.09.10, and downgrades are not possible',
+    ],
+    [
+      '24.03.5',
+      '24.03.1',
+      '24.03.1 is not in the package index. The newest release of that series is 24.03.11',
+    ],
+    [
+      '23.09.9',
+      '23.09.10',
+      '23.09.9 is not in the package index. The newest release of that series is 23.09.11',
+    ],
+    ['24.03.5', 'latest', 'latest is not a final release. The newest release is 25.2.0'],
+    ['23.09.9rc1', '24.03.5', '23.09.9rc1 is not a final release. The newest release is 25.2.0'],
+  ])('refuses to plan an upgrade from %s to %s', (from, wanted, why) => {
     expect(wayOf(from, wanted, PUBLISHED)).toBe(why);
   });
 
-  it('skips no release of a line and no line, whatever was published', () => {
+  it('never skips a release or a release series, for any set of published releases', () => {
     const release = fc.record({ line: fc.integer({ min: 1, max: 12 }), patch: fc.nat(12) });
     const names = fc.uniqueArray(release, { minLength: 2, maxLength: 40, selector: nameOf });
     fc.assert(

@@ -123,7 +123,7 @@ export async function fetchRequestedBundle(
   const version = url === null ? undefined : versionInName(channel.bundle, fileNameOf(url));
   if (version === undefined)
     throw new UserError(
-      `the URL does not lead to a bundle; expected a file name like ${channel.bundle}, such as ai-factory-2.4.0.tar.gz`,
+      `the URL does not point to a bundle. Its file name must match ${channel.bundle}, for example ai-factory-2.4.0.tar.gz`,
     );
   const name = fileNameOf(url!);
   const given =
@@ -221,7 +221,7 @@ async function readSmall(path: string): Promise<Buffer> {
     },
   );
   if (size > MAX_BYTES)
-    throw new UserError(`${path} is too long to be a list of checksums, a signature or a key`);
+    throw new UserError(`${path} is too large to be a checksum file, a signature or a key`);
   return readFile(path).catch((error: unknown) => {
     throw unreadable(path, error);
   });

@@ -4,7 +4,7 @@ import type { ActionList } from '../../../core/actions/catalogue.ts';
 const RELEASE = {
   name: 'release',
   summary: 'confirm the checksum of a release',
-  description: 'Records facts about a release from other sources than its announcement.',
+  description: 'Records information about a release that you got from a source other than its announcement.',
 };
 
 const actions: ActionList = {

@@ -43,7 +43,7 @@ export async function readAnnouncementFile({
   const mail = await read({ raw: raw.subarray(Math.max(0, start)) });
   if (!isMail(mail))
     throw new DataFileError(file, [
-      { path: [], message: 'is not a mail: it has no sender, subject or date' },
+      { path: [], message: 'is not a mail message: the From, Subject and Date headers are all missing' },
     ]);
   const announcement = readAnnouncement(mail, channel);
   return notes === undefined ? announcement : withNotes(announcement, notes, channel);
@@ -70,7 +70,7 @@ function pageWithin(folder: string, { pathname }: URL): string {
   const page = resolve(join(folder, pathname));
   if (page.startsWith(resolve(folder) + sep)) return page;
   throw new DataFileError(folder, [
-    { path: [], message: 'does not contain the page of release notes that the mail names' },
+    { path: [], message: 'does not contain the release notes page that the mail links to' },
   ]);
 }
 
@@ -80,7 +80,7 @@ async function answersOf(path: string): Promise<MailReaderOptions> {
     async resolve(name, type) {
       const text = type === 'TXT' ? answers.get(name) : undefined;
       if (typeof text === 'string') return [[text]];
-      throw Object.assign(new Error(`${name} has no answer in ${path}`), { code: 'ENOTFOUND' });
+      throw Object.assign(new Error(`${path} has no DNS record for ${name}`), { code: 'ENOTFOUND' });
     },
   };
 }

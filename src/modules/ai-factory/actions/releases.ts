@@ -25,9 +25,8 @@ export const LIST_RELEASES = defineAction({
   result: z.array(ReleaseViewSchema),
   run: (_, { control }) => listReleases(control),
   description:
-    'Lists announced releases, newest first: whether each bundle is verified, the expected downtime of the update, and ' +
-    'what is left to do.',
-  epilog: 'Details of one release: nightshift why release 2.4.0',
+    'Lists announced releases, newest first. For each release, it shows whether the bundle is verified, the expected downtime of the update, and the next step.',
+  epilog: 'To see the details of a release, run: nightshift why release 2.4.0',
   print: printReleases,
 });
 
@@ -36,19 +35,19 @@ export const CONFIRM_RELEASE = defineAction({
   route: [
     'POST',
     '/releases/:version/confirm',
-    'Confirm the checksum of a release; its bundle is checked against it',
+    'Confirm the checksum that the bundle of a release is verified against',
   ],
-  params: z.object({ version: z.string().min(1).max(200).describe('`2.4.0`, or `AI Factory 2.4.0`') }),
+  params: z.object({
+    version: z.string().min(1).max(200).describe(`The release, such as \`2.4.0\` or \`AI Factory 2.4.0\``),
+  }),
   body: z.strictObject({
-    sha256: z.string().regex(SHA256).describe('The checksum: 64 hexadecimal digits'),
+    sha256: z.string().regex(SHA256).describe('The SHA-256 checksum of the bundle, as 64 hexadecimal digits'),
     why: Why.describe('Where you got the checksum'),
   }),
   result: ReleaseViewSchema,
   run: confirmRelease,
   description:
-    'Confirms the checksum of a release that you got from a trusted source. This settles contradicting announcements; ' +
-    'the next run of watch-announcements checks the bundle against it. A bundle verified by a signature keeps its own ' +
-    'checksum.',
+    'Records a bundle checksum that you got from a trusted source. Use this if the bundle is unverified, or if announcements give different checksums. The next run of watch-announcements verifies the bundle against your checksum. You cannot change the checksum of a bundle that is already verified.',
   flags: { sha256: { placeholder: 'sum', parse: parseSum } },
   print: ({ product, version, confirmed, state, why }) => [
     `${product} ${version}: SHA-256 ${confirmed?.sha256} confirmed (${confirmed?.why}). The release is now ${state}: ${why}.`,
@@ -78,12 +77,14 @@ async function confirmRelease(
   if (release === undefined) {
     const known = releaseViews(cases).map((one) => one.version);
     throw new RefusedError(
-      `no release ${JSON.stringify(version)} was announced; known releases: ${formatList(known, 5)}`,
+      `release ${JSON.stringify(version)} has not been announced. Known releases: ${formatList(known, 5)}`,
     );
   }
   const confirmed = mergeConfirmation(release, { sha256, by, why, at: now.toISOString() });
   if ('refused' in confirmed)
-    throw new RefusedError(`${releaseKey(release)} cannot be confirmed: ${confirmed.refused}`);
+    throw new RefusedError(
+      `the checksum of ${releaseKey(release)} cannot be confirmed: ${confirmed.refused}`,
+    );
   await control.setRow({ table: RELEASES, key: releaseKey(release), value: confirmed.case }, { by, why });
   const [shown] = releaseViews([confirmed.case]);
   return shown!;
@@ -91,9 +92,9 @@ async function confirmRelease(
 
 function printReleases(releases: readonly ReleaseView[], { zone }: ActionContext): (string | Sheet)[] {
   if (releases.length === 0)
-    return ['No releases known. Announcements are read by the job watch-announcements.'];
+    return ['No releases are known yet. Run the job watch-announcements to read release announcements.'];
   const products = new Set(releases.map(({ product }) => product));
-  const columns = ['release', 'level', 'announced', 'state', 'bundle', 'downtime', 'acted on', 'to do'];
+  const columns = ['release', 'level', 'announced', 'state', 'bundle', 'downtime', 'installed', 'next step'];
   const rows = releases.map((release) => [
     products.size > 1 || lineOf(release) !== undefined
       ? `${release.product} ${release.version}`
@@ -106,7 +107,11 @@ function printReleases(releases: readonly ReleaseView[], { zone }: ActionContext
     release.acted === undefined ? null : `${release.acted.installed} is installed`,
     release.toDo,
   ]);
-  return [{ columns, rows }, '', `Details of one release: nightshift why release ${releases[0]?.version}`];
+  return [
+    { columns, rows },
+    '',
+    `To see the details of a release, run: nightshift why release ${releases[0]?.version}`,
+  ];
 }
 
 function parseSum(typed: string): string {

@@ -3,7 +3,7 @@
 import type { AnnouncementMail } from './announcement-mail.ts';
 import { isArchiveName, redactLink } from './links.ts';
 
-const ATTACHED = 'it is attached to the mail';
+const ATTACHED = 'bundles that are attached to a mail are not accepted';
 const ARCHIVE_TYPE = /^application\/(?:x-)?(?:gzip|tar|gtar|compressed|zip|xz|bzip2|zstd)\b/;
 
 export function attachedBundles({
@@ -12,7 +12,7 @@ export function attachedBundles({
   return attachments
     .filter(({ name, type }) => isArchiveName(name) || ARCHIVE_TYPE.test(type))
     .map(({ name }) => ({
-      link: redactLink(name === '' ? 'an archive without a name' : name),
+      link: redactLink(name === '' ? 'an unnamed archive' : name),
       why: ATTACHED,
     }));
 }

@@ -1,6 +1,6 @@
 /** Finds links in a text and checks them: only plain links to trusted hosts may be followed. */
 
-/** `refused` is a short reason: `host only starts like ours`. A link that is not a valid URL has no `url`. */
+/** `refused` is a short reason, such as `the link specifies a port`. A link that is not a valid URL has no `url`. */
 export type CheckedLink =
   | { readonly link: string; readonly url: URL }
   | { readonly link: string; readonly refused: string; readonly url?: URL };
@@ -21,17 +21,17 @@ export function linksIn(text: string): string[] {
 }
 
 /**
- * Checks whether a link may be followed. `hosts` are the trusted hosts, in ASCII, matched exactly. `strangers` caches the
+ * Checks whether a link may be followed. `hosts` are the trusted hosts, in ASCII, matched exactly. `untrustedHosts` caches the
  * results for other hosts when many links are checked.
  */
 export function checkLink(
   link: string,
   hosts: readonly string[],
-  strangers = new Map<string, string>(),
+  untrustedHosts = new Map<string, string>(),
 ): CheckedLink {
   const url = link.length > LONGEST ? null : URL.parse(link);
-  if (url === null) return { link, refused: 'it is not a valid URL' };
-  const refused = faultOf(link, url, { hosts, strangers });
+  if (url === null) return { link, refused: 'the link is not a valid URL' };
+  const refused = faultOf(link, url, { hosts, untrustedHosts });
   if (refused === undefined) return { link, url: withoutTrackers(url) };
   return { link, refused, url };
 }
@@ -73,32 +73,37 @@ export function redactLink(link: string): string {
 function faultOf(
   link: string,
   url: URL,
-  { hosts, strangers }: { readonly hosts: readonly string[]; readonly strangers: Map<string, string> },
+  {
+    hosts,
+    untrustedHosts,
+  }: { readonly hosts: readonly string[]; readonly untrustedHosts: Map<string, string> },
 ): string | undefined {
   const { hostname, protocol } = url;
-  if (UNSEEN.test(link)) return 'it holds signs that are not seen';
-  if (!/^https?:$/.test(protocol)) return `${protocol.slice(0, -1)} is not fetched`;
-  if (url.username !== '' || url.password !== '') return 'it carries a user name before the host';
-  if (isAddress(hostname)) return 'host is an address, not a name';
+  if (UNSEEN.test(link)) return 'the link contains invisible characters';
+  if (!/^https?:$/.test(protocol)) return `the link uses ${protocol.slice(0, -1)} instead of https`;
+  if (url.username !== '' || url.password !== '') return 'the link contains a user name or password';
+  if (isAddress(hostname)) return 'the link uses an IP address instead of a host name';
   if (!hosts.includes(hostname)) {
-    const fault = strangers.get(hostname) ?? strangerFault(hostname, hosts);
-    strangers.set(hostname, fault);
+    const fault = untrustedHosts.get(hostname) ?? whyUntrustedHost(hostname, hosts);
+    untrustedHosts.set(hostname, fault);
     return fault;
   }
   // The normalized host is ours, but the written one may look different to a person.
-  if (!/^[\p{ASCII}]*$/u.test(link)) return 'host only looks like ours';
-  if (protocol !== 'https:') return 'http is not secure';
-  if (url.port !== '') return 'it names a port';
-  return link.includes('\\') ? 'it holds a backslash' : undefined;
+  if (!/^[\p{ASCII}]*$/u.test(link)) return 'the host name imitates a trusted host';
+  if (protocol !== 'https:') return 'the link uses http instead of https';
+  if (url.port !== '') return 'the link specifies a port';
+  return link.includes('\\') ? 'the link contains a backslash' : undefined;
 }
 
-function strangerFault(hostname: string, hosts: readonly string[]): string {
-  if (hosts.some((host) => hostname.startsWith(host))) return 'host only starts like ours';
-  if (hosts.some((host) => hostname.endsWith(host))) return 'host only ends like ours';
+function whyUntrustedHost(hostname: string, hosts: readonly string[]): string {
+  if (hosts.some((host) => hostname.startsWith(host)))
+    return 'the host is not trusted, although its name starts like a trusted one';
+  if (hosts.some((host) => hostname.endsWith(host)))
+    return 'the host is not trusted, although its name ends like a trusted one';
   const isForeign = hostname.split('.').some((label) => label.startsWith('xn--'));
   if (isForeign || hosts.some((host) => outlineOf(host) === outlineOf(hostname)))
-    return 'host only looks like ours';
-  return `host ${hostname} is not ours`;
+    return 'the host name imitates a trusted host';
+  return `${hostname} is not a trusted host`;
 }
 
 /** Two names with the same outline look alike. */

@@ -6,7 +6,7 @@ import type { Channel } from './channel.ts';
 export interface MailSource {
   /** `announcer`: on the allow list. `robot`: the mailing list software. */
   readonly role: 'announcer' | 'robot' | 'stranger';
-  /** Short reasons against trusting the mail of an announcer: `no List-Id`, `dmarc=fail`. */
+  /** Reasons not to trust the mail even if its sender is trusted, such as a missing List-Id header. */
   readonly faults: readonly string[];
   readonly author: Announcement['author'];
 }
@@ -21,7 +21,9 @@ export function sourceOf(mail: AnnouncementMail, channel: Channel, within: 'list
       ...doubledFields(mail),
       // A mail whose author is proven may arrive by any route.
       ...(listFault !== undefined && author.state === 'claimed' ? [listFault] : []),
-      ...(mail.proof.ownMx?.dmarc === 'fail' && author.state === 'claimed' ? ['dmarc=fail'] : []),
+      ...(mail.proof.ownMx?.dmarc === 'fail' && author.state === 'claimed'
+        ? ['the mail failed the DMARC check']
+        : []),
       ...pgpFault(mail),
     ],
     author,
@@ -66,7 +68,7 @@ function isMunged(mail: AnnouncementMail, list: string, channel: Channel): boole
 /** Why the mail did not come from one of our lists; undefined if it did, or if it was also posted to one of them. */
 function listFaultOf(mail: AnnouncementMail, { lists }: Channel): string | undefined {
   const id = listIdOf(mail);
-  if (id === undefined) return 'no List-Id';
+  if (id === undefined) return 'the mail has no List-Id header';
   const ours = lists.map((list) => list.toLowerCase());
   if (ours.includes(id)) return undefined;
   // A cross-post arrives once from each list: one on the same host, or one of the recipients.
@@ -76,7 +78,7 @@ function listFaultOf(mail: AnnouncementMail, { lists }: Channel): string | undef
     .join(',')
     .toLowerCase();
   const isCrossPost = ours.some((list) => to.includes(postingAddress(list)));
-  return isSister || isCrossPost ? undefined : 'List-Id is not ours';
+  return isSister || isCrossPost ? undefined : 'the List-Id header does not name a trusted mailing list';
 }
 
 function listIdOf({ fields }: AnnouncementMail): string | undefined {
@@ -88,7 +90,7 @@ function listIdOf({ fields }: AnnouncementMail): string | undefined {
 function doubledFields({ fields }: AnnouncementMail): string[] {
   return ['From', 'Subject', 'List-Id'].flatMap((name) => {
     const count = fields.get(name.toLowerCase())?.length ?? 0;
-    return count > 1 ? [`${count} ${name} fields`] : [];
+    return count > 1 ? [`the mail has ${count} ${name} headers`] : [];
   });
 }
 
@@ -102,14 +104,18 @@ function authorOf({ proof }: AnnouncementMail, channel: Channel): MailSource['au
   const counts = (domain: string | undefined) =>
     channel.dkim.some((each) => each.toLowerCase() === domain?.toLowerCase());
   const passed = dkim.find(({ result, domain }) => result === 'pass' && counts(domain));
-  if (passed) return { state: 'list', why: `DKIM signature of ${passed.domain} is good` };
+  if (passed) return { state: 'list', why: `the DKIM signature of ${passed.domain} is valid` };
   if (proof.arc === 'pass' && counts(proof.arcSealer))
-    return { state: 'list', why: `ARC seal of ${proof.arcSealer} is good` };
+    return { state: 'list', why: `the ARC seal of ${proof.arcSealer} is valid` };
   const seen = ownMx?.dkimDomains.find(counts);
   if (seen !== undefined)
-    return { state: 'list', why: `our own mail server found the DKIM signature of ${seen} good` };
-  if (ownMx?.dmarc === 'pass') return { state: 'list', why: 'our own mail server found dmarc=pass' };
+    return { state: 'list', why: `your mail server verified the DKIM signature of ${seen}` };
+  if (ownMx?.dmarc === 'pass')
+    return { state: 'list', why: 'the mail passed the DMARC check of your mail server' };
   const broken = dkim.find(({ result, domain }) => result !== 'pass' && counts(domain));
   if (broken === undefined) return { state: 'claimed', why: 'nothing in the mail proves who wrote it' };
-  return { state: 'claimed', why: `DKIM signature of ${broken.domain}: ${broken.why ?? broken.result}` };
+  return {
+    state: 'claimed',
+    why: `the DKIM signature of ${broken.domain} could not be verified: ${broken.why ?? broken.result}`,
+  };
 }

@@ -59,7 +59,7 @@ export function mergeAnnouncement(
   const before = known ?? emptyRecord(announcement, at);
   const announcements = addAnnouncement(before.announcements, announcementFactsOf(announcement, source, at));
   if (known !== undefined && announcements === known.announcements) {
-    return { case: known, change: 'same', why: 'it was already read' };
+    return { case: known, change: 'same', why: 'this announcement has already been read' };
   }
   const after = withDerivedFields({ ...before, announcements }, at);
   return { case: after, ...changeBetween(known, after) };
@@ -80,9 +80,9 @@ export function mergeConfirmation(
   said: Omit<Confirmation, 'over'>,
 ): { readonly case: ReleaseRecord } | { readonly refused: string } {
   const { bundle, state } = known;
-  if (state === 'withdrawn') return { refused: 'it was withdrawn' };
+  if (state === 'withdrawn') return { refused: 'the release was withdrawn' };
   if (bundle?.state === 'verified' && bundle.sha256 !== said.sha256)
-    return { refused: `its bundle is verified and has the checksum ${bundle.sha256}` };
+    return { refused: `its bundle is already verified with the checksum ${bundle.sha256}` };
   const { waiting: _, ...rest } = known;
   return {
     case: withDerivedFields({ ...rest, confirmed: { ...said, over: sumsOf(known.announcements) } }, said.at),
@@ -170,13 +170,13 @@ function changeBetween(before: ReleaseRecord | undefined, after: ReleaseRecord):
   if (after.state === 'withdrawn' && before?.state !== 'withdrawn') return { change: 'withdrawn', why };
   if (after.state === 'disputed' && before?.state !== 'disputed') return { change: 'disputed', why };
   const added = correctionsOf(after) - (before === undefined ? 0 : correctionsOf(before));
-  if (added > 0) return { change: 'corrected', why: `it was corrected; ${why}` };
+  if (added > 0) return { change: 'corrected', why: `the announcement was corrected; ${why}` };
   if (before === undefined) return { change: 'new', why };
   const isSame =
     JSON.stringify({ ...before, announcements: [] }) === JSON.stringify({ ...after, announcements: [] });
   return isSame
-    ? { change: 'same', why: 'it contains nothing new' }
-    : { change: 'more', why: 'it contains new information' };
+    ? { change: 'same', why: 'the announcement contains no new information' }
+    : { change: 'more', why: 'the announcement contains new information' };
 }
 
 function correctionsOf({ announcements }: ReleaseRecord): number {

@@ -36,8 +36,11 @@ function readDigest(
   channel: Channel,
 ): Announcement {
   const source = sourceOf(mail, channel, 'list');
-  const faults = [...(source.role === 'stranger' ? ['its sender is not the list'] : []), ...source.faults];
-  if (faults.length > 0) return { ...bare(mail, source), kind: 'reject', why: faults.join(', ') };
+  const faults = [
+    ...(source.role === 'stranger' ? ['the digest was not sent by the mailing list'] : []),
+    ...source.faults,
+  ];
+  if (faults.length > 0) return { ...bare(mail, source), kind: 'reject', why: faults.join('; ') };
   const contains = mails.map((each) => readOne(each, channel, 'digest'));
   const counted = contains.filter(({ kind }) => kind !== 'ignore' && kind !== 'reject').length;
   return {
@@ -45,7 +48,7 @@ function readDigest(
     kind: 'digest',
     download: contains.some(({ download }) => download !== false),
     contains,
-    why: `a digest of ${mails.length}, of which ${counted} ${counted === 1 ? 'tells' : 'tell'} of a release`,
+    why: `the digest contains ${mails.length} ${mails.length === 1 ? 'mail' : 'mails'}, of which ${counted} ${counted === 1 ? 'is' : 'are'} about a release`,
   };
 }
 
@@ -73,7 +76,9 @@ function readOne(mail: AnnouncementMail, channel: Channel, within: 'list' | 'dig
     const [cve] = cvesIn(`${words.subject}\n${words.text}`);
     const isUnclassified = unclear !== undefined && why === unclear;
     const passOn =
-      cve === undefined ? isUnclassified && `it cannot be classified: it ${why}` : `it names ${cve}`;
+      cve === undefined
+        ? isUnclassified && `it is not clear which release it is about (${why})`
+        : `it mentions ${cve}`;
     return { ...result, text: ownWords(`${words.subject}\n\n${words.body}`), ...(passOn && { passOn }) };
   };
   const [first = read({ version: undefined }), ...others] = named.map(read);
@@ -122,7 +127,7 @@ function whyIgnored(reading: MailContext): string | undefined {
   if (source.role === 'stranger')
     return isAbout && (version !== undefined || words.links.length > 0)
       ? undefined
-      : 'not written by an announcer';
+      : 'the mail is not from a trusted sender';
   if (source.faults.length > 0) return undefined;
   const isWithoutBundle = kind === 'release' && linkedVersions(words, channel).length === 0;
   return whyUnclear(reading) ?? (isWithoutBundle ? whyOnlyAbout(words) : undefined);
@@ -130,14 +135,15 @@ function whyIgnored(reading: MailContext): string | undefined {
 
 /** Why it is not known which release a mail is about. */
 function whyUnclear({ words, version, kind, isAbout, line, channel }: MailContext): string | undefined {
-  if (!isAbout && line === undefined) return `does not speak of ${channel.products[0]}`;
-  if (version === undefined) return line === undefined || kind !== 'release' ? 'names no release' : undefined;
+  if (!isAbout && line === undefined) return `the mail does not mention ${channel.products[0]}`;
+  if (version === undefined)
+    return line === undefined || kind !== 'release' ? 'the mail does not name a release' : undefined;
   const series = line === undefined ? seriesIn(words.subject, channel) : undefined;
   // "Host OS 2027.1.2 for AI Factory 4.1" is not a release of AI Factory.
   const isOfOther =
     series !== undefined && !version.startsWith(`${series}.`) && linkedVersions(words, channel).length === 0;
   return isOfOther
-    ? `gives the version ${version}, which is not of ${channel.products[0]} ${series}`
+    ? `the mail names version ${version}, which is not a release of ${channel.products[0]} ${series}`
     : undefined;
 }
 
@@ -155,7 +161,7 @@ function evaluateClaim(reading: MailContext): Announcement {
   const faults = faultsOf(reading);
   const isUnusable = kind === 'release' && line === undefined && links.url === undefined && offers.length > 0;
   if (faults.length > 0 || isUnusable)
-    return { ...plain, kind: 'reject', why: [...faults, ...offers].slice(0, MOST_REASONS).join(', ') };
+    return { ...plain, kind: 'reject', why: [...faults, ...offers].slice(0, MOST_REASONS).join('; ') };
 
   const told = { ...plain, ...factsOf(reading), kind, author: authorOf(reading) };
   if (kind === 'withdrawal') {
@@ -164,7 +170,7 @@ function evaluateClaim(reading: MailContext): Announcement {
   }
   if (line !== undefined) {
     const { notes, upgradeGuide } = links;
-    const why = `${version ?? 'a release without a number'} is ${kind === 'release' ? 'announced' : 'corrected'}; it needs no bundle`;
+    const why = `${version ?? 'a release without a version number'} was ${kind === 'release' ? 'announced' : 'corrected'} and does not need a bundle`;
     return { ...told, ...(notes && { notes }), ...(upgradeGuide && { upgradeGuide }), why };
   }
   const offering = {
@@ -187,7 +193,7 @@ function authorOf({ source, words, line, version = '', kind }: MailContext): Ann
       ? withdrawalReason(words, version) === ''
       : line !== undefined && !words.text.includes(version);
   return words.isSigned && isOnlyInSubject
-    ? { state: 'claimed', why: 'only its subject says so, which is not signed' }
+    ? { state: 'claimed', why: 'this information is only in the subject, which the signature does not cover' }
     : source.author;
 }
 
@@ -195,11 +201,12 @@ function faultsOf({ mail, source, words, line, version }: MailContext): readonly
   const isHidden = /^[^\s@]+ at [\w.-]+(?: \(|$)/.test(mail.fields.get('from')?.[0]?.trim() ?? '');
   if (source.role === 'stranger' && isHidden)
     return [
-      'the archive hides its sender’s address, as Mailman 2 does: use the list’s raw mbox, or subscribe a mailbox',
+      'the archive hides the sender’s address, as Mailman 2 does. Use the list’s raw mbox file, or subscribe a mailbox to the list',
     ];
-  if (source.role === 'stranger') return ['its sender is not on the allow list', ...source.faults];
+  if (source.role === 'stranger')
+    return ['the sender is not listed under `senders` in the channel file', ...source.faults];
   const isOther = source.faults.length === 0 && line === undefined && isOtherThanSigned(words, version);
-  return isOther ? ['its subject and its signed text name different releases'] : source.faults;
+  return isOther ? ['the subject and the signed text name different releases'] : source.faults;
 }
 
 /** Fields that every mail has, including those that announce nothing. */

@@ -21,15 +21,19 @@ export function readNews({ id, title, link, date, text }: NewsEntry, channel: Ch
     ...(date !== undefined && { date }),
     subject,
     ...NOTHING_SAID,
-    author: { state: 'claimed', why: 'a feed of release notes says so, which is a hint' },
+    author: { state: 'claimed', why: 'the source is a release notes feed, which is only treated as a hint' },
   };
   const [named] = namedLines({ subject, text: '', isSigned: false }, channel);
   const line = named?.line;
   const [version, ...others] = named ? [named.version] : versionsIn(withoutForeignVersions(subject, channel));
   if (line === undefined && !namesProduct(subject, channel))
-    return { ...plain, kind: 'ignore', why: `its title does not mention ${channel.products[0]}` };
+    return {
+      ...plain,
+      kind: 'ignore',
+      why: `the title of the feed entry does not mention ${channel.products[0]}`,
+    };
   if (version === undefined || others.length > 0)
-    return { ...plain, kind: 'ignore', why: 'its title does not name one version' };
+    return { ...plain, kind: 'ignore', why: 'the title of the feed entry does not name exactly one version' };
 
   const words = readHtml(text).text;
   const level = levelOf(version);
@@ -48,6 +52,6 @@ export function readNews({ id, title, link, date, text }: NewsEntry, channel: Ch
     ...(page !== undefined && !('refused' in page) && { notes: page.url.href }),
     refusedLinks:
       page !== undefined && 'refused' in page ? [{ link: redactLink(page.link), why: page.refused }] : [],
-    why: `its release notes are published: ${version}`,
+    why: `the release notes of ${version} were published`,
   };
 }

@@ -37,11 +37,11 @@ export function releaseLinks(links: readonly string[], version: string, channel:
   const refuse = (link: string, why: string) => {
     if (refused.length < MOST_REFUSED) refused.push({ link: redactLink(link), why });
   };
-  const strangers = new Map<string, string>();
+  const untrustedHosts = new Map<string, string>();
   for (const link of links) {
-    const evaluated = checkLink(link, channel.hosts, strangers);
+    const evaluated = checkLink(link, channel.hosts, untrustedHosts);
     const within = 'refused' in evaluated ? unwrapLink(link, evaluated.url ?? null) : undefined;
-    const inner = within === undefined ? undefined : checkLink(within, channel.hosts, strangers);
+    const inner = within === undefined ? undefined : checkLink(within, channel.hosts, untrustedHosts);
     if ('refused' in evaluated) {
       if (evaluated.url !== undefined) refuse(link, evaluated.refused);
       if (offersBundle(link, evaluated.url, bundle) || within?.includes(bundle) === true)
@@ -69,13 +69,15 @@ function roleOf({ pathname }: URL, bundle: string, version: string): Role {
   if (name === bundle) return { role: 'url' };
   const others = versionsIn(pathname.replaceAll('/', ' ').replaceAll('-', ' '));
   if (others.length > 0 && !pathname.includes(version)) {
-    return isArchiveName(name) ? { why: `it is of version ${others[0]}, not of ${version}` } : {};
+    return isArchiveName(name)
+      ? { why: `the linked archive is for version ${others[0]}, not ${version}` }
+      : {};
   }
   if (name === `${bundle}.sha256` || name === `${bundle}.sha256sum` || SUMS.test(name))
     return { role: 'checksumUrl' };
   const signed = name.replace(SIGNATURE, '');
   if (signed !== name && (signed === bundle || SUMS.test(signed))) return { role: 'signature' };
-  if (isArchiveName(name)) return { why: `it is not named ${bundle}` };
+  if (isArchiveName(name)) return { why: `the linked archive is not named ${bundle}` };
   if (GUIDE.test(pathname)) return { role: 'upgradeGuide' };
   return NOTES.test(pathname) ? { role: 'notes' } : {};
 }

@@ -40,11 +40,11 @@ export interface ArchiveMember {
 }
 
 const REFUSED_KINDS: Readonly<Record<string, readonly [RefusalReason, string]>> = {
-  link: ['link', 'it is a hard link'],
-  symlink: ['link', 'it is a symbolic link'],
-  'character-device': ['device', 'it is a device'],
-  'block-device': ['device', 'it is a device'],
-  fifo: ['device', 'it is a pipe'],
+  link: ['link', 'hard links are not allowed'],
+  symlink: ['link', 'symbolic links are not allowed'],
+  'character-device': ['device', 'device files are not allowed'],
+  'block-device': ['device', 'device files are not allowed'],
+  fifo: ['device', 'named pipes are not allowed'],
 };
 /** Set-user-ID and set-group-ID bits. */
 const SETUID = 0o6000;
@@ -68,19 +68,23 @@ export class ArchiveMembers {
   admit(header: MemberHeader): ArchiveMember {
     const { name, mode = 0, size = 0 } = header;
     if (++this.#members > this.#budget.members)
-      throw new ArchiveRefused('too-many-members', `it has more than ${this.#budget.members} members`);
+      throw new ArchiveRefused(
+        'too-many-members',
+        `the archive has more than ${this.#budget.members} entries`,
+      );
     const path = memberPath(name);
     const kind = kindOf(header);
     if ((mode & SETUID) !== 0)
-      throw new ArchiveRefused(
-        'setuid',
-        `${quoted(name)}: it would run as somebody else (set user or group id)`,
-      );
+      throw new ArchiveRefused('setuid', `${quoted(name)}: the setuid and setgid bits are not allowed`);
     this.#bytes += size;
     if (this.#bytes > this.#budget.bytes)
-      throw new ArchiveRefused('too-large', `its files take more than ${this.#budget.bytes} bytes`);
+      throw new ArchiveRefused(
+        'too-large',
+        `the files in the archive exceed the limit of ${this.#budget.bytes} bytes`,
+      );
     if (path !== '') this.#enter(path, kind);
-    else if (kind === 'file') throw new ArchiveRefused('no-name', 'a file in it has no name');
+    else if (kind === 'file')
+      throw new ArchiveRefused('no-name', 'the archive contains a file without a name');
     return { path, kind, bytes: size, executable: kind === 'file' && (mode & EXECUTABLE) !== 0 };
   }
 
@@ -91,17 +95,20 @@ export class ArchiveMembers {
   root(): string {
     const tops = [...this.#seen].filter(([path]) => !path.includes('/'));
     const files = [...this.#seen.values()].filter((kind) => kind === 'file').length;
-    if (files === 0) throw new ArchiveRefused('empty', 'there is no file in it');
+    if (files === 0) throw new ArchiveRefused('empty', 'the archive contains no files');
     const [only] = tops;
     if (only !== undefined && tops.length === 1 && only[1] !== 'file') return only[0];
     const folder = tops.find(([path, kind]) => kind !== 'file' && BUNDLE_FOLDER.test(path));
     if (folder !== undefined)
       throw new ArchiveRefused(
         'mixed-roots',
-        `beside its folder ${quoted(folder[0])} there is something else`,
+        `the archive has entries outside its release folder ${quoted(folder[0])}`,
       );
     if (tops.every(([, kind]) => kind !== 'file'))
-      throw new ArchiveRefused('mixed-roots', `it has ${tops.length} folders at its top and no file`);
+      throw new ArchiveRefused(
+        'mixed-roots',
+        `the archive has ${tops.length} top-level folders and no top-level file`,
+      );
     return '';
   }
 
@@ -109,14 +116,20 @@ export class ArchiveMembers {
     const key = path.normalize('NFC');
     const before = this.#seen.get(key);
     if (before === 'implied' && kind === 'file')
-      throw new ArchiveRefused('file-as-folder', `${quoted(path)}: it is a file and a folder`);
+      throw new ArchiveRefused(
+        'file-as-folder',
+        `${quoted(path)}: the archive uses this path for both a file and a folder`,
+      );
     if (before !== undefined && before !== 'implied')
-      throw new ArchiveRefused('duplicate', `${quoted(path)}: it occurs twice`);
+      throw new ArchiveRefused('duplicate', `${quoted(path)}: the archive contains this path twice`);
     for (let end = key.indexOf('/'); end !== -1; end = key.indexOf('/', end + 1)) {
       const parent = key.slice(0, end);
       const found = this.#seen.get(parent);
       if (found === 'file')
-        throw new ArchiveRefused('file-as-folder', `${quoted(path)}: ${quoted(parent)} is a file`);
+        throw new ArchiveRefused(
+          'file-as-folder',
+          `${quoted(path)}: its parent ${quoted(parent)} is a file, not a folder`,
+        );
       if (found === undefined) this.#seen.set(parent, 'implied');
     }
     this.#seen.set(key, kind);
@@ -129,10 +142,13 @@ function kindOf({ name, type, size = 0 }: MemberHeader): 'file' | 'directory' {
   if (isFolder && size > 0)
     throw new ArchiveRefused(
       'ambiguous-header',
-      `${quoted(name)}: it is a folder and has contents of its own`,
+      `${quoted(name)}: this entry is a folder, but contains file data`,
     );
   if (isFolder) return 'directory';
   if (type === 'file') return 'file';
-  const [reason, why] = REFUSED_KINDS[type ?? ''] ?? ['unknown-kind', 'it is neither a file nor a folder'];
+  const [reason, why] = REFUSED_KINDS[type ?? ''] ?? [
+    'unknown-kind',
+    'only regular files and folders are allowed',
+  ];
   throw new ArchiveRefused(reason, `${quoted(name)}: ${why}`);
 }

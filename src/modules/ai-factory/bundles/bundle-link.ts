@@ -22,13 +22,19 @@ export function bundleLinkOf(offering: BundleLinkInput, channel: Channel): Offer
   const { sha256, isDisputed } = checksumOf(offering, channel);
   const isInNotes = taken.notes !== undefined && version !== undefined && !offering.nodeOs;
   const why = [
-    version === undefined ? 'an announcement without a version' : `${version} is announced`,
-    ...(isCut ? ['the mail is longer than what was read of it'] : []),
+    version === undefined ? 'the announcement does not name a version' : `${version} was announced`,
+    ...(isCut ? ['the mail was too long to read completely'] : []),
     ...(taken.url === undefined
-      ? [isInNotes ? 'the bundle is named by its notes' : 'it offers no bundle']
+      ? [
+          isInNotes
+            ? 'the link to the bundle is expected in the release notes'
+            : 'the mail does not link to a bundle',
+        ]
       : []),
-    ...(isDisputed ? ['it gives different checksums for one bundle'] : []),
-    ...(refusedOffers.length > 0 ? [`of other links to the bundle: ${refusedOffers.join(', ')}`] : []),
+    ...(isDisputed ? ['the mail gives different checksums for the same bundle'] : []),
+    ...(refusedOffers.length > 0
+      ? [`other links to the bundle were refused: ${refusedOffers.join(', ')}`]
+      : []),
   ];
   const download = (): boolean | string => {
     if (isCut) return false;
@@ -47,7 +53,7 @@ export function correctedBundleLink(offering: BundleLinkInput, channel: Channel)
     ...taken,
     ...(sha256 !== undefined && { sha256 }),
     download: false,
-    why: `the announcement of ${offering.version} is corrected: a person has to look at it before the release is used`,
+    why: `the announcement of ${offering.version} was corrected, so an operator should review it before the release is used`,
   };
 }
 

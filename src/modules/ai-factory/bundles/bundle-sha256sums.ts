@@ -14,11 +14,14 @@ export const INNER_SUMS = 'SHA256SUMS';
 export function checkBundleSums(text: string, root: string, hashes: ReadonlyMap<string, string>): void {
   const sums = parseSums(text);
   if (sums === undefined || sums.some(({ name }) => name === undefined))
-    throw new ArchiveRefused('inner-checksum', `its own ${INNER_SUMS} cannot be read`);
+    throw new ArchiveRefused('inner-checksum', `the ${INNER_SUMS} file in the bundle cannot be parsed`);
   for (const { name = '', sha256 } of sums) {
     const found = hashes.get(root === '' ? name : `${root}/${name}`) ?? hashes.get(name);
     if (found === sha256) continue;
-    const what = found === undefined ? 'is missing' : 'has another checksum';
-    throw new ArchiveRefused('inner-checksum', `its own ${INNER_SUMS} lists ${quoted(name)}, which ${what}`);
+    const what = found === undefined ? 'is missing' : 'has a different checksum';
+    throw new ArchiveRefused(
+      'inner-checksum',
+      `the ${INNER_SUMS} file in the bundle lists ${quoted(name)}, but that file ${what}`,
+    );
   }
 }

@@ -28,7 +28,10 @@ export const ObtainedBundleSchema = z.object({
   version: z.string(),
   state: z.enum(['verified', 'unverified', 'refused']),
   why: z.string(),
-  reason: z.string().optional().describe('Short name of the reason, if refused'),
+  reason: z
+    .string()
+    .optional()
+    .describe('A short code that says why the bundle was refused. Only set for refused bundles'),
   /** Folder with its contents; absent for a refused bundle. */
   path: z.string().optional(),
   /** The downloaded file, which `bytes` and `sha256` describe; absent for a refused bundle. */

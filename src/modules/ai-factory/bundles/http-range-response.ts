@@ -51,18 +51,22 @@ export function parseRangeResponse(answer: RangeAnswer, part: DownloadedPart, no
     if (part.bytes > 0 && Number(total) === part.bytes) return { kind: 'complete' };
     const why =
       Number(total) < part.bytes
-        ? 'the file is now shorter than the downloaded part'
-        : 'the server refused the requested range (416)';
+        ? 'the file on the server is now smaller than the part that was already downloaded'
+        : 'the server refused the requested byte range (HTTP 416)';
     return { kind: 'restart', why };
   }
   if (status === 404 || status === 410) return { kind: 'absent' };
   if (status >= 500 || PASSING.has(status)) {
     const afterMs = parseRetryAfter(answer.retryAfter, now);
-    return { kind: 'later', why: `the server answered ${status}`, ...(afterMs !== undefined && { afterMs }) };
+    return {
+      kind: 'later',
+      why: `the server returned HTTP ${status}`,
+      ...(afterMs !== undefined && { afterMs }),
+    };
   }
   if (status === 401 || status === 403)
-    return { kind: 'never', why: `the server answered ${status}: the link is not, or no longer, allowed` };
-  return { kind: 'never', why: `the server answered ${status}` };
+    return { kind: 'never', why: `the server denied access (HTTP ${status}); the link may have expired` };
+  return { kind: 'never', why: `the server returned HTTP ${status}` };
 }
 
 function readPart(answer: RangeAnswer, part: DownloadedPart): Meaning {
@@ -71,9 +75,9 @@ function readPart(answer: RangeAnswer, part: DownloadedPart): Meaning {
     /^bytes (\d{1,15})-(\d{1,15})\/(\d{1,15}|\*)$/.exec(answer.contentRange ?? '') ?? [];
   const total = all === undefined || all === '*' ? undefined : Number(all);
   if (from === undefined || Number(from) !== part.bytes || Number(to) < Number(from))
-    return { kind: 'restart', why: 'the server sent another part than requested' };
+    return { kind: 'restart', why: 'the server sent a different byte range than requested' };
   if (total !== undefined && Number(to) + 1 !== total)
-    return { kind: 'restart', why: 'the server sent a part that ends too early' };
+    return { kind: 'restart', why: 'the server sent a byte range that stops before the end of the file' };
   if (part.etag !== undefined && etag !== undefined && etag !== part.etag)
     return { kind: 'restart', why: 'the file has changed on the server' };
   return { kind: 'append', ...(total !== undefined && { total }), ...(etag && { etag }) };

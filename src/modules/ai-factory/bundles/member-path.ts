@@ -10,17 +10,17 @@ const SHOWN = 80;
 
 /** The first match gives the reason. */
 const REFUSED: readonly (readonly [RefusalReason, RegExp, string])[] = [
-  ['not-utf8', /\ufffd/, 'its name is not valid UTF-8'],
+  ['not-utf8', /\ufffd/, 'the name is not valid UTF-8'],
   [
     'control-character',
     /[\p{Cc}\p{Cf}\u2028\u2029]/u,
-    'its name has control characters or changes the direction of text',
+    'the name contains control characters or characters that change the text direction',
   ],
-  ['backslash', /\\/, 'its name has a backslash, which is a folder to some programs'],
-  ['absolute-path', /^\//, 'its name begins at the root'],
-  ['drive-path', /^(?:\.\/)*[A-Za-z]:/, 'its name begins with a drive'],
-  ['path-escape', /(?:^|\/)\.\.(?:\/|$)/, 'its name leads out of the folder'],
-  ['leading-dash', /(?:^|\/)-/, 'its name begins as an option of a program does'],
+  ['backslash', /\\/, 'the name contains a backslash, which some programs treat as a path separator'],
+  ['absolute-path', /^\//, 'absolute paths are not allowed'],
+  ['drive-path', /^(?:\.\/)*[A-Za-z]:/, 'paths that start with a drive letter are not allowed'],
+  ['path-escape', /(?:^|\/)\.\.(?:\/|$)/, 'paths that contain ".." are not allowed'],
+  ['leading-dash', /(?:^|\/)-/, 'the name starts with "-", so programs could mistake it for an option'],
 ];
 
 /**
@@ -34,14 +34,14 @@ export function memberPath(name: string): string {
   if (path === '.' || (path === '' && name !== '')) return '';
   const segments = path.split('/');
   if (segments.some((segment) => segment === '' || segment === '.'))
-    throw new ArchiveRefused('no-name', `${quoted(name)}: a part of its name is empty`);
+    throw new ArchiveRefused('no-name', `${quoted(name)}: the path has an empty segment`);
   const longest = Math.max(...segments.map(bytesOf));
   if (longest > LONGEST_SEGMENT || bytesOf(path) > LONGEST_PATH)
-    throw new ArchiveRefused('name-too-long', `${quoted(name)}: its name is too long`);
+    throw new ArchiveRefused('name-too-long', `${quoted(name)}: the name is too long`);
   if (segments.length > DEEPEST)
     throw new ArchiveRefused(
       'name-too-long',
-      `${quoted(name)}: it is nested more than ${DEEPEST} levels deep`,
+      `${quoted(name)}: the path is more than ${DEEPEST} levels deep`,
     );
   return path;
 }

@@ -34,8 +34,8 @@ export interface BundleVerdict {
 const SAYS: Readonly<Record<BundleRequest['saidBy'], string>> = {
   'signed mail': 'the signed mail',
   'unsigned mail': 'the mail',
-  notes: 'the page of release notes',
-  person: 'the person who asked',
+  notes: 'the release notes',
+  person: 'the operator',
 };
 
 /**
@@ -51,7 +51,7 @@ function refusal({ sha256, said, sums, signatures }: VerificationInput): BundleV
   const wrong = (who: string, expected: string): BundleVerdict => ({
     state: 'refused',
     reason: 'checksum',
-    why: `its SHA-256 is ${sha256}, ${who} says ${expected}`,
+    why: `the SHA-256 of the bundle is ${sha256}, but according to ${who} it should be ${expected}`,
   });
   const all = [...(sums?.signatures ?? []), ...signatures];
   const bad = all.find(({ state }) => state === 'bad');
@@ -72,14 +72,18 @@ function proof({ said, sums, signatures }: VerificationInput): BundleVerdict | u
     return {
       state: 'verified',
       signedBy: listed.by,
-      why: `${sums.file} contains its checksum and is signed by ${listed.by}`,
+      why: `${sums.file} lists the checksum of the bundle and is signed by ${listed.by}`,
     };
-  const unlisted = sums !== undefined && sums.sha256 === undefined ? `; ${sums.file} does not list it` : '';
+  const unlisted =
+    sums !== undefined && sums.sha256 === undefined ? `; ${sums.file} does not list the bundle` : '';
   const own = signatures.find(isGood);
   if (own !== undefined)
-    return { state: 'verified', signedBy: own.by, why: `it is signed by ${own.by}${unlisted}` };
+    return { state: 'verified', signedBy: own.by, why: `the bundle is signed by ${own.by}${unlisted}` };
   if (said?.by === 'signed mail' || said?.by === 'person')
-    return { state: 'verified', why: `its checksum matches the one from ${SAYS[said.by]}${unlisted}` };
+    return {
+      state: 'verified',
+      why: `the checksum of the bundle matches the one from ${SAYS[said.by]}${unlisted}`,
+    };
   return undefined;
 }
 
@@ -89,10 +93,10 @@ function doubt({ said, sums }: VerificationInput): BundleVerdict {
   if (who !== undefined)
     return {
       state: 'unverified',
-      why: `its checksum matches the one from ${who}, but no trusted signature confirms it`,
+      why: `the checksum of the bundle matches the one from ${who}, but no trusted signature confirms it`,
     };
-  if (isSigned) return { state: 'unverified', why: `${sums?.file} is signed, but does not list it` };
-  return { state: 'unverified', why: 'nothing says what its checksum should be' };
+  if (isSigned) return { state: 'unverified', why: `${sums?.file} is signed, but does not list the bundle` };
+  return { state: 'unverified', why: 'no checksum or signature was found for the bundle' };
 }
 
 function isGood(verdict: SignatureVerdict): verdict is Extract<SignatureVerdict, { state: 'good' }> {

@@ -140,6 +140,6 @@ class ErrorLog {
   }
 
   over(what: string): void {
-    if (this.#reported.delete(what)) this.#log.info(`${what} works again`);
+    if (this.#reported.delete(what)) this.#log.info(`${what} is working again`);
   }
 }

@@ -186,7 +186,7 @@ async function deliveryTo(
     const opened = withCurrentSecrets(ssh, async () => sftpDelivery({ ssh: sshSettingsOf(ssh), host, dir }));
     return { host, put: async (...args) => (await opened()).put(...args) };
   }
-  const why = `\`ssh\` is not configured, so nothing can be delivered to ${host}`;
+  const why = `bundles cannot be copied to ${host}, because \`ssh\` is not configured`;
   return { host, put: () => Promise.reject(new PermanentError(why)) };
 }
 

@@ -49,8 +49,8 @@ async function missingKeys(armored: string, fingerprints: readonly string[]): Pr
     const present = (await publicKeysIn(armored)).map(fingerprintOf);
     return fingerprints
       .filter((fingerprint) => !present.includes(fingerprint))
-      .map((fingerprint) => `the key with the pinned fingerprint ${fingerprint} is not in it`);
+      .map((fingerprint) => `the key file does not contain the key with the fingerprint ${fingerprint}`);
   } catch (error) {
-    return [`holds PGP keys that cannot be read: ${messageOf(error)}`];
+    return [`contains PGP keys that cannot be read: ${messageOf(error)}`];
   }
 }

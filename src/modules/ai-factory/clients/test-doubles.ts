@@ -69,7 +69,14 @@ function bundlesOf(at: string, recorder: Recorder): Bundles {
     held: async (version) => held.get(version),
     obtain: async ({ version, sha256 = '' }) =>
       held.get(version) ??
-      keep('fetch', { version, sha256, state: 'verified', why: 'it is simulated.', bytes: 0, files: 0 }),
+      keep('fetch', {
+        version,
+        sha256,
+        state: 'verified',
+        why: 'the bundle is simulated.',
+        bytes: 0,
+        files: 0,
+      }),
     async deliver(version) {
       const bundle = held.get(version);
       if (bundle === undefined) throw new PermanentError(`${version} has not been fetched`);

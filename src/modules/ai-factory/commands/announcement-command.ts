@@ -16,16 +16,18 @@ interface AnnouncementFlags {
 
 export function defineAnnouncement(command: Command): void {
   command
-    .description('Shows how a release announcement mail is read. Downloads nothing.')
+    .description('Shows how Nightshift interprets a release announcement mail. Downloads nothing.')
     .command('read')
     .summary(command.summary())
     .description(
-      'Reads a mail and shows what it announces, why it was read that way, what would be downloaded and which links ' +
-        'were refused. Downloads nothing; looks up DKIM keys in DNS if the mail is signed.',
+      'Reads a mail and shows what it announces, why Nightshift interprets it that way, what would be downloaded, and which links were refused. This command downloads nothing. If the mail has a DKIM signature, its key is looked up in DNS.',
     )
     .argument('<file>', 'the original mail with all its headers (.eml)')
     .option('--channel <file>', 'file with trusted senders, hosts and keys (default: the configured channel)')
-    .option('--notes <place>', 'release notes as a file, or a folder that mirrors their URL path')
+    .option(
+      '--notes <place>',
+      'read the release notes from this file, or from a folder that contains them under their URL path',
+    )
     .option('--dns <file>', 'read DKIM keys from this JSON file ({ name: text }) instead of DNS')
     .option('--query', 'show links with their query string, which may contain a secret')
     .action(async (file: string, options: AnnouncementFlags, self: Command) => {

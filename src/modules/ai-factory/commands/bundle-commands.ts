@@ -49,15 +49,21 @@ export function defineBundle(bundle: Command): void {
   withEvidence(
     bundle
       .command('fetch')
-      .summary('download a bundle, verify and unpack it')
+      .summary('download, verify and unpack a bundle')
       .description(
-        'Downloads a bundle to the bundle folder, verifies and unpacks it. Resumes an interrupted download. Uses only ' +
-          'https and the hosts that the channel allows. Keeps a verified bundle that is already there.',
+        'Downloads a bundle to the bundle folder, then verifies and unpacks it. An interrupted download is resumed. Only https and the hosts in the channel file are allowed. A bundle that is already verified is not downloaded again.',
       )
       .argument('<url>', 'URL of the bundle')
-      .option('--into <dir>', 'bundle folder (default: the configured one)')
-      .option('--host <host>', 'allow this host in addition to those of the channel; repeatable', append)
-      .option('--address <address>', 'connect to this address instead, for an internal mirror')
+      .option('--into <dir>', 'folder to store the bundle in (default: the configured bundle folder)')
+      .option(
+        '--host <host>',
+        'allow this host in addition to the hosts in the channel file; can be repeated',
+        append,
+      )
+      .option(
+        '--address <address>',
+        'connect to this IP address instead of resolving the host name, for an internal mirror',
+      )
       .option('--ca <file>', 'trust these CA certificates in addition to the public ones'),
   ).action(async (url: string, options: FetchFlags, self: Command) => {
     process.exitCode = await fetchOne(url, options, self.optsWithGlobals<GlobalOptions>());
@@ -67,22 +73,24 @@ export function defineBundle(bundle: Command): void {
       .command('verify')
       .summary('check that a bundle is authentic')
       .description(
-        'Checks a bundle against a checksum that you trust, or against a checksum list and its signatures. A list alone ' +
-          'proves nothing: it must be signed by a key that the channel names.',
+        'Checks a bundle against a checksum that you trust, or against a checksum file and its signatures. A checksum file only verifies the bundle if it is signed by a trusted key.',
       )
-      .argument('<file>', 'the bundle as downloaded')
-      .option('--signature <file>', 'signature of the list or the bundle; repeatable', append),
+      .argument('<file>', 'the downloaded bundle archive')
+      .option(
+        '--signature <file>',
+        'signature of the checksum file or of the bundle; can be repeated',
+        append,
+      ),
   ).action(async (file: string, options: VerifyOptions, self: Command) => {
     process.exitCode = await verifyOne(file, options, self.optsWithGlobals<GlobalOptions>());
   });
   bundle
     .command('unpack')
-    .summary('unpack a bundle safely, all or nothing')
+    .summary('unpack a bundle safely, leaving no files behind if it is refused')
     .description(
-      'Unpacks regular files and folders only, with safe permissions, and checks them against the checksum list in the ' +
-        'bundle. If the bundle is refused, nothing is left behind.',
+      'Unpacks only regular files and folders, with safe permissions, and checks the files against the checksum file in the bundle. If the bundle is refused, no files are left behind.',
     )
-    .argument('<file>', 'the bundle as downloaded')
+    .argument('<file>', 'the downloaded bundle archive')
     .requiredOption('--into <dir>', 'target folder; must be new or empty')
     .addHelpText('after', `\n${CODES}`)
     .action(async (file: string, { into }: { into: string }, self: Command) => {
@@ -93,10 +101,13 @@ export function defineBundle(bundle: Command): void {
 function withEvidence(command: Command): Command {
   return command
     .option('--sha256 <checksum>', 'expected SHA-256, from a source that you trust', parseSha256)
-    .option('--sums <file>', 'checksum list that names the bundle; signatures next to it are checked')
+    .option(
+      '--sums <file>',
+      'checksum file that lists the bundle; signature files next to it are checked too',
+    )
     .option(
       '--key <key>',
-      'accept only signatures by this key: a PGP key file or a minisign key; repeatable',
+      'accept only signatures made with this key (a PGP key file or a minisign key); can be repeated',
       append,
     )
     .option('--channel <file>', 'file with trusted senders, hosts and keys (default: the configured channel)')
@@ -143,12 +154,12 @@ async function verifyOne(file: string, options: VerifyOptions, common: GlobalOpt
 }
 
 async function unpackOne(file: string, into: string, common: GlobalOptions): Promise<number> {
-  return withProgressBar(common, 'no unpacked files are left', async (watch) => {
+  return withProgressBar(common, 'the partly unpacked files were removed', async (watch) => {
     const done = await unpackBundleFile(file, into, watch);
     const { state, reason = '', why = '', files = 0, hasInnerSums } = done;
     const list = hasInnerSums
-      ? 'they match the SHA256SUMS in the bundle'
-      : 'the bundle has no SHA256SUMS to check them against';
+      ? 'they match the SHA256SUMS file in the bundle'
+      : 'the bundle has no SHA256SUMS file to check them against';
     const line =
       state === 'refused'
         ? `${file}: refused (${reason}): ${why}. No files were kept.`
@@ -159,7 +170,7 @@ async function unpackOne(file: string, into: string, common: GlobalOptions): Pro
 
 function formatFetched(got: ObtainedBundle | AbsentBundle): string[] {
   if (got.state === 'absent') {
-    const again: [string, string] = ['again', `in ${formatDuration(got.againInMs)}`];
+    const again: [string, string] = ['try again', `in ${formatDuration(got.againInMs)}`];
     return [`${got.version}: not published yet`, ...renderFacts([['why', got.why], again])];
   }
   const { version, state, reason, why, sha256, path, archive, files } = got;
@@ -181,7 +192,7 @@ function formatBundle(
   const { state, reason, facts } = verdict;
   const next = [
     'next',
-    'pass a checksum from a source you trust (--sha256), or a signature and its --key',
+    'run the command again with a checksum from a source that you trust (--sha256), or with a signature and its key (--key)',
   ] as const;
   return [
     toSingleLine(`${name}: ${state}${reason === undefined ? '' : ` (${reason})`}`),

@@ -5,7 +5,7 @@ const commands: CommandList = {
   release: [
     {
       usage: 'announcement',
-      summary: 'show how a release announcement mail is read',
+      summary: 'show how a release announcement mail is interpreted',
       load: async () => (await import('./announcement-command.ts')).defineAnnouncement,
     },
     {

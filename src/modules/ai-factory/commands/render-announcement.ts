@@ -1,6 +1,6 @@
 /** Formats an announcement mail as lines for people and as JSON for programs. */
 
-import { formatList } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { renderFacts } from '../../../core/cli/output/render-runs.ts';
 import type { Announcement } from '../announcements/announcement.ts';
@@ -19,7 +19,7 @@ export function renderAnnouncement(name: string, announcement: Announcement, vie
   return [
     clean(`${name}: ${formatKind(announcement)}`),
     ...renderFacts(factsOf(announcement, view)),
-    ...(refusedLinks.length > 0 ? ['  refused'] : []),
+    ...(refusedLinks.length > 0 ? ['  refused links'] : []),
     ...refusedLinks.slice(0, MAX_LINKS).map(({ link, why }) => `    ${clean(`${link}: ${why}`)}`),
     ...(more > 0 ? [`    and ${more} more`] : []),
     ...(announcement.also ?? []).flatMap((each) => ['', ...renderAnnouncement('the same mail', each, view)]),
@@ -48,13 +48,13 @@ function formatKind({ kind, product, version, level, contains }: Announcement): 
   const what = [product, version].filter((part) => part !== undefined).join(' ');
   switch (kind) {
     case 'release':
-      return `a release, ${what}${level === undefined ? '' : ` (${level})`}`;
+      return `announces ${what}${level === undefined ? '' : ` (${level})`}`;
     case 'withdrawal':
       return `withdraws ${what}`;
     case 'correction':
       return `corrects ${what}`;
     case 'digest':
-      return `a digest of ${contains?.length ?? 0}`;
+      return `a digest of ${formatCount(contains?.length ?? 0, 'mail')}`;
     case 'ignore':
       return 'not an announcement';
     case 'reject':
@@ -73,13 +73,16 @@ function factsOf(announcement: Announcement, view: LinkView): (readonly [string,
   const facts: (readonly [string, string | undefined])[] = [
     ['subject', announcement.subject],
     ['why', why],
-    ['passed on', announcement.passOn && `operators get its text, because ${announcement.passOn}`],
+    [
+      'forwarded',
+      announcement.passOn && `the mail is forwarded to operators, because ${announcement.passOn}`,
+    ],
     ['author', author.why],
-    ['says', traits.length === 0 ? undefined : formatList(traits)],
-    ['touches', components.length === 0 ? undefined : formatList(components)],
+    ['type', traits.length === 0 ? undefined : formatList(traits)],
+    ['components', components.length === 0 ? undefined : formatList(components)],
     ['condition', announcement.conditions?.join('. ')],
-    ['closes', cves.length === 0 ? undefined : formatList(cves, 10)],
-    ['fetch', announcement.contains ? undefined : formatFetch(download, url && shown(url, view))],
+    ['fixes', cves.length === 0 ? undefined : formatList(cves, 10)],
+    ['download', announcement.contains ? undefined : formatFetch(download, url && shown(url, view))],
     ['sha256', sha256],
     ['checksum', checksumUrl && shown(checksumUrl, view)],
     ['notes', notes && shown(notes, view)],
@@ -92,7 +95,7 @@ function factsOf(announcement: Announcement, view: LinkView): (readonly [string,
 
 function formatFetch(download: Announcement['download'], url: string | undefined): string {
   if (download === false) return 'nothing';
-  if (url === undefined) return `nothing yet: the bundle is known ${download}`;
+  if (url === undefined) return `nothing yet: the URL of the bundle will be known ${download}`;
   return download === true ? url : `${url} (${download})`;
 }
 

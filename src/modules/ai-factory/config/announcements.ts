@@ -32,26 +32,73 @@ const NAME = /^[A-Za-z0-9][\w.-]{0,60}$/;
 
 export function announcementsSchema(site: AnnouncementSite) {
   return z.strictObject({
-    /** Default: the one included with Nightshift, which trusts only example senders. */
-    channel: file(site).optional(),
-    sources: z.record(z.string().regex(NAME), sourceSchema(site)).default({}),
+    channel: file(site)
+      .optional()
+      .describe(
+        'Path of the channel file, which lists the mailing lists, senders, download hosts and signing keys that you trust. The default, config/ai-factory/channel.yaml, contains only placeholders, so copy it and fill in your own values',
+      ),
+    sources: z
+      .record(z.string().regex(NAME), sourceSchema(site))
+      .default({})
+      .describe(
+        'Where to read announcements, under names of your choice. Each source has exactly one of the keys mailbox, maildir, mbox, folder, archive and feed',
+      ),
     bundles: z
       .strictObject({
-        dir: path(site).optional(),
-        keep: Positive.default(5),
-        maxGiB: z.number().positive().default(50),
-        deliver: z.strictObject({ host: Word, dir: text(remoteFolderFault) }).optional(),
+        dir: path(site)
+          .optional()
+          .describe(
+            'The folder that bundles are stored in, with one subfolder per version. The default is the folder `bundles` in `stateDir`',
+          ),
+        keep: Positive.default(5).describe('How many of the newest bundles to download and keep'),
+        maxGiB: z.number().positive().default(50).describe('The maximum size of one bundle, in GiB'),
+        deliver: z
+          .strictObject({
+            host: Word.describe('The bastion host, as [user@]host[:port]'),
+            dir: text(remoteFolderFault).describe(
+              'Absolute path of the folder on the bastion. It is created if it does not exist',
+            ),
+          })
+          .optional()
+          .describe(
+            'Where to copy verified bundles over SFTP when watch-announcements is armed. By default, bundles are not copied',
+          ),
       })
-      .prefault({}),
-    /** Hosts of the channel that have a mirror within the site. */
+      .prefault({})
+      .describe('How downloaded release bundles are stored'),
     mirrors: z
-      .strictObject({ addresses: z.record(Word, text(placeFault)).default({}), ca: path(site).optional() })
-      .prefault({}),
-    /** Default: the one included with Nightshift. */
-    matrix: file(site).optional(),
-    inventory: file(site).optional(),
-    preReleases: z.boolean().default(false),
-    remind: text(remindFault).default('2wd'),
+      .strictObject({
+        addresses: z
+          .record(Word, text(placeFault))
+          .default({})
+          .describe(
+            'The IP address of your mirror for each host name in the channel file, such as 192.0.2.20 or 192.0.2.20:8443. All other hosts must resolve to public addresses',
+          ),
+        ca: path(site)
+          .optional()
+          .describe('Path of a PEM file with additional CA certificates to trust for downloads'),
+      })
+      .prefault({})
+      .describe('Mirrors of the download hosts inside your own network'),
+    matrix: file(site)
+      .optional()
+      .describe(
+        'Path of the downtime matrix, which lists the update order, commands and downtime of each component. The default is config/ai-factory/downtime-matrix.yaml',
+      ),
+    inventory: file(site)
+      .optional()
+      .describe(
+        'Path of the inventory file, which lists your installed versions, your nodes and the people to notify. See config/ai-factory/inventory.example.yaml',
+      ),
+    preReleases: z
+      .boolean()
+      .default(false)
+      .describe('Whether to also download release candidates and notify operators about them'),
+    remind: text(remindFault)
+      .default('2wd')
+      .describe(
+        'How often to remind operators of a security release that is not installed yet: `daily`, `weekly`, `never`, or an interval such as `3d` (days) or `2wd` (working days)',
+      ),
   });
 }
 
@@ -63,12 +110,25 @@ function sourceSchema(site: AnnouncementSite) {
       : didYouMeanMessage('mailbox', name, mailboxes);
   return z
     .strictObject({
-      mailbox: text(mailboxFault).optional(),
-      maildir: path(site).optional(),
-      mbox: path(site).optional(),
-      folder: path(site).optional(),
-      archive: webUrl(site).optional(),
-      feed: webUrl(site).optional(),
+      mailbox: text(mailboxFault).optional().describe('The name of an IMAP mailbox under `mailboxes`'),
+      maildir: path(site)
+        .optional()
+        .describe('Path of a Maildir folder')
+        .describe(
+          'The folder that bundles are stored in, with one subfolder per version. The default is the folder `bundles` in `stateDir`',
+        ),
+      mbox: path(site).optional().describe('Path of an mbox file'),
+      folder: path(site).optional().describe('Path of a folder with .eml files'),
+      archive: webUrl(site)
+        .optional()
+        .describe(
+          'URL of a mailing list archive in mbox format, optionally gzipped. If the URL contains {since}, it is replaced with a date so that only recent mails are downloaded',
+        ),
+      feed: webUrl(site)
+        .optional()
+        .describe(
+          'URL of an RSS or Atom feed of release notes. A feed adds releases that no mail has announced, and never overrides a mail',
+        ),
       ...signInKeys(site),
     })
     .superRefine((given, ctx) => {
@@ -80,7 +140,7 @@ function sourceSchema(site: AnnouncementSite) {
           ctx.addIssue({
             code: 'custom',
             path: [key],
-            message: 'requires archive or feed',
+            message: 'can only be used with an `archive` or `feed` source',
           });
     })
     .transform(({ token, user, password, ca, ...place }) => ({
@@ -94,7 +154,7 @@ function placeFault(place: string): string | undefined {
   const isPlace = isIP(place) !== 0 || (isIP(host) !== 0 && port > 0 && port <= 65_535);
   return isPlace
     ? undefined
-    : `${quoteValue(place)} is not a valid IP address (192.0.2.20, or 192.0.2.20:8443)`;
+    : `${quoteValue(place)} is not a valid IP address. Expected an address such as 192.0.2.20 or 192.0.2.20:8443`;
 }
 
 /** A path on another machine, so it is not resolved here. */
@@ -102,5 +162,5 @@ function remoteFolderFault(folder: string): string | undefined {
   const isPlain = /^\/[\w./ -]*$/.test(folder) && !folder.split('/').includes('..');
   return isPlain
     ? undefined
-    : `${quoteValue(folder)} is not an absolute path of letters, digits and . _ - (/srv/bundles)`;
+    : `${quoteValue(folder)} must be an absolute path such as /srv/bundles. It may contain letters, digits, spaces, dots, underscores and hyphens, but no ".."`;
 }

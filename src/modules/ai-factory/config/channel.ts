@@ -10,7 +10,7 @@ const Fingerprint = z
   .transform((given) => given.replaceAll(/\s/g, '').toUpperCase())
   .refine(
     (given) => /^[\dA-F]{40}$/.test(given),
-    'is not a valid fingerprint of a PGP key (40 characters, 0–9 and A–F)',
+    'is not a valid PGP key fingerprint. Expected 40 hexadecimal digits',
   );
 
 const BUNDLE = /^[\w.-]*\{version\}[\w.-]*$/;
@@ -26,7 +26,7 @@ export const ChannelFile = z
       .string()
       .refine(
         (name) => BUNDLE.test(name),
-        'must be a file name that contains {version} once: ai-factory-{version}.tar.gz',
+        'must be a file name that contains {version} exactly once, such as ai-factory-{version}.tar.gz',
       ),
     dkim: z.array(Domain).default([]),
     ownMx: Domain.optional(),
@@ -34,7 +34,7 @@ export const ChannelFile = z
       .strictObject({ fingerprints: z.array(Fingerprint).default([]), keys: Word.optional() })
       .refine(
         ({ fingerprints, keys }) => fingerprints.length > 0 === (keys !== undefined),
-        'needs both fingerprints and the file with their keys, or neither',
+        'must set both `fingerprints` and `keys`, or neither',
       )
       .prefault({}),
     minisign: z
@@ -43,7 +43,7 @@ export const ChannelFile = z
           .string()
           .refine(
             (key) => /^RW[\w+/]{54}$/.test(key),
-            'is not a valid minisign public key (RWQ…, 56 characters)',
+            'is not a valid minisign public key. Expected 56 characters that start with RW',
           ),
       )
       .default([]),

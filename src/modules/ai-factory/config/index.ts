@@ -3,7 +3,13 @@ import type { ConfigOf, SchemaContext } from '../../../core/config/schema.ts';
 import { announcementsSchema } from './announcements.ts';
 
 export default function configKeys(site: SchemaContext) {
-  return { announcements: announcementsSchema(site).optional() };
+  return {
+    announcements: announcementsSchema(site)
+      .optional()
+      .describe(
+        'Where the job watch-announcements finds AI Factory releases, and how it stores their bundles',
+      ),
+  };
 }
 
 declare module '../../../core/config/schema.ts' {

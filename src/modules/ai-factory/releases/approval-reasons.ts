@@ -15,8 +15,8 @@ export function approvalReasons(way: UpdatePlanContext, steps: readonly PlanStep
   const doubts: (string | undefined)[] = [
     ...openConditions(way).map(({ condition, isUnmet }) =>
       isUnmet
-        ? `${installed} is not on the announced upgrade path: "${condition}"`
-        : `an announcement sets a condition: "${condition}"`,
+        ? `the installed version ${installed} does not meet the announced upgrade condition "${condition}"`
+        : `an announcement sets an upgrade condition that Nightshift cannot check: "${condition}"`,
     ),
     whyReadGuide(guide, { version: release.version, installed }),
     bundleDoubt(release),
@@ -28,7 +28,7 @@ export function approvalReasons(way: UpdatePlanContext, steps: readonly PlanStep
       .map(({ name }) => `the downtime of ${name} depends on which settings change`),
     [release, ...skipped].some((one) => one.maintenanceWindow) &&
     !steps.some(({ downtime }) => downtime === 'maintenance-window')
-      ? 'its announcement asks for a maintenance window, and no component that changes needs one'
+      ? 'the announcement asks for a maintenance window, but the downtime matrix requires none for the changed components'
       : undefined,
     ...unknownComponents(release, matrix.components),
   ];
@@ -51,9 +51,9 @@ export function openConditions({
 
 function bundleDoubt(release: ReleaseRecord): string | undefined {
   if (release.state === 'verified') return undefined;
-  if (release.state === 'unverified') return `its bundle is not verified: ${clause(release.why)}`;
+  if (release.state === 'unverified') return `the bundle is not verified: ${clause(release.why)}`;
   if (soleComponentOf(release) !== undefined) return undefined;
-  return `its bundle is not available: ${clause(release.why)}`;
+  return `the bundle is not available: ${clause(release.why)}`;
 }
 
 function skippedDoubt(skipped: readonly ReleaseRecord[]): string | undefined {
@@ -64,9 +64,9 @@ function skippedDoubt(skipped: readonly ReleaseRecord[]): string | undefined {
   );
   const missing = unlinked.map(({ version }) => version);
   if (missing.length === versions.length)
-    return `it skips ${formatList(versions)}, for which no upgrade guide is known`;
+    return `the update skips ${formatList(versions)}, for which no upgrade guide is known`;
   const gap = missing.length === 0 ? '' : `; no guide is known for ${formatList(missing)}`;
-  return `it skips releases whose upgrade guides have to be read, too: ${formatList(versions)}${gap}`;
+  return `the update skips ${formatList(versions)}, whose upgrade guides must also be read${gap}`;
 }
 
 function unknownComponents(
@@ -76,7 +76,7 @@ function unknownComponents(
   const ids = new Set(known.map(({ id }) => id));
   return components
     .filter((name) => !ids.has(name))
-    .map((name) => `its announcement names ${name}, which is not in the downtime matrix`);
+    .map((name) => `the announcement names the component ${name}, which is not in the downtime matrix`);
 }
 
 /** Removes the full stop that quoted text may end with. */

@@ -37,7 +37,7 @@ export function formatLevel({ level, security, nodeOs, ...known }: ReleaseRecord
   const noun = nodeOs && !hasBundle(known) ? 'node OS release' : `${level} release`;
   const kind = lineOf(known) === undefined ? noun : 'release';
   const what = level === 'pre-release' ? 'pre-release' : kind;
-  return `${/^[aeiou]/.test(what) ? 'an' : 'a'} ${what}${security ? ' that closes security holes' : ''}`;
+  return `${/^[aeiou]/.test(what) ? 'an' : 'a'} ${what}${security ? ' with security fixes' : ''}`;
 }
 
 /** `announced on Tue 3 Nov 2026 09:01 UTC` */
@@ -56,11 +56,11 @@ export function formatDowntime({ downtime, minutes, nodes, impacts }: PlanStep):
   const words = CLASSES[downtime];
   if (nodes !== undefined) {
     const count =
-      nodes.names.length === 0 ? 'how many is not known' : formatCount(nodes.names.length, 'node');
+      nodes.names.length === 0 ? 'the number of nodes is unknown' : formatCount(nodes.names.length, 'node');
     const total =
       nodes.totalMinutes === undefined
         ? ''
-        : `, about ${formatDuration(nodes.totalMinutes * MINUTE_MS)} in all`;
+        : `, about ${formatDuration(nodes.totalMinutes * MINUTE_MS)} in total`;
     return `${words}: ${count}${total}`;
   }
   if (downtime === 'depends' && impacts.length > 0) {
@@ -69,7 +69,7 @@ export function formatDowntime({ downtime, minutes, nodes, impacts }: PlanStep):
     return `${words}: ${formatMinutes([from, to])}`;
   }
   if (minutes !== undefined) return `${words}, ${formatMinutes(minutes)}`;
-  return downtime === 'none' ? words : `${words}, how long is not known`;
+  return downtime === 'none' ? words : `${words}, duration unknown`;
 }
 
 /** Downtime of the whole plan, short enough for a subject: `no downtime`, `maintenance window of 1 h to 2 h`. */
@@ -86,7 +86,7 @@ export function formatWorst({
     ? `maintenance window${windowMinutes === undefined ? '' : ` of ${formatMinutes(windowMinutes)}`}`
     : undefined;
   if (worst === 'full-node')
-    return window === undefined ? 'nodes one at a time' : `${window}, then nodes one at a time`;
+    return window === undefined ? 'one node down at a time' : `${window}, then one node down at a time`;
   return window ?? (worst === 'depends' ? 'downtime depends on the change' : CLASSES[worst]);
 }
 
@@ -95,7 +95,7 @@ export function formatPlannedNotice({ who, before, at, why }: PlannedNotice): st
   const days = parseGrace(before ?? '');
   const when =
     days === undefined
-      ? 'before it begins'
+      ? 'before the update starts'
       : `${formatCount(days.count, days.working ? 'working day' : 'day')} before`;
   return `${who}${at.length === 0 ? '' : ` (${at.join(', ')})`}, ${when}: ${why}`;
 }
@@ -107,32 +107,33 @@ export function formatBytes(bytes: number): string {
 }
 
 const TO_DO: Readonly<Record<ReleaseState, string>> = {
-  announced: 'nothing: the next run of watch-announcements processes it',
-  waiting: 'nothing: it is retried automatically',
-  verified: 'read its announcement, then start the update',
-  unverified: 'compare the checksum with one from another source before anybody uses the bundle',
-  refused: 'do not use it; ask the release team',
+  announced: 'nothing, because the next run of watch-announcements will process this release',
+  waiting: 'nothing, because the download will be retried automatically',
+  verified: 'read the announcement, then start the update',
+  unverified: 'get the checksum from a second source and compare the two before anyone uses the bundle',
+  refused: 'do not use this bundle, and contact the vendor',
   disputed:
-    'ask the release team, through a channel that you trust, which checksum is right; do not reply to either mail',
-  withdrawn: 'do not install it',
+    'contact the vendor through a channel that you trust and ask which checksum is correct; do not reply to either mail',
+  withdrawn: 'do not install this release',
 };
 
 /** What a person has to do about a release in its state. */
 export function whatToDo({ state, acted, ...known }: ReleaseRecord): string {
-  if (acted !== undefined && state !== 'withdrawn') return `nothing: ${acted.installed} is installed`;
+  if (acted !== undefined && state !== 'withdrawn') return `nothing, because ${acted.installed} is installed`;
   if (acted?.installed === known.version)
-    return 'it is installed: check why it was withdrawn, and whether there is a replacement';
+    return 'this release is installed, so find out why it was withdrawn and whether there is a replacement';
   if (acted !== undefined)
-    return `${acted.installed} is installed: check whether it has the problem that this one was withdrawn for`;
+    return `check whether the installed version, ${acted.installed}, has the problem that caused this release to be withdrawn`;
   if (state === 'announced' && known.level === 'pre-release' && known.plan === undefined)
-    return 'nothing: pre-releases are ignored unless `announcements.preReleases` is true';
+    return 'nothing, because pre-releases are ignored unless `announcements.preReleases` is true';
   if (state === 'announced' && lineOf(known) !== undefined)
-    return `update by hand, then put "${known.product}: ${known.version}" under \`installed\` in the inventory`;
+    return `update manually, then add "${known.product}: ${known.version}" under \`installed\` in the inventory`;
   if (state === 'verified' && known.plan?.unmetCondition !== undefined)
-    return `update to an earlier release first: "${known.plan.unmetCondition}"`;
-  if (state === 'announced' && !hasBundle(known)) return 'read the announcement; there is no bundle to fetch';
+    return `update to an earlier release first, because the announcement says "${known.plan.unmetCondition}"`;
+  if (state === 'announced' && !hasBundle(known))
+    return 'read the announcement; this release has no bundle to download';
   if (state === 'verified')
-    return `${known.level === 'pre-release' ? 'try it on a test site only' : TO_DO.verified}: nightshift run update-ai-factory --option release=${known.version}`;
+    return `${known.level === 'pre-release' ? 'install this pre-release only on a test site' : TO_DO.verified}: nightshift run update-ai-factory --option release=${known.version}`;
   return TO_DO[state];
 }
 

@@ -58,7 +58,7 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
   here: (facts) => [opening(facts), '', ...provenance(facts), ...planOf(facts)],
   corrected: (facts) => [
     opening(facts),
-    'Its announcement was corrected since the last mail, and its bundle was verified again.',
+    'The announcement has been corrected since the last mail, and the bundle was verified again.',
     '',
     ...provenance(facts),
     ...planOf(facts),
@@ -66,31 +66,33 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
   withdrawn: ({ release, installed, zone }) => [
     // The announcement itself may not have been received.
     release.announcements.every(({ kind }) => kind === 'withdrawal')
-      ? `${nameOf(release)} is withdrawn:`
-      : `${nameOf(release)}, ${formatAnnounced(release, zone)}, is withdrawn:`,
+      ? `${nameOf(release)} has been withdrawn:`
+      : `${nameOf(release)}, ${formatAnnounced(release, zone)}, has been withdrawn:`,
     ...release.announcements
       .filter(({ kind }) => kind === 'withdrawal')
       .flatMap((one) => [`  ${plainName(one.why, 300)}`, `    ${sourceOf(one, zone)}`]),
     '',
     installed === release.version
-      ? 'It is installed here. Check why it was withdrawn, and whether there is a replacement.'
-      : 'Do not install it. Nightshift no longer plans an update to it.',
+      ? 'This release is installed at your site. Find out why it was withdrawn and whether there is a replacement.'
+      : 'Do not install this release. Nightshift no longer plans an update to it.',
     ...(release.bundle?.path === undefined
       ? []
       : [`Its bundle is still stored and can be deleted: ${release.bundle.path}`]),
   ],
   disputed: ({ release, zone }) => [
-    `${nameOf(release)}, ${formatAnnounced(release, zone)}, has more than one checksum. One of them is wrong, so`,
-    'nothing is fetched and no update to it is planned until a person has decided which one is right.',
+    `${nameOf(release)}, ${formatAnnounced(release, zone)}, has conflicting checksums.`,
+    'Nightshift will not download the bundle or plan an update until an operator confirms the correct checksum.',
     '',
     ...disputedSums(release).flatMap((sum) => [
       `  ${sum}`,
       ...sourcesOf(release, sum, zone).map((source) => `    ${source}`),
     ]),
     '',
-    `What to do: ${whatToDo(release)}. Then:`,
+    `What to do: ${whatToDo(release)}. Then run:`,
     ...confirmingOf(release),
-    ...(release.bundle?.state === 'verified' ? ['The verified bundle is kept and not overwritten.'] : []),
+    ...(release.bundle?.state === 'verified'
+      ? ['The bundle that was already verified is kept and will not be overwritten.']
+      : []),
   ],
   waiting: ({ release, zone }) => [
     `${nameOf(release)}, ${formatLevel(release)}, was ${formatAnnounced(release, zone)}. Its bundle is not available yet:`,
@@ -98,41 +100,41 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
     '',
     release.waiting === undefined
       ? 'Nightshift will retry automatically.'
-      : `Nightshift will retry automatically, next on ${formatInstant(new Date(release.waiting.until), zone)}. You will get a mail when it is available.`,
+      : `Nightshift will try again on ${formatInstant(new Date(release.waiting.until), zone)}. You will get another mail when the bundle is available.`,
   ],
   reminder: (facts) => [
     opening(facts),
-    'It fixes vulnerabilities in the installed version, and the update is still pending.',
+    'This release fixes vulnerabilities in the installed version, and has not been installed yet.',
     '',
     ...planOf(facts),
     '',
-    'You will get reminders until this or a later release is installed, by Nightshift or according to the inventory.',
+    'You will get reminders until Nightshift installs this release or a later one, or until the inventory lists it as installed.',
   ],
 };
 
 function subjectOf(occasion: Occasion, { release, plan, installed, now }: ReleaseMailData): string {
   const name = nameOf(release);
-  const path = plan?.unmetCondition === undefined ? '' : `, not directly from ${installed}`;
-  const downtime = plan === undefined ? 'no plan yet' : `${formatWorst(plan)}${path}`;
+  const path = plan?.unmetCondition === undefined ? '' : `, no direct upgrade from ${installed}`;
+  const downtime = plan === undefined ? 'no update plan yet' : `${formatWorst(plan)}${path}`;
   const security = release.security ? 'Security: ' : '';
   switch (occasion) {
     case 'here':
       if (release.state === 'refused') return `${name}: its bundle was refused`;
       if (release.state === 'announced')
-        return `${security}${name} is announced${plan === undefined ? '' : `: ${downtime}`}, no bundle to fetch`;
+        return `${security}${name} was announced${plan === undefined ? '' : `: ${downtime}`}, no bundle to download`;
       return `${security}${name} is available: ${stateWord(release)}, ${downtime}`;
     case 'corrected':
       return `${name} was corrected: ${stateWord(release)}, ${downtime}`;
     case 'withdrawn':
       return installed === release.version
-        ? `${name} is installed, and was withdrawn`
+        ? `${name} was withdrawn, but is installed at your site`
         : `${name} was withdrawn: do not install it`;
     case 'disputed':
-      return `${name} needs you: its checksum is disputed`;
+      return `${name} needs attention: its checksums conflict`;
     case 'waiting':
-      return `${name} is announced, but its bundle is not available yet`;
+      return `${name} was announced, but its bundle is not available yet`;
     case 'reminder':
-      return `Security: ${name} is not installed, ${formatAge(release, now)} after it was announced`;
+      return `Security: ${name} is still not installed, ${formatAge(release, now)} after it was announced`;
   }
 }
 
@@ -148,14 +150,15 @@ function formatAge({ announcements, since }: ReleaseRecord, now: Date): string {
 }
 
 function opening({ release, installed, zone }: ReleaseMailData): string {
-  const has = installed === undefined ? 'The installed version is unknown.' : `${installed} is installed.`;
+  const has =
+    installed === undefined ? 'The installed version is unknown.' : `The installed version is ${installed}.`;
   return `${nameOf(release)}, ${formatLevel(release)}, was ${formatAnnounced(release, zone)}. ${has}`;
 }
 
 /** Whether the bundle is verified, and why. */
 function provenance({ release }: ReleaseMailData): readonly string[] {
   const { bundle, state } = release;
-  if (bundle === undefined) return ['It comes without a bundle.', ''];
+  if (bundle === undefined) return ['This release has no bundle.', ''];
   const lead = state === 'refused' ? 'Refused' : state === 'verified' ? 'Verified' : 'Not verified';
   const size = `${bundle.files} files, ${formatBytes(bundle.bytes)}`;
   return [
@@ -164,11 +167,14 @@ function provenance({ release }: ReleaseMailData): readonly string[] {
       ['bundle', bundle.path === undefined ? undefined : `${bundle.path} (${size})`],
       ['SHA-256', bundle.sha256],
       ['signed by', bundle.signedBy],
-      ['delivered', bundle.delivered && `${bundle.delivered.host}:${bundle.delivered.path}`],
+      ['copied to', bundle.delivered && `${bundle.delivered.host}:${bundle.delivered.path}`],
     ]),
     ...(state === 'verified' ? [] : [`What to do: ${whatToDo(release)}.`]),
     ...(state === 'unverified'
-      ? ['Once you know that the checksum is right:', ...confirmingOf(release, bundle.sha256)]
+      ? [
+          'When you have confirmed that the checksum is correct, run:',
+          ...confirmingOf(release, bundle.sha256),
+        ]
       : []),
     '',
   ];
@@ -179,7 +185,7 @@ function confirmingOf({ version }: ReleaseRecord, sum = 'SHA-256'): readonly str
 }
 
 function planOf({ release, plan }: ReleaseMailData): readonly string[] {
-  if (release.state === 'refused') return ['No update to it is planned.'];
+  if (release.state === 'refused') return ['No update to this release is planned.'];
   if (plan === undefined) return ['There is no update plan yet.'];
   if (plan.verdict === 'nothing') return [`Nothing to do: ${plainName(plan.why, 300)}.`];
   const width = Math.max(...plan.steps.map(({ name }) => name.length));
@@ -187,13 +193,13 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
     (step, i) => `${String(i + 1).padStart(3)}  ${step.name.padEnd(width)}  ${formatDowntime(step)}`,
   );
   return [
-    'What changes, in this order:',
+    'These components will be updated, in this order:',
     ...steps,
     '',
     ...rows([
       ['downtime', formatWorst(plan)],
       ...(plan.tell.length === 0 ? ['nobody'] : plan.tell.map(formatPlannedNotice)).map(
-        (one): LabelledText => ['tell', one],
+        (one): LabelledText => ['notify', one],
       ),
       ...plan.read.map(
         ({ what, version, url }): LabelledText => [
@@ -201,7 +207,7 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
           url && `${what}${version === plan.version ? '' : ` of ${version}`}: ${redactUrl(url)}`,
         ],
       ),
-      ...plan.assumes.map((one): LabelledText => ['assumed', plainName(one, 300)]),
+      ...plan.assumes.map((one): LabelledText => ['note', plainName(one, 300)]),
     ]),
     ...(lineOf(release) === undefined
       ? [...approvalOf(plan), ...startOf(plan, release)]
@@ -210,17 +216,19 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
 }
 
 function manualStepsOf({ steps }: UpdatePlan, release: ReleaseRecord): readonly string[] {
-  const conditions = conditionsOf([release]).map((one) => `Its announcement sets a condition: "${one}".`);
+  const conditions = conditionsOf([release]).map(
+    (one) => `The announcement sets an upgrade condition: "${one}".`,
+  );
   return ['', ...conditions, ...steps.flatMap(formatByHand), '', `What to do: ${whatToDo(release)}.`];
 }
 
 function approvalOf({ approval }: UpdatePlan): readonly string[] {
-  if (approval.length === 0) return ['', 'Its upgrade guide says that no manual steps are required.'];
+  if (approval.length === 0) return ['', 'The upgrade guide says that no manual steps are required.'];
   const shown = approval.slice(0, SHOWN_DOUBTS).map((doubt) => `  - ${plainName(doubt, 300)}`);
   const more = approval.length - shown.length;
   return [
     '',
-    'A person has to agree before it starts:',
+    'An operator must approve this update, because:',
     ...shown,
     ...(more > 0 ? [`  - and ${more} more`] : []),
   ];
@@ -233,7 +241,7 @@ function startOf({ steps }: UpdatePlan, { version, state, bundle }: ReleaseRecor
     '',
     isReady
       ? 'To preview the update (add --go to run it):'
-      : 'To preview the update and see what is missing to run it:',
+      : 'To preview the update and see which prerequisites are missing:',
     `  nightshift run update-ai-factory --option release=${version}`,
   ];
 }

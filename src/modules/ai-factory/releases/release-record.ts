@@ -26,7 +26,12 @@ const AnnouncementSchema = z
     kind: z.enum(['release', 'withdrawal', 'correction']),
     date: Timestamp.optional(),
     /** Stored with its query, which may be secret and is removed for display. */
-    url: z.string().optional().describe('Links never include their query string'),
+    url: z
+      .string()
+      .optional()
+      .describe(
+        'The URL of the bundle. Links are shown without their query string, which may contain a secret',
+      ),
     sha256: z.string().optional(),
     checksumUrl: z.string().optional(),
     signatureUrls: Strings,
@@ -38,13 +43,20 @@ const AnnouncementSchema = z
     maintenanceWindow: z.boolean(),
     components: Strings,
     cves: Strings,
-    conditions: Strings.optional().describe('Sentences that make the update depend on the installed version'),
-    text: z.string().optional().describe('Its subject and its own words; earlier releases did not keep them'),
+    conditions: Strings.optional().describe(
+      'Sentences in the announcement that restrict which versions can be upgraded to this release',
+    ),
+    text: z
+      .string()
+      .optional()
+      .describe(
+        'The subject and body of the announcement. Absent if it was stored by an older version of Nightshift',
+      ),
     author: z.object({ state: z.enum(['signed', 'list', 'claimed']), why: z.string() }),
     why: z.string(),
     /** Where it was read. A feed is only a hint: it never overrides a mail. */
     source: z.object({ name: z.string(), kind: z.enum(['mail', 'feed']) }),
-    at: Timestamp.describe('When it was first read'),
+    at: Timestamp.describe('When Nightshift first read the announcement'),
   })
   .meta({ id: 'Announcement', description: 'What a single announcement says about a release' });
 export type AnnouncementFacts = RecordOf<typeof AnnouncementSchema>;
@@ -65,7 +77,7 @@ const BundleSchema = z
         corrections: z.number(),
         author: z.string() as z.ZodType<Author | 'person'>,
       })
-      .describe('The evidence at the time of the check'),
+      .describe('The information that the bundle was verified against'),
   })
   .meta({ id: 'Bundle' });
 /** What the bundle was verified by. If it changes, the bundle has to be verified again. */
@@ -79,7 +91,7 @@ const PlanFactsSchema = z.object({
   minutes: MinuteRange.optional(),
   needsApproval: z.boolean(),
   unmetCondition: z.string().optional(),
-  said: z.string().describe('The downtime in words'),
+  said: z.string().describe('A short description of the expected downtime'),
   at: Timestamp,
 });
 
@@ -101,16 +113,20 @@ export const ReleaseRecordSchema = z.object({
   confirmed: z
     .object({ sha256: z.string(), over: Strings, by: z.string(), why: z.string(), at: Timestamp })
     .optional()
-    .describe('A person confirmed the checksum; `over`: the checksums announced at that time'),
+    .describe(
+      'The checksum that an operator confirmed. `over` lists the checksums that had been announced at that time',
+    ),
   /** Why the bundle could not be fetched yet; `until` is the time of the next attempt. */
   waiting: z.object({ why: z.string(), since: Timestamp, until: Timestamp }).optional(),
   bundle: BundleSchema.optional(),
   plan: PlanFactsSchema.optional(),
-  told: z.array(z.object({ what: z.string(), at: Timestamp })).describe('Mails to operators'),
+  told: z
+    .array(z.object({ what: z.string(), at: Timestamp }))
+    .describe('The mails about this release that were sent to operators'),
   acted: z
     .object({ at: Timestamp, installed: z.string() })
     .optional()
-    .describe('The site has this release or a later one'),
+    .describe('Present if this release or a later one is installed'),
 });
 export type ReleaseRecord = RecordOf<typeof ReleaseRecordSchema>;
 export type Confirmation = NonNullable<ReleaseRecord['confirmed']>;

@@ -26,7 +26,7 @@ import { lineOf } from './version-lines.ts';
 export const ReleaseViewSchema = ReleaseRecordSchema.extend({
   announcedAt: Timestamp,
   updatePlan: UpdatePlanSchema.optional(),
-  supersededBy: z.string().optional().describe('The version that replaced it'),
+  supersededBy: z.string().optional().describe('The newer version that supersedes this release'),
   toDo: z.string(),
 }).meta({ id: 'Release' });
 export type ReleaseView = RecordOf<typeof ReleaseViewSchema>;
@@ -114,7 +114,7 @@ function shown(release: ReleaseRecord, cases: readonly ReleaseRecord[]): Release
 function toDoAbout(release: ReleaseRecord, newer: ReleaseRecord | undefined): string {
   return newer === undefined || release.acted !== undefined
     ? whatToDo(release)
-    : `nothing: it is superseded by ${newer.version}`;
+    : `nothing, because this release is superseded by ${newer.version}`;
 }
 
 function withoutSecrets(statement: AnnouncementFacts): AnnouncementFacts {
@@ -131,7 +131,7 @@ function withoutSecrets(statement: AnnouncementFacts): AnnouncementFacts {
 
 function sheetOf({ steps }: UpdatePlan): NonNullable<ReleaseExplanation['sheet']> {
   return {
-    columns: ['#', 'component', 'downtime', 'why it changes', 'commands'],
+    columns: ['#', 'component', 'downtime', 'reason', 'commands'],
     rows: steps.map((step, i) => [
       i + 1,
       step.name,
@@ -146,12 +146,12 @@ const KINDS = { release: 'Announced', correction: 'Corrected', withdrawal: 'With
 
 function formatStatement(statement: AnnouncementFacts, at: (instant: string) => string): string {
   const { kind, messageId, date, source, author, sha256, why } = statement;
-  const when = date === undefined ? `read on ${at(statement.at)}` : `on ${at(date)}`;
+  const when = date === undefined ? `on an unknown date (read on ${at(statement.at)})` : `on ${at(date)}`;
   const sum = sha256 === undefined ? '' : `, SHA-256 ${sha256.slice(0, 12)}…`;
   const weight =
     authorOf(statement) === 'hint' ? 'a hint' : author.state === 'signed' ? 'signed' : 'not signed';
   const reason = plainName(author.why === '' ? why : `${why}; ${author.why}`, 300);
-  return `${KINDS[kind]} ${when} by ${plainName(messageId, 120)} (${plainName(source.name)}, ${weight}${sum}): ${reason}.`;
+  return `${KINDS[kind]} ${when} in message ${plainName(messageId, 120)} (${plainName(source.name)}, ${weight}${sum}): ${reason}.`;
 }
 
 function formatOffer({ announcements }: ReleaseRecord): readonly string[] {
@@ -161,7 +161,7 @@ function formatOffer({ announcements }: ReleaseRecord): readonly string[] {
     ['release notes', notes],
     ['upgrade guide', upgradeGuide],
   ].flatMap(([what, link]) => (link === undefined ? [] : [`${what} ${redactUrl(link)}`]));
-  return links.length === 0 ? [] : [`Linked: ${links.join(', ')}.`];
+  return links.length === 0 ? [] : [`Links: ${links.join(', ')}.`];
 }
 
 function formatBundle(release: ReleaseRecord, at: (instant: string) => string): readonly string[] {
@@ -169,12 +169,14 @@ function formatBundle(release: ReleaseRecord, at: (instant: string) => string): 
   const sums = disputedSums(release);
   const dispute = sums.length > 1 ? [`Announced checksums: ${sums.join(', ')}.`] : [];
   if (bundle === undefined) return dispute;
-  const place = bundle.path === undefined ? 'its files were not kept' : `it is in ${bundle.path}`;
+  const place = bundle.path === undefined ? 'its files were not kept' : `it is stored in ${bundle.path}`;
   const delivered =
-    bundle.delivered === undefined ? '' : `, delivered to ${bundle.delivered.host}:${bundle.delivered.path}`;
+    bundle.delivered === undefined
+      ? ''
+      : ` and was copied to ${bundle.delivered.host}:${bundle.delivered.path}`;
   return [
     ...dispute,
-    `Bundle: ${bundle.state} on ${at(bundle.at)}, ${plainName(bundle.why, 300).replace(/\.$/, '')}; ${place}${delivered}.`,
+    `Bundle: ${bundle.state} on ${at(bundle.at)} (${plainName(bundle.why, 300).replace(/\.$/, '')}); ${place}${delivered}.`,
     `Bundle: ${formatBytes(bundle.bytes)}, ${bundle.files} files, SHA-256 ${bundle.sha256}${bundle.signedBy === undefined ? '' : `, signed by ${plainName(bundle.signedBy)}`}.`,
   ];
 }
@@ -182,9 +184,7 @@ function formatBundle(release: ReleaseRecord, at: (instant: string) => string): 
 function formatConfirmed({ confirmed }: ReleaseRecord, at: (instant: string) => string): readonly string[] {
   if (confirmed === undefined) return [];
   const { sha256, by, why } = confirmed;
-  return [
-    `${plainName(by)} said on ${at(confirmed.at)} that SHA-256 ${sha256} is right: ${plainName(why, 300)}.`,
-  ];
+  return [`${plainName(by)} confirmed SHA-256 ${sha256} on ${at(confirmed.at)}: ${plainName(why, 300)}.`];
 }
 
 function formatWaiting(
@@ -193,25 +193,28 @@ function formatWaiting(
 ): readonly string[] {
   if (state !== 'waiting' || waiting === undefined) return [];
   return [
-    `It has not been available since ${at(waiting.since)}; the next attempt is on ${at(waiting.until)}.`,
+    `Nightshift has been waiting for the bundle since ${at(waiting.since)} and will try again on ${at(waiting.until)}.`,
   ];
 }
 
 function formatPlan({ state }: ReleaseRecord, plan: UpdatePlan | undefined): readonly string[] {
   if (plan === undefined)
     return state === 'announced' || state === 'waiting' ? ['No update is planned yet.'] : [];
-  if (plan.verdict === 'nothing') return [`Plan: nothing to do, ${plainName(plan.why, 300)}.`];
+  if (plan.verdict === 'nothing')
+    return [`Plan: there is nothing to do, because ${plainName(plan.why, 300)}.`];
   const skipped = plan.skipped.map(({ version, security }) => `${version}${security ? ' (security)' : ''}`);
   return [
-    `Plan: ${formatWorst(plan)}, from ${plan.installed ?? 'an unknown version'}.`,
-    ...(skipped.length === 0 ? [] : [`It skips ${formatList(skipped)}.`]),
-    ...plan.tell.map((one) => `Tell ${formatPlannedNotice(one)}.`),
-    ...plan.approval.map((doubt) => `A person has to agree: ${plainName(doubt, 300)}.`),
-    ...(plan.approval.length === 0 ? ['Its upgrade guide says that no manual steps are required.'] : []),
-    ...plan.steps.flatMap(({ name, gates }) => gates.map((gate) => `Gate of ${name}: ${gate}.`)),
-    ...plan.steps.flatMap(({ name, verify }) => verify.map((check) => `Check of ${name}: ${check}.`)),
+    `Plan: update from ${plan.installed ?? 'an unknown version'} (${formatWorst(plan)}).`,
+    ...(skipped.length === 0 ? [] : [`The update skips ${formatList(skipped)}.`]),
+    ...plan.tell.map((one) => `Notify ${formatPlannedNotice(one)}.`),
+    ...plan.approval.map((doubt) => `Approval is needed because ${plainName(doubt, 300)}.`),
+    ...(plan.approval.length === 0 ? ['The upgrade guide says that no manual steps are required.'] : []),
+    ...plan.steps.flatMap(({ name, gates }) => gates.map((gate) => `Precondition for ${name}: ${gate}.`)),
+    ...plan.steps.flatMap(({ name, verify }) =>
+      verify.map((check) => `Check after updating ${name}: ${check}.`),
+    ),
     ...plan.steps.flatMap(({ name, rollback }) =>
-      rollback === undefined ? [] : [`Rollback of ${name}: ${rollback}.`],
+      rollback === undefined ? [] : [`To roll back ${name}: ${rollback}.`],
     ),
     ...plan.assumes.map((one) => plainName(one, 300)),
   ];
@@ -225,23 +228,26 @@ function formatUpdate(
   const { version, run, told, done, endedAt } = update;
   return [
     ...told.map(
-      (one) => `Notified ${one.who} on ${at(one.at)} that it does not start before ${at(one.notBefore)}.`,
+      (one) =>
+        `Notified ${one.who} on ${at(one.at)} that the update will not start before ${at(one.notBefore)}.`,
     ),
-    ...done.map((one) => `${one.name}: at ${version} since ${at(one.at)}.`),
-    ...(endedAt === undefined ? [] : [`Installed by ${run}.`]),
+    ...done.map((one) => `${one.name} was updated to ${version} on ${at(one.at)}.`),
+    ...(endedAt === undefined ? [] : [`The release was installed by run ${run}.`]),
   ];
 }
 
 function underWay({ state }: ReleaseRecord, update: UpdateProgress | undefined): string | undefined {
   if (state !== 'verified' || update === undefined || update.endedAt !== undefined) return undefined;
-  return `check the progress of its update: nightshift show ${update.run}`;
+  return `check the progress of the update: nightshift show ${update.run}`;
 }
 
 function formatTold({ told, acted }: ReleaseRecord, at: (instant: string) => string): readonly string[] {
   return [
     ...(told.length === 0
-      ? ['Operators were not notified.']
+      ? ['Operators have not been notified.']
       : told.slice(-10).map((one) => `Notified operators on ${at(one.at)}: ${plainName(one.what)}.`)),
-    ...(acted === undefined ? [] : [`${acted.installed} is installed, first seen on ${at(acted.at)}.`]),
+    ...(acted === undefined
+      ? []
+      : [`${acted.installed} is installed. Nightshift first noticed this on ${at(acted.at)}.`]),
   ];
 }

@@ -105,7 +105,7 @@ function stateOf(
 ): Pick<ReleaseRecord, 'state' | 'why'> {
   const withdrawal = speaking.find(({ kind }) => kind === 'withdrawal');
   if (withdrawal !== undefined)
-    return { state: 'withdrawn', why: `it was withdrawn by ${withdrawal.messageId}` };
+    return { state: 'withdrawn', why: `the withdrawal was announced in message ${withdrawal.messageId}` };
   const { bundle, waiting } = known;
   const sums = disputedSums(known);
   if (sums.length > 1) return { state: 'disputed', why: formatDispute(sums, bundle) };
@@ -123,18 +123,18 @@ function stillStands(known: StateInputs, { state, basis }: NonNullable<ReleaseRe
 
 function formatAnnounced(known: StateInputs): string {
   if (known.bundle !== undefined)
-    return 'new information has arrived since its bundle was fetched; it will be verified again';
-  if (hasBundle(known)) return 'its bundle was not fetched yet';
-  if (lineOf(known) !== undefined) return 'it needs no bundle';
+    return 'new information has arrived since the bundle was downloaded, so the bundle will be verified again';
+  if (hasBundle(known)) return 'the bundle has not been downloaded yet';
+  if (lineOf(known) !== undefined) return 'this release does not need a bundle';
   const [first] =
-    combineOffers(known.announcements).notes === undefined ? [] : ['; the release notes may say more'];
-  return `it comes without a bundle${first ?? ''}`;
+    combineOffers(known.announcements).notes === undefined ? [] : ['; the release notes may link to one'];
+  return `the announcement does not link to a bundle${first ?? ''}`;
 }
 
 function formatDispute(sums: readonly string[], bundle: ReleaseRecord['bundle']): string {
   const verified = bundle?.state === 'verified' ? bundle.sha256 : undefined;
   const named = sums.map((sum) => `${sum.slice(0, 12)}…${sum === verified ? ' (the verified bundle)' : ''}`);
-  return `announcements name different checksums: ${named.join(' and ')}`;
+  return `the announcements give different checksums: ${named.join(' and ')}`;
 }
 
 function each(values: readonly string[]): readonly string[] {

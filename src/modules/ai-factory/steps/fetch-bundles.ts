@@ -94,7 +94,7 @@ async function readNotes(ctx: Ctx, { announcements, site }: ReleaseClients, key:
   await ctx.step(`read the notes of ${key}`, { effect: 'read' }, async (scope) => {
     const known = await scope.table(RELEASES).get<ReleaseRecord>(key);
     const told = known && unreadNotes(known, scope.now());
-    if (told === undefined) return scope.skipped('they were already read');
+    if (told === undefined) return scope.skipped('the release notes have already been read');
     const statement = known!.announcements.find(({ messageId }) => messageId === told.messageId)!;
     try {
       const page = await site.page(told.notes, scope.signal);
@@ -102,7 +102,7 @@ async function readNotes(ctx: Ctx, { announcements, site }: ReleaseClients, key:
     } catch (error) {
       scope.signal.throwIfAborted();
       if (!hasRetryHint(error)) throw error;
-      scope.skipped(`they cannot be read now: ${messageOf(error)}`);
+      scope.skipped(`the release notes cannot be read at the moment: ${messageOf(error)}`);
     }
   });
 }
@@ -113,7 +113,7 @@ type Fetched = { readonly state: string; readonly why: string };
 async function obtain(ctx: Ctx, clients: ReleaseClients, key: string): Promise<readonly Error[]> {
   const { bundles, site } = clients;
   const lease = `bundle ${key}`;
-  await ctx.lease(lease, 'fetches and checks it');
+  await ctx.lease(lease, 'downloading and verifying the bundle');
   // A dry run fetches, too, because this only changes Nightshift's own store.
   await ctx.step(`fetch ${key}`, { effect: 'read', timeoutMs: STEP_MS }, (scope) =>
     fetchBundle(ctx, scope, { bundles, key }),
@@ -137,7 +137,7 @@ async function fetchBundle(
   const known = await releases.get<ReleaseRecord>(key);
   const request = known && bundleRequestOf(known, scope.now());
   if (known === undefined || request === undefined) {
-    scope.skipped('there is nothing to fetch');
+    scope.skipped('there is no bundle to download');
     return { state: known?.state ?? 'unknown', why: known?.why ?? '' };
   }
   const turn = scope.timers.after(TURN_MS);
@@ -148,7 +148,9 @@ async function fetchBundle(
   });
   const now = (await releases.get<ReleaseRecord>(key)) ?? known;
   if (JSON.stringify(basisOf(now)) !== JSON.stringify(basisOf(known))) {
-    scope.skipped('new information has arrived in the meantime; the next run verifies the bundle by that');
+    scope.skipped(
+      'new information arrived during the download, so the next run will verify the bundle again',
+    );
     return { state: now.state, why: now.why };
   }
   const at = scope.now();
@@ -162,7 +164,7 @@ async function fetchBundle(
 }
 
 function untilNextTurn(version: string): AbsentBundle {
-  const why = `the download is incomplete after ${formatDuration(TURN_MS)}; the next run resumes it`;
+  const why = `the download did not finish within ${formatDuration(TURN_MS)}; the next run will resume it`;
   return { version, state: 'absent', why, againInMs: 0 };
 }
 
@@ -181,7 +183,7 @@ async function deliver(
   const releases = scope.table(RELEASES);
   const known = await releases.get<ReleaseRecord>(key);
   if (known === undefined || !isToDeliver(known)) {
-    scope.skipped('there is nothing to deliver');
+    scope.skipped('there is no bundle to copy to the bastion');
     return { state: known?.state ?? 'unknown', why: '' };
   }
   const delivered: ObtainedBundle = await clients.bundles.deliver(

@@ -139,5 +139,5 @@ function folderOf({ archive, sha256 }: DeliveredBundle): string {
 }
 
 function lastLine(text: string): string {
-  return text.trim().split('\n').at(-1) || 'no error output';
+  return text.trim().split('\n').at(-1) || 'the command printed no error message';
 }

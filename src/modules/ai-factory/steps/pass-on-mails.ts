@@ -64,7 +64,11 @@ export async function passOnMails(
   if (first === undefined) return undefined;
   const subject = `[nightshift] Please read: ${due.length === 1 ? first.subject : formatCount(due.length, 'announcement')}`;
   const parts = due.map(({ why, text = '' }) =>
-    [`This mail from a trusted sender is passed on because ${why}.`, '', ...quoteLines(text)].join('\n'),
+    [
+      `Nightshift is forwarding this mail from a trusted sender because ${why}.`,
+      '',
+      ...quoteLines(text),
+    ].join('\n'),
   );
   scope.mail('pass on', { to: operators, subject, text: `${parts.join('\n\n\n')}\n` });
   return subject;

@@ -56,7 +56,7 @@ export async function readGuides(ctx: Ctx, site: ReleaseSite): Promise<void> {
     await ctx.step(`read the guide of ${key}`, { effect: 'read' }, async (scope) => {
       const known = await scope.table(RELEASES).get<ReleaseRecord>(key);
       const url = known && guideOf(known);
-      if (url === undefined) return scope.skipped('it no longer has one');
+      if (url === undefined) return scope.skipped('the release no longer links to an upgrade guide');
       const at = scope.now().toISOString();
       const row = await site.page(url, scope.signal).then(
         (page): GuideRow => ({ text: readHtml(page).text.slice(0, MOST_TEXT), at }),
@@ -110,5 +110,5 @@ async function knownGuide({ table }: Pick<StepScope, 'table'>, release: ReleaseR
   if (url === undefined) return { state: 'none' };
   const row = await table(RELEASE_GUIDES).get<GuideRow>(url);
   if (row?.text !== undefined) return { state: 'read', url, text: row.text };
-  return { state: 'unreadable', url, why: row?.why ?? 'it was not requested yet' };
+  return { state: 'unreadable', url, why: row?.why ?? 'Nightshift has not tried to download it yet' };
 }

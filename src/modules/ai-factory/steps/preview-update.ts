@@ -146,5 +146,5 @@ function formatUnknown(name: string, cases: readonly ReleaseRecord[]): string {
     cases.map(({ version }) => version),
     5,
   );
-  return `no release ${JSON.stringify(name)} was announced; there is ${there}`;
+  return `release ${JSON.stringify(name)} has not been announced. Known releases: ${there}`;
 }

@@ -37,5 +37,7 @@ export async function provisionNode(
     ],
   });
   if (state !== 'succeeded')
-    throw new PermanentError(`${node} was not updated: ${error}. See what happened: nightshift show ${id}`);
+    throw new PermanentError(
+      `${node} was not updated: ${error}. To see what happened, run: nightshift show ${id}`,
+    );
 }

@@ -58,7 +58,7 @@ export async function reportReleases(
     lines: [
       ...reading.news.map(({ release, change, why }) => `${change}  ${release}: ${why}`),
       ...reading.rejected.map(({ subject, why }) => `rejected  "${subject}": ${why}`),
-      ...told.map(({ subject }) => `told  ${subject}`),
+      ...told.map(({ subject }) => `mailed  ${subject}`),
     ],
   });
   return open.length;
@@ -83,7 +83,7 @@ function headlineOf({ mails, kinds, news }: SourceSummary, told: readonly SentNo
   const parts = [
     `${formatCount(mails, 'announcement')} read`,
     news.length === 0 ? 'nothing new' : formatCount(news.length, 'change'),
-    `${formatCount(told.length, 'mail')} to operators`,
+    `${formatCount(told.length, 'mail')} sent to operators`,
   ];
-  return `${parts.join(', ')}.${passed > 0 ? ` ${passed} ignored or rejected.` : ''}`;
+  return `${parts.join(', ')}.${passed > 0 ? ` ${formatCount(passed, 'announcement')} ${passed === 1 ? 'was' : 'were'} ignored or rejected.` : ''}`;
 }

@@ -35,12 +35,12 @@ export async function awaitOtherUpdates(ctx: Ctx): Promise<void> {
     return runs.filter((_, i) => ended[i]);
   };
   const known = await ctx.step('updates that have stopped', { effect: 'read' }, stopped);
-  await ctx.lease('release update', 'carries out an update');
+  await ctx.lease('release update', 'updating AI Factory');
   await ctx.step('updates that have stopped since', { effect: 'read' }, async (scope) => {
     const run = (await stopped(scope)).find((one) => !known.includes(one));
     if (run === undefined || scope.resumed) return;
     throw new PermanentError(
-      `the update that this run waited for stopped before its end. How to continue it: nightshift show ${run}`,
+      `this run was waiting for another update, which stopped before it was finished. To see how to continue that update, run: nightshift show ${run}`,
     );
   });
 }
@@ -51,11 +51,12 @@ export async function awaitOtherUpdates(ctx: Ctx): Promise<void> {
  */
 export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
   const { plan, course, bundle, refusal } = planned;
-  if (refusal !== undefined || bundle === undefined) throw new PermanentError(refusal ?? 'it has no bundle');
+  if (refusal !== undefined || bundle === undefined)
+    throw new PermanentError(refusal ?? 'the release has no bundle');
   await prepareBastion(ctx, 'make ready', { ...planned, bundle });
   reportPreview(ctx, planned);
   const no = await whyDeclined(ctx, planned);
-  if (no !== undefined) return ctx.report({ headline: `${nameOf(plan)} is not installed: ${no}.` });
+  if (no !== undefined) return ctx.report({ headline: `${nameOf(plan)} was not installed: ${no}.` });
   const told = await notifyGroups(ctx, planned);
   const update = { ...planned, bundle, before: { ...planned.before, told } };
   let { done } = update.before;
@@ -84,17 +85,17 @@ export async function runUpdate(ctx: Ctx, planned: Update): Promise<void> {
 async function whyDeclined(ctx: Ctx, { plan, course }: Update): Promise<string | undefined> {
   if (course.agree.length === 0) return undefined;
   const { answer, by, why } = await ctx.approval('update', {
-    question: `May ${nameOf(plan)} replace ${plan.installed ?? 'the installed version'}? Approval is needed because ${course.agree.join('; ')}.`,
+    question: `Update from ${plan.installed ?? 'the installed version'} to ${nameOf(plan)}? Approval is needed because ${course.agree.join('; ')}.`,
     about: [
-      ...course.parts.map(({ name }) => `${name} is updated`),
-      ...course.byHand.map(({ name }) => `${name} has to be updated by hand`),
-      ...course.notices.map(({ who }) => `a notice is sent to ${who}`),
+      ...course.parts.map(({ name }) => `${name} will be updated`),
+      ...course.byHand.map(({ name }) => `${name} must be updated manually`),
+      ...course.notices.map(({ who }) => `a notice will be sent to ${who}`),
     ],
     withinMs: ASKED_MS,
     otherwise: 'no',
   });
   if (answer === 'yes') return undefined;
-  return by === 'nobody' ? why : `${by} said no: ${why}`;
+  return by === 'nobody' ? why : `${by} declined the update: ${why}`;
 }
 
 /** Notifies each group once for all parts, across all runs. */
@@ -120,7 +121,7 @@ async function notifyGroups(
 
 /** Records the new version at once, instead of at the next run of watch-announcements. */
 async function noteInstalled(ctx: Ctx): Promise<void> {
-  await ctx.lease(ANNOUNCEMENTS, 'notes what is installed');
+  await ctx.lease(ANNOUNCEMENTS, 'recording the installed version');
   await ctx.step('note what is installed', { effect: 'read' }, async (scope) => {
     const view = await siteViewOf(scope, siteOf(ctx));
     for (const known of view.cases) {

@@ -14,7 +14,7 @@ export const ANNOUNCEMENTS = 'release announcements';
 export function siteOf({ releaseSite }: Context<unknown>): ReleaseSite {
   if (releaseSite !== undefined) return releaseSite;
   throw new PermanentError(
-    '`announcements` is not configured, so releases are not known: config/nightshift.example.yaml shows how',
+    'Nightshift cannot read release announcements, because `announcements` is not configured. See config/nightshift.example.yaml for an example',
   );
 }
 

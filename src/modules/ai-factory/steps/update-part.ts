@@ -94,14 +94,16 @@ export async function prepareBastion(
     const { signal } = scope;
     const view = await viewOf(ctx, scope);
     const release = view.cases.find((one) => releaseKey(one) === name);
-    if (release === undefined) throw new PermanentError(`${name} is no longer known`);
+    if (release === undefined)
+      throw new PermanentError(`Nightshift no longer has a record of the release ${name}`);
     const installed = installedFor(release, view);
     const planned = { installed: plan.installed, sha256: bundle.sha256 };
     const refusal = whyNotUpdate(release, installed, course) ?? whyOutdated(release, installed, planned);
     if (refusal !== undefined) throw new PermanentError(refusal);
     await unpackThere(ctx, bundle, signal);
     const missing = await missingThere(ctx, { bundle, envFile }, signal);
-    if (missing.length > 0) throw new PermanentError(`${bundle.host} lacks ${missing.join('; ')}`);
+    if (missing.length > 0)
+      throw new PermanentError(`prerequisites are missing on ${bundle.host}: ${missing.join('; ')}`);
   });
 }
 
@@ -109,7 +111,7 @@ async function awaitNotice(ctx: Ctx, part: PlanStep, { course, before }: Deliver
   const times = timesOf(ctx, before.told);
   const due = promisedFor(part, course, times);
   if (due === 0) return;
-  const why = `${formatInstant(new Date(due), times.zone)}, as people were told of ${part.name}`;
+  const why = `${formatInstant(new Date(due), times.zone)}, the earliest start that was announced for ${part.name}`;
   await ctx.waitUntil(
     `notice of ${part.component}`,
     { why, withinMs: NOTICE_MS, everyMs: LOOK_MS },
@@ -120,10 +122,10 @@ async function awaitNotice(ctx: Ctx, part: PlanStep, { course, before }: Deliver
 /** Takes the lease `fleet`, so that no other run moves servers or reboots hypervisors. Checks the window again afterwards, because the wait may be long. */
 async function takeTurn(ctx: Ctx, part: PlanStep): Promise<void> {
   const { component, name } = part;
-  if (!needsWindow(part)) return ctx.lease(FLEET, `updates ${name}`);
+  if (!needsWindow(part)) return ctx.lease(FLEET, `updating ${name}`);
   for (let turn = 1; ; turn += 1) {
     await waitForWindow(ctx, `window for ${component}, ${turn}`, windowMs(part));
-    await ctx.lease(FLEET, `updates ${name}`);
+    await ctx.lease(FLEET, `updating ${name}`);
     if ((await whyOutside(ctx, `time for ${component}, ${turn}`, windowMs(part))) === null) return;
     await ctx.release(FLEET);
   }
@@ -171,7 +173,7 @@ async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): Promise<
     );
     if (isWell === undefined)
       throw new PermanentError(
-        `the commands for ${name} have succeeded, but its checks still fail ${settleMinutes} min later: ${last}`,
+        `the update commands for ${name} succeeded, but its checks were still failing after ${settleMinutes} min: ${last}`,
       );
     return remember(part, update, scope);
   });

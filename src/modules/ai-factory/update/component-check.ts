@@ -47,12 +47,12 @@ export function whyFailed(
 ): string | undefined {
   const command = `\`${asTyped(argv)}\``;
   if (exit !== 0)
-    return `${command} failed (exit ${exit}): ${stderr.trim().split('\n').at(-1) || 'it does not say why'}`;
+    return `${command} failed with exit code ${exit}: ${stderr.trim().split('\n').at(-1) || 'it printed no error message'}`;
   const [head = '', ...rows] = stdout.split('\n').filter((line) => line.trim() !== '');
-  if (rows.length === 0) return `${command} lists nothing`;
+  if (rows.length === 0) return `${command} returned an empty list`;
   if (each === undefined) return undefined;
   const columns = head.trim().split(GAP);
-  if (!columns.includes('STATUS')) return `${command} shows no STATUS`;
+  if (!columns.includes('STATUS')) return `the output of ${command} has no STATUS column`;
   const others = rows.flatMap((row) => {
     const cells = row.trim().split(GAP);
     const cell = (name: string): string => cells[columns.indexOf(name)] ?? '';

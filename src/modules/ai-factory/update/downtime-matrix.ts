@@ -17,12 +17,16 @@ export type MinuteRange = readonly [from: number, to: number];
 export const MinuteRange = z
   .array(z.number())
   .length(2)
-  .describe('From, to') as unknown as z.ZodType<MinuteRange>;
+  .describe(
+    'The shortest and the longest expected duration, in minutes',
+  ) as unknown as z.ZodType<MinuteRange>;
 
 const Words = z.string().min(1).max(500);
 const MinutesSchema = z
   .tuple([z.int().min(0).max(100_000), z.int().min(0).max(100_000)])
-  .refine(([from, to]) => from <= to, { error: 'ends before it begins: [from, to] in minutes' });
+  .refine(([from, to]) => from <= to, {
+    error: 'must be [shortest, longest] in minutes, but the first number is larger than the second',
+  });
 
 /** Program and arguments, run without a shell; `{node}` stands for the current node. */
 const Argv = z.array(z.string().min(1).max(500)).min(1).max(50);
@@ -74,7 +78,7 @@ export const DowntimeMatrixSchema = z
         const first = seen.get(component[key]);
         if (first === undefined) seen.set(component[key], i);
         else {
-          const message = `${JSON.stringify(component[key])} is also that of components[${first}]`;
+          const message = `${JSON.stringify(component[key])} is already used by components[${first}]`;
           ctx.addIssue({ code: 'custom', path: ['components', i, key], message });
         }
       }

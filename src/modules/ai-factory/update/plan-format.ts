@@ -43,7 +43,7 @@ const StepSchema = z
     nodes: z
       .object({ names: Strings, atOnce: z.number(), totalMinutes: z.number().optional() })
       .optional()
-      .describe('For a component that is updated node by node'),
+      .describe('The nodes to update. Only present for a component that is updated one node at a time'),
   })
   .meta({ id: 'UpdateStep' });
 export type PlanStep = RecordOf<typeof StepSchema>;
@@ -58,11 +58,11 @@ export const UpdatePlanSchema = z
     change: z.enum(['major', 'minor', 'patch']),
     verdict: z.enum(['update', 'nothing']),
     why: z.string(),
-    approval: Strings.describe('Reasons why the update needs approval; empty: none needed'),
+    approval: Strings.describe('The reasons why the update needs approval. Empty if no approval is needed'),
     unmetCondition: z
       .string()
       .optional()
-      .describe('An announced upgrade path that excludes the installed version'),
+      .describe('An announced upgrade condition that the installed version does not meet'),
     steps: z.array(StepSchema),
     /** `windowMinutes`: all windows together, if the length of each is known. `unknown`: steps of unknown length. */
     downtime: z.object({
@@ -74,7 +74,10 @@ export const UpdatePlanSchema = z
     tell: z.array(
       z.object({
         who: z.string(),
-        before: z.string().optional().describe('`5wd` for working days, `2w`, `1d`'),
+        before: z
+          .string()
+          .optional()
+          .describe('The notice period, such as `1d`, `2w`, or `5wd` for five working days'),
         at: Strings,
         component: z.string(),
         why: z.string(),

@@ -47,15 +47,15 @@ export function unknownsOf(
   const said: string[] = [];
   if (inventory === undefined)
     said.push(
-      'There is no inventory of the site: the installed version, the nodes and the notice periods are not known.',
+      'No inventory is configured (announcements.inventory), so the installed version, the nodes and the notice periods are unknown.',
     );
   else if (installed === undefined) said.push('The inventory does not say which version is installed.');
   const nodes = steps.find((step) => step.nodes !== undefined)?.nodes;
   if (nodes !== undefined && inventory !== undefined) {
     if (nodes.names.length === 0)
-      said.push('The inventory names no nodes, so the number of nodes to provision is not known.');
+      said.push('The inventory lists no nodes, so the number of nodes to reprovision is unknown.');
     else if (nodes.totalMinutes === undefined)
-      said.push('How long one node takes is not known (minutesPerNode of the inventory).');
+      said.push('The inventory does not set minutesPerNode, so the time per node is unknown.');
   }
   const readers = new Set(
     steps
@@ -70,12 +70,12 @@ export function unknownsOf(
 function whyChanges({ id, changesWith }: Component, way: UpdatePlanContext): string | undefined {
   const { release, skipped } = way;
   const sole = soleComponentOf(release);
-  if (sole !== undefined) return id === sole ? `${release.version} names it` : undefined;
+  if (sole !== undefined) return id === sole ? `named in the announcement of ${release.version}` : undefined;
   const namers = [release, ...skipped].filter((one) => namesComponent(one, id));
   if (namers.length > 0)
-    return `${namers.map(({ version }) => version).join(' and ')} ${namers.length === 1 ? 'names' : 'name'} it`;
+    return `named in the ${namers.length === 1 ? 'announcement' : 'announcements'} of ${namers.map(({ version }) => version).join(' and ')}`;
   const change = changeOf(release, way.installed);
-  return changesWith.includes(change) ? `it changes with each ${change} release` : undefined;
+  return changesWith.includes(change) ? `updated in every ${change} release` : undefined;
 }
 
 /** What a withdrawn release changed is still in its successors; what its withdrawal mentions is not a change. */
@@ -93,7 +93,7 @@ function seriesAssumption(
   if (changeOf(release, installed) !== 'minor' || soleComponentOf(release) !== undefined) return [];
   if (steps.some(({ component }) => component === 'openstack')) return [];
   return [
-    `${seriesOf(release)} is a new series, but no announcement names OpenStack, which probably stays as it is.`,
+    `${seriesOf(release)} is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.`,
   ];
 }
 

@@ -20,7 +20,7 @@ export const SiteInventorySchema = z.strictObject({
       ctx.addIssue({
         code: 'custom',
         path: [product],
-        message: `${JSON.stringify(given)} is not a valid version (2.4.0)`,
+        message: `${JSON.stringify(given)} is not a valid version. Expected a version such as 2.4.0`,
       });
     }
   }),

@@ -21,11 +21,11 @@ export function updateNoticeText(
   });
   const names = formatList(told.map(({ part }) => part.name));
   const [first] = told;
-  const day = first === undefined ? '' : `, not before ${formatDay(first.begin, zone)}`;
+  const day = first === undefined ? '' : ` on or after ${formatDay(first.begin, zone)}`;
   return {
     subject: `Maintenance of ${names}${day}`,
     text: [
-      `${names} ${told.length === 1 ? 'is' : 'are'} going to be updated.`,
+      `We are going to update ${names}.`,
       ...told.flatMap(({ part, why, begin }) => {
         const longest = longestMs(part);
         return [

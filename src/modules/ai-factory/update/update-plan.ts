@@ -67,9 +67,9 @@ const NOTHING: Pick<UpdatePlan, 'approval' | 'steps' | 'downtime' | 'tell' | 're
   };
 
 const NOT_TO_BE_USED: Readonly<Partial<Record<ReleaseRecord['state'], string>>> = {
-  withdrawn: 'it was withdrawn',
-  disputed: 'its checksum is disputed',
-  refused: 'its bundle was refused',
+  withdrawn: 'the release was withdrawn',
+  disputed: 'the release has conflicting checksums',
+  refused: 'the bundle was refused',
 };
 
 /** Why an update to the release is not possible or not allowed; undefined if it is. */
@@ -80,9 +80,9 @@ export function whyNothing(
   const unusable = NOT_TO_BE_USED[state];
   if (unusable !== undefined) return `${unusable}: ${why}`;
   const order = installed === undefined ? -1 : compareVersions(installed, version);
-  if (order === 0) return `${version} is installed already`;
+  if (order === 0) return `${version} is already installed`;
   if (order > 0)
-    return `${installed} is installed, which is newer; a downgrade to ${version} is not possible`;
+    return `the installed version ${installed} is newer, and a downgrade to ${version} is not possible`;
 }
 
 /** The worst downtime class, and the total length of the windows. */
@@ -98,7 +98,7 @@ function downtimeOf(steps: UpdatePlan['steps'], releases: readonly ReleaseRecord
     ...steps
       .filter(({ downtime, minutes }) => downtime !== 'none' && minutes === undefined)
       .map(({ name }) => name),
-    ...(asked ? ['the window that the announcement asks for'] : []),
+    ...(asked ? ['the maintenance window that the announcement asks for'] : []),
   ];
   const spans = windows.flatMap(({ minutes }) => (minutes === undefined ? [] : [minutes]));
   if (asked || spans.length < Math.max(1, windows.length)) return { worst, unknown };

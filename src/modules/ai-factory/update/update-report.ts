@@ -41,30 +41,30 @@ export function previewReport(
 ): UpdateReport {
   const parts = course.parts.filter((part) => !done.some(({ component }) => component === part.component));
   const begins = [now, ...parts.map(({ component }) => beginnings.get(component))];
-  const what = parts.length === 0 ? 'all of it by hand' : formatList(parts.map(({ name }) => name));
+  const what = parts.length === 0 ? 'manual steps only' : formatList(parts.map(({ name }) => name));
   return {
-    headline: `${nameOf(plan)} in place of ${plan.installed ?? 'what is installed'}: ${what}; ${formatWorst(plan)}.`,
+    headline: `Update from ${plan.installed ?? 'an unknown version'} to ${nameOf(plan)}: ${what} (${formatWorst(plan)}).`,
     sheet: {
-      columns: ['#', 'component', 'downtime', 'earliest', 'commands'],
+      columns: ['#', 'component', 'downtime', 'earliest start', 'commands'],
       rows: parts.map((part, i) => [
         i + 1,
         part.name,
         formatDowntime(part),
-        formatBegin(begins[i], begins[i + 1], i === 0 ? 'at once' : 'then'),
+        formatBegin(begins[i], begins[i + 1], i === 0 ? 'immediately' : 'after the previous component'),
         part.commands.map(asTyped).join(' ; '),
       ]),
     },
     lines: [
-      ...done.map(({ name }) => `done     ${name}, by an earlier run`),
-      ...missing.map((one) => `missing  ${plainName(one, 300)}`),
-      ...unwell.map((one) => `failing  ${plainName(one, 300)}`),
-      ...agree.map((reason) => `approval a person has to agree: ${reason}`),
+      ...done.map(({ name }) => `done      ${name} was updated by an earlier run`),
+      ...missing.map((one) => `missing   ${plainName(one, 300)}`),
+      ...unwell.map((one) => `failing   ${plainName(one, 300)}`),
+      ...agree.map((reason) => `approval  needed because ${reason}`),
       ...plan.tell
         .filter(({ component }) => parts.some((part) => part.component === component))
-        .map((telling) => `notifies ${formatPlannedNotice(telling)}`),
+        .map((telling) => `notify    ${formatPlannedNotice(telling)}`),
       ...parts.map(
         (part) =>
-          `verifies ${part.name}: ${part.nodes ? `the command \`provision.verify\` and the checks of a drain, on ${formatList(part.nodes.names, 12)}` : part.verify.join('; ')}`,
+          `check     ${part.name}: ${part.nodes ? `the \`provision.verify\` command and the checks that follow a drain, on ${formatList(part.nodes.names, 12)}` : part.verify.join('; ')}`,
       ),
       ...byHand.flatMap(formatByHand),
     ],
@@ -79,7 +79,7 @@ interface StoppedAt {
 
 /** Progress of an update: the version of each component, and after a failure, how to continue. */
 export function reportUpdate(
-  { installed = 'what was there', ...plan }: UpdatePlan,
+  { installed = 'the previous version', ...plan }: UpdatePlan,
   { parts, byHand }: UpdateSteps,
   { done, stopped }: { readonly done: UpdateProgress['done']; readonly stopped?: StoppedAt },
 ): UpdateReport {
@@ -87,7 +87,7 @@ export function reportUpdate(
     const verified = done.find(({ component }) => component === part.component);
     if (verified !== undefined) return [part.name, plan.version, 'done', { at: verified.at }] as const;
     if (part === stopped?.at)
-      return [part.name, `${installed} or ${plan.version}, in part`, 'failed', null] as const;
+      return [part.name, `between ${installed} and ${plan.version}`, 'failed', null] as const;
     return [part.name, installed, 'to do', null] as const;
   });
   const left = rows.filter(([, , state]) => state !== 'done').map(([name]) => name);
@@ -95,17 +95,17 @@ export function reportUpdate(
     [
       ...checksOf(part).flatMap((check) => (check.by === 'person' ? [`check that ${check.words}`] : [])),
       ...part.after,
-    ].map((words) => `by hand  ${part.name}: ${words}`),
+    ].map((words) => `manual    ${part.name}: ${words}`),
   );
   const sheet = { columns: ['component', 'version', 'state', 'since'], rows };
   if (stopped !== undefined) {
     const { at, run } = stopped;
     return {
-      headline: `${nameOf(plan)} is only partly installed: it failed at ${at.name}, and nothing was started after it.`,
+      headline: `${nameOf(plan)} is only partly installed. The update of ${at.name} failed, and no later component was started.`,
       sheet,
       lines: [
-        `resume    nightshift resume ${run} --reason '…'    continues with the failed command at once, even outside the window`,
-        `restart   nightshift run update-ai-factory --option release=${plan.version} --go    repeats all of ${at.name}, inside the window`,
+        `resume    To retry the failed command now, even outside the maintenance window, run: nightshift resume ${run} --reason '…'`,
+        `restart   To repeat the whole update of ${at.name} inside the maintenance window, run: nightshift run update-ai-factory --option release=${plan.version} --go`,
         ...(at.rollback === undefined ? [] : [`rollback  ${at.rollback}`]),
       ],
     };
@@ -114,7 +114,7 @@ export function reportUpdate(
     headline:
       left.length === 0
         ? `${nameOf(plan)} is installed.`
-        : `${nameOf(plan)} is partly installed; still to do: ${formatList(left)}.`,
+        : `${nameOf(plan)} is partly installed. Not updated yet: ${formatList(left)}.`,
     sheet,
     lines: [...toLook, ...byHand.flatMap(formatByHand)],
   };
@@ -133,8 +133,8 @@ export function formatByHand({
   const which = nodes === undefined || nodes.names.length === 0 ? 'each node' : formatList(nodes.names, 12);
   return [
     nodes === undefined
-      ? `by hand  ${name}, in the folder of the installed bundle:`
-      : `by hand  ${name}, ${nodes.atOnce} at a time, on ${which}:`,
+      ? `manual    Update ${name} from the folder of the installed bundle:`
+      : `manual    Update ${name} on ${which}, ${nodes.atOnce} at a time:`,
     ...[
       ...before,
       ...gates.map((gate) => `continue only if ${gate}`),

@@ -50,15 +50,16 @@ export function updateStepsOf(plan: UpdatePlan, site: UpdateSite): UpdateSteps {
   const agree = [
     ...plan.approval,
     ...settings.map(
-      ({ name }) => `${name} has to be updated by hand: apply what this release requires, then answer yes`,
+      ({ name }) =>
+        `${name} must be updated manually: make the changes that this release requires, then answer yes`,
     ),
-    ...parts.flatMap(({ name, gates }) => gates.map((gate) => `${name} requires: ${gate}`)),
+    ...parts.flatMap(({ name, gates }) => gates.map((gate) => `${name} has a precondition: ${gate}`)),
     ...parts
       .filter((part) => needsWindow(part) && !site.backsUp)
-      .map(({ name }) => `an update of ${name} cannot be undone, and no command backs it up (option backup)`),
+      .map(({ name }) => `the update of ${name} cannot be undone, and the \`backup\` option is not set`),
     ...notices
       .filter(({ to }) => to.length === 0)
-      .map(({ who }) => `the inventory has no mail address of ${who}: notify them yourself`),
+      .map(({ who }) => `the inventory has no mail address for ${who}, so you must notify them yourself`),
   ];
   return {
     parts,
@@ -102,20 +103,22 @@ export function whyNotUpdate(
 ): string | undefined {
   const { state, bundle, version } = release;
   const why = release.why.replace(/\.$/, '');
-  const no = (reason: string): string => `${nameOf(release)} is not installed: ${reason}`;
+  const no = (reason: string): string => `${nameOf(release)} cannot be installed: ${reason}`;
   const nothing = whyNothing(release, installed);
   if (nothing !== undefined) return no(nothing);
-  if (parts.length === 0) return no('all its steps are manual');
+  if (parts.length === 0) return no('all steps of this update are manual');
   if (state === 'unverified')
     return no(
-      `its bundle is not verified: ${why}. Once you know its checksum from another source: nightshift release confirm ${version} --sha256 SUM --reason '…'`,
+      `the bundle is not verified: ${why}. Get its checksum from another source, then run: nightshift release confirm ${version} --sha256 SUM --reason '…'`,
     );
   if (state === 'announced' && release.level === 'pre-release')
-    return no('its bundle was not fetched; for a pre-release, that needs `announcements.preReleases: true`');
-  if (state !== 'verified') return no(`its bundle is not available: ${why}`);
+    return no(
+      'the bundle has not been downloaded. To download pre-releases, set `announcements.preReleases: true`',
+    );
+  if (state !== 'verified') return no(`the bundle is not available: ${why}`);
   if (bundle?.delivered === undefined)
     return no(
-      'its bundle is not on the bastion; watch-announcements copies it there if `announcements.bundles.deliver` is set and the job is armed',
+      'the bundle is not on the bastion. To have it copied there, set `announcements.bundles.deliver` and arm the job watch-announcements',
     );
 }
 
@@ -125,12 +128,13 @@ export function whyOutdated(
   installed: string | undefined,
   planned: { readonly installed?: string | undefined; readonly sha256: string },
 ): string | undefined {
-  const no = (why: string): string => `the plan for ${nameOf(release)} is outdated: ${why}; start a new run`;
+  const no = (why: string): string =>
+    `the plan for ${nameOf(release)} is out of date: ${why}. Start a new run`;
   if (installed !== planned.installed)
     return no(
-      `it was planned as an update from ${planned.installed ?? 'an unknown version'}, but ${installed ?? 'an unknown version'} is installed now`,
+      `the update was planned from ${planned.installed ?? 'an unknown version'}, but ${installed ?? 'an unknown version'} is now installed`,
     );
-  if (release.bundle?.sha256 !== planned.sha256) return no('its bundle has changed');
+  if (release.bundle?.sha256 !== planned.sha256) return no('the bundle has changed');
 }
 
 export function needsWindow({ downtime }: PlanStep): boolean {

@@ -65,11 +65,11 @@ export function noticePromise(
 export function whyNoWindow(part: PlanStep, window: SiteWindow | undefined, now: Date): string | undefined {
   if (!needsWindow(part)) return undefined;
   const no = (why: string): string =>
-    `${part.name} needs a maintenance window, but ${why}; with outsideWindow it starts without one`;
-  if (window === undefined) return no('none is configured for this job (`window`)');
-  if (part.minutes === undefined) return no('the downtime matrix does not say how long it takes');
+    `${part.name} needs a maintenance window, but ${why}. To update without a window, set the \`outsideWindow\` option`;
+  if (window === undefined) return no('this job has no `window` configured');
+  if (part.minutes === undefined) return no('the downtime matrix does not say how long its update takes');
   if (firstStart(window, now, windowMs(part)) !== undefined) return undefined;
-  return no(`${window.name} has no ${formatDuration(windowMs(part))} between its opening and its end`);
+  return no(`the window ${window.name} is too short: the update needs ${formatDuration(windowMs(part))}`);
 }
 
 /** Maximum length of a part; 0 if unknown. */

@@ -25,16 +25,16 @@ export function whyReadGuide(
   { version, installed }: { readonly version: string; readonly installed: string | undefined },
 ): string | undefined {
   if (guide.state === 'none')
-    return `no upgrade guide of ${version} is known, so nothing says that no manual steps are required`;
-  if (guide.state === 'unreadable') return `its upgrade guide could not be read: ${guide.why}`;
+    return `no upgrade guide is known for ${version}, so manual steps may be required`;
+  if (guide.state === 'unreadable') return `the upgrade guide could not be read: ${guide.why}`;
   const text = guide.text.slice(0, MOST_TEXT).replaceAll(/\s+/g, ' ');
-  if (SOMETHING_TO_DO.test(text)) return 'its upgrade guide asks for manual steps';
+  if (SOMETHING_TO_DO.test(text)) return 'the upgrade guide requires manual steps';
   if (!NOTHING_TO_DO.some((sentence) => sentence.test(text)))
-    return 'its upgrade guide does not say that no manual steps are required';
+    return 'the upgrade guide does not rule out manual steps';
   const [, to, from] = FROM_TO.exec(text)?.map((word) => word.replace(/[.-]+$/, '')) ?? [];
-  if (to !== undefined && !covers(to, version)) return `its upgrade guide is for ${to}`;
+  if (to !== undefined && !covers(to, version)) return `the upgrade guide is for a different release, ${to}`;
   if (from !== undefined && installed !== undefined && !covers(from, installed))
-    return `its upgrade guide describes the upgrade from ${from}, but ${installed} is installed`;
+    return `the upgrade guide describes the upgrade from ${from}, but ${installed} is installed`;
 }
 
 /** `2.4.0` covers only itself, `2.4` and `2.4.x` cover the series; other forms cover nothing. */

@@ -72,7 +72,7 @@ export function formatFailure(answer: CommandResult): string {
   return (
     /^\s*(FAILED: .*)/m.exec(answer.stdout)?.[1] ??
     lastWords({ ...answer, stdout: '' }) ??
-    `exit ${answer.exit}`
+    `the command exited with code ${answer.exit}`
   );
 }
 

@@ -55,7 +55,7 @@ function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promi
     ctx.note({
       subject: SUBJECT,
       verdict: 'waits',
-      why: `for ${formatSessions(sessions)} to end. To upgrade without waiting, which may kill them: ${approve}`,
+      why: `for ${formatSessions(sessions)} to end. To upgrade without waiting, which may kill the running sessions, run: ${approve}`,
       since: scope.since.toISOString(),
     });
     return undefined;
@@ -73,7 +73,10 @@ export async function hasNewSessions(
   { hop, consent }: SessionDrain,
 ): Promise<boolean> {
   const late = whyTooLate(ctx, scope.now(), downMs(hop, ctx.options));
-  if (late !== undefined) throw new PermanentError(`it is too late to stop Backend.AI: ${late}`);
+  if (late !== undefined)
+    throw new PermanentError(
+      `Backend.AI was not stopped, because the upgrade would not finish within the maintenance window: ${late}`,
+    );
   const sessions = await seeHindering(ctx, scope, consent);
   if (sessions.length === 0) return false;
   if (scope.attempt === 1) return true;
@@ -102,9 +105,9 @@ export async function isFrozen(ctx: Ctx, scope: StepScope): Promise<boolean> {
 }
 
 async function freeze(ctx: Ctx, scope: StepScope): Promise<void> {
-  if (await isFrozen(ctx, scope)) return scope.skipped('it already refuses them');
+  if (await isFrozen(ctx, scope)) return scope.skipped('the manager is already refusing new sessions');
   await ctx.handback.write(HANDBACK, [
-    '# The manager of Backend.AI refuses new compute sessions. To accept them again:',
+    '# The Backend.AI manager is refusing new compute sessions. To make it accept them again, run:',
     `ssh ${managerOf(ctx).host} ${etcd(ctx, ['put', STATUS, 'running']).join(' ')}`,
   ]);
   await setStatus(ctx, 'frozen', scope);

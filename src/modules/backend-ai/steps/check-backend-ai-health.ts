@@ -26,7 +26,7 @@ export async function findUnreachable(
   const unhealthy = faults.filter((fault) => !isExcused(fault));
   if (unhealthy.length === 0) return faults;
   throw new PermanentError(
-    `nothing was stopped, because not all components are healthy: ${formatList(unhealthy.map(formatHealthFault), 6)}. Repair them, or correct the option health`,
+    `Backend.AI was not stopped, because these components are unhealthy: ${formatList(unhealthy.map(formatHealthFault), 6)}. Repair them, or correct their URLs in the \`health\` option`,
   );
 }
 

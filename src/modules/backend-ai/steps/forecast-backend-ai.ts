@@ -36,13 +36,13 @@ export async function forecastUpgrades(
 ): Promise<{ readonly entries: MigrationPlan; readonly forecast: PathForecast }> {
   const { components, appProxyAlembic } = ctx.options;
   const noSuccessor = whyNoSuccessor(components, path.hops);
-  if (noSuccessor !== undefined) throw new PermanentError(`nothing was started: ${noSuccessor}`);
+  if (noSuccessor !== undefined) throw new PermanentError(`the upgrade was not started: ${noSuccessor}`);
   const unreachable = await findUnreachable(ctx, scope, partsAt(ctx, path.hops[0]!.from));
 
   const had = await readHistory(ctx, scope);
   const shippedBy = packageReader(ctx, scope, 'manager');
   const entries = await planMigrations(path.hops, { had, published: path.published, shippedBy });
-  if ('refused' in entries) throw new PermanentError(`nothing was started: ${entries.refused}`);
+  if ('refused' in entries) throw new PermanentError(`the upgrade was not started: ${entries.refused}`);
   await assertPublished(ctx, scope, { ...path, hops: entries.hops });
   const appProxy = await forecastAppProxy(ctx, scope, entries.hops);
   const needsToken = await findTokenUpgrade(ctx, scope, entries.hops);
@@ -83,7 +83,7 @@ async function assertPublished(ctx: Ctx, scope: StepScope, { hops, parts, publis
     const lacking = indexes.find(({ name, releases }) => needed.includes(name) && !releases.includes(hop.to));
     if (lacking === undefined) continue;
     throw new PermanentError(
-      `nothing was started: the package index of ${lacking.host} has no ${lacking.name} ${hop.to}. Add it to the index, or uninstall the package if it is no longer needed; --option release=${hop.from} upgrades as far as possible`,
+      `the upgrade was not started: the package index that ${lacking.host} uses does not have ${lacking.name} ${hop.to}. Add the package to the index, or uninstall it if you no longer need it. To upgrade as far as possible, use --option release=${hop.from}`,
     );
   }
 }

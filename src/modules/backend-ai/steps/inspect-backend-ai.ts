@@ -98,7 +98,7 @@ export async function assertBackupCommand(ctx: Ctx, scope: StepScope): Promise<v
   });
   if (exit === 0) return;
   throw new PermanentError(
-    `nothing was started, because the database could not be backed up: ${host} has no command ${program} (option backup)`,
+    `the upgrade was not started: the backup command ${program} was not found on ${host}. Check the \`backup\` option`,
   );
 }
 

@@ -67,7 +67,7 @@ function migrationFor(hop: Hop, shipped: ShippedMigrations, had: readonly string
   const why = whyNotMigratable(hop, method);
   if (why === undefined) return method.by === 'gap' ? { gap: { ...method.gap, current: had[0]! } } : {};
   throw new PermanentError(
-    `nothing was stopped, because the app proxy cannot be migrated: ${why}. Try a later release; --option release=${hop.from} upgrades as far as possible`,
+    `Backend.AI was not stopped, because the app proxy database cannot be migrated: ${why}. Try a later release. To upgrade as far as possible, use --option release=${hop.from}`,
   );
 }
 
@@ -76,9 +76,9 @@ async function readHistory(ctx: Ctx, scope: StepScope, release: string): Promise
   const answer = await runShort(ctx, { ...command, scope });
   const had = revisionsOf(answer.stdout);
   if (answer.exit === 0 && had.length > 0) return [...had];
-  const why = answer.exit === 0 ? 'it has no revision' : formatFailure(answer);
+  const why = answer.exit === 0 ? 'the database has no Alembic revision' : formatFailure(answer);
   return new PermanentError(
-    `nothing was stopped, because the app-proxy database has to be migrated, and cannot be read with ${ctx.options.appProxyAlembic} on ${command.host} (option appProxyAlembic): ${why}`,
+    `Backend.AI was not stopped, because the app proxy database needs a migration but cannot be read on ${command.host} with ${ctx.options.appProxyAlembic} (the \`appProxyAlembic\` option): ${why}`,
   );
 }
 

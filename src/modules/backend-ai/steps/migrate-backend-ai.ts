@@ -89,7 +89,7 @@ async function findLack(
   if (now.exit !== 0) {
     const why = formatFailure(now);
     if (/can't locate revision/i.test(why)) throw await refusal(ctx, migration, { scope, why });
-    throw new PermanentError(`the state of the database cannot be read: ${why}`);
+    throw new PermanentError(`the current revision of the database cannot be read: ${why}`);
   }
   const history = historyOf(now.stdout);
   const missing = missingOf(
@@ -97,7 +97,7 @@ async function findLack(
     history.map(({ id }) => id),
   );
   if (missing.length === 0) return null;
-  let said = 'it lists other revisions';
+  let said = 'its dry run lists different revisions';
   for (const dump of likelyDumps(hop.from, published)) {
     const listed = await runShort(ctx, { host, argv: [...applying(ctx, dump), '--dry-run'], scope });
     if (listed.exit !== 0) said = formatFailure(listed);
@@ -105,8 +105,8 @@ async function findLack(
   }
   const gap = gapOf(missing, history);
   if (gap !== undefined) return gap;
-  const lacks = `it would lack ${formatCount(missing.length, 'revision')} (${formatList(missing, 3)})`;
-  const why = `${lacks}, and apply-missing-revisions does not add them: ${said}`;
+  const lacks = `Alembic would skip ${formatCount(missing.length, 'revision')} (${formatList(missing, 3)})`;
+  const why = `${lacks}, and apply-missing-revisions cannot fill the gap: ${said}`;
   throw await refusal(ctx, migration, { scope, why });
 }
 
@@ -123,7 +123,7 @@ async function refusal(
   const { host, environment } = managerOf(ctx);
   const history = await outputOf(ctx, { host, argv: asManager(ctx, 'alembic', ['history']), scope });
   const fork = forkOf(had, revisionsOf(history));
-  const what = `the database cannot be migrated to ${to}, and was not changed: ${why}. To run ${from} again, follow the file in the folder handback`;
+  const what = `the database cannot be migrated to ${to} and has not been changed: ${why}. To go back to ${from}, follow the recovery file in the handback folder of the state directory`;
   if (fork === undefined) return new PermanentError(what);
   const lost = had.slice(0, had.indexOf(fork)).map((id) => subjectOf(id, history));
   const install = (release: string) =>
@@ -132,7 +132,7 @@ async function refusal(
     .map(asTyped)
     .join(' && ');
   return new PermanentError(
-    `${what}. The alternative DESTROYS DATA: it reverts ${formatCount(lost.length, 'revision')}, and everything in the tables and columns that they added is lost for good (${formatList(lost, 20)}). Only if you can do without that data, and after you have made sure that the backup can be restored, downgrade the database to the last common revision, then resume the run; on ${host}: ${back}`,
+    `${what}. Alternatively, you can downgrade the database to the last revision that both releases share, but this DESTROYS DATA. It reverts ${formatCount(lost.length, 'revision')} (${formatList(lost, 20)}), and permanently deletes everything in the tables and columns that they added. Do this only if you do not need that data and have made sure that the backup can be restored. Resume the run afterwards. To downgrade, run this on ${host}: ${back}`,
   );
 }
 

@@ -69,10 +69,10 @@ async function askShipped(
   if (answer.exit === 0 && shipped.revisions.length > 0) return { ...shipped, python };
   const why =
     answer.exit === 0
-      ? `${packageOf(component)} has no revisions in the expected folder`
+      ? `the package ${packageOf(component)} has no Alembic revisions in the expected folder`
       : formatFailure(answer);
   throw new PermanentError(
-    `nothing was stopped, because it is not known whether the database can be migrated to ${release}: ${host}: ${why}`,
+    `Backend.AI was not stopped, because Nightshift could not check whether the database can be migrated to ${release}: ${host}: ${why}`,
   );
 }
 
@@ -113,5 +113,5 @@ export async function assertMigratable(
   const shipped = await askShipped(ctx, scope, hop.to);
   const way = migrationMethodFor(shipped, had.slice(Math.max(back, 0)), likelyDumps(hop.from, published));
   const why = whyNotMigratable(hop, way);
-  if (why !== undefined) throw new PermanentError(`${hop.to} is not installed: ${why}`);
+  if (why !== undefined) throw new PermanentError(`${hop.to} was not installed: ${why}`);
 }

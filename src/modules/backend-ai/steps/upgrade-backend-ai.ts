@@ -76,7 +76,7 @@ export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly 
     if (appProxy !== undefined) await migrateAppProxy(ctx, to, appProxy);
     await start(ctx, `${to}: start`, { release: to, unasked });
   });
-  ctx.note({ subject: SUBJECT, verdict: 'done', why: `every component runs ${to}` });
+  ctx.note({ subject: SUBJECT, verdict: 'done', why: `all components are running ${to}` });
   return unasked;
 }
 
@@ -135,7 +135,7 @@ function lookAgain(
     if ('refused' in now) throw new PermanentError(`the upgrade to ${to} was not started: ${now.refused}`);
     if (now.release !== from)
       throw new PermanentError(
-        `the upgrade to ${to} was not started: ${now.release} is installed now, not ${from}`,
+        `the upgrade to ${to} was not started: it was planned from ${from}, but ${now.release} is now installed`,
       );
     const had = await readHistory(ctx, scope);
     await assertMigratable(ctx, scope, { hop, published, had, willTakeBack: takesBack });
@@ -146,11 +146,15 @@ function lookAgain(
 /** The backup and the manual steps. */
 async function prepare(ctx: Ctx, upgrade: Upgrade): Promise<void> {
   const { from, to } = upgrade.hop;
-  const way = `during the upgrade from ${from} to ${to}; the folder handback says how to go back without Nightshift`;
+  const way = `Backend.AI is down for the upgrade from ${from} to ${to}. The handback folder of the state directory has the commands to roll back without Nightshift`;
   ctx.note({ subject: SUBJECT, verdict: 'stands still', why: way });
   const saving = { host: managerOf(ctx).host, argv: ctx.options.backup };
   const said = (await runLong(ctx, `${to}: back up the database`, saving)).at(-1) ?? 'no output';
-  ctx.note({ subject: SUBJECT, verdict: 'stands still', why: `${way}. Its database is backed up: ${said}` });
+  ctx.note({
+    subject: SUBJECT,
+    verdict: 'stands still',
+    why: `${way}. The database has been backed up: ${said}`,
+  });
   if (upgrade.byHand.length > 0) await awaitHands(ctx, upgrade);
 }
 
@@ -167,7 +171,7 @@ async function orStartAgain<T>(
   } catch (error) {
     if (!isPermanent(error)) throw error;
     await whileDown(hop, () => start(ctx, `${to}: start ${from} again`, { release: from, unasked }));
-    const why = `nothing was installed, and every component runs ${from} again`;
+    const why = `nothing was installed, and all components are running ${from} again`;
     ctx.note({ subject: SUBJECT, verdict: 'given back', why });
     throw isCancelled(error) ? error : new PermanentError(`${messageOf(error)}; ${why}`);
   }
@@ -182,7 +186,7 @@ async function awaitHands(
   const key = `${hop.to}: by hand`;
   const about = parts.map(({ component, host }) => `${component} on ${host}`);
   const { answer, by, why } = await ctx.approval(key, { question, about, withinMs, otherwise: 'no' });
-  if (answer === 'no') throw new PermanentError(`the manual steps are not done (${by}: ${why})`);
+  if (answer === 'no') throw new PermanentError(`the manual steps were not confirmed (${by}: ${why})`);
   // The person, or a reboot of a host, may have started something.
   await ctx.step(`${hop.to}: stop again`, UNITS, async (scope) => {
     await systemctl(ctx, 'stop', hop.from, scope);
@@ -204,7 +208,7 @@ async function whileDown({ from, to }: Hop, act: () => Promise<void>): Promise<v
   } catch (error) {
     // Rethrows the same error, because it names the step at which the run is resumed.
     if (error instanceof Error && isPermanent(error))
-      error.message = `Backend.AI is completely or partly down, during the upgrade from ${from} to ${to} (the folder handback says how to go back): ${error.message}`;
+      error.message = `the upgrade from ${from} to ${to} failed, and Backend.AI is completely or partly down (to roll back, see the handback folder of the state directory): ${error.message}`;
     throw error;
   }
 }
@@ -237,7 +241,9 @@ async function start(
     const first = ill[0] ?? silent[0]?.part;
     if (first !== undefined) {
       const which = ill.length > 0 ? formatParts(ill) : formatList(silent.map(formatHealthFault), 6);
-      throw new PermanentError(`not healthy in ${release}: ${which}; see journalctl --unit ${unitOf(first)}`);
+      throw new PermanentError(
+        `these components are unhealthy after starting ${release}: ${which}. For details, run journalctl --unit ${unitOf(first)} on ${first.host}`,
+      );
     }
     await ctx.handback.clear(SUBJECT);
   });
@@ -269,9 +275,9 @@ function formatWayBack(ctx: Ctx, { hop: { from, to }, parts }: Upgrade): readonl
   const places = environmentsAt(from, partsAt(ctx, from), parts);
   const units = partsAt(ctx, from).map((part) => `ssh ${part.host} sudo systemctl start ${unitOf(part)}`);
   return [
-    `# Backend.AI is down during the upgrade from ${from} to ${to}. If ${to} is already installed anywhere, install ${from} again:`,
+    `# Backend.AI is down for the upgrade from ${from} to ${to}. If ${to} is already installed on any host, reinstall ${from}:`,
     ...places.map((place) => `ssh ${place.host} ${installing(ctx, place, { release: from }).join(' ')}`),
-    `# If ${to} has already changed a database, restore it from the latest backup. Then:`,
+    `# If ${to} has already changed a database, restore that database from the latest backup. Then start the components:`,
     ...units,
   ];
 }

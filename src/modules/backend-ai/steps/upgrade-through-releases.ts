@@ -57,7 +57,8 @@ async function upgradeEach(
       const about = found.parts.map(({ component, host }) => `${component} on ${host}`);
       const asked = { question, about, withinMs: ANSWER_MS, otherwise: 'no' } as const;
       const { answer, by, why } = await ctx.approval(`upgrade to ${hop.to}`, asked);
-      if (answer === 'no') return `Backend.AI stays at ${hop.from}: ${by} said no: ${why}.`;
+      if (answer === 'no')
+        return `Backend.AI remains at ${hop.from}, because the upgrade was not approved (${by}: ${why}).`;
       await announce(ctx, hops.slice(i));
       consent = `${hop.to}: do not wait for sessions`;
     }
@@ -67,10 +68,14 @@ async function upgradeEach(
   }
   const { to } = hops.at(-1)!;
   await reopen(ctx, to, found);
-  const still = found.wasFrozen ? ' Its manager refuses new compute sessions, as before.' : '';
+  const still = found.wasFrozen
+    ? ' The manager is still refusing new compute sessions, as it was before the upgrade.'
+    : '';
   const health =
-    unasked.length === 0 ? 'answers.' : `runs. Only systemd was asked about ${formatParts(unasked)}.`;
-  return `Backend.AI is upgraded to ${to}, and every component ${health}${still}`;
+    unasked.length === 0
+      ? 'passed their health checks.'
+      : `are running. Only the systemd state was checked for ${formatParts(unasked)}.`;
+  return `Backend.AI has been upgraded to ${to}, and all components ${health}${still}`;
 }
 
 /** Tells users the earliest start, and waits for the end of their notice period. */

@@ -12,14 +12,14 @@ beforeAll(async () => {
 });
 afterAll(() => testServer.close());
 
-it('lists releases with bundles and plans, without secrets in links', async () => {
+it('the API lists releases with their bundles and plans, and removes secrets from links', async () => {
   const { status, json } = await testServer.ask('/api/v1/releases', { token: READ });
 
   expect(status).toBe(200);
   expect(json).toMatchObject({
     releases: [
       { version: '2.6.0', state: 'waiting', security: true },
-      { version: '2.4.1', state: 'withdrawn', toDo: 'do not install it' },
+      { version: '2.4.1', state: 'withdrawn', toDo: 'do not install this release' },
       {
         version: '2.4.0',
         state: 'verified',
@@ -36,7 +36,7 @@ it('lists releases with bundles and plans, without secrets in links', async () =
   expect(JSON.stringify(json)).not.toContain('REDACTED');
 });
 
-it('explains the state of a release, by version with or without product', async () => {
+it('the API explains the state of a release, given its version with or without the product name', async () => {
   const short = await testServer.ask('/api/v1/why/release/2.4.0', { token: READ });
   const whole = await testServer.ask('/api/v1/why/release%20AI%20Factory%20v2.4.0', { token: READ });
   const named = await testServer.ask('/api/v1/why/release%20AI%20Factory%202.4.0', { token: READ });
@@ -50,7 +50,7 @@ it('explains the state of a release, by version with or without product', async 
   expect(none.status).toBe(404);
 });
 
-it('records a confirmed checksum under the name of an operator token', async () => {
+it("the API records a confirmed checksum under the name of the operator's token", async () => {
   const path = '/api/v1/releases/2.6.0/confirm';
   const body = { sha256: 'c'.repeat(64), why: 'asked on the phone' };
   const read = await testServer.ask(path, { method: 'POST', body, token: READ });

@@ -37,7 +37,7 @@ function releaseRecordsOf(all: readonly Announcement[]): ReadonlyMap<string, Rel
   return cases;
 }
 
-it('classifies releases as to be fetched, disputed or withdrawn, and ignores unverified mails', () => {
+it('lists releases as announced, disputed or withdrawn, and ignores untrusted mails', () => {
   const shown = releaseViews([...releaseRecordsOf(mails).values()]);
   const now = new Date(AT);
   const rows = shown.map((one) => [
@@ -57,7 +57,7 @@ it('classifies releases as to be fetched, disputed or withdrawn, and ignores unv
   ]);
 });
 
-it('gives the same records in any order and with duplicates', () => {
+it('lists the same releases regardless of the order of mails and of duplicates', () => {
   const wanted = releaseRecordsOf(mails);
   fc.assert(
     fc.property(fc.shuffledSubarray([...mails, ...mails], { minLength: mails.length * 2 }), (shuffled) => {

@@ -11,7 +11,7 @@ import {
 const hosts = ['downloads.ai-factory.example', 'docs.ai-factory.example'];
 const good = `https://${hosts[0]}/releases/2.4.0/ai-factory-2.4.0.tar.gz`;
 
-describe('links in a text', () => {
+describe('finding links in a text', () => {
   it.each([
     [`<${good}>.`, good],
     [`(see ${good})`, good],
@@ -20,17 +20,17 @@ describe('links in a text', () => {
     [`${good}?a=b&c=d%3D!`, `${good}?a=b&c=d%3D`],
     ['https://docs.ai-factory.example/a_(b)', 'https://docs.ai-factory.example/a_(b)'],
     [`HTTPS://DOCS.ai-factory.example/x;`, 'HTTPS://DOCS.ai-factory.example/x'],
-  ])('%s is %s', (text, link) => {
+  ])('extracts from %s the link %s', (text, link) => {
     expect(linksIn(`before ${text}\nbehind`)).toEqual([link]);
   });
 
-  it('are not found without a host', () => {
+  it('does not treat a URL scheme without a host as a link', () => {
     expect(linksIn('mailto:a@b.example https: // www.example.org x://y')).toEqual([]);
   });
 });
 
-describe('a link may be followed', () => {
-  it('if its host matches exactly; only tracking parameters are removed from its query', () => {
+describe('checking whether a link may be followed', () => {
+  it('accepts a link whose host matches exactly, and removes only tracking parameters from its query string', () => {
     expect(checkLink(`${good}?sig=a%2Fb=&utm_source=x&sp=r#top`, hosts)).toEqual({
       link: expect.any(String),
       url: new URL(`${good}?sig=a%2Fb%3D&sp=r`),
@@ -40,7 +40,7 @@ describe('a link may be followed', () => {
     });
   });
 
-  it('only by https to a trusted host, for any input', () => {
+  it('never accepts a link unless it uses https and a trusted host', () => {
     const part = fc.oneof(
       fc.constantFrom(
         ...hosts,
@@ -69,7 +69,7 @@ describe('a link may be followed', () => {
   });
 });
 
-describe('the original URL of a rewritten link', () => {
+describe('restoring links that a mail filter has rewritten', () => {
   it.each([
     [`https://nam02.safelinks.protection.outlook.com/?url=${encodeURIComponent(good)}&data=x`, good],
     [`https://urldefense.com/v3/__${good}?a=b__;!!ABC!xyz$`, `${good}?a=b`],
@@ -82,22 +82,22 @@ describe('the original URL of a rewritten link', () => {
     [`https://safelinks.protection.outlook.com.evil.example/?url=${encodeURIComponent(good)}`, undefined],
     ['https://urldefense.com/v3/__', undefined],
     ['no link', undefined],
-  ])('%s is found only for known services', (link, inner) => {
+  ])('restores the original URL of %s only if a known service rewrote it', (link, inner) => {
     expect(unwrapLink(link)).toBe(inner);
   });
 });
 
-describe('a link that is shown', () => {
+describe('displaying a link', () => {
   it.each([
     [`${good}?sp=r&sig=secret`, `${good}?…`],
     [`${good}#secret`, `${good}?…`],
     ['https://user:secret@evil.example/x', 'https://[secret]@evil.example/x'],
     ['https://evil.example/\u202egpj', 'https://evil.example/\\u{202e}gpj'],
-  ])('%j has no secrets and no invisible characters', (link, shown) => {
+  ])('displays %j without secrets or invisible characters', (link, shown) => {
     expect(redactLink(link)).toBe(shown);
   });
 
-  it('is always short', () => {
+  it('limits the length of a displayed link', () => {
     expect(redactLink(`https://evil.example/${'a'.repeat(5000)}`).length).toBeLessThan(220);
   });
 });

@@ -30,8 +30,8 @@ const correction = announced({
 });
 const otherSum = announced({ kind: 'correction', messageId: '<d@ai-factory.example>', sha256: SHA_B });
 
-describe('one more announcement', () => {
-  it('creates a record whose bundle is to be fetched', () => {
+describe('merging an announcement into a release record', () => {
+  it('the first announcement creates a release record whose bundle is due for download', () => {
     const { case: known, change } = mergeAnnouncement(undefined, announced(), LIST, AT);
     expect(change).toBe('new');
     expect(known).toMatchObject({ version: '2.4.0', state: 'announced', since: AT, level: 'minor' });
@@ -49,17 +49,21 @@ describe('one more announcement', () => {
     ['read from another source', announced(), { name: 'archive', kind: 'mail' }],
     ['read from a digest with another reason', announced({ why: 'it is part of a digest' }), LIST],
     ['cross-posted later under another Message-ID', announced({ messageId: '<x@lists>', date: LATER }), LIST],
-    ['told by a feed', unlinked({ messageId: '<feed-1>', components: [] }), FEED],
-    ['withdrawn by a feed alone', { ...withdrawal, messageId: '<feed-2>' }, FEED],
-    ['given another checksum by a feed', announced({ messageId: '<feed-3>', sha256: SHA_B }), FEED],
-  ])('needs no action if it is %s', (_how, again, source) => {
+    ['repeated by a feed', unlinked({ messageId: '<feed-1>', components: [] }), FEED],
+    [
+      'contradicted by a withdrawal that appears only in a feed',
+      { ...withdrawal, messageId: '<feed-2>' },
+      FEED,
+    ],
+    ['given a different checksum by a feed', announced({ messageId: '<feed-3>', sha256: SHA_B }), FEED],
+  ])('an announcement requires no action if it is %s', (_how, again, source) => {
     const known = caseOf(announced());
     const folded = mergeAnnouncement(known, again, source, LATER);
     expect(folded.change).toBe('same');
     expect({ ...folded.case, announcements: [] }).toEqual({ ...known, announcements: [] });
   });
 
-  it('changes nothing if it was already read, or is a cross-post', () => {
+  it('an announcement that was already read or is cross-posted does not change the release', () => {
     const known = caseOf(announced());
     expect(mergeAnnouncement(known, announced(), LIST, LATER).case).toBe(known);
     const crossPost = announced({ messageId: '<x@lists>', date: LATER });
@@ -67,16 +71,16 @@ describe('one more announcement', () => {
   });
 
   it.each<[string, ReleaseAnnouncement, string, RegExp]>([
-    ['a withdrawal', withdrawal, 'withdrawn', /withdrawn by <w@ai-factory.example>/],
+    ['a withdrawal', withdrawal, 'withdrawn', /withdrawal was announced in message <w@ai-factory.example>/],
     ['a second, different checksum', otherSum, 'disputed', /aaaaaaaaaaaa… and bbbbbbbbbbbb…/],
-  ])('stops at %s', (_what, next, state, why) => {
+  ])('blocks the release after %s', (_what, next, state, why) => {
     const folded = mergeAnnouncement(caseOf(announced()), next, LIST, LATER);
     expect(folded).toMatchObject({ change: state, case: { state, since: LATER } });
     expect(folded.why).toMatch(why);
     expect(bundleRequestOf(folded.case, NOW)).toBeUndefined();
   });
 
-  it('has the bundle verified again if it is a correction', () => {
+  it('a correction causes the bundle to be verified again', () => {
     const verified = mergeBundle(caseOf(announced()), obtained(), AT);
     const folded = mergeAnnouncement(verified, correction, LIST, LATER);
     expect(folded).toMatchObject({ change: 'corrected', case: { state: 'announced' } });
@@ -84,7 +88,7 @@ describe('one more announcement', () => {
     expect(mergeBundle(folded.case, obtained(), LATER).state).toBe('verified');
   });
 
-  it('causes a dispute if its checksum differs from that of the verified bundle, which is kept', () => {
+  it('marks a release as disputed, but keeps its verified bundle, when a different checksum is announced', () => {
     const { sha256: _, ...unsummed } = announced();
     const verified = mergeBundle(caseOf(unsummed), obtained(), AT);
     const folded = mergeAnnouncement(verified, otherSum, LIST, LATER);
@@ -92,7 +96,7 @@ describe('one more announcement', () => {
     expect(folded.why).toContain('the verified bundle');
   });
 
-  it('has an unverified bundle verified again if it is signed', () => {
+  it('a signed announcement causes an unverified bundle to be verified again', () => {
     const unverified = mergeBundle(caseOf(announced()), obtained({ state: 'unverified' }), AT);
     const signed = announced({ messageId: '<s>', author: { state: 'signed', why: 'PGP' } });
     const folded = mergeAnnouncement(unverified, signed, LIST, LATER);
@@ -100,7 +104,7 @@ describe('one more announcement', () => {
     expect(bundleRequestOf(folded.case, NOW)).toMatchObject({ saidBy: 'signed mail' });
   });
 
-  it('has a refused bundle fetched again if it contains new information', () => {
+  it('an announcement with new information causes a refused bundle to be downloaded again', () => {
     const refused = mergeBundle(caseOf(announced()), obtained({ state: 'refused' }), AT);
     expect(bundleRequestOf(refused, NOW)).toBeUndefined();
     expect(bundleRequestOf(mergeAnnouncement(refused, correction, LIST, LATER).case, NOW)).toMatchObject({
@@ -108,14 +112,14 @@ describe('one more announcement', () => {
     });
   });
 
-  it('overrides the feed if it is a mail', () => {
+  it('an announcement mail overrides a feed entry', () => {
     const hint = mergeAnnouncement(undefined, announced({ sha256: SHA_B, security: true }), FEED, AT).case;
     const folded = mergeAnnouncement(hint, announced({ messageId: '<m>' }), LIST, LATER);
     expect(folded.case).toMatchObject({ state: 'announced', security: false });
     expect(bundleRequestOf(folded.case, NOW)).toMatchObject({ sha256: SHA_A });
   });
 
-  it('withdraws the release even without proof of its author, while its links have a lower priority', () => {
+  it('an unsigned mail can withdraw a release, but its links have lower priority than those of a signed mail', () => {
     const claimed = { author: { state: 'claimed', why: 'nothing proves who wrote it' } } as const;
     const signed = announced({ author: { state: 'signed', why: 'PGP' } });
     const weaker = announced({
@@ -149,8 +153,8 @@ const arbitrary = fc.record({
   source: fc.constantFrom(...SOURCES),
 });
 
-describe('the same mails', () => {
-  it('lead to the same record in any order, even with duplicates', () => {
+describe('merging the same set of mails', () => {
+  it('produces the same release record regardless of the order of mails and of duplicates', () => {
     fc.assert(
       fc.property(
         fc.array(arbitrary, { minLength: 1, maxLength: 8 }),
@@ -167,7 +171,7 @@ describe('the same mails', () => {
     );
   });
 
-  it('change nothing when they are read again', () => {
+  it('reading the same mails again does not change the release record', () => {
     fc.assert(
       fc.property(fc.array(arbitrary, { minLength: 1, maxLength: 8 }), (mails) => {
         const known = foldAll(mails);
@@ -217,8 +221,8 @@ function timeless({ announcements, ...known }: ReleaseRecord) {
   };
 }
 
-describe('the bundle', () => {
-  it('is requested again at the recorded time until the mirror has it', () => {
+describe('the bundle in a release record', () => {
+  it('requests a missing bundle again at the recorded retry time until the mirror has it', () => {
     const until = '2026-11-03T09:15:00.000Z';
     const waiting = mergeWait(caseOf(announced()), { why: 'the mirror does not have it yet', until }, AT);
     expect(waiting).toMatchObject({ state: 'waiting', why: 'the mirror does not have it yet' });
@@ -229,7 +233,7 @@ describe('the bundle', () => {
     expect(mergeBundle(longer, obtained(), LATER)).not.toHaveProperty('waiting');
   });
 
-  it('is notified once, and counts as installed only while the site has it', () => {
+  it('records each notification once, and marks a release as installed only while the site runs it', () => {
     const told = mergeNotification(caseOf(announced()), 'verified aaaa', AT);
     expect(mergeNotification(told, 'verified aaaa', LATER)).toBe(told);
     const acted = mergeInstalled(told, '2.5.0', LATER);
@@ -239,7 +243,7 @@ describe('the bundle', () => {
   });
 });
 
-describe('a confirmed checksum', () => {
+describe('a checksum that an operator confirmed', () => {
   const said = { sha256: SHA_A, by: 'kim', why: 'asked on the phone', at: LATER };
   const confirmed = (known: ReleaseRecord, over = {}) => {
     const folded = mergeConfirmation(known, { ...said, ...over });
@@ -247,7 +251,7 @@ describe('a confirmed checksum', () => {
     return folded.case;
   };
 
-  it('ends a dispute until another checksum is announced', () => {
+  it('a confirmed checksum resolves a dispute until yet another checksum is announced', () => {
     const disputed = caseOf(announced(), otherSum);
     const settled = confirmed(disputed);
     expect(settled).toMatchObject({ state: 'announced', confirmed: { over: [SHA_A, SHA_B] } });
@@ -257,28 +261,28 @@ describe('a confirmed checksum', () => {
     const third = announced({ messageId: '<3>', sha256: 'c'.repeat(64) });
     expect(mergeAnnouncement(settled, third, LIST, LATER)).toMatchObject({
       change: 'disputed',
-      why: 'announcements name different checksums: aaaaaaaaaaaa… and cccccccccccc…',
+      why: 'the announcements give different checksums: aaaaaaaaaaaa… and cccccccccccc…',
     });
   });
 
-  it('has an unverified or refused bundle verified again', () => {
+  it('a confirmed checksum causes an unverified or refused bundle to be verified again', () => {
     for (const state of ['unverified', 'refused'] as const) {
       const evaluated = mergeBundle(caseOf(announced()), obtained({ state }), AT);
       expect(bundleRequestOf(confirmed(evaluated), NOW)).toMatchObject({ saidBy: 'person', sha256: SHA_A });
     }
   });
 
-  it('cannot override a verified bundle or a withdrawal', () => {
+  it('a confirmed checksum cannot override a verified bundle or a withdrawal', () => {
     const verified = mergeBundle(caseOf(announced()), obtained(), AT);
     expect(mergeConfirmation(verified, { ...said, sha256: SHA_B })).toEqual({
-      refused: `its bundle is verified and has the checksum ${SHA_A}`,
+      refused: `its bundle is already verified with the checksum ${SHA_A}`,
     });
-    expect(mergeConfirmation(caseOf(withdrawal), said)).toEqual({ refused: 'it was withdrawn' });
+    expect(mergeConfirmation(caseOf(withdrawal), said)).toEqual({ refused: 'the release was withdrawn' });
   });
 });
 
-describe('a mail', () => {
-  it('contains the releases of a digest, and none if it is ignored', () => {
+describe('listing the releases in a mail', () => {
+  it('returns the releases in a digest, and no releases for an ignored mail', () => {
     const ignored: Announcement = { ...announced(), kind: 'ignore' };
     const digest: Announcement = {
       ...announced(),

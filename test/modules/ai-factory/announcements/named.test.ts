@@ -11,7 +11,7 @@ import { versionOf, versionsIn } from '../../../../src/modules/ai-factory/announ
 
 const named = { products: ['AI Factory', 'AIsware'] };
 
-describe('the version that a text names', () => {
+describe('finding version numbers in a text', () => {
   it.each([
     ['AI Factory 2.4.0 released', '2.4.0'],
     ['AI Factory v25.1.5 released', '25.1.5'],
@@ -24,17 +24,17 @@ describe('the version that a text names', () => {
     ['AI Factory 2.4.0.tar', '2.4.0'],
     ['ai-factory-2.4.0', undefined],
     ['AI Factory x2.4.0', undefined],
-  ])('%j is %s', (text, version) => {
+  ])('reads the version in %j as %s', (text, version) => {
     expect(versionOf(text, named)).toBe(version);
   });
 
-  it('is found once for each of several versions', () => {
+  it('lists each version once when a text mentions several', () => {
     expect(versionsIn('2.4.0, v2.4.0, 2.3.9 and 3.0.0-rc1')).toEqual(['2.4.0', '2.3.9', '3.0.0-rc1']);
   });
 });
 
-describe('what a release changes', () => {
-  it('is named in the order of the downtime matrix', () => {
+describe('finding what a release changes', () => {
+  it('lists the mentioned components in the order of the downtime matrix', () => {
     expect(componentsIn('Node OS, guest images, observability, K3s and OpenStack 2026.1')).toEqual([
       'openstack',
       'management-cluster',
@@ -52,7 +52,7 @@ describe('what a release changes', () => {
     ['without a maintenance window', false],
     ['maintenance window not required', false],
     ['no downtime', false],
-  ])('%s: needs a window: %s', (text, needed) => {
+  ])('decides whether "%s" asks for a maintenance window (%s)', (text, needed) => {
     expect(asksForWindow(text)).toBe(needed);
   });
 
@@ -62,22 +62,28 @@ describe('what a release changes', () => {
     ['AI Factory 2.4.9', 'Closes CVE-2026-1234.', true],
     ['AI Factory 2.4.9', 'This is not a security release.', false],
     ['AI Factory 2.4.9', 'Security groups are faster.', false],
-  ])('%s · %s is a security release: %s', (subject, text, expected) => {
-    expect(isSecurity(subject, text)).toBe(expected);
-  });
+  ])(
+    'decides whether the subject "%s" with the body "%s" announces a security release (%s)',
+    (subject, text, expected) => {
+      expect(isSecurity(subject, text)).toBe(expected);
+    },
+  );
 
   it.each([
     ['Node OS point release', '', true],
     ['AI Factory 2.4.9', 'A node OS update: kernel 6.8.', true],
     ['AI Factory 2.4.9', 'New kernel for the node OS.', true],
     ['AI Factory 3.0.0', 'Node OS re-provisioning   Full node downtime', false],
-  ])('%s · %s is a node OS release: %s', (subject, text, expected) => {
-    expect(isNodeOs(subject, text)).toBe(expected);
-  });
+  ])(
+    'decides whether the subject "%s" with the body "%s" announces a node OS release (%s)',
+    (subject, text, expected) => {
+      expect(isNodeOs(subject, text)).toBe(expected);
+    },
+  );
 });
 
-describe('a page of HTML', () => {
-  it('is shown in lines, without splitting words at tags', () => {
+describe('converting HTML to text', () => {
+  it('converts HTML to lines of text without splitting words at tags', () => {
     const { text } = readHtml(
       '<h1>A&amp;B</h1>\n<p>one <b>t</b>wo<br>thr<wbr>ee</p><table><tr><td>1</td><td>2</td></tr></table>',
     );
@@ -102,12 +108,12 @@ describe('a page of HTML', () => {
     ['hidden elements', '<div hidden><p>x</p><p><a href="x">x</a></div>'],
     ['quotes of others', '<blockquote>x <a href="x">x</a></blockquote>'],
     ['a template', '<template><a href="x">x</a></template>'],
-  ])('is shown without %s', (_, html) => {
+  ])('omits %s when converting HTML to text', (_, html) => {
     expect(readHtml(`before${html}behind`)).toEqual({ text: 'beforebehind', links: [] });
   });
 
   it.each(['opacity:0.5', 'font-size:10px', 'display:block', 'font-size: 0.9em'])(
-    'is shown with the style %s',
+    'keeps the text of an HTML element with the style %s',
     (style) => {
       expect(readHtml(`<i style="${style}">x<a href=" y ">z</a></i>`)).toEqual({ text: 'xz', links: ['y'] });
     },

@@ -22,7 +22,7 @@ async function read(subject: string, text: string) {
   return releasesIn(readAnnouncement(mail, channel));
 }
 
-describe('negations', () => {
+describe('negated statements in announcements', () => {
   it.each([
     'Updates K3s. OpenStack API and workloads\nunaffected.',
     'Updates K3s, OpenStack is not affected.',
@@ -38,7 +38,7 @@ describe('negations', () => {
     'OpenStack   unchanged\nK3s         1.31.4',
     'OpenStack stays at 2026.1. K3s is new.',
     'New K3s. Check with `openstack service list`.',
-  ])('%j leaves only the management cluster', (text) => {
+  ])('finds only the management cluster as a changed component in %j', (text) => {
     expect(componentsIn(text)).toEqual(['management-cluster']);
   });
 
@@ -51,7 +51,7 @@ describe('negations', () => {
     'Do not upgrade OpenStack without a backup.',
     'Reboot: no\nOpenStack: yes',
     'OpenStack 2026.1 is included. The OpenStack API is unchanged.',
-  ])('%j still changes OpenStack', (text) => {
+  ])('still finds OpenStack as a changed component in %j', (text) => {
     expect(componentsIn(text)).toEqual(['openstack']);
   });
 
@@ -61,12 +61,12 @@ describe('negations', () => {
     ['Maintenance window: none', false],
     ['Maintenance window: no more than 2 h', true],
     ['Plan a maintenance\nwindow.', true],
-  ])('%j asks for a window: %s', (text, expected) => {
+  ])('decides whether %j asks for a maintenance window (%s)', (text, expected) => {
     expect(asksForWindow(text)).toBe(expected);
   });
 });
 
-describe('conditions', () => {
+describe('upgrade conditions in announcements', () => {
   it.each([
     ['Upgrade from 2.4 only.', '2.4.7', [true]],
     ['Upgrade from 2.4 only.', '2.40.0', [false]],
@@ -80,12 +80,12 @@ describe('conditions', () => {
     ['It requires Python 3.11 or later, and requires 2.5 GB.', '2.4.0', []],
     ['OpenStack moves from 2025.2 to 2026.1.', '2.4.0', []],
     ['This release only updates K3s from 1.30.2 to 1.31.4.', '2.4.0', []],
-  ])('%j is met by %s: %j', (text, installed, expected) => {
+  ])('checks the upgrade condition %j against the installed version %s (%j)', (text, installed, expected) => {
     expect(conditionsIn(text, channel).map((one) => meetsCondition(installed, one))).toEqual(expected);
   });
 });
 
-describe('the releases of a mail', () => {
+describe('finding the releases in a mail', () => {
   it.each([
     ['K3s v1.31.4+k3s1 for AI Factory 2.4.0', '', ['release Management cluster 1.31.4']],
     [
@@ -118,7 +118,7 @@ describe('the releases of a mail', () => {
     ['AI Factory 2.5.0 will be released in May', '', []],
     ['AI Factory is not affected by the bug in OpenSSL 3.0.15', '', []],
     ['Which guest images do you use?', '', []],
-  ])('%s', async (subject, text, expected) => {
+  ])('finds the correct releases in a mail with the subject "%s"', async (subject, text, expected) => {
     const releases = await read(subject, text);
     expect(releases.map(({ kind, product, version }) => `${kind} ${product} ${version}`)).toEqual(expected);
   });
@@ -127,7 +127,7 @@ describe('the releases of a mail', () => {
     ['below its link', (version, sum) => `${bundleUrl(version)}\nSHA256: ${sum}`],
     ['in the next paragraph', (version, sum) => `${bundleUrl(version)}\n\nSHA256: ${sum}\n`],
     ['above its link', (version, sum) => `SHA256: ${sum}\n${bundleUrl(version)}\n`],
-  ])('each have their own components and the checksum %s', async (_, offer) => {
+  ])('gives each release in a mail its own components and the checksum that appears %s', async (_, offer) => {
     const text = [
       'Both close CVE-2026-1234.\n\n2.4.1 also updates K3s.\n',
       offer('2.3.9', shaOf('a')),
@@ -139,7 +139,7 @@ describe('the releases of a mail', () => {
     ]);
   });
 
-  it('have the same version lines in a feed', () => {
+  it('assigns feed entries to the same version lines as mails', () => {
     const entry = { id: '1', title: 'K3s 1.31.4 for AI Factory 4.1.x', text: '' };
     expect(readNews(entry, channel)).toMatchObject({ product: 'Management cluster', version: '1.31.4' });
   });

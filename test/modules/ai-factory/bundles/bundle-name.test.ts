@@ -9,7 +9,7 @@ import {
 
 const PATTERN = 'ai-factory-{version}.tar.gz';
 
-describe('the name of a bundle', () => {
+describe('bundle file names', () => {
   it.each([
     ['ai-factory-2.4.0.tar.gz', '2.4.0'],
     ['ai-factory-2.5.0-rc1.tar.gz', '2.5.0-rc1'],
@@ -21,11 +21,11 @@ describe('the name of a bundle', () => {
     ['ai-factory-2.4.0/../x.tar.gz', undefined],
     ['ai-factory-.tar.gz', undefined],
     ['', undefined],
-  ])('%s names %s', (name, version) => {
+  ])('reads the version in the file name %s as %s', (name, version) => {
     expect(versionInName(PATTERN, name)).toBe(version);
   });
 
-  it('tells the version that it was made of', () => {
+  it('recovers the version from any bundle file name that was built from it', () => {
     const n = fc.nat({ max: 9999 });
     fc.assert(
       fc.property(n, n, n, fc.constantFrom('', '-rc1', '-beta.2'), (a, b, c, end) => {
@@ -35,7 +35,7 @@ describe('the name of a bundle', () => {
     );
   });
 
-  it('is the last part of a path, and never more than a name', () => {
+  it('takes the file name from the last segment of a URL path, and never returns a path', () => {
     expect(fileNameOf(new URL('https://x.example/a/b.tar.gz?sig=1'))).toBe('b.tar.gz');
     expect(fileNameOf(new URL('https://x.example/a/..%2fb.tar.gz'))).toBe('');
     expect(fileNameOf(new URL('https://x.example/%ff'))).toBe('');

@@ -6,7 +6,7 @@ import { checksumIn } from '../../../../src/modules/ai-factory/bundles/checksums
 const file = 'ai-factory-2.4.0.tar.gz';
 const [ours, other] = ['a1'.repeat(32), 'b2'.repeat(32)];
 
-describe('the checksum of a file', () => {
+describe('finding the checksum of a file in a text', () => {
   it.each([
     ['after a label', `SHA256: ${ours}`],
     ['alone', ours],
@@ -15,28 +15,28 @@ describe('the checksum of a file', () => {
     ['in GNU format for binary files', `${other} *other.tar.gz\n${ours} *${file}`],
     ['with a folder before it', `${ours}  ./releases/${file}`],
     ['in BSD format', `SHA256 (other.tar.gz) = ${other}\r\nSHA256 (${file}) = ${ours}\r\n`],
-    ['by name rather than a bare one', `${other}\n${ours}  ${file}`],
+    ['next to the file name, in preference to a bare checksum', `${other}\n${ours}  ${file}`],
     ['twice', `${ours}\n${ours.toUpperCase()}`],
-  ])('is found %s', (_, text) => {
+  ])('finds a checksum that is written %s', (_, text) => {
     expect(checksumIn(text, file)).toEqual({ state: 'given', sha256: ours });
   });
 
   it.each([
     ['longer', `${ours}ab`],
     ['a SHA-512', ours + ours],
-    ['of another file', `${ours}  other.tar.gz`],
-    ['within a word', `x${ours}`],
+    ['for a different file', `${ours}  other.tar.gz`],
+    ['part of a longer word', `x${ours}`],
     ['nothing', ''],
-  ])('does not match text that is %s', (_, text) => {
+  ])('ignores a checksum that is %s', (_, text) => {
     expect(checksumIn(text, file)).toEqual({ state: 'none' });
   });
 
-  it('is disputed if two differ', () => {
+  it('reports a dispute if a text gives two different checksums for the file', () => {
     expect(checksumIn(`${ours}\n${other}`, file)).toEqual({ state: 'disputed', all: [ours, other] });
     expect(checksumIn(`${ours}  ${file}\n${other}  ${file}`, file)).toMatchObject({ state: 'disputed' });
   });
 
-  it('always consists of 64 hexadecimal digits of the text', () => {
+  it('only ever returns a checksum of 64 hexadecimal digits that appears in the text', () => {
     const piece = fc.oneof(
       fc.string(),
       fc.constantFrom(ours, other, file, 'SHA256 (', ') = ', '  ', '\n', '*'),

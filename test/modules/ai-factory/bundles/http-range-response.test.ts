@@ -9,7 +9,7 @@ import {
 
 const now = new Date('2026-11-24T10:00:00Z');
 
-describe('Retry-After', () => {
+describe('parsing the Retry-After header', () => {
   it.each<[string | undefined, number | undefined]>([
     ['120', 120_000],
     ['0', 0],
@@ -27,11 +27,11 @@ describe('Retry-After', () => {
     ['2026', 2_026_000],
     ['', undefined],
     [undefined, undefined],
-  ])('%j is %j ms', (field, ms) => {
+  ])('parses the Retry-After value %j as %j ms', (field, ms) => {
     expect(parseRetryAfter(field, now)).toBe(ms);
   });
 
-  it('is between 0 and a day for any text', () => {
+  it('limits the Retry-After delay to between zero and one day for any input', () => {
     const field = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.integer().map(String),
@@ -47,10 +47,10 @@ describe('Retry-After', () => {
   });
 });
 
-describe('a response to a range request', () => {
+describe('interpreting the response to a range request', () => {
   const part = { bytes: 100, etag: '"a"' };
 
-  it('is appended only if it starts at the end of the existing bytes and reaches the end of the file', () => {
+  it('appends a partial response only if it starts where the download stopped and reaches the end of the file', () => {
     const number = fc.nat({ max: 300 });
     fc.assert(
       fc.property(
@@ -82,27 +82,27 @@ describe('a response to a range request', () => {
     [403, 'never'],
     [204, 'never'],
     [304, 'never'],
-  ])('%i: %s', (status, kind) => {
+  ])('classifies HTTP status %i as "%s"', (status, kind) => {
     expect(parseRangeResponse({ status }, part, now).kind).toBe(kind);
   });
 
-  it('an HTML page counts as a missing file', () => {
+  it('treats an HTML response as a missing bundle', () => {
     const page = { status: 200, contentType: 'text/html; charset=utf-8' };
 
     expect(parseRangeResponse(page, part, now).kind).toBe('absent');
   });
 
   it.each([
-    ['bytes */99', 'shorter'],
+    ['bytes */99', 'smaller'],
     ['bytes */101', 'refused'],
     ['', 'refused'],
-  ])('416 with %j says "%s"', (contentRange, word) => {
+  ])('explains HTTP 416 with the Content-Range %j as "%s"', (contentRange, word) => {
     expect(parseRangeResponse({ status: 416, contentRange }, part, now)).toMatchObject({
       why: expect.stringContaining(word),
     });
   });
 
-  it('416 means complete only if the sizes are equal', () => {
+  it('treats HTTP 416 as a complete download only if the local and remote sizes are equal', () => {
     const answer = (contentRange: string) =>
       parseRangeResponse({ status: 416, contentRange }, part, now).kind;
 
@@ -117,7 +117,7 @@ describe('a response to a range request', () => {
     );
   });
 
-  it('only a strong etag counts', () => {
+  it('accepts only strong ETags for resuming a download', () => {
     expect(['"a"', 'W/"a"', 'a', '""', '"a"b"', undefined].map(strongEtag)).toEqual([
       '"a"',
       undefined,

@@ -42,13 +42,13 @@ function pathOf(name: string): string | undefined {
   }
 }
 
-describe('the name of a member', () => {
-  it('may be nested 100 levels deep', () => {
+describe('the path of an archive entry', () => {
+  it('accepts an archive path that is 100 levels deep', () => {
     expect(memberPath(`${'a/'.repeat(99)}b`)).toHaveLength(199);
-    expect(() => memberPath(`${'a/'.repeat(100)}b`)).toThrow('nested more than 100 levels');
+    expect(() => memberPath(`${'a/'.repeat(100)}b`)).toThrow('more than 100 levels');
   });
 
-  it('never leads out of the folder on any system if it is accepted', () => {
+  it('never accepts an archive path that escapes the target folder on any operating system', () => {
     fc.assert(
       fc.property(name, (name) => {
         const path = pathOf(name);
@@ -62,7 +62,7 @@ describe('the name of a member', () => {
     );
   });
 
-  it('does not change when it is converted again', () => {
+  it('normalizing an archive path twice gives the same result as normalizing it once', () => {
     fc.assert(
       fc.property(name, (name) => {
         const path = pathOf(name);
@@ -78,11 +78,11 @@ describe('the name of a member', () => {
     ['./a/b', 'a/b'],
     ['a b/c.d', 'a b/c.d'],
     ['..a/b..', '..a/b..'],
-  ])('%j is %j', (name, path) => {
+  ])('normalizes the archive path %j to %j', (name, path) => {
     expect(memberPath(name)).toBe(path);
   });
 
-  it('is shown without control characters', () => {
+  it('displays an archive path without control characters', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (name) => {
         expect(quoted(name)).not.toMatch(/[\p{Cc}\p{Cf}\u2028\u2029]/u);
@@ -91,8 +91,8 @@ describe('the name of a member', () => {
   });
 });
 
-describe('the members of an archive', () => {
-  it('have unique paths, and no file is the folder of another', () => {
+describe('the entries of an archive', () => {
+  it('accepts archive entries only if their paths are unique and no file is also used as a folder', () => {
     const header = fc.record({
       name: fc.stringMatching(/^(?:[ab]\/){0,3}[abc]$/),
       type: fc.constantFrom('file' as const, 'directory' as const),

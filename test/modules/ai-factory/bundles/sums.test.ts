@@ -5,15 +5,15 @@ import { parseSums, sumOf } from '../../../../src/modules/ai-factory/bundles/sum
 
 const [a, b] = ['a'.repeat(64), 'b'.repeat(64)];
 
-describe('a file of checksums', () => {
+describe('parsing a checksum file', () => {
   it.each<[string, string, { name?: string; sha256: string }[]]>([
-    ['of GNU, as text', `${a}  x.tar.gz\n`, [{ name: 'x.tar.gz', sha256: a }]],
-    ['of GNU, as binary', `${a} *x.tar.gz\n`, [{ name: 'x.tar.gz', sha256: a }]],
-    ['of BSD', `SHA256 (x.tar.gz) = ${a}\n`, [{ name: 'x.tar.gz', sha256: a }]],
-    ['of openssl', `SHA256(x.tar.gz)= ${a}\n`, [{ name: 'x.tar.gz', sha256: a }]],
-    ['with a bare hash, no line feed', a.toUpperCase(), [{ sha256: a }]],
+    ['in GNU text format', `${a}  x.tar.gz\n`, [{ name: 'x.tar.gz', sha256: a }]],
+    ['in GNU binary format', `${a} *x.tar.gz\n`, [{ name: 'x.tar.gz', sha256: a }]],
+    ['in BSD format', `SHA256 (x.tar.gz) = ${a}\n`, [{ name: 'x.tar.gz', sha256: a }]],
+    ['in OpenSSL format', `SHA256(x.tar.gz)= ${a}\n`, [{ name: 'x.tar.gz', sha256: a }]],
+    ['with a bare hash and no trailing newline', a.toUpperCase(), [{ sha256: a }]],
     [
-      'with ./ before the names, CRLF, comments',
+      'with ./ before the names, CRLF line endings and comments',
       `# all\r\n${a}  ./x\r\n\r\n${b}  d/y\r\n`,
       [
         { name: 'x', sha256: a },
@@ -22,7 +22,7 @@ describe('a file of checksums', () => {
     ],
     ['with other algorithms', `SHA512 (x) = ${a}${a}\nSHA256 (x) = ${a}\n`, [{ name: 'x', sha256: a }]],
     [
-      'that says the same twice',
+      'with a duplicate line',
       `${a}  x\n${a}  x\n`,
       [
         { name: 'x', sha256: a },
@@ -30,7 +30,7 @@ describe('a file of checksums', () => {
       ],
     ],
     ['with spaces in a name', `${a}  x y\n`, [{ name: 'x y', sha256: a }]],
-  ])('%s is read', (_, text, sums) => {
+  ])('parses a checksum file %s', (_, text, sums) => {
     expect(parseSums(text)).toEqual(sums);
   });
 
@@ -40,20 +40,20 @@ describe('a file of checksums', () => {
     ['an invalid line', `${a}  x\nplease see our site\n`],
     ['two hashes for a name', `${a}  x\n${b}  x\n`],
     ['a bare hash among others', `${a}\n${b}  x\n`],
-    ['too short a hash', `${a.slice(1)}  x\n`],
+    ['a hash that is too short', `${a.slice(1)}  x\n`],
     ['an escaped name', `\\${a}  x\\ny\n`],
-  ])('with %s proves nothing', (_, text) => {
+  ])('rejects a checksum file with %s', (_, text) => {
     expect(parseSums(text)).toBeUndefined();
   });
 
-  it('gives the checksum by name or from a bare hash, and none if two differ', () => {
+  it('looks up a checksum by file name or from a bare hash, and returns none if two entries conflict', () => {
     expect(sumOf(parseSums(`${a}  d/x\n${b}  y\n`)!, 'x')).toBe(a);
     expect(sumOf(parseSums(a)!, 'x')).toBe(a);
     expect(sumOf(parseSums(`${b}  y\n`)!, 'x')).toBeUndefined();
     expect(sumOf(parseSums(`${a}  d/x\n${b}  e/x\n`)!, 'x')).toBeUndefined();
   });
 
-  it('is parsed correctly in each format', () => {
+  it('parses generated checksum files correctly in every supported format', () => {
     const name = fc.stringMatching(/^[A-Za-z0-9_][A-Za-z0-9_.+/-]{0,40}$/);
     const hash = fc.stringMatching(/^[0-9a-f]{64}$/);
     const kinds = [
@@ -70,7 +70,7 @@ describe('a file of checksums', () => {
     );
   });
 
-  it('never throws for any content', () => {
+  it('the checksum file parser never throws, whatever the input', () => {
     fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => void parseSums(text)));
   });
 });

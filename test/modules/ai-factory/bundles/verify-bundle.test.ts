@@ -39,46 +39,46 @@ const evidence: fc.Arbitrary<VerificationInput> = fc
 
 const all = ({ sums, signatures }: VerificationInput) => [...(sums?.signatures ?? []), ...signatures];
 
-describe('a bundle', () => {
+describe('verifying a bundle', () => {
   it.each<[string, Omit<VerificationInput, 'sha256'>, string, string]>([
     [
       'a signed list that contains it',
       { sums: { file: 'SHA256SUMS', sha256, signatures: [good] }, signatures: [] },
       'verified',
-      'SHA256SUMS contains its checksum and is signed by PGP C43D',
+      'SHA256SUMS lists the checksum of the bundle and is signed by PGP C43D',
     ],
-    ['a signature of its own', { signatures: [good] }, 'verified', 'it is signed by PGP C43D'],
+    ['a signature of its own', { signatures: [good] }, 'verified', 'the bundle is signed by PGP C43D'],
     [
       'a signed mail',
       { said: { sha256, by: 'signed mail' }, signatures: [] },
       'verified',
-      'its checksum matches the one from the signed mail',
+      'the checksum of the bundle matches the one from the signed mail',
     ],
     [
       'an unsigned mail',
       { said: { sha256, by: 'unsigned mail' }, signatures: [] },
       'unverified',
-      'its checksum matches the one from the mail, but no trusted signature confirms it',
+      'the checksum of the bundle matches the one from the mail, but no trusted signature confirms it',
     ],
     [
       'release notes',
       { said: { sha256, by: 'notes' }, signatures: [] },
       'unverified',
-      'its checksum matches the one from the page of release notes, but no trusted signature confirms it',
+      'the checksum of the bundle matches the one from the release notes, but no trusted signature confirms it',
     ],
     [
       'a signed list that does not contain it',
       { sums: { file: 'SHA256SUMS', sha256: undefined, signatures: [good] }, signatures: [] },
       'unverified',
-      'SHA256SUMS is signed, but does not list it',
+      'SHA256SUMS is signed, but does not list the bundle',
     ],
-    ['nothing', { signatures: [] }, 'unverified', 'nothing says what its checksum should be'],
+    ['nothing', { signatures: [] }, 'unverified', 'no checksum or signature was found for the bundle'],
     ['an unknown signer', { signatures: [stranger] }, 'refused', 'the PGP key A89D is not pinned'],
     [
       'an unknown signer besides a pinned one',
       { signatures: [stranger, good] },
       'verified',
-      'it is signed by PGP C43D',
+      'the bundle is signed by PGP C43D',
     ],
     [
       'an invalid signature besides a valid one',
@@ -94,13 +94,13 @@ describe('a bundle', () => {
         signatures: [],
       },
       'refused',
-      `its SHA-256 is ${sha256}, the mail says ${other}`,
+      `the SHA-256 of the bundle is ${sha256}, but according to the mail it should be ${other}`,
     ],
-  ])('with %s', (_, given, state, why) => {
+  ])('gives the correct verdict and reason for a bundle with %s', (_, given, state, why) => {
     expect(verifyBundle({ sha256, ...given })).toMatchObject({ state, why });
   });
 
-  it('is refused if and only if there is a contradiction', () => {
+  it('refuses a bundle if and only if a checksum or signature contradicts it', () => {
     fc.assert(
       fc.property(evidence, (evidence) => {
         const { said, sums } = evidence;
@@ -116,7 +116,7 @@ describe('a bundle', () => {
     );
   });
 
-  it('is verified only by a pinned key, a signed mail or a person', () => {
+  it("marks a bundle as verified only on the basis of a trusted key, a signed mail or an operator's checksum", () => {
     fc.assert(
       fc.property(evidence, (evidence) => {
         const { said, sums, signatures } = evidence;
@@ -132,9 +132,9 @@ describe('a bundle', () => {
   });
 });
 
-it('says so if a list of checksums lacks a bundle that its own signature verifies', () => {
+it('mentions that the checksum file omits a bundle that is verified by its own signature', () => {
   const sums = { file: 'SHA256SUMS', sha256: undefined, signatures: [] };
   expect(verifyBundle({ sha256, sums, signatures: [good] }).why).toBe(
-    'it is signed by PGP C43D; SHA256SUMS does not list it',
+    'the bundle is signed by PGP C43D; SHA256SUMS does not list the bundle',
   );
 });

@@ -164,7 +164,7 @@ async function quiet(engine: Engine, mails: number): Promise<void> {
 }
 
 describe('new mail in a watched mailbox', () => {
-  it('starts a run that reads it, with the mail as its trigger', async () => {
+  it('a new mail starts a run, and the run records the mail as its trigger', async () => {
     const engine = await daemon();
     mailbox.put();
     await quiet(engine, 1);
@@ -172,7 +172,7 @@ describe('new mail in a watched mailbox', () => {
     expect(await runs(engine)).toMatchObject([{ trigger: { kind: 'mail', by: 'list' }, state: 'succeeded' }]);
   });
 
-  it('is read at start if it came while no daemon was running; without mail no run is started', async () => {
+  it('starts a run at startup only if mail arrived while no daemon was running', async () => {
     mailbox.mails = 500;
     const engine = await daemon();
     await quiet(engine, 500);
@@ -183,7 +183,7 @@ describe('new mail in a watched mailbox', () => {
     expect(await runs(engine)).toHaveLength(1);
   });
 
-  it('starts one run, however many daemons are notified', async () => {
+  it('a new mail starts only one run, even if several daemons notice it', async () => {
     const engines = await Promise.all([daemon(), daemon(), daemon()]);
     await eventually('all to listen', async () => mailbox.listeners === 3);
     for (let mails = 1; mails <= 5; mails += 1) {
@@ -194,7 +194,7 @@ describe('new mail in a watched mailbox', () => {
     expect(await runs(engines[0])).toHaveLength(5);
   });
 
-  it('starts another run after an open one has ended', async () => {
+  it('a mail that arrives during a run starts another run after the first has ended', async () => {
     gate = Promise.withResolvers();
     const engine = await daemon();
     mailbox.put();
@@ -212,7 +212,7 @@ describe('new mail in a watched mailbox', () => {
     expect(await runs(engine)).toHaveLength(2);
   });
 
-  it('is read after an earlier check failed, which is logged once', async () => {
+  it('reads new mail after an earlier mailbox check failed, and logs the failure once', async () => {
     mailbox.broken = new Error('the connection was closed');
     const engine = await daemon();
     mailbox.mails = 1;
@@ -222,10 +222,10 @@ describe('new mail in a watched mailbox', () => {
     await quiet(engine, 1);
 
     expect(said).toEqual(['starting a run for new mail failed {"why":"the connection was closed"}']);
-    expect(testBed.logged).toContain('starting a run for new mail works again {}');
+    expect(testBed.logged).toContain('starting a run for new mail is working again {}');
   });
 
-  it('is watched for across connection errors, with the first error and the recovery logged', async () => {
+  it('keeps watching the mailbox after connection errors, and logs the first error and the recovery', async () => {
     const engine = await daemon();
     await eventually('it to listen', async () => mailbox.listeners === 1);
     mailbox.trouble('the connection was closed');
@@ -235,11 +235,11 @@ describe('new mail in a watched mailbox', () => {
 
     expect(testBed.logged.filter((line) => line.includes('announcements.sources.list'))).toEqual([
       'listening to announcements.sources.list failed {"why":"the connection was closed"}',
-      'listening to announcements.sources.list works again {}',
+      'listening to announcements.sources.list is working again {}',
     ]);
   });
 
-  it('is ignored after shutdown', async () => {
+  it('ignores new mail after the daemon has shut down', async () => {
     await daemon();
     await eventually('it to listen', async () => mailbox.listeners === 1);
     for (const close of closings.splice(0)) await close();
@@ -248,7 +248,7 @@ describe('new mail in a watched mailbox', () => {
   });
 });
 
-it('has no periodic task without a source to watch', () => {
+it('registers no periodic task if there is no mailbox to watch', () => {
   const { watch: _, ...source } = new Mailbox().source;
   const never = () => Promise.reject(new Error('nobody is asked'));
   const log = { info() {}, warn() {}, error() {} };

@@ -49,11 +49,11 @@ async function open(yaml: string) {
   });
 }
 
-it('returns nothing if announcements are not configured', async () => {
+it('creates no announcement clients if `announcements` is not configured', async () => {
   expect(await open('dryRun: true')).toEqual({});
 });
 
-it('opens each kind of source, and evaluates announcements with the shipped channel', async () => {
+it('opens each type of source, and evaluates announcements with the default channel file', async () => {
   mkdirSync(join(cwd, 'Maildir/new'), { recursive: true });
   mkdirSync(join(cwd, 'Maildir/cur'));
   mkdirSync(join(cwd, 'drop'));
@@ -100,7 +100,7 @@ announcements:
   expect(asked.toSorted()).toEqual(['/all.mbox Bearer t0ken', '/rss.xml -']);
 });
 
-it('reads the inventory on each request, and sends reminders on the morning of a working day', async () => {
+it('rereads the inventory on each request, and schedules reminders for the morning of a working day', async () => {
   writeFileSync(join(cwd, 'site.yaml'), 'installed: { AI Factory: 2.3.9 }');
   const { releaseSite } = await open(
     'timezone: Europe/London\nannouncements: { inventory: site.yaml, remind: 2wd }',
@@ -120,14 +120,14 @@ it('reads the inventory on each request, and sends reminders on the morning of a
   expect(releaseSite!.delivers).toBe(false);
 });
 
-it('sends no reminders and has no inventory if the site configures neither', async () => {
+it('schedules no reminders and returns no inventory if the site configures neither', async () => {
   const { releaseSite } = await open('announcements: { remind: never }');
 
   expect(releaseSite!.remindAt(new Date())).toBeUndefined();
   expect(await releaseSite!.inventory()).toBeUndefined();
 });
 
-it('fetches pages only from hosts of the channel; the error omits the query of the URL', async () => {
+it('downloads pages only from trusted hosts, and leaves the query string out of the error', async () => {
   const { releaseSite } = await open('announcements: {}');
 
   const failed: unknown = await releaseSite!
@@ -141,7 +141,7 @@ it('fetches pages only from hosts of the channel; the error omits the query of t
   expect(String(failed)).not.toContain('hunter2');
 });
 
-it('accepts delivery of bundles without SSH settings', async () => {
+it('accepts a bundle delivery configuration that has no SSH settings', async () => {
   const { bundles, releaseSite } = await open(
     'stateDir: state\nannouncements: { bundles: { deliver: { host: bastion, dir: /srv/bundles } } }',
   );

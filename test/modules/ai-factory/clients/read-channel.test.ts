@@ -21,21 +21,21 @@ function write(text: string): string {
   return path;
 }
 
-describe('the channel', () => {
-  it('that comes with Nightshift trusts only example senders', async () => {
+describe('reading the channel file', () => {
+  it('the default channel file trusts only example senders', async () => {
     const { lists, senders, hosts, dkim, ownMx } = await readChannel();
 
     for (const name of [...lists, ...senders, ...hosts, ...dkim, ownMx]) expect(name).toMatch(/\.example$/);
   });
 
-  it('has all keys of its file, and pins only those with listed fingerprints', async () => {
+  it('loads all keys in the key file, but trusts only those whose fingerprints are listed', async () => {
     const { pgp } = await readChannel();
 
     expect(pgp.fingerprints).toEqual(['C43DDEB8AFDA547B24614FED6F402FEAA743A941']);
     expect(pgp.keys).toContain('BEGIN PGP PUBLIC KEY BLOCK');
   });
 
-  it('accepts fingerprints in groups and hosts in upper case', async () => {
+  it('accepts fingerprints with spaces and host names in upper case', async () => {
     const path = write(
       shipped
         .replace(
@@ -48,7 +48,7 @@ describe('the channel', () => {
     expect(await readChannel(path)).toEqual(await readChannel());
   });
 
-  it('may have its keys in several blocks of one file', async () => {
+  it('reads a key file that contains several PGP key blocks', async () => {
     const { publicKey } = await generateKey({ userIDs: [{ name: 'x' }], format: 'armored' });
     const first = readFileSync(join(dir, 'keys/release.asc'), 'utf8');
     writeFileSync(join(dir, 'keys/both.asc'), `${publicKey}\nwords between\n${first}`);
@@ -57,13 +57,13 @@ describe('the channel', () => {
     expect(pgp.fingerprints).toHaveLength(1);
   });
 
-  it('needs no keys without fingerprints', async () => {
+  it('does not require a key file if no fingerprints are listed', async () => {
     const { pgp, minisign } = await readChannel(write(shipped.replace(/^pgp:[^]*/m, '')));
 
     expect({ pgp, minisign }).toEqual({ pgp: { fingerprints: [], keys: '' }, minisign: [] });
   });
 
-  it('is rejected with all errors and their places', async () => {
+  it('reports every error in a channel file with its location', async () => {
     const path = write(
       shipped
         .replace('senders: [release@ai-factory.example]', 'senders: [release]')
@@ -81,9 +81,9 @@ describe('the channel', () => {
       '  products: is missing',
       '  senders[0]: "release" is not a valid mail address',
       '  hosts[0]: "https://downloads.ai-factory.example" is not a valid domain name (example.org)',
-      '  bundle: must be a file name that contains {version} once: ai-factory-{version}.tar.gz',
-      '  pgp.fingerprints[0]: is not a valid fingerprint of a PGP key (40 characters, 0–9 and A–F)',
-      '  minisign[0]: is not a valid minisign public key (RWQ…, 56 characters)',
+      '  bundle: must be a file name that contains {version} exactly once, such as ai-factory-{version}.tar.gz',
+      '  pgp.fingerprints[0]: is not a valid PGP key fingerprint. Expected 40 hexadecimal digits',
+      '  minisign[0]: is not a valid minisign public key. Expected 56 characters that start with RW',
       '  product: unknown key, did you mean `products`?',
       '7 errors; nothing was done.',
     ]);
@@ -93,12 +93,12 @@ describe('the channel', () => {
     [
       'a pinned key that is missing in the key file',
       (text: string) => text.replace('[C43D', '[A43D'),
-      /A43D[0-9A-F]{36} is not in it/,
+      /does not contain the key with the fingerprint A43D[0-9A-F]{36}/,
     ],
     [
       'a key file without keys',
       (text: string) => text.replace('keys/release.asc', 'channel.yaml'),
-      /is not in it/,
+      /does not contain the key/,
     ],
     [
       'a missing key file',
@@ -108,10 +108,10 @@ describe('the channel', () => {
     [
       'fingerprints without a key file',
       (text: string) => text.replace(/ {2}keys: .*/, ''),
-      /pgp: needs both fingerprints and the file with their keys, or neither/,
+      /pgp: must set both `fingerprints` and `keys`, or neither/,
     ],
     ['invalid YAML', () => 'a: [\n', /line [12]: /],
-  ])('is rejected with %s', async (_, change, words) => {
+  ])('rejects a channel file with %s', async (_, change, words) => {
     await expect(readChannel(write(change(shipped)))).rejects.toThrow(words);
   });
 });

@@ -22,7 +22,7 @@ async function fileOf(text: string): Promise<string> {
   return path;
 }
 
-it('reads the shipped matrix: the downtime of each component, in order', async () => {
+it('reads the downtime and order of each component from the default downtime matrix', async () => {
   const { components } = await readDowntimeMatrix(shipped('downtime-matrix.yaml'));
   const rows = components.map(({ id, order, downtime, minutes }) => [id, order, downtime, minutes]);
   expect(rows).toEqual([
@@ -35,7 +35,7 @@ it('reads the shipped matrix: the downtime of each component, in order', async (
   ]);
 });
 
-it('updates BMCs node by node, with the password from a file', async () => {
+it('the default downtime matrix reprovisions one node at a time and reads the BMC password from a file', async () => {
   const { components } = await readDowntimeMatrix(shipped('downtime-matrix.yaml'));
   const nodeOs = components.find(({ id }) => id === 'node-os');
   const calls = nodeOs?.steps.filter(([program]) => program === 'ipmitool') ?? [];
@@ -55,7 +55,7 @@ it('reads the example inventory', async () => {
   });
 });
 
-it('reports all errors in a matrix with their places', async () => {
+it('reports every error in a downtime matrix with its location', async () => {
   const path = await fileOf(`product: AI Factory
 source: x
 components:
@@ -67,7 +67,7 @@ components:
     [
       path,
       '  components[0].downtime: "nome" is not one of none, management-plane-only, depends, maintenance-window, full-node, did you mean `none`? (line 4)',
-      '  components[1].minutes: ends before it begins: [from, to] in minutes (line 5)',
+      '  components[1].minutes: must be [shortest, longest] in minutes, but the first number is larger than the second (line 5)',
       '  components[1].step: unknown key, did you mean `steps`? (line 5)',
       '  components[2].id: "Node OS" does not match /^[a-z][a-z0-9-]{0,60}$/ (line 6)',
       '  components[2].order: 0 is too small: it must be at least 1 (line 6)',
@@ -77,7 +77,7 @@ components:
   );
 });
 
-it('requires unique ids and positions of components', async () => {
+it('requires each component in the downtime matrix to have a unique ID and order', async () => {
   const path = await fileOf(`product: x
 source: x
 components:
@@ -85,7 +85,7 @@ components:
   - { id: paas, name: x, order: 1, downtime: none }
 `);
   await expect(readDowntimeMatrix(path)).rejects.toThrow(
-    /components\[1\]\.id: "paas" is also that of components\[0\] \(line 5\)\n.*components\[1\]\.order: 1 is also/,
+    /components\[1\]\.id: "paas" is already used by components\[0\] \(line 5\)\n.*components\[1\]\.order: 1 is already used/,
   );
 });
 
@@ -93,7 +93,7 @@ it.each([
   [
     'an invalid version',
     'installed: { x: latest }',
-    /installed\.x: "latest" is not a valid version \(2\.4\.0\) \(line 1\)/,
+    /installed\.x: "latest" is not a valid version\. Expected a version such as 2\.4\.0 \(line 1\)/,
   ],
   [
     'an invalid time',
@@ -106,12 +106,12 @@ it.each([
     /nodes\.a\[0\]: "x; rm" does not match/,
   ],
   ['nothing', '', /the file is empty/],
-  ['what is no YAML', 'installed: {', /line 1: the indentation is wrong, or a bracket/],
-  ['a key twice', 'installed: {}\ninstalled: {}', /line 2: the key `installed` is repeated here/],
+  ['invalid YAML', 'installed: {', /line 1: the indentation is wrong, or a bracket/],
+  ['a duplicate key', 'installed: {}\ninstalled: {}', /line 2: the key `installed` is repeated here/],
 ])('refuses an inventory with %s', async (_what, text, fault) => {
   await expect(readSiteInventory(await fileOf(text))).rejects.toThrow(fault);
 });
 
-it('names a missing file', async () => {
+it('includes the path in the error for a missing file', async () => {
   await expect(readSiteInventory(join(folder, 'none.yaml'))).rejects.toThrow(/none\.yaml\n {2}the file /);
 });

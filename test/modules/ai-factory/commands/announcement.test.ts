@@ -27,29 +27,29 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-describe('a mail from the list', () => {
-  it.each(mails)('$file is read correctly', async (want) => {
+describe('reading sample mails from the announcement list', () => {
+  it.each(mails)('interprets the sample mail $file correctly', async (want) => {
     const read = await site.json('announcement', 'read', sample(want.file), '--notes', samples);
 
     expect(read).toMatchObject(want);
   });
 });
 
-describe('the output', () => {
-  it('says what a mail is, why, what would be fetched and what was refused', async () => {
+describe('the output of nightshift announcement read', () => {
+  it('shows how a mail is classified and why, what would be downloaded, and which links were refused', async () => {
     const { exit, out } = await site.nightshift('announcement', 'read', sample('16-rewritten-links.eml'));
 
     expect(out.split('\n')).toEqual([
-      '16-rewritten-links.eml: a release, AI Factory 2.6.1 (patch)',
-      '  subject  [ai-factory-announce] AI Factory 2.6.1 released',
-      '  why      2.6.1 is announced; of other links to the bundle: host eur01.safelinks.protection.outlook.com is not ours, host urldefense.com is not ours',
-      '  author   nothing in the mail proves who wrote it',
-      '  fetch    https://downloads.ai-factory.example/releases/2.6.1/ai-factory-2.6.1.tar.gz (only from the allow-listed host)',
-      '  sha256   03145b6867f768ac39225450417a8812435a5b36c1d2ab748f188e7a88b9e9b5',
-      '  refused',
-      '    https://click.mailer.example/ls/click?…: host click.mailer.example is not ours',
-      '    https://eur01.safelinks.protection.outlook.com/?…: host eur01.safelinks.protection.outlook.com is not ours',
-      '    https://urldefense.com/v3/__https://downloads.ai-factory.example/releases/2.6.1/ai-factory-2.6.1.tar.gz__;!!ABC!xyz$: host urldefense.com is not ours',
+      '16-rewritten-links.eml: announces AI Factory 2.6.1 (patch)',
+      '  subject   [ai-factory-announce] AI Factory 2.6.1 released',
+      '  why       2.6.1 was announced; other links to the bundle were refused: eur01.safelinks.protection.outlook.com is not a trusted host, urldefense.com is not a trusted host',
+      '  author    nothing in the mail proves who wrote it',
+      '  download  https://downloads.ai-factory.example/releases/2.6.1/ai-factory-2.6.1.tar.gz (only from the allow-listed host)',
+      '  sha256    03145b6867f768ac39225450417a8812435a5b36c1d2ab748f188e7a88b9e9b5',
+      '  refused links',
+      '    https://click.mailer.example/ls/click?…: click.mailer.example is not a trusted host',
+      '    https://eur01.safelinks.protection.outlook.com/?…: eur01.safelinks.protection.outlook.com is not a trusted host',
+      '    https://urldefense.com/v3/__https://downloads.ai-factory.example/releases/2.6.1/ai-factory-2.6.1.tar.gz__;!!ABC!xyz$: urldefense.com is not a trusted host',
       '',
     ]);
     expect(exit).toBe(0);
@@ -58,13 +58,15 @@ describe('the output', () => {
   it('lists each mail of a digest', async () => {
     const { out } = await site.nightshift('announcement', 'read', sample('05-digest-mime.eml'));
 
-    expect(out).toContain('05-digest-mime.eml: a digest of 2\n');
-    expect(out).toContain('\nmail 1: a release, AI Factory 2.4.2 (patch)\n');
+    expect(out).toContain('05-digest-mime.eml: a digest of 2 mails\n');
+    expect(out).toContain('\nmail 1: announces AI Factory 2.4.2 (patch)\n');
     expect(out).toContain('\nmail 2: not an announcement\n');
-    expect(out).toContain('  why      reply by a subscriber; quoted link and a stranger link\n');
+    expect(out).toContain(
+      '  why       the mail is a reply from a subscriber and contains a quoted link and an untrusted link\n',
+    );
   });
 
-  it('has exit code 0 for a rejected mail', async () => {
+  it('exits with code 0 for a rejected mail', async () => {
     const { exit, out } = await site.nightshift(
       'announcement',
       'read',
@@ -72,12 +74,14 @@ describe('the output', () => {
     );
 
     expect(out).toMatch(/^11-spoofed-sender-direct\.eml: rejected\n/);
-    expect(out).toContain('  why      no List-Id, dmarc=fail, host only starts like ours\n  author');
-    expect(out).toContain('  fetch    nothing\n');
+    expect(out).toContain(
+      '  why       the mail has no List-Id header; the mail failed the DMARC check; the host is not trusted, although its name starts like a trusted one\n  author',
+    );
+    expect(out).toContain('  download  nothing\n');
     expect(exit).toBe(0);
   });
 
-  it('omits the query of links unless asked for it', async () => {
+  it('omits query strings from links unless --query is given', async () => {
     const file = sample('08-quoted-printable.eml');
     const [plain, asked] = await Promise.all([
       site.nightshift('announcement', 'read', file),
@@ -88,7 +92,7 @@ describe('the output', () => {
     expect(asked.out).toContain('ai-factory-2.4.3.tar.gz?token=a=b&x=1\n');
   });
 
-  it('contains no control characters from a mail', async () => {
+  it("removes a mail's control characters from the output", async () => {
     const text = readFileSync(sample('01-minor-2.4.0.eml'), 'utf8')
       .replace(/^Subject: .*$/m, 'Subject: AI Factory 2.4.0 \u202ereleased\u001b[2J\u009b5m')
       .replace(/^Message-ID: .*$/m, 'Message-ID: <\u202ea@b.example>');
@@ -102,8 +106,8 @@ describe('the output', () => {
   });
 });
 
-describe('files of the site', () => {
-  it('release notes may be one page, used only if the mail names no bundle', async () => {
+describe('the --notes, --channel and --dns options', () => {
+  it('reads release notes from a single file, but only if the mail does not link to a bundle', async () => {
     const page = join(samples, 'docs/release-notes-2.6.0.html');
     const [bare, read, needless] = await Promise.all([
       site.json('announcement', 'read', sample('20-notes-link-only-2.6.0.eml')),
@@ -120,7 +124,7 @@ describe('files of the site', () => {
     expect(needless).toMatchObject({ kind: 'release', download: true });
   });
 
-  it('a channel of the site defines who is trusted', async () => {
+  it('uses the given channel file to decide which senders are trusted', async () => {
     const shipped = readFileSync(
       join(import.meta.dirname, '../../../../config/ai-factory/channel.yaml'),
       'utf8',
@@ -140,11 +144,11 @@ describe('files of the site', () => {
     ])
       expect(await site.json('announcement', 'read', file, ...named)).toMatchObject({
         kind: 'reject',
-        why: 'its sender is not on the allow list',
+        why: 'the sender is not listed under `senders` in the channel file',
       });
   });
 
-  it('DNS answers in a file replace the network', async () => {
+  it('reads DNS records from a file instead of querying DNS', async () => {
     const text = readFileSync(sample('01-minor-2.4.0.eml'), 'utf8');
     const signature =
       'DKIM-Signature: v=1; a=rsa-sha256; d=lists.ai-factory.example; s=lab; h=from:subject; bh=AAAA; b=AAAA';
@@ -158,14 +162,14 @@ describe('files of the site', () => {
   });
 });
 
-describe('unreadable input is reported with exit code 2', () => {
+describe('unreadable input', () => {
   it.each([
     ['a missing file', ['nowhere.eml'], 'nowhere.eml\n  the file does not exist\n'],
     ['a folder', ['.'], '.\n  the file is a directory\n'],
     [
       'a file that is not a mail',
       ['picture.eml'],
-      'picture.eml\n  is not a mail: it has no sender, subject or date\n',
+      'picture.eml\n  is not a mail message: the From, Subject and Date headers are all missing\n',
     ],
     ['nothing', ['empty.eml'], 'empty.eml\n  is not a mail'],
     [
@@ -183,7 +187,7 @@ describe('unreadable input is reported with exit code 2', () => {
       [sample('20-notes-link-only-2.6.0.eml'), '--notes', 'nowhere.html'],
       'nowhere.html\n  the file does not exist\n',
     ],
-  ])('%s', async (_, args, words) => {
+  ])('exits with code 2 for %s', async (_, args, words) => {
     site.write('picture.eml', '\u0000\u0001\u0002PNG\r\n\u001a');
     site.write('empty.eml', '');
     const { exit, out, err } = await site.nightshift('announcement', 'read', ...args);

@@ -62,13 +62,13 @@ describe('nightshift bundle verify', () => {
     write(NAME, archive);
   });
 
-  it('trusts a checksum given by a person', async () => {
+  it('verifies a bundle with a checksum that the operator provides', async () => {
     expect(await nightshift('verify', NAME, '--sha256', sha256(archive).toUpperCase())).toEqual({
       exit: 0,
       err: '',
       out: [
         `${NAME}: verified`,
-        '  why     its checksum matches the one from the person who asked',
+        '  why     the checksum of the bundle matches the one from the operator',
         `  sha256  ${sha256(archive)}`,
         `  bytes   ${archive.length}`,
         '',
@@ -76,16 +76,16 @@ describe('nightshift bundle verify', () => {
     });
   });
 
-  it('refuses a wrong checksum, and shows both', async () => {
+  it('refuses a bundle with the wrong checksum, and shows the expected and actual checksums', async () => {
     const { exit, out } = await nightshift('verify', NAME, '--sha256', 'f'.repeat(64));
 
     expect(exit).toBe(1);
     expect(out).toContain(
-      `${NAME}: refused (checksum)\n  why     its SHA-256 is ${sha256(archive)}, the person who asked says ffff`,
+      `${NAME}: refused (checksum)\n  why     the SHA-256 of the bundle is ${sha256(archive)}, but according to the operator it should be ffff`,
     );
   });
 
-  it('does not trust an unsigned checksum list, and says what would help', async () => {
+  it('does not trust an unsigned checksum file, and explains how to verify the bundle', async () => {
     write('SHA256SUMS', `${sha256(archive)}  ${NAME}\n`);
 
     const { exit, out } = await nightshift('verify', NAME, '--sums', 'SHA256SUMS');
@@ -94,7 +94,9 @@ describe('nightshift bundle verify', () => {
     expect(out).toContain(
       'matches the one from SHA256SUMS (not signed), but no trusted signature confirms it',
     );
-    expect(out).toContain('next    pass a checksum from a source you trust (--sha256)');
+    expect(out).toContain(
+      'next    run the command again with a checksum from a source that you trust (--sha256)',
+    );
   });
 
   it.each<[string, 'pgp' | 'minisign', string, string]>([
@@ -116,32 +118,34 @@ describe('nightshift bundle verify', () => {
       signedBy: expect.any(String),
     });
     expect(channels.exit).toBe(1);
-    expect(channels.out).toContain('which is not pinned');
+    expect(channels.out).toContain('which is not a trusted key');
   });
 
-  it('trusts a signature of the bundle itself, also with another file name', async () => {
+  it('accepts a signature of the bundle itself, even if the file has a different name', async () => {
     write('own.sig', await signers.team.pgp(archive));
 
     const { exit, out } = await nightshift('verify', NAME, '--signature', 'own.sig', '--key', 'team.asc');
 
-    expect(out).toMatch(/why {5}it is signed by PGP [0-9A-F]{40}\n/);
+    expect(out).toMatch(/why {5}the bundle is signed by PGP [0-9A-F]{40}\n/);
     expect(exit).toBe(0);
   });
 
-  it('verifies the list of a real release with the shipped channel, and detects another file', async () => {
+  it('verifies the checksum file of a real release with the default channel file, and refuses a different bundle', async () => {
     for (const end of ['', '.asc', '.minisig'])
       copyFileSync(join(SAMPLES, `SHA256SUMS-2.4.0${end}`), join(dir, `SHA256SUMS${end}`));
 
     const { exit, out } = await nightshift('verify', NAME, '--sums', 'SHA256SUMS');
 
-    expect(out).toContain('SHA256SUMS says b0eb32fc3f651fa65c9c00a0a06fb8dcb5a726900f923a322586cb56eeebb0d4');
+    expect(out).toContain(
+      'according to SHA256SUMS it should be b0eb32fc3f651fa65c9c00a0a06fb8dcb5a726900f923a322586cb56eeebb0d4',
+    );
     expect(exit).toBe(1);
   });
 
-  it('says so if there is no evidence', async () => {
+  it('reports that a bundle has no checksum or signature', async () => {
     expect(await nightshift('verify', NAME)).toMatchObject({
       exit: 3,
-      out: expect.stringContaining('nothing says what its checksum should be'),
+      out: expect.stringContaining('no checksum or signature was found for the bundle'),
     });
   });
 
@@ -153,9 +157,9 @@ describe('nightshift bundle verify', () => {
     [['verify', NAME, '--key', NAME], 'contains neither a PGP key'],
     [['unpack', NAME], "required option '--into <dir>'"],
     [['unpack', 'gone.tar.gz', '--into', 'x'], 'the file'],
-    [['fetch', 'nonsense'], 'the URL does not lead to a bundle'],
-    [['fetch', 'https://downloads.test/evil.tar.gz'], 'the URL does not lead to a bundle'],
-  ])('%j is invalid input', async (args, words) => {
+    [['fetch', 'nonsense'], 'the URL does not point to a bundle'],
+    [['fetch', 'https://downloads.test/evil.tar.gz'], 'the URL does not point to a bundle'],
+  ])('rejects the arguments %j as invalid input', async (args, words) => {
     const { exit, out, err } = await nightshift(...args);
 
     expect({ exit, out }).toEqual({ exit: 2, out: '' });
@@ -164,7 +168,7 @@ describe('nightshift bundle verify', () => {
 });
 
 describe('nightshift bundle unpack', () => {
-  it('unpacks a real bundle and checks it against its own list', async () => {
+  it('unpacks a real bundle and checks its files against the SHA256SUMS file inside it', async () => {
     const { exit, out } = await nightshift(
       'unpack',
       join(SAMPLES, 'ai-factory-25.1.5.tar.gz'),
@@ -172,7 +176,9 @@ describe('nightshift bundle unpack', () => {
       'assets',
     );
 
-    expect(out).toMatch(/^assets: 8 files unpacked from .*; they match the SHA256SUMS in the bundle\.\n$/);
+    expect(out).toMatch(
+      /^assets: 8 files unpacked from .*; they match the SHA256SUMS file in the bundle\.\n$/,
+    );
     expect(exit).toBe(0);
     expect(readFileSync(join(dir, 'assets/manifest.txt'), 'utf8')).toContain('version: 25.1.5');
 
@@ -189,7 +195,7 @@ describe('nightshift bundle unpack', () => {
     expect(people).toEqual({
       exit: 1,
       err: '',
-      out: 'evil.tar.gz: refused (path-escape): "../out": its name leads out of the folder. No files were kept.\n',
+      out: 'evil.tar.gz: refused (path-escape): "../out": paths that contain ".." are not allowed. No files were kept.\n',
     });
     expect(JSON.parse(programs.out)).toMatchObject({ state: 'refused', reason: 'path-escape' });
     expect([existsSync(join(dir, 'deep')), existsSync(join(dir, 'out'))]).toEqual([false, false]);
@@ -220,7 +226,7 @@ describe('nightshift bundle fetch', () => {
       ...more,
     );
 
-  it('fetches, verifies and unpacks a bundle once', async () => {
+  it('downloads, verifies and unpacks a bundle, and does not download it a second time', async () => {
     const first = await fetch(mirror.url(path), '--sha256', sha256(archive));
     mirror.requests.length = 0;
     const second = await fetch(mirror.url(path), '--sha256', sha256(archive), '--json');
@@ -228,7 +234,7 @@ describe('nightshift bundle fetch', () => {
     expect(first).toMatchObject({ exit: 0, err: '' });
     expect(first.out.split('\n')).toEqual([
       '2.4.0: verified',
-      '  why       its checksum matches the one from the person who asked',
+      '  why       the checksum of the bundle matches the one from the operator',
       `  sha256    ${sha256(archive)}`,
       `  bundle    ${into}/2.4.0/${NAME}`,
       `  unpacked  ${into}/2.4.0/content/ai-factory-2.4.0 (4 files)`,
@@ -238,7 +244,7 @@ describe('nightshift bundle fetch', () => {
     expect(mirror.requests).toEqual([]);
   });
 
-  it('finds the signed list next to the bundle', async () => {
+  it('finds the signed checksum file next to the bundle on the server', async () => {
     const sums = Buffer.from(`${sha256(archive)}  ${NAME}\n`);
     mirror.files.set('/2.4.0/SHA256SUMS', sums).set('/2.4.0/SHA256SUMS.minisig', signers.team.minisign(sums));
 
@@ -248,12 +254,12 @@ describe('nightshift bundle fetch', () => {
     });
   });
 
-  it('uses a local checksum list', async () => {
+  it('verifies a downloaded bundle with a local checksum file', async () => {
     write('list', `${'0'.repeat(64)}  ${NAME}\n`);
 
     expect(await fetch(mirror.url(path), '--sums', 'list')).toMatchObject({
       exit: 1,
-      out: expect.stringContaining('list says 0000'),
+      out: expect.stringContaining('according to list it should be 0000'),
     });
   });
 
@@ -272,32 +278,32 @@ describe('nightshift bundle fetch', () => {
       'is not one of the allowed hosts',
       () => mirror.odd(path, answer(301, { location: 'https://evil.example/' })),
     ],
-  ])('has its own exit code if the bundle %s', async (_, exit, words, given) => {
+  ])('uses a distinct exit code if the bundle %s', async (_, exit, words, given) => {
     given();
 
     expect(await fetch(mirror.url(path))).toMatchObject({ exit, out: expect.stringContaining(words) });
   });
 
-  it('reports an unreachable server without the query of the URL', async () => {
+  it('reports an unreachable server without showing the query string of the URL', async () => {
     const url = `https://downloads.test:1${path}?sig=hush`;
 
     const { exit, out, err } = await fetch(url, '--host', 'downloads.test:1');
 
     expect(exit).toBe(69);
-    expect(err).toContain('downloads.test:1 cannot be read');
+    expect(err).toContain('cannot download from downloads.test:1');
     expect(out + err).not.toContain('hush');
   });
 
-  it('passes on a request to try again later', async () => {
+  it('tells the operator when the server asks to try again later', async () => {
     mirror.odd(path, answer(503, { 'retry-after': '7200' }));
 
     expect(await fetch(mirror.url(path))).toMatchObject({
       exit: 75,
-      err: expect.stringContaining('answered 503'),
+      err: expect.stringContaining('returned HTTP 503'),
     });
   });
 
-  it('does not connect to internal addresses by itself', async () => {
+  it('does not connect to a private address unless that address is given explicitly', async () => {
     const url = `https://localhost:${mirror.port}${path}`;
 
     expect(
@@ -313,7 +319,7 @@ describe('nightshift bundle fetch', () => {
       ),
     ).toMatchObject({
       exit: 1,
-      out: expect.stringContaining('which is not a public one'),
+      out: expect.stringContaining('which is not a public address'),
     });
   });
 

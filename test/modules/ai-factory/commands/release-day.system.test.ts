@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 afterEach(() => day.site.close());
 
-it('is fetched, verified and planned, with one mail and one approval request', async () => {
+it('a new release is downloaded, verified and planned, with one mail and one approval request', async () => {
   await day.publish(BUNDLE);
   day.announce(BUNDLE);
 
@@ -43,7 +43,7 @@ it('is fetched, verified and planned, with one mail and one approval request', a
   expect(readdirSync(join(day.site.dir, 'bundles', VERSION))).toContain(ARCHIVE);
 });
 
-it('is fetched by hand from the site’s mirror', async () => {
+it("an operator can download a bundle manually from the site's mirror", async () => {
   await day.publish(BUNDLE);
 
   const fetched = await day.site.nightshift('bundle', 'fetch', `https://${HOST}${FOLDER}/${ARCHIVE}`);
@@ -52,7 +52,7 @@ it('is fetched by hand from the site’s mirror', async () => {
   expect(readdirSync(join(day.site.dir, 'bundles', VERSION))).toContain(ARCHIVE);
 });
 
-it('is refused if signed by an unknown key, and not announced as usable', async () => {
+it('a bundle that is signed with an unknown key is refused and is not reported as available', async () => {
   await day.publish(BUNDLE, 'stranger');
   day.announce(BUNDLE);
 
@@ -60,6 +60,6 @@ it('is refused if signed by an unknown key, and not announced as usable', async 
 
   expect((await day.site.nightshift('releases')).out).toMatch(/^2\.4\.0 .* refused /m);
   expect((await day.mails()).map(({ subject }) => subject)).toEqual([
-    expect.stringContaining(`AI Factory ${VERSION}: its bundle was refused`),
+    expect.stringContaining(`AI Factory ${VERSION}: the bundle was refused`),
   ]);
 });

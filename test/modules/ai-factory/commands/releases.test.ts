@@ -12,23 +12,25 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('releases lists all with state, bundle and downtime, the newest first', async () => {
+it('nightshift releases lists every release with its state, bundle and downtime, newest first', async () => {
   const { out, exit } = await site.nightshift('releases');
   const lines = out.split('\n');
 
   expect(exit).toBe(0);
-  expect(lines[0]).toMatch(/^release +level +announced +state +bundle +downtime +acted on +to do$/);
+  expect(lines[0]).toMatch(/^release +level +announced +state +bundle +downtime +installed +next step$/);
   expect(lines[1]).toMatch(
-    /^2\.6\.0 +minor, security +Fri 13 Nov 2026 +waiting +– +– +– +nothing: it is retried automatically/,
+    /^2\.6\.0 +minor, security +Fri 13 Nov 2026 +waiting +– +– +– +nothing, because the download will be retried automatically/,
   );
-  expect(lines[2]).toMatch(/^2\.4\.1 +patch +Thu 5 Nov 2026 +withdrawn +– +– +– +do not install it$/);
+  expect(lines[2]).toMatch(
+    /^2\.4\.1 +patch +Thu 5 Nov 2026 +withdrawn +– +– +– +do not install this release$/,
+  );
   expect(lines[3]).toMatch(
-    /^2\.4\.0 +minor +Tue 3 Nov 2026 +verified +verified +no downtime +– +read its announcement, then start the update: nightshift run update-ai-factory --option release=2\.4\.0$/,
+    /^2\.4\.0 +minor +Tue 3 Nov 2026 +verified +verified +no downtime +– +read the announcement, then start the update: nightshift run update-ai-factory --option release=2\.4\.0$/,
   );
   expect(out).not.toContain('REDACTED');
 });
 
-it('releases --json includes plans, but no secrets of links', async () => {
+it('nightshift releases --json includes update plans, but no secrets from links', async () => {
   const { out } = await site.nightshift('releases', '--json');
 
   expect(JSON.parse(out)).toMatchObject([
@@ -39,45 +41,45 @@ it('releases --json includes plans, but no secrets of links', async () => {
   expect(out).not.toContain('REDACTED');
 });
 
-it('why release shows the history of a release with its evidence', async () => {
+it('nightshift why release shows the history of a release and how it was verified', async () => {
   const { out, exit } = await site.nightshift('why', 'release', '2.4.0');
 
   expect(exit).toBe(0);
   expect(out).toBe(
     [
       'release AI Factory 2.4.0: verified since Tue 3 Nov 2026 09:05 UTC, its checksums are signed by a pinned key.',
-      '  #  component                           downtime     why it changes                      commands',
-      '  1  PaaS (iaas-console, observability)  no downtime  2.4.0 names it                      platform-setup.sh --tags management-provision',
-      '  2  Guest images                        no downtime  it changes with each minor release  platform-setup.sh --tags provision',
-      'Announced on Tue 3 Nov 2026 09:01 UTC by <2.4.0@ai-factory.example> (announcements, not signed, SHA-256 aaaaaaaaaaaa…): it announces a release; it came over the list.',
-      'Linked: bundle https://downloads.ai-factory.example/releases/2.4.0/ai-factory-2.4.0.tar.gz, release notes https://downloads.ai-factory.example/docs/release-notes-2.4.0.html.',
-      'Bundle: verified on Tue 3 Nov 2026 09:05 UTC, its checksums are signed by a pinned key; it is in /srv/bundles/2.4.0/ai-factory-2.4.0.',
+      '  #  component                           downtime     reason                              commands',
+      '  1  PaaS (iaas-console, observability)  no downtime  named in the announcement of 2.4.0  platform-setup.sh --tags management-provision',
+      '  2  Guest images                        no downtime  updated in every minor release      platform-setup.sh --tags provision',
+      'Announced on Tue 3 Nov 2026 09:01 UTC in message <2.4.0@ai-factory.example> (announcements, not signed, SHA-256 aaaaaaaaaaaa…): it announces a release; it came over the list.',
+      'Links: bundle https://downloads.ai-factory.example/releases/2.4.0/ai-factory-2.4.0.tar.gz, release notes https://downloads.ai-factory.example/docs/release-notes-2.4.0.html.',
+      'Bundle: verified on Tue 3 Nov 2026 09:05 UTC (its checksums are signed by a pinned key); it is stored in /srv/bundles/2.4.0/ai-factory-2.4.0.',
       `Bundle: 3.2 MiB, 5 files, SHA-256 ${'a'.repeat(64)}, signed by PGP C43D…A941.`,
-      'Plan: no downtime, from 2.3.9.',
-      'A person has to agree: no upgrade guide of 2.4.0 is known, so nothing says that no manual steps are required.',
-      'Check of PaaS (iaas-console, observability): kubectl get pods -A: each is Running or Completed.',
-      'Check of PaaS (iaas-console, observability): kubectl get pods -n iaas-console.',
-      'Check of PaaS (iaas-console, observability): kubectl get pods -n phoenix-observability.',
-      'Check of Guest images: openstack image list --public --status active.',
-      'Check of Guest images: the new images are in that list.',
-      'Rollback of PaaS (iaas-console, observability): run the step again from the folder of the previous bundle, else helm rollback <release> <revision> -n <namespace>.',
-      '2.4 is a new series, but no announcement names OpenStack, which probably stays as it is.',
+      'Plan: update from 2.3.9 (no downtime).',
+      'Approval is needed because no upgrade guide is known for 2.4.0, so manual steps may be required.',
+      'Check after updating PaaS (iaas-console, observability): kubectl get pods -A: each is Running or Completed.',
+      'Check after updating PaaS (iaas-console, observability): kubectl get pods -n iaas-console.',
+      'Check after updating PaaS (iaas-console, observability): kubectl get pods -n phoenix-observability.',
+      'Check after updating Guest images: openstack image list --public --status active.',
+      'Check after updating Guest images: the image list includes the new images.',
+      'To roll back PaaS (iaas-console, observability): run the same command from the folder of the previous bundle, or run helm rollback <release> <revision> -n <namespace>.',
+      '2.4 is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.',
       'Notified operators on Tue 3 Nov 2026 09:05 UTC: verified aaaaaaaaaaaa.',
-      'What to do: read its announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0.',
+      'What to do: read the announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0.',
       '  said by  watch-announcements, Tue 3 Nov 2026 09:05 UTC',
       '',
     ].join('\n'),
   );
 });
 
-it('why release reports an unknown release', async () => {
+it('nightshift why release reports an unknown release', async () => {
   const { err, exit } = await site.nightshift('why', 'release', '9.9.9');
 
   expect(err).toContain('no run has recorded anything about "release 9.9.9"');
   expect(exit).toBe(2);
 });
 
-it('release confirm records who confirmed a checksum, and rejects an invalid one', async () => {
+it('nightshift release confirm records who confirmed a checksum, and rejects an invalid checksum', async () => {
   const sum = 'c'.repeat(64);
   const args = ['release', 'confirm', '2.6.0', '--reason', 'asked on the phone', '--sha256'];
   const short = await site.nightshift(...args, 'cafe');
@@ -89,11 +91,15 @@ it('release confirm records who confirmed a checksum, and rejects an invalid one
 
   expect(short.err).toContain('Must be 64 hexadecimal digits.');
   expect(made.out).toBe(
-    `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced: its bundle was not fetched yet.\n`,
+    `AI Factory 2.6.0: SHA-256 ${sum} confirmed (asked on the phone). The release is now announced: the bundle has not been downloaded yet.\n`,
   );
-  expect(story.out).toContain(`that SHA-256 ${sum} is right: asked on the phone.`);
-  expect(verified.err).toContain('cannot be confirmed: its bundle is verified and has the checksum aaaa');
-  expect(none.err).toContain('no release "9.9.9" was announced; known releases: 2.6.0, 2.4.1 and 2.4.0');
+  expect(story.out).toMatch(new RegExp(`confirmed SHA-256 ${sum} on .*: asked on the phone\\.`));
+  expect(verified.err).toContain(
+    'cannot be confirmed: its bundle is already verified with the checksum aaaa',
+  );
+  expect(none.err).toContain(
+    'release "9.9.9" has not been announced. Known releases: 2.6.0, 2.4.1 and 2.4.0',
+  );
   expect(audit).toContain('"set releases AI Factory 2.6.0","by","kim","why","asked on the phone"');
   expect([short.exit, made.exit, verified.exit, none.exit]).toEqual([2, 0, 2, 2]);
 });

@@ -10,7 +10,7 @@ import { openSite, type Site } from '../../../support/nightshift.ts';
 import { listMail, withdrawalMail } from '../support/release-watch.ts';
 
 describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
-  `announcements that a daemon listens for${WHY_NO_MAIL_PEERS === undefined ? '' : ` (${WHY_NO_MAIL_PEERS})`}`,
+  `a daemon that watches a mailbox for announcements${WHY_NO_MAIL_PEERS === undefined ? '' : ` (${WHY_NO_MAIL_PEERS})`}`,
   () => {
     let peers: MailPeers;
     let site: Site;
@@ -69,7 +69,7 @@ announcements: { sources: { list: { mailbox: announcements } } }
       expect(await told()).toHaveLength(versions.length);
     }
 
-    it('are read when the mail arrives, and operators are informed soon after', async () => {
+    it('reads an announcement when it arrives, and notifies operators soon afterwards', async () => {
       daemon();
       await eventually('a look at the empty mailbox', async () => existsSync(join(site.dir, 'state')));
       peers.put(user, withdrawalMail('2.4.1'));
@@ -86,7 +86,7 @@ announcements: { sources: { list: { mailbox: announcements } } }
       expect(others).toHaveLength(1);
     });
 
-    it('are read by one run after 500 mails arrived while no daemon was running, however many daemons start', async () => {
+    it('reads a backlog of 500 mails in a single run, even if several daemons start', async () => {
       for (let n = 0; n < 499; n += 1) peers.put(user, listMail(`Re: question ${n}`, ['Thank you.']));
       peers.put(user, withdrawalMail('2.4.1'));
       daemon();
@@ -98,7 +98,7 @@ announcements: { sources: { list: { mailbox: announcements } } }
       expect(run).toMatchObject({ state: 'succeeded', result: { mails: 500, news: 1, told: 1 } });
     });
 
-    it('are read and reported once although the mail server restarts and renumbers its mails', async () => {
+    it('reports each announcement once, even if the mail server restarts and renumbers its mails', async () => {
       daemon();
       peers.put(user, withdrawalMail('2.4.1'));
       await toldOf('2.4.1');

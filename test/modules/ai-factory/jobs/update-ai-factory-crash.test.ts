@@ -43,7 +43,7 @@ async function updateThrough(death: DeathPoint) {
   }
 }
 
-it('has the same result wherever it dies', async () => {
+it('update-ai-factory has the same result no matter at which point the daemon crashes', async () => {
   const wanted = {
     hasDied: true,
     state: 'succeeded',

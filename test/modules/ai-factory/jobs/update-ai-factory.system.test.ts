@@ -34,8 +34,8 @@ const TOLD = [
   '[nightshift] AI Factory 2.4.0 is installed',
 ];
 
-describe('an update', () => {
-  it('installs one component after another, each in its window, and records the new version', async () => {
+describe('updating AI Factory', () => {
+  it('updates one component at a time, waits for the maintenance window where needed, and records the new version', async () => {
     const components = ['openstack', 'management-cluster', 'node-os'];
     const site = await siteWith('whole', { version: '3.0.0', components });
 
@@ -58,17 +58,17 @@ describe('an update', () => {
       '[nightshift] AI Factory 3.0.0 is installed',
     ]);
     expect(run.report?.lines).toContain(
-      'by hand  Node OS, 1 at a time, on ctl1, ctl2, ctl3, cmp1, cmp2 and cmp3:',
+      'manual    Update Node OS on ctl1, ctl2, ctl3, cmp1, cmp2 and cmp3, 1 at a time:',
     );
     const known = await (await site.engine()).control.rows(RELEASES);
     expect(known.get('AI Factory 3.0.0')).toMatchObject({ acted: { installed: '3.0.0' } });
     expect(await site.update({ release: '3.0.0' })).toMatchObject({
       state: 'succeeded',
-      report: { headline: 'AI Factory 3.0.0 is installed already: there is nothing to do.' },
+      report: { headline: 'AI Factory 3.0.0 is already installed. There is nothing to do.' },
     });
   });
 
-  it('says in a dry run which files a bundle lacks, before it is unpacked', async () => {
+  it('a dry run lists the files that are missing from a bundle without unpacking it', async () => {
     const site = await siteWith('incomplete');
     const { path } = site.machine.deliver('2.4.0').delivered!;
     writeFileSync(path, tgz({ name: 'release/SHA256SUMS', body: '' }));
@@ -80,7 +80,7 @@ describe('an update', () => {
     ]);
   });
 
-  it('shows all steps and the downtime of each component in a dry run', async () => {
+  it('a dry run shows all steps and the downtime of each component', async () => {
     const components = ['openstack', 'management-cluster', 'node-os'];
     const site = await siteWith('way', { version: '3.0.0', components });
     const nodes = readFileSync(site.machine.file('kubectl-nodes'), 'utf8');
@@ -90,9 +90,9 @@ describe('an update', () => {
 
     expect(report).toMatchObject({
       headline:
-        'AI Factory 3.0.0 in place of 2.3.9: OpenStack, Management cluster, PaaS (iaas-console, observability) and Guest images; maintenance window of 1 h to 2 h, then nodes one at a time.',
+        'Update from 2.3.9 to AI Factory 3.0.0: OpenStack, Management cluster, PaaS (iaas-console, observability) and Guest images (maintenance window of 1 h to 2 h, then one node down at a time).',
       sheet: {
-        columns: ['#', 'component', 'downtime', 'earliest', 'commands'],
+        columns: ['#', 'component', 'downtime', 'earliest start', 'commands'],
         rows: [
           [
             1,
@@ -104,27 +104,33 @@ describe('an update', () => {
           [
             2,
             'Management cluster',
-            'management plane only, how long is not known',
-            'then',
+            'management plane only, duration unknown',
+            'after the previous component',
             expect.anything(),
           ],
-          [3, 'PaaS (iaas-console, observability)', 'no downtime', 'then', expect.anything()],
-          [4, 'Guest images', 'no downtime', 'then', expect.anything()],
+          [
+            3,
+            'PaaS (iaas-console, observability)',
+            'no downtime',
+            'after the previous component',
+            expect.anything(),
+          ],
+          [4, 'Guest images', 'no downtime', 'after the previous component', expect.anything()],
         ],
       },
     });
     expect(report?.lines).toEqual(
       expect.arrayContaining([
-        'failing  `kubectl get nodes`: mgmt-0 is NotReady',
-        'approval a person has to agree: an update of OpenStack cannot be undone, and no command backs it up (option backup)',
-        'notifies tenants (tenants@example.org), 5 working days before: services restart, and the API is away for a short time',
-        'verifies OpenStack: platform-setup.sh --check; openstack endpoint list; openstack service list',
-        'by hand  Node OS, 1 at a time, on ctl1, ctl2, ctl3, cmp1, cmp2 and cmp3:',
+        'failing   `kubectl get nodes`: mgmt-0 is NotReady',
+        'approval  needed because the update of OpenStack cannot be undone, and the `backup` option is not set',
+        'notify    tenants (tenants@example.org), 5 working days before: services restart, and the API is briefly unavailable',
+        'check     OpenStack: platform-setup.sh --check; openstack endpoint list; openstack service list',
+        'manual    Update Node OS on ctl1, ctl2, ctl3, cmp1, cmp2 and cmp3, 1 at a time:',
       ]),
     );
   });
 
-  it('shows missing prerequisites in a dry run, and changes nothing', async () => {
+  it('a dry run shows missing prerequisites and changes nothing', async () => {
     const site = await siteWith('dry');
     site.machine.write('env', 'VAULT_PASSWORD=', 0o644);
 
@@ -148,7 +154,7 @@ describe('an update', () => {
     expect(await site.subjects()).toEqual([]);
   });
 
-  it('is repeated on request, for example after a restored backup', async () => {
+  it('repeats a completed update on request, for example after a backup was restored', async () => {
     const site = await siteWith('again', { components: MANAGEMENT });
     await site.update();
 
@@ -158,17 +164,17 @@ describe('an update', () => {
     expect(await site.subjects()).toHaveLength(2 * TOLD.length);
   });
 
-  it('ends if a person says no', async () => {
+  it('installs nothing if an operator declines the update', async () => {
     const site = await siteWith('declined');
     const id = await site.begin({}, 'no');
 
     expect((await site.finish(id)).report?.headline).toBe(
-      'AI Factory 2.4.0 is not installed: kim said no: looked at it.',
+      'AI Factory 2.4.0 was not installed: kim declined the update: looked at it.',
     );
     expect(site.machine.commands()).toEqual([]);
   });
 
-  it('keeps the vault password on the bastion', async () => {
+  it('never lets the vault password leave the bastion', async () => {
     const site = await siteWith('secret');
     site.machine.write('bin/kubectl', '#!/bin/sh\nexit 1\n', 0o755);
 
@@ -188,8 +194,8 @@ describe('an update', () => {
   });
 });
 
-describe('it stops', () => {
-  it('at the first command that fails, reports the version of each component, and continues there when it is resumed', async () => {
+describe('an update that stops early', () => {
+  it('stops at the first failed command, reports the version of each component, and retries that command when resumed', async () => {
     const site = await siteWith('broken', { components: MANAGEMENT });
     site.machine.break('--tags', 'management-provision');
 
@@ -209,7 +215,7 @@ describe('it stops', () => {
     expect(await site.subjects()).toEqual(TOLD);
   });
 
-  it('and another run continues after the finished components, without new notices', async () => {
+  it('a new run after a failure skips the finished components and does not send the notices again', async () => {
     const site = await siteWith('next', { components: MANAGEMENT });
     site.machine.break('--tags', 'management-provision');
     await site.update();
@@ -221,7 +227,7 @@ describe('it stops', () => {
     expect(await site.subjects()).toEqual(TOLD);
   });
 
-  it('and a second run that was waiting does not start', async () => {
+  it('a second run that was waiting does not start its update after the first run fails', async () => {
     const site = await siteWith('twice', { components: MANAGEMENT });
     site.machine.break('--tags', 'management');
     const first = await site.begin();
@@ -238,7 +244,7 @@ describe('it stops', () => {
     expect((await site.resume(first)).state).toBe('succeeded');
   });
 
-  it('if the checks of a component fail after its update, and repeats them when it is resumed', async () => {
+  it('stops if a component fails its checks after the update, and repeats the checks when resumed', async () => {
     const site = await siteWith('unwell', { components: MANAGEMENT });
     const nodes = readFileSync(site.machine.file('kubectl-nodes'), 'utf8');
     site.machine.write('kubectl-nodes', nodes.replace('Ready ', 'NotReady '));
@@ -252,7 +258,7 @@ describe('it stops', () => {
     expect(site.machine.commands()).toEqual(UPDATED);
   });
 
-  it('if the release is withdrawn while it waits for its window', async () => {
+  it('stops if the release is withdrawn while the run is waiting for the maintenance window', async () => {
     const site = await siteWith('withdrawn', { components: MANAGEMENT });
     const id = await site.begin();
     await (await site.engine()).work(id);
@@ -260,12 +266,12 @@ describe('it stops', () => {
     await site.know(caseOf(announced(), withdrawal));
 
     expect((await site.finish(id)).error).toBe(
-      'AI Factory 2.4.0 is not installed: it was withdrawn: it was withdrawn by <w>',
+      'AI Factory 2.4.0 cannot be installed: the release was withdrawn: the withdrawal was announced in message <w>',
     );
     expect(site.machine.commands()).toEqual([]);
   });
 
-  it('if a file of the release was changed on the bastion', async () => {
+  it('stops if a release file was modified on the bastion', async () => {
     const site = await siteWith('changed');
     site.machine.break('--tags', 'management-provision');
     await site.update();
@@ -277,19 +283,19 @@ describe('it stops', () => {
     );
   });
 
-  it('if another version was installed by hand while it waited', async () => {
+  it('stops if another version was installed manually while the run was waiting', async () => {
     const site = await siteWith('moved', { components: MANAGEMENT });
     const id = await site.begin();
     await (await site.engine()).work(id);
     site.inventory = { ...INVENTORY, installed: { 'AI Factory': '2.3.10' } };
 
     expect((await site.finish(id)).error).toBe(
-      'the plan for AI Factory 2.4.0 is outdated: it was planned as an update from 2.3.9, but 2.3.10 is installed now; start a new run',
+      'the plan for AI Factory 2.4.0 is out of date: the update was planned from 2.3.9, but 2.3.10 is now installed. Start a new run',
     );
     expect(site.machine.commands()).toEqual([]);
   });
 
-  it('if the bastion restarts during a command, which is repeated when a person resumes the run', async () => {
+  it('stops if the bastion reboots during a command, and repeats the command when resumed', async () => {
     const site = await siteWith('restarted', { components: MANAGEMENT });
     site.machine.write('restarts', '');
 
@@ -304,7 +310,7 @@ describe('it stops', () => {
   });
 });
 
-describe('if no daemon runs until the window is over', () => {
+describe('when no daemon is running until after the maintenance window', () => {
   const UPGRADE = ['3.0.0 --bootstrap --tags docker-registry', '3.0.0 --upgrade'];
 
   /** Its process dies in the window after this step; the next one starts in the morning. */
@@ -324,16 +330,19 @@ describe('if no daemon runs until the window is over', () => {
   it.each([
     ['make ready for openstack', '--bootstrap --tags docker-registry', 0],
     ['openstack 1: platform-setup.sh --bootstrap --tags docker-registry', '--upgrade', 1],
-  ])('%s: no further command starts until a person resumes the run', async (step, next, done) => {
-    const { site, run } = await deadAfter(step);
+  ])(
+    'starts no further command after the window closes at the step "%s", until an operator resumes the run',
+    async (step, next, done) => {
+      const { site, run } = await deadAfter(step);
 
-    expect(run.error).toContain(`${next}\` on bastion was not started: outside the window nightly`);
-    expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
-    expect((await site.resume(run.id)).state).toBe('succeeded');
-    expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
-  });
+      expect(run.error).toContain(`${next}\` on bastion was not started: outside the window nightly`);
+      expect(site.machine.commands()).toEqual(UPGRADE.slice(0, done));
+      expect((await site.resume(run.id)).state).toBe('succeeded');
+      expect(site.machine.commands().slice(0, 3)).toEqual([...UPGRADE, '3.0.0 --check']);
+    },
+  );
 
-  it('updated components are still verified', async () => {
+  it('still checks an updated component after the window has closed', async () => {
     const { site, run } = await deadAfter('openstack 2: platform-setup.sh --upgrade');
 
     expect(run.state).toBe('succeeded');
@@ -341,8 +350,8 @@ describe('if no daemon runs until the window is over', () => {
   });
 });
 
-describe('a release is refused', () => {
-  const unsigned = { state: 'unverified', why: 'nothing says what its checksum should be' } as const;
+describe('releases that cannot be installed', () => {
+  const unsigned = { state: 'unverified', why: 'no checksum or signature was found for the bundle' } as const;
 
   it.each<[string, Delivered, RegExp]>([
     [
@@ -350,13 +359,9 @@ describe('a release is refused', () => {
       { bundle: unsigned },
       /not verified: .*nightshift release confirm 2\.4\.0 --sha256/,
     ],
-    [
-      'that is not on the bastion',
-      { isDelivered: false },
-      /not on the bastion; watch-announcements copies it there/,
-    ],
-    ['that is older', { version: '2.3.8' }, /2\.3\.9 is installed, which is newer/],
-  ])('%s', async (what, release, why) => {
+    ['that is not on the bastion', { isDelivered: false }, /not on the bastion\. To have it copied there/],
+    ['that is older than the installed version', { version: '2.3.8' }, /installed version 2\.3\.9 is newer/],
+  ])('refuses to install a release %s', async (what, release, why) => {
     const site = await siteWith(`refused ${what}`, release);
     const options = { release: release.version ?? '2.4.0' };
     expect((await site.foresee(options)).error).toMatch(why);

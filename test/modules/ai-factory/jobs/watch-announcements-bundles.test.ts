@@ -84,7 +84,7 @@ async function open(place: string, deathAt?: (point: DeathPoint) => boolean) {
   return { site, first: await living(deathAt && { deathAt }), second: await living() };
 }
 
-it('a release is verified and unpacked once its mirror has it', async () => {
+it('verifies and unpacks a bundle as soon as the mirror has it', async () => {
   const { site, first } = await open('one');
   const sha = sha256(bundle(VERSION));
   site.mails.push(releaseMail(VERSION, { sha }));
@@ -109,7 +109,7 @@ it('a release is verified and unpacked once its mirror has it', async () => {
   ]);
 });
 
-it('a release whose checksums have an unknown signer is not verified, and operators hear why', async () => {
+it('does not verify a bundle whose checksum file is signed with an unknown key, and tells operators why', async () => {
   const { site, first } = await open('one');
   const sha = await publish('stranger');
   site.mails.push(releaseMail(VERSION, { sha }));
@@ -123,7 +123,7 @@ it('a release whose checksums have an unknown signer is not verified, and operat
   expect(mail?.text).toContain(known?.why);
 });
 
-it('a release with another checksum than in its mail is refused, and its files are deleted', async () => {
+it('refuses a bundle that does not match the checksum in its announcement, and deletes its files', async () => {
   const { site, first } = await open('one');
   await publish();
   site.mails.push(releaseMail(VERSION, { sha: 'e'.repeat(64) }));
@@ -141,7 +141,7 @@ it.each([
   ['before finish-step', 1],
   ['after finish-step', 1],
 ] as const)(
-  'is fetched once, even if the process dies %s of the step that fetches it',
+  'downloads a bundle only once, even if the daemon crashes %s of the download step',
   async (point, times) => {
     const [when, script] = point.split(' ');
     const { site, first, second } = await open(

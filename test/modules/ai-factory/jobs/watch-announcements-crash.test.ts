@@ -93,7 +93,7 @@ async function watch(place: string, boundary?: number) {
   };
 }
 
-it('has the same result wherever in the journal it dies', async () => {
+it('watch-announcements has the same result no matter at which point the daemon crashes', async () => {
   const whole = await watch('whole');
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { end } = await watch(`died-${boundary}`, boundary);

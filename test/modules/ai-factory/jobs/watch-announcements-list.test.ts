@@ -56,11 +56,11 @@ async function open(platform: string, { preReleases = false } = {}) {
 
 const available = (version: string, downtime = 'no downtime') =>
   `AI Factory ${version} is available: verified, ${downtime}`;
-const NODE_OS = 'Security: Node OS 2026.12.1 is announced: nodes one at a time, no bundle to fetch';
+const NODE_OS = 'Security: Node OS 2026.12.1 was announced: one node down at a time, no bundle to download';
 const WINDOW = 'maintenance window of 1 h to 2 h';
 const USUAL = 'paas guest-images';
 
-describe('operators', () => {
+describe('notifications for mails from a real mailing list', () => {
   it.each([
     ['a1 a2', '4.0.2', [available('4.1.0'), available('4.1.1')], [USUAL, USUAL]],
     ['b1 a2', '4.1.0', [NODE_OS, available('4.1.1')], [USUAL, 'node-os']],
@@ -71,19 +71,19 @@ describe('operators', () => {
     [
       'e1 a2',
       '4.0.2',
-      [available('5.0.0', `${WINDOW}, not directly from 4.0.2`), available('4.1.1')],
+      [available('5.0.0', `${WINDOW}, no direct upgrade from 4.0.2`), available('4.1.1')],
       [`openstack ${USUAL}`, USUAL],
     ],
     [
       'f1',
       '4.1.0',
-      ['Security: Management cluster 1.31.4 is announced: management plane only, no bundle to fetch'],
+      ['Security: Management cluster 1.31.4 was announced: management plane only, no bundle to download'],
       ['management-cluster'],
     ],
     [
       'f2',
       '4.1.0',
-      ['Guest images 2026-12-15 is announced: no downtime, no bundle to fetch'],
+      ['Guest images 2026-12-15 was announced: no downtime, no bundle to download'],
       ['guest-images'],
     ],
     ['f3', '4.1.0', [available('4.1.2', 'downtime depends on the change')], [`inventory-config ${USUAL}`]],
@@ -92,37 +92,48 @@ describe('operators', () => {
     ['h2', '4.1.0', [available('4.1.2')], [USUAL]],
     ['h3', '4.1.0', [`Security: ${available('4.1.2')}`], [USUAL]],
     ['h4', '4.0.2', [available('4.1.0')], [USUAL]],
-    ['h5', '4.1.1', ['AI Factory 4.1.1 is installed, and was withdrawn', available('4.1.2')], [USUAL]],
+    [
+      'h5',
+      '4.1.1',
+      ['AI Factory 4.1.1 was withdrawn, but is installed at your site', available('4.1.2')],
+      [USUAL],
+    ],
     ['m1', '4.1.0', [available('4.1.2')], [USUAL]],
-  ])('who receive %s with %s installed hear: %j', async (mails, installed, subjects, components) => {
-    const { watch, control } = await open(installed);
-    const heard: string[] = [];
-    for (const mail of mails.split(' ')) heard.push(...(await watch(samples(`mailman/${mail}`))));
+  ])(
+    'after the mails %s, with %s installed, operators get the notifications %j',
+    async (mails, installed, subjects, components) => {
+      const { watch, control } = await open(installed);
+      const heard: string[] = [];
+      for (const mail of mails.split(' ')) heard.push(...(await watch(samples(`mailman/${mail}`))));
 
-    const plans = (await listReleases(control)).flatMap(({ updatePlan }) => updatePlan ?? []);
-    expect(heard).toEqual(subjects);
-    expect(plans.map(({ steps }) => steps.map(({ component }) => component).join(' '))).toEqual(components);
-  });
+      const plans = (await listReleases(control)).flatMap(({ updatePlan }) => updatePlan ?? []);
+      expect(heard).toEqual(subjects);
+      expect(plans.map(({ steps }) => steps.map(({ component }) => component).join(' '))).toEqual(components);
+    },
+  );
 
-  it('hear of each series in a mail', async () => {
+  it('notifies operators of each release series that a mail announces', async () => {
     const { watch } = await open('4.0.2');
     const mails = samples('posted/h1').map((mail) => mail.replaceAll('4.1.1', '4.0.5'));
 
     expect(await watch(mails)).toEqual([available('4.0.5'), available('4.1.2')]);
   });
 
-  it.each([false, true])('get a release candidate only if they ask for it: %s', async (preReleases) => {
-    const { site, watch } = await open('4.1.0', { preReleases });
+  it.each([false, true])(
+    'notifies operators of a release candidate only if preReleases is true (preReleases: %s)',
+    async (preReleases) => {
+      const { site, watch } = await open('4.1.0', { preReleases });
 
-    expect(await watch(samples('mailman/c1'))).toEqual(preReleases ? [available('4.2.0-rc1')] : []);
-    expect(site.fetched).toHaveLength(Number(preReleases));
-  });
+      expect(await watch(samples('mailman/c1'))).toEqual(preReleases ? [available('4.2.0-rc1')] : []);
+      expect(site.fetched).toHaveLength(Number(preReleases));
+    },
+  );
 
-  it('are reminded of a node OS release until the inventory has it, which hides nothing else', async () => {
+  it('reminds operators of a node OS release until the inventory lists it, and still reports platform releases', async () => {
     const { watch, install } = await open('4.1.0');
     install({ 'Node OS': '2026.11.1' });
     await watch(samples('mailman/b4'));
-    expect(await watch()).toEqual([expect.stringContaining('Node OS 2026.12.1 is not installed')]);
+    expect(await watch()).toEqual([expect.stringContaining('Node OS 2026.12.1 is still not installed')]);
 
     install({ 'Node OS': '2026.12.1', 'Guest images': '7.0.0' });
     expect(await watch(samples('mailman/{e1,f2}'))).toEqual([
@@ -131,7 +142,7 @@ describe('operators', () => {
     ]);
   });
 
-  it('hear of a release although a node OS release is stored as a newer version of the platform', async () => {
+  it('reports a platform release even if a node OS release was stored as a newer platform version', async () => {
     const { watch, control } = await open('4.1.0');
     const author = { state: 'signed', why: '' } as const;
     const stored = caseOf(
@@ -150,7 +161,7 @@ describe('operators', () => {
   });
 });
 
-describe('Mailman 3', () => {
+describe('mails that passed through Mailman 3', () => {
   async function read(prefix: string, over = {}) {
     const channel = { ...(await readChannel(CHANNEL)), ...over };
     const parse = mailReader(channel);
@@ -160,21 +171,24 @@ describe('Mailman 3', () => {
       .map((release) => ({ ...release, subject: '', text: '', also: [] }));
   }
 
-  it.each(['[a-m][0-9]', 'digest-mime', 'digest-plain'])('changes no release in %s', async (prefix) => {
-    const posted = await read('posted/[a-m]');
+  it.each(['[a-m][0-9]', 'digest-mime', 'digest-plain'])(
+    'finds the same releases in the Mailman files %s as in the original mails',
+    async (prefix) => {
+      const posted = await read('posted/[a-m]');
 
-    expect(posted).toHaveLength(20);
-    expect(await read(`mailman/${prefix}`)).toEqual(posted);
-  });
+      expect(posted).toHaveLength(20);
+      expect(await read(`mailman/${prefix}`)).toEqual(posted);
+    },
+  );
 
   it.each(['digest-mime', 'digest-plain'])(
-    'loses only the mails with an unknown signature from a %s',
+    'finds every release in a %s except those in mails with an unknown signature',
     async (prefix) => {
       expect(await read(`mailman/${prefix}`, { pgp: (await readChannel()).pgp })).toHaveLength(18);
     },
   );
 
-  it('keeps the bundle of a multipart mail in a plain digest', async () => {
+  it('finds the bundle link of a multipart mail inside a plain-text digest', async () => {
     expect(await read('posted/p1')).toMatchObject([{ version: '4.1.2', download: true }]);
   });
 });

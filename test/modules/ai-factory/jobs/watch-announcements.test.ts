@@ -67,32 +67,43 @@ describe('watch-announcements', () => {
       expect.stringMatching(/^\[nightshift\] AI Factory 2\.4\.0 is available: verified, /),
     ]);
     expect(first.notes).toMatchObject([{ subject: 'release AI Factory 2.4.0', verdict: 'verified' }]);
-    expect(first.report?.headline).toBe('1 announcement read, 1 change, 1 mail to operators.');
+    expect(first.report?.headline).toBe('1 announcement read, 1 change, 1 mail sent to operators.');
   });
 
   it.each([
     [
       'OpenStack Nova 31.1.1 security fix for AI Factory 4.1.x',
       'It closes CVE-2027-4444.',
-      'it names CVE-2027-4444',
+      'it mentions CVE-2027-4444',
     ],
-    ['New host OS images 2027.01.2 for AI Factory 4.1', 'The kernel is newer.', 'it cannot be classified'],
-    ['The registry is moving', 'Change your firewall by Friday.', 'it cannot be classified'],
-  ])('passes on the trusted mail "%s" once, and invents no release', async (subject, text, why) => {
-    const { site, watch, cases } = await open();
-    site.mails.push(listMail(subject, [text]));
+    [
+      'New host OS images 2027.01.2 for AI Factory 4.1',
+      'The kernel is newer.',
+      'it is not clear which release it is about',
+    ],
+    [
+      'The registry is moving',
+      'Change your firewall by Friday.',
+      'it is not clear which release it is about',
+    ],
+  ])(
+    'forwards the trusted mail "%s" to operators once, without recording a release',
+    async (subject, text, why) => {
+      const { site, watch, cases } = await open();
+      site.mails.push(listMail(subject, [text]));
 
-    await watch({ acting: false, by: 'cli' });
-    await watch();
-    await watch();
+      await watch({ acting: false, by: 'cli' });
+      await watch();
+      await watch();
 
-    expect(await cases()).toEqual({});
-    expect((await toldAt(testBed, site.place)).map((mail) => mail.text)).toEqual([
-      expect.stringMatching(new RegExp(`because ${why}.*> ${text}`, 's')),
-    ]);
-  });
+      expect(await cases()).toEqual({});
+      expect((await toldAt(testBed, site.place)).map((mail) => mail.text)).toEqual([
+        expect.stringMatching(new RegExp(`because ${why}.*> ${text}`, 's')),
+      ]);
+    },
+  );
 
-  it('shows operators the words of an announcement, without the secrets in its links', async () => {
+  it('quotes the announcement to operators, and removes secrets from its links', async () => {
     const { site, watch } = await open();
     const text = `You must be running 2.3.10 or newer.\n\n${bundleUrl('2.4.0')}?token=s3cret\nSHA256: ${shaOf('a')}`;
     site.mails.push(listMail('AI Factory 2.4.0 released', [text]));
@@ -105,7 +116,7 @@ describe('watch-announcements', () => {
     expect(mails).not.toContain('s3cret');
   });
 
-  it('ignores other mails, and reports their number', async () => {
+  it('ignores unrelated mails, and reports how many there were', async () => {
     const { site, watch, cases } = await open();
     site.mails.push(
       '',
@@ -119,22 +130,22 @@ describe('watch-announcements', () => {
 
     expect(Object.keys(await cases())).toEqual(['AI Factory 2.4.0']);
     expect(run.report?.headline).toContain('4 announcements read');
-    expect(run.report?.headline).toContain('3 ignored or rejected.');
+    expect(run.report?.headline).toContain('3 announcements were ignored or rejected.');
   });
 
-  it('reports why it rejects a false announcement, without a mail to operators', async () => {
+  it('reports why a forged announcement was rejected, without mailing operators', async () => {
     const { site, watch, subjects } = await open();
     site.mails.push(releaseMail('2.4.0').replace('<release@', '<releases@'));
 
     const run = await watch();
 
     expect(run.report?.lines).toEqual([
-      'rejected  "[ai-factory-announce] AI Factory 2.4.0 released": its sender is not on the allow list',
+      'rejected  "[ai-factory-announce] AI Factory 2.4.0 released": the sender is not listed under `senders` in the channel file',
     ]);
     expect(await subjects()).toEqual([]);
   });
 
-  it('waits for a mirror that does not have the bundle yet, and tries again at the given time', async () => {
+  it('retries at the scheduled time if the mirror does not have the bundle yet', async () => {
     const { site, watch, cases, subjects } = await open();
     site.mails.push(releaseMail('2.4.0'));
 
@@ -185,7 +196,7 @@ describe('watch-announcements', () => {
     expect(site.fetched).toHaveLength(1);
   });
 
-  it('leaves a slow download to the next run, which reads new announcements first', async () => {
+  it('continues a slow download in the next run, after reading new announcements', async () => {
     const site = new WatchedSite('one');
     site.isOverAtOnce = true;
     const { watch, cases } = await open(site);
@@ -200,13 +211,13 @@ describe('watch-announcements', () => {
     expect(run.state).toBe('succeeded');
     expect(slow['AI Factory 2.4.0']).toMatchObject({
       state: 'waiting',
-      why: 'the download is incomplete after 2 h; the next run resumes it',
+      why: 'the download did not finish within 2 h; the next run will resume it',
     });
     expect((await cases())['AI Factory 2.4.0']).toMatchObject({ state: 'withdrawn' });
     expect(site.fetched).toHaveLength(1);
   });
 
-  it('reads the release notes if the mail links no bundle, once they are published', async () => {
+  it('looks for the bundle link in the release notes once they are published, if the mail has no such link', async () => {
     const { site, watch, cases } = await open();
     site.mails.push(
       listMail('AI Factory 2.6.0 released', ['AI Factory 2.6.0 is there, see', notesUrl('2.6.0')]),
@@ -223,7 +234,7 @@ describe('watch-announcements', () => {
     expect((await cases())['AI Factory 2.6.0']).toMatchObject({ state: 'verified' });
   });
 
-  it('reports a withdrawal in any order, and fetches no withdrawn bundle', async () => {
+  it('reports a withdrawal whether it arrives before or after the announcement, and does not download the withdrawn bundle', async () => {
     const { site, watch, cases, subjects } = await open();
     site.mails.push(releaseMail('2.4.1'));
     site.publish('2.4.1');
@@ -247,7 +258,7 @@ describe('watch-announcements', () => {
     expect(told.find((subject) => /2\.4\.1.*withdrawn/i.test(subject))).toBeDefined();
   });
 
-  it('stops at a second checksum for one version, and asks a person', async () => {
+  it('blocks a release when a second checksum is announced for it, and asks an operator to decide', async () => {
     const { site, watch, cases, subjects } = await open();
     site.mails.push(releaseMail('2.4.0'));
     site.publish('2.4.0');
@@ -260,7 +271,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toHaveLength(2);
   });
 
-  it('fetches only needed releases from an old archive', async () => {
+  it('downloads only the releases that the site needs when it reads an old mailing list archive', async () => {
     const { site, watch } = await open();
     const versions = ['2.3.8', '2.3.9', '2.4.0', '2.4.1', '2.4.2'];
     versions.forEach((version, n) => {
@@ -287,7 +298,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toEqual([expect.stringContaining('2.4.3 is available')]);
   });
 
-  it('fetches no more bundles than it keeps, however many unproven mails there are', async () => {
+  it('downloads no more bundles than the `keep` limit, no matter how many unsigned announcements arrive', async () => {
     const { site, watch } = await open();
     const versions = Array.from({ length: 9 }, (_, n) => `2.4.${n}`);
     for (const version of versions) {
@@ -301,7 +312,7 @@ describe('watch-announcements', () => {
     expect(site.fetched.map(({ version }) => version)).toEqual(['2.4.8', '2.4.7', '2.4.6']);
   });
 
-  it('fetches available bundles, however many unavailable ones are announced', async () => {
+  it('downloads available bundles even if many unavailable bundles are announced', async () => {
     const { site, watch, cases, subjects } = await open();
     const made = Array.from({ length: 3 }, (_, n) => `9.9.${n}`);
     site.mails.push(...made.map((version) => releaseMail(version, { proven: false })), releaseMail('2.4.0'));
@@ -314,7 +325,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toEqual([expect.stringContaining('2.4.0 is available: verified')]);
   });
 
-  it('requests a missing bundle less and less often', async () => {
+  it('retries a missing bundle at increasing intervals', async () => {
     const { site, watch, cases } = await open();
     site.mails.push(releaseMail('2.4.0'));
     const untils: (string | undefined)[] = [];
@@ -327,7 +338,7 @@ describe('watch-announcements', () => {
     expect(untils).toEqual([0.25, 6.25, 7 * 24 + 7].map((hours) => later(hours).toISOString()));
   });
 
-  it('treats a feed as a hint, which never overrides a mail', async () => {
+  it('never lets a feed entry override an announcement mail', async () => {
     const { site, watch, cases } = await open();
     const entry = (version: string) => ({
       id: version,
@@ -369,7 +380,7 @@ describe('watch-announcements', () => {
     expect((await cases())['AI Factory 2.4.0']).toMatchObject({ acted: { installed: '2.4.0' } });
   });
 
-  it('fails if a source cannot be read, after processing all others', async () => {
+  it('fails the run if a source cannot be read, but processes the other sources first', async () => {
     const { site, watch, cases, subjects } = await open();
     site.perPage = 1;
     site.mails.push(releaseMail('2.4.0'), new PermanentError('the login was refused'));
@@ -385,7 +396,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toHaveLength(1);
   });
 
-  it('does everything but deliver in a dry run, and sends no mail if a person started it', async () => {
+  it('a dry run does everything except copy bundles to the bastion, and sends no mail if it was started manually', async () => {
     const site = new WatchedSite('one');
     site.delivers = true;
     const { watch, cases, subjects } = await open(site);
@@ -410,7 +421,7 @@ describe('watch-announcements', () => {
     expect(await subjects()).toHaveLength(1);
   });
 
-  it('fails if a bundle cannot be delivered, still notifies operators, and delivers it in the next run', async () => {
+  it('fails if a bundle cannot be copied to the bastion, still notifies operators, and copies it in the next run', async () => {
     const site = new WatchedSite('one');
     site.delivers = true;
     site.bastion = new PermanentError('the disk of bastion is full');
@@ -430,11 +441,11 @@ describe('watch-announcements', () => {
     expect(await subjects()).toEqual(told);
   });
 
-  it('reads an upgrade guide when it is due, and plans without an unreadable one', async () => {
+  it('reads an upgrade guide when it is due, and still plans the update if the guide cannot be read', async () => {
     const { site, watch, plans } = await open();
     site.mails.push(releaseMail('2.4.0'));
     site.publish('2.4.0');
-    site.pages.set(guideUrl('2.4.0'), new PermanentError('the server returned 403'));
+    site.pages.set(guideUrl('2.4.0'), new PermanentError('the server returned HTTP 403'));
 
     await watch();
     await watch();
@@ -445,13 +456,13 @@ describe('watch-announcements', () => {
     await watch();
 
     expect(doubted['AI Factory 2.4.0']?.approval).toEqual([
-      'its upgrade guide could not be read: the server returned 403',
+      'the upgrade guide could not be read: the server returned HTTP 403',
     ]);
     expect((await plans())['AI Factory 2.4.0']?.approval).toEqual([]);
     expect(site.asked).toEqual([guideUrl('2.4.0'), guideUrl('2.4.0')]);
   });
 
-  it('keeps secrets out of its journal, its report and its mails', async () => {
+  it("keeps secrets out of the run's journal, report and mails", async () => {
     const { site, watch, living } = await open();
     const mail = releaseMail('2.4.0').replace('.tar.gz', '.tar.gz?sp=r&sig=hunter2%3D');
     site.mails.push(mail);
@@ -468,7 +479,7 @@ describe('watch-announcements', () => {
     expect(living.engine.doubt).toBeUndefined();
   });
 
-  it('reports a missing configuration', async () => {
+  it('fails with an explanation if `announcements` is not configured', async () => {
     const { announcements: _, ...clients } = await new WatchedSite('one').clients();
     const { engine } = await testBed.engine({ 'watch-announcements': watchAnnouncements }, { clients });
 
@@ -480,14 +491,14 @@ describe('watch-announcements', () => {
     });
   });
 
-  it('lists the sources if an unknown one is requested', async () => {
+  it('lists the configured sources if an unknown source is requested', async () => {
     const { watch } = await open();
 
     const run = await watch({ options: { source: 'lst' } });
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: '`announcements.sources` has no lst; there is list, notes',
+      error: '`announcements.sources` has no source named lst. Configured sources: list, notes',
     });
   });
 });

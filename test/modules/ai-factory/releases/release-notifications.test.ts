@@ -74,32 +74,32 @@ const verified = mergeBundle(caseOf(announced()), obtained(), AT);
 const delivered = { host: 'bastion', path: '/srv/bundles/ai-factory-2.4.0.tar.gz', at: AT };
 const guided = 'https://downloads.ai-factory.example/upgrade-guide/2.4.0';
 
-describe('the mail about a release', () => {
-  it('describes the bundle, its verification, the downtime and the command that starts the update', () => {
+describe('the text of a release notification', () => {
+  it('the notification describes the bundle, its verification, the downtime and the command that starts the update', () => {
     const release = mergeBundle(caseOf(announced({ upgradeGuide: guided })), obtained({ delivered }), AT);
     expect(due(release)).toEqual({
       what: 'verified aaaaaaaaaaaa',
       subject: '[nightshift] AI Factory 2.4.0 is available: verified, no downtime',
       text: lines(
-        'AI Factory 2.4.0, a minor release, was announced on Tue 3 Nov 2026 09:01 UTC. 2.3.9 is installed.',
+        'AI Factory 2.4.0, a minor release, was announced on Tue 3 Nov 2026 09:01 UTC. The installed version is 2.3.9.',
         '',
         'Verified: its checksums are signed by a pinned key.',
         '  bundle     /srv/bundles/2.4.0/ai-factory-2.4.0 (5 files, 3.2 MiB)',
         `  SHA-256    ${SHA_A}`,
         '  signed by  PGP C43D…A941',
-        '  delivered  bastion:/srv/bundles/ai-factory-2.4.0.tar.gz',
+        '  copied to  bastion:/srv/bundles/ai-factory-2.4.0.tar.gz',
         '',
-        'What changes, in this order:',
+        'These components will be updated, in this order:',
         '  1  PaaS (iaas-console, observability)  no downtime',
         '  2  Guest images                        no downtime',
         '',
         '  downtime  no downtime',
-        '  tell      nobody',
+        '  notify    nobody',
         '  read      release notes: https://downloads.ai-factory.example/docs/release-notes-2.4.0.html',
         '  read      upgrade guide: https://downloads.ai-factory.example/upgrade-guide/2.4.0',
-        '  assumed   2.4 is a new series, but no announcement names OpenStack, which probably stays as it is.',
+        '  note      2.4 is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.',
         '',
-        'Its upgrade guide says that no manual steps are required.',
+        'The upgrade guide says that no manual steps are required.',
         '',
         'To preview the update (add --go to run it):',
         '  nightshift run update-ai-factory --option release=2.4.0',
@@ -109,7 +109,7 @@ describe('the mail about a release', () => {
     });
   });
 
-  it('describes the notices, documents and approvals of a major release', () => {
+  it('the notification for a major release lists who to notify, what to read and why approval is needed', () => {
     const major = announced({
       version: '3.0.0',
       level: 'major',
@@ -124,29 +124,29 @@ describe('the mail about a release', () => {
     const cases = [release, caseOf(announced({ version: '2.4.3', security: true, upgradeGuide: guided }))];
     const mail = due(release, { cases, guide: { state: 'none' } });
     expect(mail?.subject).toBe(
-      '[nightshift] AI Factory 3.0.0 is available: verified, maintenance window of 1 h to 2 h, then nodes one at a time',
+      '[nightshift] AI Factory 3.0.0 is available: verified, maintenance window of 1 h to 2 h, then one node down at a time',
     );
     expect(mail?.text.split('\n').slice(7, -1).join('\n')).toBe(
       [
-        'What changes, in this order:',
+        'These components will be updated, in this order:',
         '  1  OpenStack                           maintenance window, 1 h to 2 h',
-        '  2  Management cluster                  management plane only, how long is not known',
+        '  2  Management cluster                  management plane only, duration unknown',
         '  3  PaaS (iaas-console, observability)  no downtime',
         '  4  Guest images                        no downtime',
-        '  5  Node OS                             one node at a time: 6 nodes, about 4 h 30 min in all',
+        '  5  Node OS                             one node at a time: 6 nodes, about 4 h 30 min in total',
         '',
-        '  downtime  maintenance window of 1 h to 2 h, then nodes one at a time',
-        '  tell      tenants (tenants@example.org), 5 working days before: services restart, and the API is away for a short time',
-        '  tell      operators, 1 day before: iaas-console and observability are away for a short time',
-        '  tell      tenants (tenants@example.org), 5 working days before: instances are moved off each node',
+        '  downtime  maintenance window of 1 h to 2 h, then one node down at a time',
+        '  notify    tenants (tenants@example.org), 5 working days before: services restart, and the API is briefly unavailable',
+        '  notify    operators, 1 day before: iaas-console and observability are briefly unavailable',
+        '  notify    tenants (tenants@example.org), 5 working days before: instances are moved off each node',
         '  read      release notes: https://downloads.ai-factory.example/docs/release-notes-3.0.0.html',
         '  read      upgrade guide of 2.4.3: https://downloads.ai-factory.example/upgrade-guide/2.4.0',
         '',
-        'A person has to agree before it starts:',
-        '  - no upgrade guide of 3.0.0 is known, so nothing says that no manual steps are required',
-        '  - it skips releases whose upgrade guides have to be read, too: 2.4.3',
+        'An operator must approve this update, because:',
+        '  - no upgrade guide is known for 3.0.0, so manual steps may be required',
+        '  - the update skips 2.4.3, whose upgrade guides must also be read',
         '',
-        'To preview the update and see what is missing to run it:',
+        'To preview the update and see which prerequisites are missing:',
         '  nightshift run update-ai-factory --option release=3.0.0',
         '',
         'Details: nightshift why release 3.0.0',
@@ -154,7 +154,7 @@ describe('the mail about a release', () => {
     );
   });
 
-  it('says what to do about an unverified bundle, and what is unknown without an inventory', () => {
+  it('the notification says what to do about an unverified bundle, and what is unknown without an inventory', () => {
     const { signedBy: _, ...unsigned } = obtained({
       state: 'unverified',
       why: 'its checksum comes from an unsigned mail',
@@ -166,16 +166,18 @@ describe('the mail about a release', () => {
     );
     expect(mail?.text).toContain('The installed version is unknown.');
     expect(mail?.text).toContain(
-      'What to do: compare the checksum with one from another source before anybody uses the bundle.',
+      'What to do: get the checksum from a second source and compare the two before anyone uses the bundle.',
     );
     expect(mail?.text).toContain(
-      `Once you know that the checksum is right:\n  nightshift release confirm 2.4.0 --sha256 ${SHA_A} --reason '…'\n`,
+      `When you have confirmed that the checksum is correct, run:\n  nightshift release confirm 2.4.0 --sha256 ${SHA_A} --reason '…'\n`,
     );
-    expect(mail?.text).toContain('- its bundle is not verified: its checksum comes from an unsigned mail\n');
-    expect(mail?.text).toContain('  assumed   There is no inventory of the site: the installed version, ');
+    expect(mail?.text).toContain('- the bundle is not verified: its checksum comes from an unsigned mail\n');
+    expect(mail?.text).toContain(
+      '  note      No inventory is configured (announcements.inventory), so the installed version, ',
+    );
   });
 
-  it('plans no update with a refused bundle', () => {
+  it('the notification for a refused bundle says that no update is planned', () => {
     const {
       path: _p,
       archive: _a,
@@ -190,20 +192,20 @@ describe('the mail about a release', () => {
       what: 'refused bbbbbbbbbbbb',
       subject: '[nightshift] AI Factory 2.4.0: its bundle was refused',
       text: lines(
-        'AI Factory 2.4.0, a minor release, was announced on Tue 3 Nov 2026 09:01 UTC. 2.3.9 is installed.',
+        'AI Factory 2.4.0, a minor release, was announced on Tue 3 Nov 2026 09:01 UTC. The installed version is 2.3.9.',
         '',
         'Refused: its checksum is another one than the announcement names',
         `  SHA-256  ${SHA_B}`,
-        'What to do: do not use it; ask the release team.',
+        'What to do: do not use this bundle, and contact the vendor.',
         '',
-        'No update to it is planned.',
+        'No update to this release is planned.',
         '',
         'Details: nightshift why release 2.4.0',
       ),
     });
   });
 
-  it('reports a withdrawal, and where the bundle is stored', () => {
+  it('the notification for a withdrawal says where the bundle is stored', () => {
     const withdrawal = announced({
       kind: 'withdrawal',
       messageId: '<241w@ai-factory.example>',
@@ -215,23 +217,23 @@ describe('the mail about a release', () => {
       what: 'withdrawn',
       subject: '[nightshift] AI Factory 2.4.0 was withdrawn: do not install it',
       text: lines(
-        'AI Factory 2.4.0, announced on Tue 3 Nov 2026 09:01 UTC, is withdrawn:',
+        'AI Factory 2.4.0, announced on Tue 3 Nov 2026 09:01 UTC, has been withdrawn:',
         '  it says that 2.4.0 is withdrawn',
         '    <241w@ai-factory.example>, Tue 3 Nov 2026 09:01 UTC: nothing in the mail proves who wrote it',
         '',
-        'Do not install it. Nightshift no longer plans an update to it.',
+        'Do not install this release. Nightshift no longer plans an update to it.',
         'Its bundle is still stored and can be deleted: /srv/bundles/2.4.0/ai-factory-2.4.0',
         '',
         'Details: nightshift why release 2.4.0',
       ),
     });
     expect(due(release, { installed: '2.4.0' })?.subject).toBe(
-      '[nightshift] AI Factory 2.4.0 is installed, and was withdrawn',
+      '[nightshift] AI Factory 2.4.0 was withdrawn, but is installed at your site',
     );
-    expect(due(caseOf(withdrawal))?.text).toMatch(/^AI Factory 2\.4\.0 is withdrawn:\n/);
+    expect(due(caseOf(withdrawal))?.text).toMatch(/^AI Factory 2\.4\.0 has been withdrawn:\n/);
   });
 
-  it('names both disputed checksums and their sources', () => {
+  it('the notification for a dispute lists both checksums and where they came from', () => {
     const other = announced({
       kind: 'correction',
       messageId: '<242c@ai-factory.example>',
@@ -240,17 +242,17 @@ describe('the mail about a release', () => {
     });
     expect(due(caseOf(announced(), other))).toEqual({
       what: 'disputed aaaaaaaaaaaa bbbbbbbbbbbb',
-      subject: '[nightshift] AI Factory 2.4.0 needs you: its checksum is disputed',
+      subject: '[nightshift] AI Factory 2.4.0 needs attention: its checksums conflict',
       text: lines(
-        'AI Factory 2.4.0, announced on Tue 3 Nov 2026 09:01 UTC, has more than one checksum. One of them is wrong, so',
-        'nothing is fetched and no update to it is planned until a person has decided which one is right.',
+        'AI Factory 2.4.0, announced on Tue 3 Nov 2026 09:01 UTC, has conflicting checksums.',
+        'Nightshift will not download the bundle or plan an update until an operator confirms the correct checksum.',
         '',
         `  ${SHA_A}`,
         '    <2.4.0@ai-factory.example>, Tue 3 Nov 2026 09:01 UTC: it came over the list',
         `  ${SHA_B}`,
         '    <242c@ai-factory.example>, Mon 9 Nov 2026 15:00 UTC: it came over the list',
         '',
-        'What to do: ask the release team, through a channel that you trust, which checksum is right; do not reply to either mail. Then:',
+        'What to do: contact the vendor through a channel that you trust and ask which checksum is correct; do not reply to either mail. Then run:',
         "  nightshift release confirm 2.4.0 --sha256 SHA-256 --reason '…'",
         '',
         'Details: nightshift why release 2.4.0',
@@ -258,7 +260,7 @@ describe('the mail about a release', () => {
     });
   });
 
-  it('contains no secrets from links and no control characters from mails', () => {
+  it('a notification contains no secrets from links and no control characters from mails', () => {
     const release = mergeBundle(
       caseOf(
         announced({
@@ -278,8 +280,8 @@ describe('the mail about a release', () => {
   });
 });
 
-describe('a notification', () => {
-  it('is sent once, and again only if something else has happened', () => {
+describe('when release notifications are sent', () => {
+  it('sends a notification once, and sends another only after the release changes', () => {
     const once = told(verified, due(verified));
     expect(due(once)).toBeUndefined();
     const corrected = mergeAnnouncement(
@@ -297,7 +299,7 @@ describe('a notification', () => {
     expect(due(told(evaluated, due(evaluated)))).toBeUndefined();
   });
 
-  it('of a missing bundle is sent after two hours, and another one when it is available', () => {
+  it('notifies operators of a missing bundle after two hours, and again when the bundle is available', () => {
     const wait = {
       why: 'downloads.ai-factory.example does not have it yet',
       until: '2026-11-03T11:20:00.000Z',
@@ -307,12 +309,12 @@ describe('a notification', () => {
     const late = due(waiting, { now: '2026-11-03T11:06:00.000Z' });
     expect(late).toMatchObject({
       what: 'waiting',
-      subject: '[nightshift] AI Factory 2.4.0 is announced, but its bundle is not available yet',
+      subject: '[nightshift] AI Factory 2.4.0 was announced, but its bundle is not available yet',
       text: lines(
         'AI Factory 2.4.0, a minor release, was announced on Tue 3 Nov 2026 09:01 UTC. Its bundle is not available yet:',
         '  downloads.ai-factory.example does not have it yet',
         '',
-        'Nightshift will retry automatically, next on Tue 3 Nov 2026 11:20 UTC. You will get a mail when it is available.',
+        'Nightshift will try again on Tue 3 Nov 2026 11:20 UTC. You will get another mail when the bundle is available.',
         '',
         'Details: nightshift why release 2.4.0',
       ),
@@ -321,11 +323,11 @@ describe('a notification', () => {
     expect(due(here)).toMatchObject({ what: 'verified aaaaaaaaaaaa' });
   });
 
-  it('of a node OS release without a bundle is sent at once; of a hint only if no mail arrives', () => {
+  it('notifies operators of a node OS release immediately, but of a feed entry only if no announcement mail follows', () => {
     const nodeOs = caseOf(unlinked({ version: '2.4.1', nodeOs: true, components: ['node-os'] }));
     expect(due(nodeOs)).toMatchObject({
       what: 'announced',
-      subject: '[nightshift] AI Factory 2.4.1 is announced: nodes one at a time, no bundle to fetch',
+      subject: '[nightshift] AI Factory 2.4.1 was announced: one node down at a time, no bundle to download',
     });
     const hint = mergeAnnouncement(undefined, unlinked({ nodeOs: true }), FEED, AT).case;
     expect(due(hint)).toBeUndefined();
@@ -333,7 +335,7 @@ describe('a notification', () => {
   });
 
   it.each<[string, () => DueMail | undefined]>([
-    ['is older than what is installed', () => due(verified, { installed: '2.5.0' })],
+    ['is older than the installed version', () => due(verified, { installed: '2.5.0' })],
     [
       'is installed',
       () => due(told(verified, due(verified)), { installed: '2.4.0', now: '2026-12-03T00:00:00Z' }),
@@ -347,27 +349,28 @@ describe('a notification', () => {
         });
       },
     ],
-    ['is to be fetched', () => due(caseOf(announced()))],
-  ])('is not sent if the release %s', (_what, ask) => {
+    ['has not been downloaded yet', () => due(caseOf(announced()))],
+  ])('sends no notification if the release %s', (_what, ask) => {
     expect(ask()).toBeUndefined();
   });
 
-  it('is sent even if a newer release exists whose bundle is not available yet', () => {
+  it('sends a notification even if there is a newer release whose bundle is not available yet', () => {
     const newer = mergeWait(caseOf(announced({ version: '2.4.1' })), { why: 'x', until: AT }, AT);
     expect(due(verified, { cases: [verified, newer] })).toMatchObject({ what: 'verified aaaaaaaaaaaa' });
   });
 
-  it('of a security release is repeated until the inventory contains it', () => {
+  it('sends reminders for a security release until the inventory lists it as installed', () => {
     const release = mergeBundle(caseOf(announced({ security: true })), obtained(), AT);
     const once = told(release, due(release));
     expect(due(once, { now: '2026-11-06T09:04:00.000Z' })).toBeUndefined();
     const first = due(once, { now: '2026-11-06T09:05:00.000Z' });
     expect(first).toMatchObject({
       what: 'reminder 1',
-      subject: '[nightshift] Security: AI Factory 2.4.0 is not installed, 3 days after it was announced',
+      subject:
+        '[nightshift] Security: AI Factory 2.4.0 is still not installed, 3 days after it was announced',
     });
     expect(first?.text).toContain(
-      'It fixes vulnerabilities in the installed version, and the update is still pending.',
+      'This release fixes vulnerabilities in the installed version, and has not been installed yet.',
     );
     const twice = told(once, first, '2026-11-06T09:05:00.000Z');
     expect(due(twice, { now: '2026-11-08T09:05:00.000Z' })).toBeUndefined();
@@ -376,7 +379,7 @@ describe('a notification', () => {
     expect(due(twice, { now: '2026-11-09T09:05:00.000Z', installed: undefined })).toBeUndefined();
   });
 
-  it('of a release is repeated if it skips a security release', () => {
+  it('sends reminders for a release that includes a skipped security release', () => {
     const skipped = caseOf(announced({ version: '2.3.10', security: true }));
     const once = told(verified, due(verified));
     const cases = [once, skipped];

@@ -17,25 +17,28 @@ it.each<[string, ReleaseRecord, readonly ReleaseRecord[], string]>([
     'is available',
     verified,
     [],
-    'read its announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0',
+    'read the announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0',
   ],
-  ['is superseded', verified, [newer], 'nothing: it is superseded by 2.4.1'],
+  ['is superseded', verified, [newer], 'nothing, because this release is superseded by 2.4.1'],
   [
     'was withdrawn after its installation, and is superseded',
     mergeInstalled(withdrawn, '2.4.0', AT),
     [newer],
-    'it is installed: check why it was withdrawn, and whether there is a replacement',
+    'this release is installed, so find out why it was withdrawn and whether there is a replacement',
   ],
-])('gives the same advice for a release that %s', (_, release, others, toDo) => {
-  const cases = [release, ...others];
+])(
+  'the release list and the release details give the same advice for a release that %s',
+  (_, release, others, toDo) => {
+    const cases = [release, ...others];
 
-  expect(releaseViews(cases).at(-1)?.toDo).toBe(toDo);
-  expect(explainRelease(release, { cases, plan: undefined, zone: 'UTC' }).lines.at(-1)).toBe(
-    `What to do: ${toDo}.`,
-  );
-});
+    expect(releaseViews(cases).at(-1)?.toDo).toBe(toDo);
+    expect(explainRelease(release, { cases, plan: undefined, zone: 'UTC' }).lines.at(-1)).toBe(
+      `What to do: ${toDo}.`,
+    );
+  },
+);
 
-it('shows the progress of an update', () => {
+it('the release details show the progress of an update', () => {
   const update = {
     product: 'AI Factory',
     version: '2.4.0',
@@ -48,9 +51,9 @@ it('shows the progress of an update', () => {
 
   expect(lines).toEqual(
     expect.arrayContaining([
-      'Notified tenants on Tue 3 Nov 2026 09:05 UTC that it does not start before Tue 10 Nov 2026 22:00 UTC.',
-      'OpenStack: at 2.4.0 since Wed 11 Nov 2026 00:10 UTC.',
-      'What to do: check the progress of its update: nightshift show update-ai-factory~1.',
+      'Notified tenants on Tue 3 Nov 2026 09:05 UTC that the update will not start before Tue 10 Nov 2026 22:00 UTC.',
+      'OpenStack was updated to 2.4.0 on Wed 11 Nov 2026 00:10 UTC.',
+      'What to do: check the progress of the update: nightshift show update-ai-factory~1.',
     ]),
   );
 });

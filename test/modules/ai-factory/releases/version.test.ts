@@ -8,7 +8,7 @@ import {
   parseVersion,
 } from '../../../../src/modules/ai-factory/releases/version.ts';
 
-describe('a version', () => {
+describe('parsing versions', () => {
   it.each([
     ['2.4.0', 'minor'],
     ['v25.1.5', 'patch'],
@@ -20,14 +20,14 @@ describe('a version', () => {
   });
 
   it.each(['', '2.4', '2.4.0.1', '2.4.0-', '2.4.0 rc1', '02.4.0x', '1234567890.0.0', '２.4.0', '2.4.0-rc/1'])(
-    'does not match %j',
+    'does not accept %j as a version',
     (text) => {
       expect(parseVersion(text)).toBeUndefined();
       expect(levelOf(text)).toBeUndefined();
     },
   );
 
-  it('is normalized', () => {
+  it('normalizes a version to its standard form', () => {
     expect(['v2.04.0', '2.4.0', '2.4.0-RC1'].map((text) => formatVersion(parseVersion(text)!))).toEqual([
       '2.4.0',
       '2.4.0',
@@ -36,8 +36,8 @@ describe('a version', () => {
   });
 });
 
-describe('the order of versions', () => {
-  it('compares numbers, and puts pre-releases before their release', () => {
+describe('comparing versions', () => {
+  it('compares version parts numerically, and sorts a pre-release before its final release', () => {
     const inOrder = [
       'no version',
       '2.3.9',
@@ -56,7 +56,7 @@ describe('the order of versions', () => {
     expect(inOrder.toReversed().toSorted(compareVersions)).toEqual(inOrder);
   });
 
-  it('is consistent for any texts', () => {
+  it('orders any strings consistently, even invalid versions', () => {
     const number = fc.integer({ min: 0, max: 3 });
     const version = fc
       .tuple(number, number, number, fc.constantFrom('', '-rc1', '-rc2', '-rc.2', '-1', '-x'))

@@ -185,7 +185,7 @@ export class WatchedSite {
           this.asked.push(url);
           const page = this.pages.get(url);
           if (typeof page === 'string') return page;
-          throw page ?? Object.assign(new Error('the server returned 404'), { retryable: true });
+          throw page ?? Object.assign(new Error('the server returned HTTP 404'), { retryable: true });
         },
         keeps: 3,
         preReleases: this.preReleases,

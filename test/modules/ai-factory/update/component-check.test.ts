@@ -18,11 +18,11 @@ it.each<[string, ComponentCheck]>([
     '/etc/os-release and uname -r are those of the release notes',
     'rm -rf /: each is gone',
   ].map((words): [string, ComponentCheck] => [words, { by: 'person', words }]),
-])('reads "%s"', (words, check) => {
+])('parses the component check "%s"', (words, check) => {
   expect(readCheck(words)).toEqual(check);
 });
 
-describe('a list', () => {
+describe('checking the output of a list command', () => {
   const pods = (...rows: readonly string[]) =>
     [
       'NAMESPACE      NAME           READY   STATUS             RESTARTS        AGE',
@@ -33,7 +33,7 @@ describe('a list', () => {
   const why = (stdout: string, exit = 0, stderr = '') =>
     whyFailed(check as Extract<ComponentCheck, { by: 'look' }>, { exit, stdout, stderr });
 
-  it('passes if each row has an allowed status', () => {
+  it('a check passes if every row has an allowed status', () => {
     expect(
       why(
         pods('api-x2     2/2     Running            1 (3d ago)', 'migrate    0/1     Completed          0'),
@@ -43,7 +43,7 @@ describe('a list', () => {
 
   it.each([
     [
-      'reports rows with another status',
+      'reports rows with a status that is not allowed',
       pods('api-x2     2/2     Running            0', 'api-x3     0/2     CrashLoopBackOff   9 (10s ago)'),
       '`kubectl get pods -A`: iaas-console/api-x3 is CrashLoopBackOff',
     ],
@@ -52,15 +52,19 @@ describe('a list', () => {
       pods('api-x2     1/2     Running            0'),
       '`kubectl get pods -A`: iaas-console/api-x2 is Running, 1/2 ready',
     ],
-    ['fails if it is empty', '', '`kubectl get pods -A` lists nothing'],
-    ['fails without a status column', 'NAME\napi\n', '`kubectl get pods -A` shows no STATUS'],
-  ])('%s', (_, stdout, wanted) => {
+    ['fails if the list is empty', '', '`kubectl get pods -A` returned an empty list'],
+    [
+      'fails without a status column',
+      'NAME\napi\n',
+      'the output of `kubectl get pods -A` has no STATUS column',
+    ],
+  ])('a check of a list %s', (_, stdout, wanted) => {
     expect(why(stdout)).toBe(wanted);
   });
 
-  it('reports why the command failed', () => {
+  it('reports the error output if the check command fails', () => {
     expect(why('', 1, 'E1124 memcache.go\nThe connection to the server was refused\n')).toBe(
-      '`kubectl get pods -A` failed (exit 1): The connection to the server was refused',
+      '`kubectl get pods -A` failed with exit code 1: The connection to the server was refused',
     );
   });
 });

@@ -42,24 +42,30 @@ function componentsOf(release: ReleaseRecord, over: Partial<PlanRequest> = {}): 
 
 const installed = (version: string) => ({ ...INVENTORY, installed: { 'AI Factory': version } });
 
-describe('components', () => {
+describe('the components in an update plan', () => {
   it.each([
-    { what: 'a patch', from: '2.4.0', to: '2.4.1', names: [], change: ['paas', 'guest-images'] },
+    { what: 'a patch release', from: '2.4.0', to: '2.4.1', names: [], change: ['paas', 'guest-images'] },
     {
-      what: 'a minor that names PaaS',
+      what: 'a minor release that mentions PaaS',
       from: '2.3.9',
       to: '2.4.0',
       names: ['paas'],
       change: ['paas', 'guest-images'],
     },
     {
-      what: 'a minor that names nothing',
+      what: 'a minor release that mentions no component',
       from: '25.1.5',
       to: '25.2.0',
       names: [],
       change: ['paas', 'guest-images'],
     },
-    { what: 'a major', from: '2.4.0', to: '3.0.0', names: [], change: ['openstack', 'paas', 'guest-images'] },
+    {
+      what: 'a major release',
+      from: '2.4.0',
+      to: '3.0.0',
+      names: [],
+      change: ['openstack', 'paas', 'guest-images'],
+    },
     {
       what: 'a release whose first number changes although it ends in .1.0',
       from: '25.1.5',
@@ -68,29 +74,29 @@ describe('components', () => {
       change: ['openstack', 'paas', 'guest-images'],
     },
     {
-      what: 'a patch that names the rest',
+      what: 'a patch release that mentions the other components',
       from: '2.4.0',
       to: '2.4.1',
       names: ['node-os', 'management-cluster', 'inventory-config'],
       change: ['inventory-config', 'management-cluster', 'paas', 'guest-images', 'node-os'],
     },
-  ])('$what changes $change, in the order of the matrix', ({ from, to, names, change }) => {
+  ])('$what updates $change, in the order of the downtime matrix', ({ from, to, names, change }) => {
     const release = verified({ version: to, level: 'minor', components: names });
     expect(componentsOf(release, { inventory: installed(from) })).toEqual(change);
   });
 
-  it('a maintenance window that a skipped release asks for is still needed', () => {
+  it('the plan still needs a maintenance window if a skipped release asks for one', () => {
     const release = verified({ version: '2.4.1' });
     const cases = [release, verified({ version: '2.4.0', maintenanceWindow: true })];
     expect(plan(release, { cases }).downtime.worst).toBe('maintenance-window');
   });
 
-  it('a node OS release without a bundle only changes the nodes', () => {
+  it('a node OS release without a bundle updates only the nodes', () => {
     const release = caseOf(unlinked({ version: '2.4.1', nodeOs: true, components: [] }));
     expect(componentsOf(release, { inventory: installed('2.4.0') })).toEqual(['node-os']);
   });
 
-  it('components of a skipped release change, too, even if it was withdrawn', () => {
+  it('the plan includes the components of a skipped release, even if that release was withdrawn', () => {
     const skipped = caseOf(announced({ version: '2.4.1', components: ['node-os'] }));
     const withdrawn = caseOf(
       announced({ version: '2.4.2', components: ['management-cluster'] }),
@@ -106,8 +112,8 @@ describe('components', () => {
   });
 });
 
-describe('downtime', () => {
-  it('is none for PaaS and guest images, which need no notice', () => {
+describe('the downtime in an update plan', () => {
+  it('updating PaaS and guest images causes no downtime and needs no notice', () => {
     expect(plan(verified())).toMatchObject({
       downtime: { worst: 'none', unknown: [] },
       tell: [],
@@ -115,7 +121,7 @@ describe('downtime', () => {
     });
   });
 
-  it('is a window for OpenStack, with a notice to tenants', () => {
+  it('updating OpenStack needs a maintenance window and a notice to tenants', () => {
     const made = plan(verified({ version: '3.0.0', components: ['openstack'] }));
     expect(made.downtime).toEqual({ worst: 'maintenance-window', windowMinutes: [60, 120], unknown: [] });
     expect(made.tell).toEqual([
@@ -124,7 +130,7 @@ describe('downtime', () => {
         before: '5wd',
         at: ['tenants@example.org'],
         component: 'openstack',
-        why: 'services restart, and the API is away for a short time',
+        why: 'services restart, and the API is briefly unavailable',
       },
     ]);
     expect(made.steps[0]?.commands).toEqual([
@@ -133,7 +139,7 @@ describe('downtime', () => {
     ]);
   });
 
-  it('affects one node after another, each only after it is emptied', () => {
+  it('a node OS update takes down one node at a time, after that node is drained', () => {
     const made = plan(verified({ components: ['node-os'] }));
     const step = made.steps.at(-1);
     expect(step).toMatchObject({
@@ -141,75 +147,79 @@ describe('downtime', () => {
       downtime: 'full-node',
       nodes: { atOnce: 1, totalMinutes: 6 * 45, names: ['ctl1', 'ctl2', 'ctl3', 'cmp1', 'cmp2', 'cmp3'] },
     });
-    expect(step?.gates[0]).toMatch(/^0 instances are left/);
+    expect(step?.gates[0]).toMatch(/^no instances are left/);
     expect(step?.gates[1]).toContain("EFI and not 'BIOS PC Compatible (legacy) boot'");
-    expect(formatWorst(made)).toBe('nodes one at a time');
+    expect(formatWorst(made)).toBe('one node down at a time');
   });
 
-  it('is unknown for nodes if the inventory lacks their number or duration', () => {
+  it('the downtime of a node OS update is unknown if the inventory has no nodes or no time per node', () => {
     const { minutesPerNode: _, ...unmeasured } = INVENTORY;
     const release = verified({ components: ['node-os'] });
     const timed = plan(release, { inventory: unmeasured });
     expect(timed.downtime.unknown).toEqual(['Node OS']);
     expect(timed.assumes.at(-1)).toBe(
-      'How long one node takes is not known (minutesPerNode of the inventory).',
+      'The inventory does not set minutesPerNode, so the time per node is unknown.',
     );
     const counted = plan(release, { inventory: { ...INVENTORY, nodes: {} } });
     expect(counted.assumes.at(-1)).toBe(
-      'The inventory names no nodes, so the number of nodes to provision is not known.',
+      'The inventory lists no nodes, so the number of nodes to reprovision is unknown.',
     );
   });
 
-  it('is a window of unknown length if only the announcement asks for one', () => {
+  it('plans a maintenance window of unknown length if only the announcement asks for a window', () => {
     const made = plan(verified({ maintenanceWindow: true }));
     expect(made.downtime).toEqual({
       worst: 'maintenance-window',
-      unknown: ['the window that the announcement asks for'],
+      unknown: ['the maintenance window that the announcement asks for'],
     });
     expect(made.approval).toEqual([
-      'its announcement asks for a maintenance window, and no component that changes needs one',
+      'the announcement asks for a maintenance window, but the downtime matrix requires none for the changed components',
     ]);
   });
 });
 
-describe('approval is needed', () => {
+describe('whether an update needs approval', () => {
   const read = (text: string): Guide => ({ state: 'read', url: URL_OF_GUIDE, text });
 
   it.each<[string, Guide, RegExp | undefined]>([
-    ['not if the guide says that there are no manual steps', DROP_IN, undefined],
+    ['needs no approval if the guide says that there are no manual steps', DROP_IN, undefined],
     [
-      'not if the guide covers the series',
+      'needs no approval if the guide covers the series',
       read('Upgrading to 2.4.0 from 2.3.x is a drop-in replacement.'),
       undefined,
     ],
     [
-      'if the guide does not say so',
+      'needs approval if the guide does not mention manual steps',
       read('Set `ceph.rgw` in inventory.yml.'),
-      /does not say that no manual steps/,
+      /does not rule out manual steps/,
     ],
-    ['if the guide denies it', read('Upgrading is not a drop-in replacement.'), /does not say/],
     [
-      'if the guide also asks for steps',
+      'needs approval if the guide says that the release is not a drop-in replacement',
+      read('Upgrading is not a drop-in replacement.'),
+      /does not rule out/,
+    ],
+    [
+      'needs approval if the guide also asks for steps',
       read('No manual steps are required. Manual step required: x'),
-      /asks for manual/,
+      /requires manual/,
     ],
     [
-      'if the guide is for another release',
+      'needs approval if the guide is for another release',
       read('No manual steps are required. Upgrading to 2.3.9 from 2.3.8'),
-      /is for 2\.3\.9/,
+      /is for a different release, 2\.3\.9/,
     ],
     [
-      'if the guide is for another installed version',
+      'needs approval if the guide is for another installed version',
       read('Upgrading to 2.4.0 from 2.3.8 is a drop-in replacement.'),
       /from 2\.3\.8, but 2\.3\.9 is installed/,
     ],
     [
-      'if the guide cannot be read',
+      'needs approval if the guide cannot be read',
       { state: 'unreadable', url: URL_OF_GUIDE, why: 'answers 503' },
       /could not be read: answers 503/,
     ],
-    ['if no guide is known', { state: 'none' }, /no upgrade guide of 2\.4\.0 is known/],
-  ])('%s', (_when, guide, why) => {
+    ['needs approval if no guide is known', { state: 'none' }, /no upgrade guide is known for 2\.4\.0/],
+  ])('an update %s', (_when, guide, why) => {
     const { approval } = plan(verified(), { guide });
     if (why === undefined) expect(approval).toEqual([]);
     else expect(approval).toEqual([expect.stringMatching(why)]);
@@ -226,7 +236,7 @@ describe('approval is needed', () => {
       'the bundle is not available',
       caseOf(announced()),
       {},
-      /not available: its bundle was not fetched yet$/,
+      /not available: the bundle has not been downloaded yet$/,
     ],
     [
       'settings change',
@@ -238,7 +248,7 @@ describe('approval is needed', () => {
       'the matrix does not know a component',
       verified({ components: ['paas', 'ceph'] }),
       {},
-      /names ceph, which is not in the downtime matrix/,
+      /names the component ceph, which is not in the downtime matrix/,
     ],
     [
       'the installed version is unknown',
@@ -250,35 +260,40 @@ describe('approval is needed', () => {
       'it skips releases',
       verified(),
       { cases: [caseOf(announced({ version: '2.3.10' }))] },
-      /^it skips 2\.3\.10, for which no upgrade guide is known$/,
+      /^the update skips 2\.3\.10, for which no upgrade guide is known$/,
     ],
-  ])('when %s', (_when, release, over, why) => {
+  ])('an update needs approval when %s', (_when, release, over, why) => {
     expect(plan(release, over).approval).toEqual([expect.stringMatching(why)]);
   });
 });
 
-describe('nothing to do', () => {
+describe('plans with nothing to do', () => {
   it.each<[string, ReleaseRecord, string, RegExp]>([
-    ['it is installed', verified(), '2.4.0', /^2\.4\.0 is installed already$/],
-    ['a newer one is', verified(), '2.5.0', /^2\.5\.0 is installed, which is newer/],
-    ['it was withdrawn', caseOf(announced({ kind: 'withdrawal' })), '2.3.9', /^it was withdrawn: /],
+    ['the release is already installed', verified(), '2.4.0', /^2\.4\.0 is already installed$/],
+    ['a newer release is installed', verified(), '2.5.0', /^the installed version 2\.5\.0 is newer/],
     [
-      'its bundle was refused',
+      'the release was withdrawn',
+      caseOf(announced({ kind: 'withdrawal' })),
+      '2.3.9',
+      /^the release was withdrawn: /,
+    ],
+    [
+      'the bundle was refused',
       mergeBundle(caseOf(announced()), obtained({ state: 'refused', why: 'it is hostile' }), AT),
       '2.3.9',
       /refused: it is hostile$/,
     ],
-  ])('when %s', (_when, release, from, why) => {
+  ])('the plan has nothing to do when %s', (_when, release, from, why) => {
     const made = plan(release, { inventory: installed(from) });
     expect(made).toMatchObject({ verdict: 'nothing', steps: [], tell: [], approval: [] });
     expect(made.why).toMatch(why);
   });
 });
 
-describe('any plan', () => {
+describe('properties of every update plan', () => {
   const ids = ['inventory-config', 'openstack', 'management-cluster', 'paas', 'guest-images', 'node-os'];
 
-  it('has each component once, in the order of the matrix, with the worst downtime class, and survives JSON', () => {
+  it('every plan lists each component once in matrix order, reports the worst downtime, and can be stored as JSON', () => {
     fc.assert(
       fc.property(
         fc.subarray(ids),

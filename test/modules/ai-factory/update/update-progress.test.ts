@@ -24,7 +24,7 @@ function update(version: string, over: Partial<UpdateProgress> = {}): UpdateProg
   };
 }
 
-describe('the site has', () => {
+describe('determining the installed version', () => {
   const { endedAt: _, ...half } = update('2.4.0');
   const { over: __, ...unknown } = update('2.4.0');
 
@@ -33,16 +33,16 @@ describe('the site has', () => {
     ['the version of the inventory while an update is incomplete', '2.3.9', [half]],
     ['the version of the inventory if it was changed since', '2.3.9', [update('2.4.0', { over: '2.3.8' })]],
     ['a version under another name of the product', '2.4.0', [update('2.4.0', { product: 'AIsware' })]],
-  ])('%s', (_, version, updates) => {
+  ])('the installed version is %s', (_, version, updates) => {
     expect(installedOf(withUpdates(INVENTORY, updates, NAMES), NAMES)).toBe(version);
   });
 
-  it('a version even without an inventory', () => {
+  it('knows the version that Nightshift installed even if there is no inventory', () => {
     expect(installedOf(withUpdates(undefined, [unknown], NAMES), NAMES)).toBe('2.4.0');
   });
 });
 
-describe('of an earlier run', () => {
+describe('reusing the progress of an earlier run', () => {
   const done = [{ component: 'openstack', name: 'OpenStack', at: AT }];
   const told = [{ who: 'tenants', at: AT, notBefore: '2026-12-01T22:00:00.000Z' }];
   const known = update('3.0.0', { done, told });
@@ -51,7 +51,7 @@ describe('of an earlier run', () => {
     ['everything is valid soon after', '2.3.9', '2026-12-03', { told, done }],
     ['components are updated again if the inventory was changed', '2.3.8', '2026-12-03', { told, done: [] }],
     ['notices expire after months', '2.3.9', '2027-03-01', { told: [], done }],
-  ])('%s', (_, over, day, wanted) => {
+  ])('the installed version is %s', (_, over, day, wanted) => {
     expect(reusableProgress(known, { over, now: new Date(day) })).toEqual(wanted);
   });
 });

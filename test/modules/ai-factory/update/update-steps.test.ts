@@ -51,28 +51,28 @@ function stepsOf({
 }
 
 describe('the steps of an update', () => {
-  it('leave node-by-node updates and settings to people', () => {
+  it('leaves node-by-node updates and configuration changes to operators', () => {
     const { parts, byHand, agree } = stepsOf({ backsUp: true });
 
     expect(parts.map(({ component }) => component)).toEqual(ALL.slice(1, -1));
     expect(byHand.map(({ component }) => component)).toEqual(['node-os']);
     expect(agree).toEqual([
       'the downtime of Configuration (inventory) depends on which settings change',
-      'Configuration (inventory) has to be updated by hand: apply what this release requires, then answer yes',
+      'Configuration (inventory) must be updated manually: make the changes that this release requires, then answer yes',
     ]);
   });
 
-  it('need approval without a backup, or without an address for notices', () => {
+  it('requires approval if there is no backup command or no address for a notice', () => {
     const told = { components: ['openstack'], inventory: { ...INVENTORY, tell: {} } };
 
     expect(stepsOf(told).agree).toEqual([
-      'an update of OpenStack cannot be undone, and no command backs it up (option backup)',
-      'the inventory has no mail address of tenants: notify them yourself',
+      'the update of OpenStack cannot be undone, and the `backup` option is not set',
+      'the inventory has no mail address for tenants, so you must notify them yourself',
     ]);
     expect(stepsOf({ components: ['openstack'], backsUp: true }).agree).toEqual([]);
   });
 
-  it('notify each group once for all parts', () => {
+  it('sends each group one notice that covers all components', () => {
     expect(
       stepsOf().notices.map(({ who, to, parts }) => [who, to, parts.map(({ component }) => component)]),
     ).toEqual([
@@ -83,14 +83,14 @@ describe('the steps of an update', () => {
 });
 
 it.each<[ReleaseRecord['state'], RegExp]>([
-  ['announced', /its bundle is not available/],
-  ['waiting', /its bundle is not available/],
+  ['announced', /the bundle is not available/],
+  ['waiting', /the bundle is not available/],
   ['unverified', /not verified: .*nightshift release confirm 3\.0\.0 --sha256/],
-  ['refused', /its bundle was refused/],
-  ['disputed', /its checksum is disputed/],
-  ['withdrawn', /it was withdrawn/],
+  ['refused', /the bundle was refused/],
+  ['disputed', /the release has conflicting checksums/],
+  ['withdrawn', /the release was withdrawn/],
   ['verified', /its bundle is not on the bastion/],
-])('a release in state %s is not installed', (state, why) => {
+])('refuses to install a release in the state %s', (state, why) => {
   const release = { ...caseOf(announced({ version: '3.0.0' })), state };
 
   expect(whyNotUpdate(release, '2.3.9', stepsOf())).toMatch(why);
@@ -98,23 +98,20 @@ it.each<[ReleaseRecord['state'], RegExp]>([
 
 it.each([
   [undefined, {}],
-  ['it was planned as an update from 2.3.8, but 2.3.9 is installed now', { installed: '2.3.8' }],
-  [
-    'it was planned as an update from an unknown version, but 2.3.9 is installed now',
-    { installed: undefined },
-  ],
-  ['its bundle has changed', { sha256: SHA_B }],
-])('a plan is outdated: %s', (why, planned) => {
+  ['the update was planned from 2.3.8, but 2.3.9 is now installed', { installed: '2.3.8' }],
+  ['the update was planned from an unknown version, but 2.3.9 is now installed', { installed: undefined }],
+  ['the bundle has changed', { sha256: SHA_B }],
+])('detects an outdated plan: %s', (why, planned) => {
   const release = mergeBundle(caseOf(announced()), obtained(), AT);
-  const said = why && `the plan for AI Factory 2.4.0 is outdated: ${why}; start a new run`;
+  const said = why && `the plan for AI Factory 2.4.0 is out of date: ${why}. Start a new run`;
 
   expect(whyOutdated(release, '2.3.9', { installed: '2.3.9', sha256: SHA_A, ...planned })).toBe(said);
 });
 
-describe('a part', () => {
+describe('scheduling the update of a component', () => {
   const times = { now: NOW, zone: 'UTC', window: NIGHTLY, told: [] };
 
-  it('starts after its notice, in its window, and never before the previous part', () => {
+  it('a component starts after its notice period, inside its maintenance window, and never before the previous component', () => {
     const anyTime = fc.date({
       min: new Date('2026-01-01'),
       max: new Date('2027-12-31'),
@@ -140,7 +137,7 @@ describe('a part', () => {
     );
   });
 
-  it('keeps the promises of notices, even from earlier runs', () => {
+  it('a component never starts before the time given in a notice, even if an earlier run sent the notice', () => {
     const planned = stepsOf({ components: ['openstack'] });
     const [tenants] = planned.notices;
     const told = [noticePromise(tenants!, startTimesOf(planned, times), NOW)];
@@ -151,22 +148,26 @@ describe('a part', () => {
   });
 
   it.each([
-    ['none is configured for this job (`window`)', undefined],
+    ['this job has no `window` configured', undefined],
     [
-      'nightly has no 2 h 30 min between its opening and its end',
+      'the window nightly is too short: the update needs 2 h 30 min',
       { ...NIGHTLY, times: { ...NIGHTLY.times, startBy: '23:30', backBy: '00:00' } },
     ],
     [undefined, NIGHTLY],
-  ])('that needs a window is refused: %s', (why, window) => {
-    const [openstack, management] = stepsOf({ components: ['openstack', 'management-cluster'] }).parts;
-    const said =
-      why && `OpenStack needs a maintenance window, but ${why}; with outsideWindow it starts without one`;
+  ])(
+    'checks that a component that needs a maintenance window has a suitable one (error: %s)',
+    (why, window) => {
+      const [openstack, management] = stepsOf({ components: ['openstack', 'management-cluster'] }).parts;
+      const said =
+        why &&
+        `OpenStack needs a maintenance window, but ${why}. To update without a window, set the \`outsideWindow\` option`;
 
-    expect(whyNoWindow(openstack!, window, NOW)).toBe(said);
-    expect(whyNoWindow(management!, window, NOW)).toBeUndefined();
-  });
+      expect(whyNoWindow(openstack!, window, NOW)).toBe(said);
+      expect(whyNoWindow(management!, window, NOW)).toBeUndefined();
+    },
+  );
 
-  it('is described for people who do not know the product', () => {
+  it('the maintenance notice describes the update for readers who do not know the product', () => {
     const planned = stepsOf({ components: ['openstack'] });
 
     expect(
@@ -176,13 +177,13 @@ describe('a part', () => {
         zone: 'UTC',
       }),
     ).toEqual({
-      subject: 'Maintenance of OpenStack, not before Tue 1 Dec 2026',
-      text: `OpenStack is going to be updated.
+      subject: 'Maintenance of OpenStack on or after Tue 1 Dec 2026',
+      text: `We are going to update OpenStack.
 
 OpenStack
 - When: not before Tue 1 Dec 2026 22:00 UTC, in a maintenance window
 - How long: up to 2 h
-- What happens: services restart, and the API is away for a short time
+- What happens: services restart, and the API is briefly unavailable
 - Affected: OpenStack API
 
 You do not need to do anything. We will not send a reminder.

@@ -29,7 +29,7 @@ async function upgrade(deathAt: (point: DeathPoint) => boolean) {
   }
 }
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('upgrade-backend-ai has the same result no matter at which point the daemon crashes', async () => {
   const boundaries: string[] = [];
   const whole = await upgrade((point) => {
     if (isBoundary(point)) boundaries.push(`${point.when} ${point.script} ${point.key}`);

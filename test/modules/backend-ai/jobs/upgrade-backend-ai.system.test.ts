@@ -41,23 +41,25 @@ const MAJOR_INSTALLS = [
   'install backend.ai-webserver==24.09.0',
 ];
 
-describe('an upgrade', () => {
-  it('installs minor releases one by one after a single yes', async () => {
+describe('upgrading Backend.AI', () => {
+  it('installs minor releases one at a time after a single approval', async () => {
     const cluster = clusterOf(...MINORS);
 
     const { error, report } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toBeUndefined();
-    expect(report?.headline).toBe('Backend.AI is upgraded to 24.03.11, and every component answers.');
+    expect(report?.headline).toBe(
+      'Backend.AI has been upgraded to 24.03.11, and all components passed their health checks.',
+    );
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
     const first = [...STOPPED, 'save the database', ...STARTED];
     const second = [...STOPPED, 'save the database', 'migrate r4', ...STARTED];
     expect(actionsOf(cluster)).toEqual(['sessions frozen', ...first, ...second, 'sessions running']);
     const again = await (await playUpgrade(testBed, cluster)).end();
-    expect(again.report?.headline).toBe('Backend.AI is at 24.03.11 already.');
+    expect(again.report?.headline).toBe('Backend.AI 24.03.11 is already installed.');
   });
 
-  it('in a dry run reports a plan with the manual steps, and changes nothing', async () => {
+  it('a dry run reports the plan with its manual steps, and changes nothing', async () => {
     const cluster = clusterOf(...MINORS, MAJOR);
 
     const { error, report } = await (
@@ -66,13 +68,13 @@ describe('an upgrade', () => {
 
     expect(error).toBeUndefined();
     expect(report?.headline).toBe(
-      'Backend.AI 24.03.9 to 24.09.0: 3 upgrades, 1 of them major. Total downtime: ~3 h 40 min.',
+      'Upgrading Backend.AI from 24.03.9 to 24.09.0 takes 3 upgrades (1 major). Total downtime: ~3 h 40 min.',
     );
-    expect(report?.lines?.[0]).toMatch(/^manual step for 24\.09\.0: .* PostgreSQL from 15\.1 to 16\.3/);
+    expect(report?.lines?.[0]).toMatch(/^Manual step for 24\.09\.0: .* PostgreSQL from 15\.1 to 16\.3/);
     expect(cluster.read('acts')).toEqual([]);
   });
 
-  it('to another line waits for the manual steps, and adds the revisions that Alembic would skip', async () => {
+  it('a major upgrade waits for the manual steps, and applies the revisions that Alembic would skip', async () => {
     const cluster = clusterOf(LAST, MAJOR);
 
     const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0' })).end();
@@ -91,19 +93,19 @@ describe('an upgrade', () => {
     expect(cluster.read('heads')).toEqual(['r5']);
   });
 
-  it('is refused if components have different releases', async () => {
+  it('refuses to upgrade if the components have different releases installed', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.write('a1/home/bai/agent/.venv/backend.ai-agent', '24.3.10');
 
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toBe(
-      'nothing was started: not all components have the same release: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). To continue a failed upgrade, resume its run, which this lists: nightshift runs --job upgrade-backend-ai',
+      'the upgrade was not started: the components have different releases installed: manager on m1 and webserver on m1 (24.03.9) and agent on a1 (24.03.10). If an earlier upgrade failed, resume its run. To find that run: nightshift runs --job upgrade-backend-ai',
     );
     expect(cluster.read('acts')).toEqual([]);
   });
 
-  it('does not start without a yes', async () => {
+  it('does not start the upgrade without approval', async () => {
     const cluster = clusterOf(...MINORS);
 
     const run = await (
@@ -112,38 +114,40 @@ describe('an upgrade', () => {
 
     expect(run).toMatchObject({
       state: 'succeeded',
-      report: { headline: 'Backend.AI stays at 24.03.9: kim said no: read it all.' },
+      report: {
+        headline: 'Backend.AI remains at 24.03.9, because the upgrade was not approved (kim: read it all).',
+      },
     });
     expect(cluster.read('acts')).toEqual([]);
   });
 
-  it('does not start without a backup command', async () => {
+  it('does not start the upgrade if the backup command does not exist', async () => {
     const cluster = clusterOf(...MINORS);
 
     const run = await playUpgrade(testBed, cluster, { backup: ['/usr/local/bin/save-database'] });
 
     expect((await run.end()).error).toMatch(
-      /^nothing was started, because the database could not be backed up: m1 has no command \/usr\/local\/bin\/save-database/,
+      /^the upgrade was not started: the backup command \/usr\/local\/bin\/save-database was not found on m1/,
     );
     expect(cluster.read('acts')).toEqual([]);
   });
 });
 
-describe('the plan', () => {
+describe('the upgrade plan', () => {
   const plan = async (cluster: BackendAiCluster, options: object = {}) =>
     (await playUpgrade(testBed, cluster, { acting: false, options })).end();
 
-  it('says for every upgrade what it migrates and whether it needs an operator', async () => {
+  it('the plan shows the migrations and manual steps of every upgrade', async () => {
     const { report } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, python: OTHER_PYTHON }));
 
     expect(report?.sheet?.rows.map((row) => row.slice(-2))).toEqual([
       ['unchanged', 'no'],
       ['1 revision', '1 step'],
     ]);
-    expect(report?.lines?.[0]).toMatch(/^manual step for 24\.03\.11: .* with Python ==3\.13\.\*/);
+    expect(report?.lines?.[0]).toMatch(/^Manual step for 24\.03\.11: .* with Python ==3\.13\.\*/);
   });
 
-  it('is refused if a later release lacks a plugin', async () => {
+  it('refuses the upgrade if a plugin is not available for a later release', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.write('published.backend.ai-accelerator-cuda-open', '24.3.10, 24.3.9');
 
@@ -152,39 +156,39 @@ describe('the plan', () => {
     );
   });
 
-  it('is refused if a later minor release cannot migrate the database', async () => {
+  it('refuses the upgrade if a later minor release cannot migrate the database', async () => {
     const { error } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, revisions: ['r1'] }));
 
     expect(error).toMatch(
-      /^nothing was started: the database of 24\.03\.10 has 1 revision that 24\.03\.11 does not know/,
+      /^the upgrade was not started: the 24\.03\.10 database has 1 Alembic revision that 24\.03\.11 does not recognize/,
     );
   });
 
-  it("asks for the watcher's token before a patch release, unless it is set", async () => {
+  it('asks for the watcher token before a patch release that needs it, unless the token is already set', async () => {
     const cluster = clusterOf({ ...LAST, version: '26.4.10' }, { ...LAST, version: '26.4.11' });
     cluster.write('a1/runs.backendai-watcher', '');
     const options = { components: { ...cluster.components, 'agent-watcher': ['a1'] } };
 
     expect((await plan(cluster, options)).report?.lines?.[0]).toMatch(
-      /^manual step for 26\.4\.11: set a token/,
+      /^Manual step for 26\.4\.11: set a token/,
     );
     cluster.write('token', 'secret');
-    expect((await plan(cluster, options)).report?.lines?.[0]).toBe('no compute session runs now');
+    expect((await plan(cluster, options)).report?.lines?.[0]).toBe('No compute sessions are running.');
   });
 
-  it('names a component that is not at its default address, and is refused if it is not at the configured one', async () => {
+  it('warns about a component that is unreachable at its default URL, and fails if it is unreachable at a configured URL', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('a1/http.6003', 'closed');
 
-    expect((await plan(cluster)).report?.lines?.[0]).toMatch(/^only systemd is asked about agent on a1 /);
+    expect((await plan(cluster)).report?.lines?.[0]).toMatch(/^The health check cannot reach agent on a1 /);
     expect((await plan(cluster, { health: { agent: 'http://{{ host }}:6003/' } })).error).toMatch(
-      /^nothing was stopped, .*: agent on a1 \(http:\/\/a1:6003\/: curl: \(7\)/,
+      /^Backend\.AI was not stopped, .*: agent on a1 \(http:\/\/a1:6003\/: curl: \(7\)/,
     );
   });
 });
 
-describe('the old release is started again', () => {
-  it('if the backup fails', async () => {
+describe('restarting the old release', () => {
+  it('restarts the old release if the backup fails', async () => {
     const cluster = clusterOf(...MINORS);
 
     const run = await (
@@ -192,23 +196,25 @@ describe('the old release is started again', () => {
     ).end();
 
     expect(run.error).toMatch(
-      /no space left.*; nothing was installed, and every component runs 24\.03\.9 again$/,
+      /no space left.*; nothing was installed, and all components are running 24\.03\.9 again$/,
     );
     expect(cluster.state).toEqual(allOf('24.3.9', 'runs'));
   });
 
-  it('if the manual steps are not done', async () => {
+  it('restarts the old release if the manual steps are not confirmed', async () => {
     const cluster = clusterOf(LAST, MAJOR);
     const answers = { 'upgrade to 24.09.0': 'yes', '24.09.0: by hand': 'no' } as const;
 
     const run = await (await playUpgrade(testBed, cluster, { release: '24.09.0', answers })).end();
 
-    expect(run.error).toMatch(/^the manual steps are not done .* every component runs 24\.03\.11 again$/);
+    expect(run.error).toMatch(
+      /^the manual steps were not confirmed .* all components are running 24\.03\.11 again$/,
+    );
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
     expect(cluster.read('status')).toEqual(['running']);
   });
 
-  it('if the run is cancelled while everything is stopped', async () => {
+  it('restarts the old release if the run is cancelled while the cluster is stopped', async () => {
     const cluster = clusterOf(LAST, { ...MAJOR, python: OTHER_PYTHON });
     const answers = { 'upgrade to 24.09.0': 'yes' } as const;
     const run = await playUpgrade(testBed, cluster, { release: '24.09.0', answers });
@@ -221,7 +227,7 @@ describe('the old release is started again', () => {
   });
 });
 
-it('completes the current upgrade, and starts no other, if the run is cancelled during it', async () => {
+it('finishes the current upgrade, but does not start the next one, if the run is cancelled', async () => {
   const cluster = clusterOf(...MINORS);
   const save =
     'echo save the database >>"$CLUSTER/acts"; until [ -e "$CLUSTER/cancelled" ]; do sleep 0.1; done';
@@ -237,8 +243,8 @@ it('completes the current upgrade, and starts no other, if the run is cancelled 
   expect(cluster.read('status')).toEqual(['running']);
 });
 
-describe('after the installation has started, a failure leaves everything stopped until the run is resumed', () => {
-  it('if packages cannot be installed, on any number of hosts', async () => {
+describe('failures after the installation has started', () => {
+  it('leaves the cluster stopped until the run is resumed if the installation fails on one or more hosts', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     const backup = ['sh', '-c', ': >"$CLUSTER/offline"'];
 
@@ -253,14 +259,14 @@ describe('after the installation has started, a failure leaves everything stoppe
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
   });
 
-  it('if a migration fails halfway', async () => {
+  it('leaves the cluster stopped until the run is resumed if a migration fails halfway', async () => {
     const cluster = clusterOf(MINORS[1], { ...LAST, revisions: [...OLD, 'r6'] });
     cluster.write('broken.r6', '');
 
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
     expect((await run.end()).error).toMatch(
-      /^Backend\.AI is completely or partly down, during the upgrade from 24\.03\.10 to 24\.03\.11 .*alembic upgrade head` on m1 failed \(exit 1\): .*disk full/,
+      /^the upgrade from 24\.03\.10 to 24\.03\.11 failed, and Backend\.AI is completely or partly down .*alembic upgrade head` on m1 failed \(exit 1\): .*disk full/,
     );
     expect(cluster.state).toEqual(allOf('24.3.11', 'stopped'));
     expect(cluster.read('db')).toEqual(OLD);
@@ -270,7 +276,7 @@ describe('after the installation has started, a failure leaves everything stoppe
     expect(cluster.read('db')).toEqual([...OLD, 'r6']);
   });
 
-  it('except for the other components, if one does not start', async () => {
+  it('keeps the other components running if one component does not start', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('a1/refuses.backendai-agent', '');
 
@@ -285,13 +291,13 @@ describe('after the installation has started, a failure leaves everything stoppe
     cluster.remove('a1/refuses.backendai-agent');
     cluster.write('a1/crashes.backendai-agent', '');
     expect((await run.resume()).error).toMatch(
-      /: not healthy in 24\.03\.11: agent on a1; see journalctl --unit backendai-agent/,
+      /: these components are unhealthy after starting 24\.03\.11: agent on a1\. For details, run journalctl --unit backendai-agent/,
     );
     cluster.remove('a1/crashes.backendai-agent');
     expect((await run.resume()).error).toBeUndefined();
   });
 
-  it('except for the other components, if one is active but does not answer', async () => {
+  it('keeps the other components running if one component starts but fails its health check', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('a1/http.6003', 'closed');
     const options = { backup: ['sh', '-c', 'echo 503 >"$HOME/http.8081"'], answerWithinSeconds: 0 };
@@ -299,13 +305,15 @@ describe('after the installation has started, a failure leaves everything stoppe
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' }, options });
 
     expect((await run.end()).error).toMatch(
-      /not healthy in 24\.03\.11: manager on m1 \(\S+ HTTP 503\); see /,
+      /unhealthy after starting 24\.03\.11: manager on m1 \(\S+ HTTP 503\)\. For details/,
     );
     cluster.remove('m1/http.8081');
-    expect((await run.resume()).report?.headline).toMatch(/Only systemd was asked about agent on a1\.$/);
+    expect((await run.resume()).report?.headline).toMatch(
+      /Only the systemd state was checked for agent on a1\.$/,
+    );
   });
 
-  it('if the database was changed in between, with a warning about the command that destroys data', async () => {
+  it('leaves the cluster stopped if the database changed after the last check, and warns that the downgrade destroys data', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     const backup = ['sh', '-c', 'cd "$CLUSTER"; echo r9 >>db; echo r9 >>history.24.3.10; echo r9 >heads'];
 
@@ -313,9 +321,7 @@ describe('after the installation has started, a failure leaves everything stoppe
 
     const { error } = await run.end();
     expect(error).toMatch(/Can't locate revision identified by 'r9'/);
-    expect(error).toMatch(
-      /DESTROYS DATA: it reverts .*after you have made sure that the backup can be restored/,
-    );
+    expect(error).toMatch(/DESTROYS DATA\. It reverts .*have made sure that the backup can be restored/);
     const [, back] = /on m1: (.*)$/.exec(error!)!;
     const { exit } = await cluster.host('m1').run(['sh', '-c', back!], { timeoutMs: 10_000 });
     expect([exit, cluster.read('db')]).toEqual([0, ['r1', 'r2']]);
@@ -324,7 +330,7 @@ describe('after the installation has started, a failure leaves everything stoppe
   });
 });
 
-describe('the migration of the database', () => {
+describe('migrating the database', () => {
   /** Revisions of the last release of 24.09; the first releases of 24.12 do not know the last two. */
   const NEWER = ['r1', 'e9e574a6e22d', 'ef9a7960d234', 'ecc9f6322be4'];
   const BEHIND = ['r1', 'e9e574a6e22d', 'r5'];
@@ -345,7 +351,7 @@ describe('the migration of the database', () => {
   });
 
   it.each([[true], [false]])(
-    'is refused before anything is stopped if it is not possible (acting: %s)',
+    'refuses an impossible migration before stopping the cluster (real run: %s)',
     async (acting) => {
       const later = { ...MAJOR, version: '24.9.4', revisions: SCATTERED, dumps: { '24.03.11': OLD } };
       const cluster = clusterOf(LAST, { version: '24.9.0', revisions: SCATTERED }, later);
@@ -353,13 +359,13 @@ describe('the migration of the database', () => {
       const { error } = await (await playUpgrade(testBed, cluster, { release: '24.09.0', acting })).end();
 
       expect(error).toBe(
-        'nothing was started: the database of 24.03.11 lacks 2 revisions that 24.09.0 has no way to add (r3 and r0). 24.09.4 can migrate it, and the line may be entered there as well: --option release=24.09.4',
+        'the upgrade was not started: the 24.03.11 database is missing 2 Alembic revisions that 24.09.0 cannot apply (r3 and r0). 24.09.4 can migrate the database, and you can upgrade to it directly with --option release=24.09.4',
       );
       expect(cluster.read('acts')).toEqual([]);
     },
   );
 
-  it('enters an intermediate line at the first release that can migrate the database', async () => {
+  it('starts an intermediate release series at the first release that can migrate the database', async () => {
     const later = { ...MAJOR, version: '24.9.4', revisions: SCATTERED, dumps: { '24.03.11': OLD } };
     const last = { version: '24.12.0', revisions: SCATTERED };
     const cluster = clusterOf(LAST, { version: '24.9.0', revisions: SCATTERED }, later, last);
@@ -372,7 +378,7 @@ describe('the migration of the database', () => {
     ]);
   });
 
-  it('that needs a downgrade is announced first, with its effect on data', async () => {
+  it('the plan announces a required database downgrade and its effect on data', async () => {
     const cluster = clusterOf(
       { version: '24.9.14', revisions: NEWER },
       { version: '24.12.0', revisions: BEHIND },
@@ -381,11 +387,11 @@ describe('the migration of the database', () => {
     const { report } = await (await playUpgrade(testBed, cluster, { release: '24.12.0', ...DRY })).end();
 
     expect(report?.lines?.[0]).toMatch(
-      /^manual step for 24\.12\.0: downgrade the database, with 24\.09\.14 still installed .* This loses no data, but it fails if/,
+      /^Manual step for 24\.12\.0: downgrade the database while 24\.09\.14 is still installed, .* The downgrade loses no data, but it fails if/,
     );
   });
 
-  it('that needs a downgrade restarts the old release if nobody did it', async () => {
+  it('restarts the old release if nobody performed the required database downgrade', async () => {
     const cluster = clusterOf(
       { version: '24.9.14', revisions: NEWER },
       { version: '24.12.0', revisions: BEHIND },
@@ -394,12 +400,12 @@ describe('the migration of the database', () => {
     const run = await (await playUpgrade(testBed, cluster, { release: '24.12.0', answers: YES })).end();
 
     expect(run.error).toMatch(
-      /^24\.12\.0 is not installed: the database of 24\.09\.14 has 2 revisions that 24\.12\.0 does not know .* every component runs 24\.09\.14 again$/,
+      /^24\.12\.0 was not installed: the 24\.09\.14 database has 2 Alembic revisions that 24\.12\.0 does not recognize .* all components are running 24\.09\.14 again$/,
     );
     expect(cluster.state).toEqual(allOf('24.9.14', 'runs'));
   });
 
-  it('that needs a downgrade continues once a person has done it', async () => {
+  it('continues the upgrade after an operator has downgraded the database', async () => {
     const cluster = clusterOf(
       { version: '24.9.14', revisions: NEWER },
       { version: '24.12.0', revisions: BEHIND },
@@ -418,14 +424,14 @@ describe('the migration of the database', () => {
     expect(cluster.state).toEqual(allOf('24.12.0', 'runs'));
   });
 
-  it('does not start if the package of the new release cannot be read', async () => {
+  it('does not start the upgrade if the package of the new release cannot be read', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('offline', '');
 
     const { error } = await (await playUpgrade(testBed, cluster)).end();
 
     expect(error).toMatch(
-      /^nothing was stopped, because it is not known whether the database can be migrated to 24\.03\.11/,
+      /^Backend\.AI was not stopped, because Nightshift could not check whether the database can be migrated to 24\.03\.11/,
     );
     expect(cluster.state).toEqual(allOf('24.3.10', 'runs'));
   });
@@ -445,10 +451,10 @@ function aWindow() {
   return { window, open: (is: boolean) => void (isOpen = is) };
 }
 
-describe('compute sessions', () => {
+describe('compute sessions during an upgrade', () => {
   const COMPUTES = ['c1 s1', 'c2 s1', 'c3'];
 
-  it('delay the upgrade, and no new ones start meanwhile', async () => {
+  it('waits for running compute sessions to end, and blocks new sessions in the meantime', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.compute(...COMPUTES);
 
@@ -456,7 +462,7 @@ describe('compute sessions', () => {
     const { notes } = await run.waits('compute sessions');
 
     expect(notes.map(({ why }) => why)).toEqual([
-      `for 2 compute sessions on a1 to end. To upgrade without waiting, which may kill them: nightshift approve ${run.id} '24.03.11: do not wait for sessions' --answer yes --reason '…'`,
+      `for 2 compute sessions on a1 to end. To upgrade without waiting, which may kill the running sessions, run: nightshift approve ${run.id} '24.03.11: do not wait for sessions' --answer yes --reason '…'`,
     ]);
     expect(cluster.read('acts')).toEqual(['sessions frozen']);
     cluster.compute();
@@ -464,7 +470,7 @@ describe('compute sessions', () => {
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
   });
 
-  it('do not delay the upgrade if a person says so', async () => {
+  it('does not wait for compute sessions if an operator approves skipping the wait', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.compute(...COMPUTES);
 
@@ -476,7 +482,7 @@ describe('compute sessions', () => {
     expect(cluster.state).toEqual(allOf('24.3.11', 'runs'));
   });
 
-  it('may start again while the window is closed, and when the run is cancelled', async () => {
+  it('accepts compute sessions again while the maintenance window is closed, and after the run is cancelled', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.compute(...COMPUTES);
     const { window, open } = aWindow();
@@ -494,7 +500,7 @@ describe('compute sessions', () => {
     expect(cluster.read('acts').slice(2)).toEqual(['sessions frozen', 'sessions running']);
   });
 
-  it('that end too late because of a freeze leave everything running', async () => {
+  it('leaves the cluster running if a Nightshift freeze delays the upgrade until too little of the window remains', async () => {
     const cluster = clusterOf(...MINORS);
     cluster.compute(...COMPUTES);
     const { window, open } = aWindow();
@@ -508,13 +514,13 @@ describe('compute sessions', () => {
     await run.setMode('');
 
     expect((await run.end()).error).toMatch(
-      /^it is too late to stop Backend\.AI: outside the window nightly.*; nothing was installed, and every component runs 24\.03\.9 again$/,
+      /^Backend\.AI was not stopped, because the upgrade would not finish within the maintenance window: outside the window nightly.*; nothing was installed, and all components are running 24\.03\.9 again$/,
     );
     expect(cluster.read('acts').filter((act) => act.startsWith('stop '))).toEqual([]);
     expect(cluster.read('status')).toEqual(['running']);
   });
 
-  it('that start just before the stop are waited for, too', async () => {
+  it('also waits for a compute session that starts just before the cluster is stopped', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     const deathAt = ({ key }: DeathPoint) => {
       if (key === '24.03.11: look again') cluster.compute('c1 s1');
@@ -529,18 +535,20 @@ describe('compute sessions', () => {
     expect((await run.end()).error).toBeUndefined();
   });
 
-  it('stay refused if they were refused before the upgrade', async () => {
+  it('keeps the manager frozen if it was already frozen before the upgrade', async () => {
     const cluster = clusterOf(MINORS[1], LAST);
     cluster.write('status', 'frozen');
 
     const run = await playUpgrade(testBed, cluster, { answers: { 'upgrade to 24.03.11': 'yes' } });
 
-    expect((await run.end()).report?.headline).toMatch(/refuses new compute sessions, as before\.$/);
+    expect((await run.end()).report?.headline).toMatch(
+      /still refusing new compute sessions, as it was before the upgrade\.$/,
+    );
     expect(cluster.read('status')).toEqual(['frozen']);
   });
 });
 
-it('works over SSH', async () => {
+it('upgrades Backend.AI over a real SSH connection', async () => {
   const cluster = clusterOf(LAST, MAJOR);
   const sshd = await startSshd();
   try {

@@ -115,7 +115,7 @@ async function keep({ body }: StreamedResponse, file: string): Promise<string> {
     for await (const chunk of unpacked(body)) {
       bytes += chunk.length;
       if (bytes > MOST_BYTES)
-        throw new SourceError(`it is larger than ${MOST_BYTES / 1024 ** 3} GiB unpacked`, {
+        throw new SourceError(`the uncompressed archive is larger than ${MOST_BYTES / 1024 ** 3} GiB`, {
           retryable: false,
         });
       hash.update(chunk);

@@ -139,9 +139,12 @@ async function readMails(
     if (mails.length === limits.most) break;
   }
   if (mails.length === 0 && from === 0 && !(await isBlank(file)))
-    throw new SourceError('not an mbox file: it does not begin with a `From …` line that has a date', {
-      retryable: false,
-    });
+    throw new SourceError(
+      'the file is not in mbox format: its first line is not a `From …` line with a date',
+      {
+        retryable: false,
+      },
+    );
   return mails;
 }
 

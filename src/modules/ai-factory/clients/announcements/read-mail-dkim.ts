@@ -40,7 +40,7 @@ export async function readDkim(
     };
   } catch (error) {
     return {
-      dkim: [{ domain: 'unknown', result: 'none', why: `cannot be checked: ${messageOf(error)}` }],
+      dkim: [{ domain: 'unknown', result: 'none', why: `the check failed: ${messageOf(error)}` }],
       arc: 'none',
     };
   }
@@ -52,7 +52,7 @@ function resultOf(result: DKIMResult): DkimAndArc['dkim'][number][] {
   const why = status.comment;
   // Anybody can append text after the signed part (RFC 6376, 8.2).
   if (status.result === 'pass' && isPartial(result))
-    return [{ domain, result: 'fail', why: 'it covers only part of the text' }];
+    return [{ domain, result: 'fail', why: 'the signature covers only part of the text' }];
   return [
     {
       domain,
@@ -76,7 +76,7 @@ function withTimeLimit(resolve: DnsAnswers): DnsAnswers {
   const until = Date.now() + MOST_DNS_MS;
   return async (name, type) => {
     if (Date.now() < until) return resolve(name, type);
-    throw Object.assign(new Error('looking up its keys took too long'), { code: 'ETIMEOUT' });
+    throw Object.assign(new Error('the DNS lookup of the DKIM keys timed out'), { code: 'ETIMEOUT' });
   };
 }
 

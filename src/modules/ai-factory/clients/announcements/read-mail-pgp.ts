@@ -84,7 +84,7 @@ async function verifyInline(part: MimePart, keys: Keys): Promise<PgpProof> {
 /** @throws errors of this machine, such as a lack of memory, which say nothing about the mail */
 function unreadable(error: unknown): PgpProof {
   if (isSystemError(error)) throw error;
-  return { state: 'bad', why: 'its PGP signature cannot be read' };
+  return { state: 'bad', why: 'the PGP signature of the mail cannot be read' };
 }
 
 /** One good signature by a pinned key is enough; other signatures do not matter. */
@@ -104,12 +104,12 @@ async function verdictOf(
   if (isPinned)
     return {
       state: 'bad',
-      why: 'its PGP signature is not valid: the text was changed, or the key had expired',
+      why: 'the PGP signature of the mail is not valid: the text was changed, or the key had expired',
     };
   const known = others.find((each) => signatures.some(({ keyID }) => each.getKeys(keyID).length > 0));
   const [first] = signatures;
   const id = known ? fingerprintOf(known) : (first?.keyID.toHex().toUpperCase() ?? 'unknown');
-  return { state: 'stranger', why: `signed with the PGP key ${id}, which is not pinned` };
+  return { state: 'stranger', why: `the mail is signed with the PGP key ${id}, which is not a trusted key` };
 }
 
 async function readKeys({ keys, fingerprints }: Channel['pgp']): Promise<Keys> {

@@ -70,7 +70,8 @@ const Feed = z.union([
  * only the predefined entities of XML are expanded.
  */
 export function readNewsFeed(xml: string): NewsEntry[] {
-  if (/<!(DOCTYPE|ENTITY)/i.test(xml)) throw new Error('it declares XML entities, which is not allowed');
+  if (/<!(DOCTYPE|ENTITY)/i.test(xml))
+    throw new Error('the feed declares XML entities, which are not allowed');
   const parser = new XMLParser({
     ignoreAttributes: false,
     attributeNamePrefix: '@',
@@ -79,7 +80,7 @@ export function readNewsFeed(xml: string): NewsEntry[] {
     isArray: (_name, _path, _isLeaf, isAttribute) => !isAttribute,
   });
   const parsed = Feed.safeParse(parser.parse(xml, true));
-  if (!parsed.success) throw new Error('not a feed: neither RSS nor Atom');
+  if (!parsed.success) throw new Error('the document is not an RSS or Atom feed');
   const entries = parsed.data.map(entryOf).filter(({ id }) => id !== '');
   // Feeds list the newest entry first, so entries of the same date are reversed, too.
   return entries.toReversed().toSorted((a, b) => compareText(a.date ?? '', b.date ?? ''));

@@ -37,7 +37,7 @@ async function read(mirror: Mirror, place: URL, signal: AbortSignal): Promise<st
     if (status !== 200) {
       // A page may be published after the mail that links to it.
       const retryable = status >= 500 || [404, 408, 425, 429].includes(status);
-      throw new SourceError(`the server returned ${status}`, { retryable });
+      throw new SourceError(`the server returned HTTP ${status}`, { retryable });
     }
     return await readBody(answer, MOST_CHARACTERS);
   } finally {

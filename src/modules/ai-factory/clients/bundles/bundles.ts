@@ -228,7 +228,7 @@ function fetched(
 }
 
 function absent({ version, url }: BundleRequest): AbsentBundle {
-  const why = `${formatUrl(new URL(url))} is not available yet; mirrors may be hours behind the mail`;
+  const why = `${formatUrl(new URL(url))} is not available yet; a mirror can take hours to receive an announced release`;
   return { version, state: 'absent', why, againInMs: LAG_MS };
 }
 
@@ -260,7 +260,7 @@ function assertSameRelease(root: string, version: string, { bundle }: Channel): 
   const pattern = bundle.replace(/\.t(?:ar\.)?gz$/, '');
   const inside = versionInName(pattern, root);
   if (inside !== undefined && inside !== version)
-    throw new ArchiveRefused('other-version', `it contains release ${inside}`);
+    throw new ArchiveRefused('other-version', `the archive contains a different release, ${inside}`);
 }
 
 /** Deletes the archive and stores only the reason. */
@@ -284,10 +284,12 @@ async function deliver(
   const permanentError = (why: string) =>
     new BundleError(`the bundle ${version} ${why}`, { retryable: false });
   if (delivery === undefined)
-    throw permanentError('cannot be delivered: announcements.bundles.deliver is not configured');
+    throw permanentError(
+      'cannot be copied to the bastion, because announcements.bundles.deliver is not configured',
+    );
   const record = await store.read(version);
   if (record?.file === undefined || record.state !== 'verified')
-    throw permanentError('is not verified, so it is not delivered');
+    throw permanentError('is not verified, so it cannot be copied to the bastion');
   const path = join(store.folder(version), record.file);
   const { sha256, bytes } = record;
   const there = await delivery.put({ path, name: record.file, sha256, bytes }, progress, signal);

@@ -138,9 +138,12 @@ async function handleResponse(
 async function receive(total: number | undefined, { url, part, answer, fetching }: Transfer): Promise<void> {
   const { progress, maxBytes } = fetching;
   const tooLong = (bytes: number) =>
-    new BundleError(`${formatUrl(url)} has at least ${bytes} bytes; ${maxBytes} are allowed`, {
-      retryable: false,
-    });
+    new BundleError(
+      `${formatUrl(url)} is too large: it has at least ${bytes} bytes, and the limit is ${maxBytes}`,
+      {
+        retryable: false,
+      },
+    );
   try {
     if ((total ?? 0) > maxBytes) throw tooLong(total ?? 0);
     progress(part.bytes, total);
@@ -159,7 +162,9 @@ async function receive(total: number | undefined, { url, part, answer, fetching 
     await part.settle();
   }
   if (total !== undefined && part.bytes !== total)
-    throw Object.assign(new Error(`it ended after ${part.bytes} of ${total} bytes`), { code: 'ECONNRESET' });
+    throw Object.assign(new Error(`the download stopped after ${part.bytes} of ${total} bytes`), {
+      code: 'ECONNRESET',
+    });
 }
 
 async function assertRoom(
@@ -170,7 +175,7 @@ async function assertRoom(
   const needed = total - part.bytes + UNPACKED_FACTOR * total + reserve;
   const free = await freeBytes(part.folder);
   if (free >= needed) return;
-  const why = `the disk of ${part.folder} has ${inGib(free)} free; downloading and unpacking needs ${inGib(needed)}`;
+  const why = `the disk that holds ${part.folder} has ${inGib(free)} free, but downloading and unpacking the bundle needs ${inGib(needed)}`;
   throw new BundleError(why, { retryable: true, againInMs: HOUR_MS });
 }
 
@@ -192,5 +197,5 @@ function inGib(bytes: number): string {
 function diskError(error: unknown, file: string): unknown {
   const code = codeOf(error);
   if (error instanceof BundleError || (code !== 'ENOSPC' && code !== 'EDQUOT')) return error;
-  return new BundleError(`the disk of ${dirname(file)} is full`, { retryable: true, cause: error });
+  return new BundleError(`the disk that holds ${dirname(file)} is full`, { retryable: true, cause: error });
 }

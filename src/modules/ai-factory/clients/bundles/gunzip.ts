@@ -57,7 +57,10 @@ async function* checked(
       unpacked += chunk.length;
       const most = Math.max(budget.ratioFrom, gunzip.bytesWritten * budget.ratio);
       if (unpacked > most)
-        throw new ArchiveRefused('ratio', `it unpacks to more than ${budget.ratio} times its size`);
+        throw new ArchiveRefused(
+          'ratio',
+          `the archive expands to more than ${budget.ratio} times its compressed size`,
+        );
       tarChecker.push(chunk);
       onPacked?.(gunzip.bytesWritten, size);
       yield chunk;
@@ -79,23 +82,23 @@ function notGzip(magic: Buffer): ArchiveRefused {
   const kind = kinds.find(([bytes]) => magic.toString('hex') === bytes)?.[1];
   return new ArchiveRefused(
     'not-gzip',
-    `it is not compressed with gzip${kind === undefined ? '' : `, but with ${kind}`}`,
+    `the archive is not compressed with gzip${kind === undefined ? '' : `, but with ${kind}`}`,
   );
 }
 
 /** Turns zlib's errors into `ArchiveRefused`; other errors stay unchanged. */
 function refusalOf(error: unknown): unknown {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  if (code === 'Z_BUF_ERROR') return new ArchiveRefused('truncated', 'its end is missing');
+  if (code === 'Z_BUF_ERROR') return new ArchiveRefused('truncated', 'the archive is truncated');
   // The file does begin with a gzip header, so this is data after the first gzip member.
   if (error instanceof Error && error.message === 'incorrect header check') return dataBehind();
   if (code === 'Z_DATA_ERROR' || code === 'Z_NEED_DICT')
-    return new ArchiveRefused('corrupt', `it is damaged (${(error as Error).message})`);
+    return new ArchiveRefused('corrupt', `the archive is damaged (${(error as Error).message})`);
   return error;
 }
 
 function dataBehind(): ArchiveRefused {
-  return new ArchiveRefused('data-after-end', 'there is extra data after the compressed data');
+  return new ArchiveRefused('data-after-end', 'the archive has extra data after the end of the gzip stream');
 }
 
 export function asStream(chunks: AsyncIterable<Buffer>): Readable {

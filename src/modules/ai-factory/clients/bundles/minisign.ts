@@ -39,14 +39,14 @@ export async function verifyMinisign(
   const id = bytes.subarray(ID.from, ID.to);
   const key = pinned.map(keyIn).find((key) => key?.subarray(ID.from, ID.to).equals(id));
   if (key === undefined) {
-    const why = `${signed.name} is signed with the minisign key ${formatId(id)}, which is not pinned`;
+    const why = `${signed.name} is signed with the minisign key ${formatId(id)}, which is not a trusted key`;
     return { state: 'stranger', why };
   }
   const publicKey = publicKeyOf(key.subarray(ID.to));
   const own = bytes.subarray(ID.to);
   const said = Buffer.from(comment.slice(TRUSTED.length));
   if (!verify(null, Buffer.concat([own, said]), publicKey, global))
-    return bad('has a trusted comment that was changed');
+    return bad('is not valid, because its "trusted comment" line was modified');
   if (kind === 'Ed' && signed.bytes > MOST_WHOLE)
     return bad('is in the legacy format, which is supported for small files only');
   const message = kind === 'ED' ? await digestOf(signed) : await wholeOf(signed);

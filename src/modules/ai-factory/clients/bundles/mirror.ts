@@ -91,8 +91,9 @@ export function formatUrl(url: URL): string {
 
 function whyNotAllowed(url: URL, allowed: ReadonlySet<string>): string | undefined {
   const { protocol, host, hostname } = url;
-  if (protocol !== 'https:') return `${protocol}//${host} is not https`;
-  if (url.username !== '' || url.password !== '') return `the link to ${host} has a user or password in it`;
+  if (protocol !== 'https:') return `${protocol}//${host} does not use https`;
+  if (url.username !== '' || url.password !== '')
+    return `the link to ${host} contains a user name or password`;
   // With a bare address, neither the certificate nor the resolver can be checked against a name.
   if (isIP(hostname.replaceAll(/[[\]]/g, '')) !== 0) return `${host} is an IP address, not a host name`;
   if (!allowed.has(host)) return `${host} is not one of the allowed hosts`;
@@ -101,7 +102,7 @@ function whyNotAllowed(url: URL, allowed: ReadonlySet<string>): string | undefin
 
 function nextHop(from: URL, location: string | undefined): URL {
   const next = location === undefined ? null : URL.parse(location, from.href);
-  if (next === null) throw new LinkRefused(`${from.host} redirects without saying where to`);
+  if (next === null) throw new LinkRefused(`${from.host} sent a redirect without a valid Location header`);
   return next;
 }
 
@@ -139,7 +140,7 @@ export function networkError(error: unknown, url: URL): Error {
   const why = isTlsError(error) ? `its certificate is not trusted (${code})` : messageOf(error) || code;
   const retryable =
     !isTlsError(error) && (isRetryable(error) || code === 'ENOTFOUND' || code.startsWith('HPE_'));
-  return new BundleError(`${url.host} cannot be read: ${why}`, { retryable, away: true, cause: error });
+  return new BundleError(`cannot download from ${url.host}: ${why}`, { retryable, away: true, cause: error });
 }
 
 /** The proxy resolves the name itself. Behind one, public names often do not resolve here, which is no error. */
@@ -158,8 +159,11 @@ export async function allowedAddresses(
   const addresses = given === undefined ? await resolve(host) : [given];
   const inside = addresses.find((address) => address !== given && !isPublicAddress(address));
   if (inside !== undefined)
-    throw new LinkRefused(`${host} has the address ${inside}, which is not a public one`);
-  if (addresses.length === 0) throw Object.assign(new Error(`${host} has no address`), { code: 'ENOTFOUND' });
+    throw new LinkRefused(
+      `${host} resolves to ${inside}, which is not a public address. If this is your own mirror, add it to announcements.mirrors.addresses`,
+    );
+  if (addresses.length === 0)
+    throw Object.assign(new Error(`${host} does not resolve to an IP address`), { code: 'ENOTFOUND' });
   return addresses.map((address) => ({ address, family: isIP(address) }));
 }
 

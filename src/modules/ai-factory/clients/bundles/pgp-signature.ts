@@ -61,7 +61,7 @@ async function verdictOf(
     for (const { keyID, verified } of signatures) {
       const key = keys.find((key) => key.getKeys(keyID).length > 0);
       if (key === undefined) {
-        const why = `${signed.name} is signed with the PGP key ${keyID.toHex().toUpperCase()}, which is not pinned`;
+        const why = `${signed.name} is signed with the PGP key ${keyID.toHex().toUpperCase()}, which is not a trusted key`;
         verdict ??= { state: 'stranger', why };
         continue;
       }

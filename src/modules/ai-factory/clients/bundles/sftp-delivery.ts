@@ -76,11 +76,14 @@ export function sftpDelivery({ ssh, host, dir }: SftpSettings): Delivery {
       const arrived = await hashOf(part, signal);
       if (arrived !== archive.sha256) {
         await run(['rm', '-f', '--', part], signal);
-        throw new BundleError(`${host}: ${archive.name} arrived damaged and was removed`, {
-          retryable: true,
-        });
+        throw new BundleError(
+          `${host}: the uploaded copy of ${archive.name} had the wrong checksum and was removed`,
+          {
+            retryable: true,
+          },
+        );
       }
-      await mustDo(run(['sync', '--', part], signal), `${host}: cannot sync ${part} to the disk`);
+      await mustDo(run(['sync', '--', part], signal), `${host}: cannot flush ${part} to disk`);
       // `mv -n` keeps a file that appeared in the meantime, and may exit with 0 all the same, so check the result.
       await mustDo(run(['mv', '-n', '--', part, path], signal), `${host}: cannot rename ${part} to ${path}`);
       if ((await hashOf(path, signal)) === archive.sha256) return path;
@@ -103,7 +106,7 @@ async function sftpOn({ client, to }: SshConnection, signal: AbortSignal): Promi
     return await unlessAborted(signal, opened.promise);
   } catch (error) {
     signal.throwIfAborted();
-    throw new BundleError(`${to.name} offers no SFTP: ${messageOf(error)}`, {
+    throw new BundleError(`cannot open an SFTP session on ${to.name}: ${messageOf(error)}`, {
       retryable: false,
       cause: error,
     });
@@ -130,7 +133,10 @@ async function put(
   } catch (error) {
     signal.throwIfAborted();
     const why = `the upload of ${archive.name} to ${connection.to.name} failed: ${messageOf(error)}`;
-    throw new BundleError(`${why} (is its disk full?)`, { retryable: true, cause: error });
+    throw new BundleError(`${why} (check whether the disk on that host is full)`, {
+      retryable: true,
+      cause: error,
+    });
   } finally {
     connection.client.off('close', onClose);
   }
@@ -142,5 +148,5 @@ async function mustDo(running: Promise<CommandResult>, what: string): Promise<vo
 }
 
 function lastLine(text: string): string {
-  return text.trim().split('\n').at(-1)?.slice(0, 200) || 'no reason given';
+  return text.trim().split('\n').at(-1)?.slice(0, 200) || 'the command printed no error message';
 }

@@ -34,12 +34,16 @@ export class StrictTarChecker {
   /** Call at the end of the stream. */
   end(): void {
     if (this.#expect === 'end') {
-      if (this.#zeroBlocks < 2) throw new ArchiveRefused('no-end-mark', 'its end marker is cut off');
+      if (this.#zeroBlocks < 2)
+        throw new ArchiveRefused('no-end-mark', 'the end-of-archive marker is incomplete');
       return;
     }
     const isCut = this.#filled > 0 || this.#expect !== 'header' || this.#extensions.size > 0;
-    if (isCut) throw new ArchiveRefused('truncated', 'it ends in the middle of a member');
-    throw new ArchiveRefused('no-end-mark', 'it has no end marker, so its end may be missing');
+    if (isCut) throw new ArchiveRefused('truncated', 'the archive ends in the middle of an entry');
+    throw new ArchiveRefused(
+      'no-end-mark',
+      'the archive has no end-of-archive marker, so it may be truncated',
+    );
   }
 
   #take(chunk: Buffer): number {
@@ -63,9 +67,13 @@ export class StrictTarChecker {
     const block = this.#block;
     const isZero = block.every((byte) => byte === 0);
     if (this.#expect === 'end' && !isZero)
-      throw new ArchiveRefused('data-after-end', 'there is extra data after its end');
+      throw new ArchiveRefused(
+        'data-after-end',
+        'the archive has extra data after its end-of-archive marker',
+      );
     if (isZero) {
-      if (this.#extensions.size > 0) throw ambiguous('an extension header at its end belongs to no member');
+      if (this.#extensions.size > 0)
+        throw ambiguous('the archive ends with an extended header that belongs to no entry');
       this.#expect = 'end';
       this.#zeroBlocks += 1;
       return;
@@ -76,7 +84,10 @@ export class StrictTarChecker {
         .toString('latin1')
         .startsWith('ustar')
     )
-      throw new ArchiveRefused('not-tar', 'it is not a tar archive in a current format (no ustar header)');
+      throw new ArchiveRefused(
+        'not-tar',
+        'the file is not a tar archive in a supported format (it has no ustar header)',
+      );
     const type = String.fromCharCode(block[FIELD.type] || 48);
     const size = sizeIn(block.subarray(...FIELD.size));
     if ('xgLK'.includes(type)) this.#beginExtension(type, size);
@@ -86,7 +97,7 @@ export class StrictTarChecker {
   #beginExtension(type: string, size: number): void {
     const kind = type === 'x' || type === 'g' ? type : 'long name';
     if (this.#extensions.has(kind) || size > LONGEST_EXTENSION || size === 0)
-      throw ambiguous('a member has an extension header twice, or of an invalid length');
+      throw ambiguous('an archive entry has an extended header that is duplicated or has an invalid length');
     this.#type = type;
     this.#text = [];
     this.#left = size;
@@ -102,7 +113,8 @@ export class StrictTarChecker {
     const text = Buffer.concat(this.#text);
     if (this.#type === 'g') {
       const steering = paxRecords(text).find(([key]) => STEERING.test(key));
-      if (steering !== undefined) throw ambiguous(`it sets ${steering[0]} for all members at once`);
+      if (steering !== undefined)
+        throw ambiguous(`a global header in the archive sets ${steering[0]} for all entries`);
       return;
     }
     this.#extensions.set(this.#type === 'x' ? 'x' : 'long name', text);
@@ -115,13 +127,17 @@ export class StrictTarChecker {
     const steering = records.filter(([key]) => STEERING.test(key));
     const sparse = steering.find(([key]) => key.startsWith('GNU.sparse'));
     if (sparse !== undefined || type === 'S')
-      throw new ArchiveRefused('sparse', 'a file in it has holes (GNU sparse)');
-    if (new Set(records.map(([key]) => key)).size < records.length) throw ambiguous('a record occurs twice');
-    if (hasLongName && steering.some(([key]) => key === 'path')) throw ambiguous('a member has two names');
+      throw new ArchiveRefused('sparse', 'the archive contains a GNU sparse file, which is not supported');
+    if (new Set(records.map(([key]) => key)).size < records.length)
+      throw ambiguous('an extended header contains the same field twice');
+    if (hasLongName && steering.some(([key]) => key === 'path'))
+      throw ambiguous('an archive entry has two names');
     const isLink = type === '1' || type === '2';
     if (steering.some(([key]) => key === 'hdrcharset' || (key === 'linkpath' && !isLink)))
-      throw ambiguous('a record sets a link target or character set that does not belong to the member');
-    if (type === 'N') throw ambiguous('a long name in it is in an obsolete format');
+      throw ambiguous(
+        'an extended header sets a link target or character set that does not apply to its entry',
+      );
+    if (type === 'N') throw ambiguous('the archive stores a long file name in an obsolete format');
     assertNameEnds(this.#block);
     const size = this.#agreedSize(headerSize, steering.find(([key]) => key === 'size')?.[1]);
     this.#left = Math.ceil(size / BLOCK) * BLOCK;
@@ -133,7 +149,7 @@ export class StrictTarChecker {
     if (record === undefined || record === String(headerSize)) return headerSize;
     const size = /^\d{1,15}$/.test(record) ? Number(record) : Number.NaN;
     if (size > MOST_OCTAL) return size;
-    throw ambiguous('a member has two sizes');
+    throw ambiguous('an archive entry has two different sizes');
   }
 }
 
@@ -146,7 +162,7 @@ function sizeIn(field: Buffer): number {
     const digits = /^ *([0-7]{0,12})[ \0]*$/.exec(field.toString('latin1'))?.[1];
     if (digits !== undefined) return digits === '' ? 0 : Number.parseInt(digits, 8);
   }
-  throw ambiguous('a size in it is not a number');
+  throw ambiguous('the size of an archive entry is not a number');
 }
 
 /** Refuses data after the NUL that ends a name: other programs may read it as part of the name. */
@@ -154,7 +170,10 @@ function assertNameEnds(block: Buffer): void {
   const [from, to] = FIELD.name;
   const end = block.indexOf(0, from);
   if (end < to && block.subarray(end, to).some((byte) => byte !== 0))
-    throw new ArchiveRefused('control-character', 'a name in it continues after its end');
+    throw new ArchiveRefused(
+      'control-character',
+      'the name of an archive entry has data after its terminating NUL byte',
+    );
 }
 
 /** Parses PAX records: `27 path=…\n`. */
@@ -167,7 +186,7 @@ function paxRecords(text: Buffer): (readonly [key: string, value: string])[] {
     const record = text.subarray(at + (digits ?? '').length + 1, at + length).toString('utf8');
     const equals = record.indexOf('=');
     if (digits === undefined || at + length > text.length || equals < 1 || !record.endsWith('\n'))
-      throw ambiguous('a record that describes a member cannot be read');
+      throw ambiguous('the extended header of an archive entry cannot be parsed');
     records.push([record.slice(0, equals), record.slice(equals + 1, -1)]);
     at += length;
   }
@@ -175,5 +194,8 @@ function paxRecords(text: Buffer): (readonly [key: string, value: string])[] {
 }
 
 function ambiguous(why: string): ArchiveRefused {
-  return new ArchiveRefused('ambiguous-header', `${why}; tar programs would read it differently`);
+  return new ArchiveRefused(
+    'ambiguous-header',
+    `${why}, so different tar programs could unpack different files`,
+  );
 }

@@ -156,7 +156,7 @@ class Writer {
     if (!this.hashes.has(path)) return false;
     const bytes = await readFile(join(this.#folder, path));
     if (bytes.length > LONGEST_SUMS)
-      throw new ArchiveRefused('inner-checksum', `the ${INNER_SUMS} in it is too long`);
+      throw new ArchiveRefused('inner-checksum', `the ${INNER_SUMS} file in the bundle is too large`);
     checkBundleSums(bytes.toString('utf8'), root, this.hashes);
     return true;
   }
@@ -224,9 +224,12 @@ async function removeEmpty(folder: string, last: string): Promise<void> {
 }
 
 function noRoom(folder: string): BundleError {
-  return new BundleError(`not enough free space to unpack it on the disk of ${dirname(folder)}`, {
-    retryable: true,
-  });
+  return new BundleError(
+    `the disk that holds ${dirname(folder)} does not have enough free space to unpack the bundle`,
+    {
+      retryable: true,
+    },
+  );
 }
 
 function explained(error: unknown, place: { file: string; folder: string; isCreatedHere: boolean }): unknown {
@@ -234,12 +237,12 @@ function explained(error: unknown, place: { file: string; folder: string; isCrea
   const code = codeOf(error);
   if (code === 'ENOSPC' || code === 'EDQUOT') return noRoom(place.folder);
   if (code === 'EEXIST' && !place.isCreatedHere) {
-    const why = `${place.folder}.partial exists: another process is unpacking there, or was stopped; if none is running, remove it`;
+    const why = `${place.folder}.partial already exists. Another process is unpacking a bundle there, or was interrupted. If no such process is running, remove that folder`;
     return new BundleError(why, { retryable: false });
   }
   if (error instanceof Error && error.message.startsWith('Invalid tar header'))
-    return new ArchiveRefused('not-tar', 'a header in it is damaged, or it is not a tar archive');
+    return new ArchiveRefused('not-tar', 'the file has a damaged tar header, or is not a tar archive');
   if (error instanceof Error && error.message === 'Unexpected end of data')
-    return new ArchiveRefused('truncated', 'it ends in the middle of a member');
+    return new ArchiveRefused('truncated', 'the archive ends in the middle of an entry');
   return error;
 }

@@ -13,8 +13,8 @@ async function read(raw: Uint8Array): Promise<Announcement> {
   return readAnnouncement(await reader({ raw }), channel);
 }
 
-describe('any bytes', () => {
-  it('can be parsed as a mail, and lead to no forbidden host', async () => {
+describe('parsing arbitrary bytes as a mail', () => {
+  it('parses arbitrary bytes as a mail without ever returning a link to an untrusted host', async () => {
     const piece = fc.oneof(
       fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)),
       fc
@@ -54,7 +54,7 @@ describe('any bytes', () => {
     );
   });
 
-  it('from any part of a valid mail can be parsed, always with the same result', async () => {
+  it('parses any fragment of a valid mail, and gives the same result each time', async () => {
     const whole = mail({ body: releaseText('2.4.9') });
 
     await fc.assert(
@@ -67,11 +67,11 @@ describe('any bytes', () => {
   });
 });
 
-describe('an id', () => {
+describe('message IDs', () => {
   /** C1 controls in one and two bytes, escape, right-to-left override, and invisible characters. */
   const steering = Buffer.from(`\u009b31m\u001b[2J\u202egpj\u200b`);
 
-  it('with control characters is ignored, in mails and in feeds', async () => {
+  it('ignores a mail or feed entry ID that contains control characters', async () => {
     const raw = mail({ fields: { 'Message-ID': null }, body: releaseText('2.4.9') });
     const ids = [Buffer.from([0x9b]), steering].map((bytes) =>
       Buffer.concat([Buffer.from('Message-ID: <a'), bytes, Buffer.from('@b.example>\n'), raw]),
@@ -90,8 +90,8 @@ describe('an id', () => {
 const LONG = 700_000;
 const long = (text: string) => text.repeat(Math.ceil(LONG / text.length));
 
-describe('a large mail', () => {
-  it('with 12,000 links still yields the right one', async () => {
+describe('very large mails', () => {
+  it('finds the bundle link in a mail with 12,000 links', async () => {
     const links = Array.from(
       { length: 12_000 },
       (_, i) => `https://host${i}.evil.example/ai-factory-2.4.9.tar.gz`,
@@ -106,7 +106,7 @@ describe('a large mail', () => {
     expect(told.why.length).toBeLessThan(1000);
   });
 
-  it('with an endless list of CVEs yields only a limited number', async () => {
+  it('limits the number of CVEs that are taken from one mail', async () => {
     const all = Array.from({ length: 40_000 }, (_, n) => `CVE-2026-${10_000 + n}`);
     const { kind, cves } = await read(mail({ body: `${releaseText('2.4.9')}\n${all.join(' ')}\n` }));
 
@@ -114,33 +114,36 @@ describe('a large mail', () => {
   });
 
   it.each([
-    ['a header of one line', () => mail({ fields: { 'X-Long': long('a') }, body: releaseText('2.4.9') })],
     [
-      'a header of many lines',
+      'a header on one long line',
+      () => mail({ fields: { 'X-Long': long('a') }, body: releaseText('2.4.9') }),
+    ],
+    [
+      'a header folded over many lines',
       () => mail({ fields: { 'X-Long': long('a\n\t') }, body: releaseText('2.4.9') }),
     ],
     [
-      'a header of many fields',
+      'many header fields',
       () => Buffer.concat([Buffer.from(long('X: y\n')), mail({ body: releaseText('2.4.9') })]),
     ],
     ['a long subject', () => mail({ subject: long('AI Factory 2.4.9 '), body: releaseText('2.4.9') })],
     ['encoded words', () => mail({ subject: long('=?utf-8?Q?a?= '), body: releaseText('2.4.9') })],
     ['many senders', () => mail({ fields: { From: long('a@b.example, ') }, body: releaseText('2.4.9') })],
-    ['brackets behind a link', () => mail({ body: `${bundle('2.4.9')}${long(')')}` })],
+    ['many brackets after a link', () => mail({ body: `${bundle('2.4.9')}${long(')')}` })],
     ['dashes', () => mail({ body: long('-') })],
-    ['a row of numbers', () => mail({ body: long('1.') })],
-    ['a row of digits and letters', () => mail({ body: long('0123456789abcdef') })],
-    ['almost checksums', () => mail({ body: long(`SHA256 (${'a'.repeat(100)}`) })],
+    ['a long sequence of numbers', () => mail({ body: long('1.') })],
+    ['a long sequence of digits and letters', () => mail({ body: long('0123456789abcdef') })],
+    ['strings that resemble checksums', () => mail({ body: long(`SHA256 (${'a'.repeat(100)}`) })],
     ['blanks', () => mail({ body: long(' \t') })],
     ['blank lines', () => mail({ body: long('\n') })],
     ['quotes', () => mail({ body: long('> ') })],
-    ['almost withdrawn', () => mail({ body: long('2.4.9 is ') })],
-    ['a scheme without an end', () => mail({ body: long('https:') })],
-    ['almost links', () => mail({ body: long('a+.-://') })],
+    ['phrases that resemble a withdrawal', () => mail({ body: long('2.4.9 is ') })],
+    ['an endless URL scheme', () => mail({ body: long('https:') })],
+    ['strings that resemble links', () => mail({ body: long('a+.-://') })],
     ['boundaries', () => mail({ type: 'multipart/mixed; boundary=b', body: long('--b\n') })],
-    ['boundaries that are none', () => mail({ type: 'multipart/mixed; boundary=b', body: long('--bb') })],
+    ['false MIME boundaries', () => mail({ type: 'multipart/mixed; boundary=b', body: long('--bb') })],
     [
-      'parts within parts',
+      'deeply nested MIME parts',
       () =>
         mail({
           type: 'multipart/mixed; boundary=b',
@@ -148,7 +151,7 @@ describe('a large mail', () => {
         }),
     ],
     [
-      'digests within digests',
+      'deeply nested digests',
       () =>
         mail({
           type: 'multipart/digest; boundary=b',
@@ -176,7 +179,7 @@ describe('a large mail', () => {
         }),
     ],
     [
-      'mails of a digest',
+      'a digest with many mails',
       () =>
         mail({
           subject: 'Digest',
@@ -184,17 +187,20 @@ describe('a large mail', () => {
           body: `${'-'.repeat(70)}\n${long(`From: a@b.example\n\nx\n${'-'.repeat(30)}\n`)}`,
         }),
     ],
-    ['elements within elements', () => mail({ type: 'text/html', body: long('<div>') })],
-    ['ends of elements', () => mail({ type: 'text/html', body: long('</div>') })],
-    ['comments without an end', () => mail({ type: 'text/html', body: long('<!--') })],
+    ['deeply nested HTML elements', () => mail({ type: 'text/html', body: long('<div>') })],
+    ['many HTML closing tags', () => mail({ type: 'text/html', body: long('</div>') })],
+    ['unterminated HTML comments', () => mail({ type: 'text/html', body: long('<!--') })],
     ['entities', () => mail({ type: 'text/html', body: long('&amp;&#x;') })],
-    ['a style', () => mail({ type: 'text/html', body: `<p style="${long('font-size: 0')}">x</p>` })],
-    ['signatures that begin', () => mail({ body: long('-----BEGIN PGP SIGNED MESSAGE-----\n') })],
     [
-      'verdicts of servers',
+      'a long style attribute',
+      () => mail({ type: 'text/html', body: `<p style="${long('font-size: 0')}">x</p>` }),
+    ],
+    ['unterminated PGP signatures', () => mail({ body: long('-----BEGIN PGP SIGNED MESSAGE-----\n') })],
+    [
+      'long Authentication-Results headers',
       () => mail({ fields: { 'Authentication-Results': `mx.bastion.example${long('; dkim=pass (')}` } }),
     ],
-  ])('of %s is read to its end within the patience of a test', { timeout: 15_000 }, async (_, raw) => {
+  ])('finishes reading a very large mail that contains %s', { timeout: 15_000 }, async (_, raw) => {
     const told = await read(raw());
 
     expect(['release', 'digest', 'ignore', 'reject', 'withdrawal']).toContain(told.kind);

@@ -20,8 +20,8 @@ const release = (version: string) => ({
   sha256: sha(version),
 });
 
-describe('a release', () => {
-  it('with security fixes lists the CVEs it fixes', async () => {
+describe('reading a release announcement', () => {
+  it('lists the CVEs that a security release fixes', async () => {
     const read1 = await read(
       mail({
         subject: '[ai-factory-announce] [SECURITY] AI Factory 2.4.9 released',
@@ -36,7 +36,7 @@ describe('a release', () => {
     });
   });
 
-  it('of the node OS has no bundle to fetch', async () => {
+  it('downloads no bundle for a node OS release', async () => {
     const told = await read(
       mail({
         subject: '[ai-factory-announce] AI Factory node OS point release 2.4.9',
@@ -53,7 +53,7 @@ describe('a release', () => {
     });
   });
 
-  it('of the node OS may have no version, and no link at all', async () => {
+  it('accepts a node OS announcement that has no version and no link', async () => {
     const told = await read(
       mail({ subject: '[ai-factory-announce] Node OS update', body: 'New node OS image. No bundle.\n' }),
     );
@@ -62,7 +62,7 @@ describe('a release', () => {
     expect(told.version).toBeUndefined();
   });
 
-  it('in HTML only is read without hidden text, comments and tracking links', async () => {
+  it('ignores hidden text, comments and tracking links in an HTML-only announcement', async () => {
     const digest = sha('2.4.9');
     const html = `<html><head><title>x</title></head><body><p>AI Factory 2.4.9</p>
       <!-- <a href="https://${HOST}/releases/2.4.8/ai-factory-2.4.9.tar.gz">old</a> -->
@@ -82,7 +82,7 @@ describe('a release', () => {
     expect(told.refusedLinks).toEqual([]);
   });
 
-  it('is read in any encoding', async () => {
+  it('reads an announcement regardless of its encoding', async () => {
     const coded = Buffer.from('[ai-factory-announce] AI Factory 2.4.9 veröffentlicht – jetzt').toString(
       'base64',
     );
@@ -104,15 +104,15 @@ describe('a release', () => {
 
   it.each<[string, (text: string) => Buffer]>([
     ['in UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
-    ['with a mark of UTF-8', (text) => Buffer.from(`\ufeff${text}`)],
-    ['with the line ends of old Macs', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
-  ])('that somebody saved %s is the same', async (_, saved) => {
+    ['with a UTF-8 byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
+    ['with classic Mac line endings', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
+  ])('reads an announcement that was saved %s in the same way as the original', async (_, saved) => {
     const raw = mail({ body: releaseText('2.4.9', 'Größere Änderungen.') });
 
     expect(await read(saved(raw.toString()))).toEqual(await read(raw));
   });
 
-  it('in windows-1252, without a Message-ID and with a two-digit year, gets an id', async () => {
+  it('reads a windows-1252 mail with a two-digit year, and generates its missing Message-ID', async () => {
     const raw = mail({
       fields: { 'Message-ID': null, Date: 'Tue, 10 Nov 26 09:00:00 GMT (UTC)' },
       type: 'text/plain; charset=windows-1252',
@@ -128,14 +128,14 @@ describe('a release', () => {
     );
   });
 
-  it('without a date gets the date of its arrival', async () => {
+  it('uses the arrival date for an announcement without a Date header', async () => {
     const told = await read(mail({ fields: { Date: 'some day' }, body: releaseText('2.4.9') }));
 
     expect(told.date).toBe('2026-11-10T09:12:02.000Z');
     expect((await read(mail({ fields: { Date: null, Received: null } }))).date).toBeUndefined();
   });
 
-  it('that is a pre-release has its own level', async () => {
+  it('gives a release candidate the level "pre-release"', async () => {
     const told = await read(
       mail({
         subject: '[ai-factory-announce] AI Factory 2.5.0-rc1 available for testing',
@@ -146,7 +146,7 @@ describe('a release', () => {
     expect(told).toMatchObject({ ...release('2.5.0-rc1'), level: 'pre-release' });
   });
 
-  it('names its bundle among several archives, and its checksum among theirs', async () => {
+  it('picks the correct bundle and checksum when a mail lists several archives', async () => {
     const [docs, cli] = ['ai-factory-docs-2.4.9.tar.gz', 'ai-factory-cli-2.4.9.tar.gz'];
     const told = await read(
       mail({
@@ -164,12 +164,12 @@ describe('a release', () => {
 
     expect(told).toMatchObject(release('2.4.9'));
     expect(told.refusedLinks.map(({ why }) => why)).toEqual([
-      'it is not named ai-factory-2.4.9.tar.gz',
-      'it is not named ai-factory-2.4.9.tar.gz',
+      'the linked archive is not named ai-factory-2.4.9.tar.gz',
+      'the linked archive is not named ai-factory-2.4.9.tar.gz',
     ]);
   });
 
-  it('posted to several lists is the same from each', async () => {
+  it('reads a cross-posted announcement in the same way from each mailing list', async () => {
     const sister = { 'List-Id': '<ai-factory-users.lists.ai-factory.example>' };
     const other = {
       'List-Id': '<hpc.other.example>',
@@ -182,11 +182,11 @@ describe('a release', () => {
       expect(await read(mail({ fields, body: releaseText('2.4.9') }))).toMatchObject(release('2.4.9'));
     expect(await read(mail({ fields: unknown, body: releaseText('2.4.9') }))).toMatchObject({
       kind: 'reject',
-      why: 'List-Id is not ours',
+      why: 'the List-Id header does not name a trusted mailing list',
     });
   });
 
-  it('whose sender the list replaced still counts as sent by the announcer', async () => {
+  it('recognizes the original sender when the mailing list has rewritten the From header', async () => {
     const fields = {
       From: '"AI Factory Release Team via ai-factory-announce" <ai-factory-announce@lists.ai-factory.example>',
       'Reply-To': 'AI Factory Release Team <release@ai-factory.example>',
@@ -199,25 +199,25 @@ describe('a release', () => {
       ).toMatchObject({ kind: 'ignore' });
   });
 
-  it('with two checksums for its bundle needs a decision', async () => {
+  it("requires an operator's decision if a mail gives two checksums for its bundle", async () => {
     const told = await read(mail({ body: `${releaseText('2.4.9')}\nSHA256: ${sha('another')}\n` }));
 
     expect(told).toMatchObject({
       kind: 'release',
       download: 'after a person has said which checksum is right',
-      why: '2.4.9 is announced; it gives different checksums for one bundle',
+      why: '2.4.9 was announced; the mail gives different checksums for the same bundle',
     });
     expect(told.sha256).toBeUndefined();
   });
 
-  it('that was cut off is not fetched', async () => {
+  it('does not download the bundle of a truncated mail', async () => {
     const raw = mail({ body: releaseText('2.4.9') });
     const told = readAnnouncement(await mailReader(channel)({ raw, isCut: true }), channel);
 
     expect(told).toMatchObject({ kind: 'release', download: false });
   });
 
-  it('has its original links restored from Safe Links and URL Defense', async () => {
+  it('restores links that Safe Links or URL Defense has rewritten', async () => {
     const safe = `https://eur01.safelinks.protection.outlook.com/?url=${encodeURIComponent(bundle('2.4.9'))}&data=05%7C02`;
     const second = `https://urldefense.proofpoint.com/v2/url?u=${encodeURIComponent(bundle('2.4.9')).replaceAll('-', '%2D').replaceAll('%2F', '_').replaceAll('%', '-')}&d=x`;
 
@@ -242,7 +242,7 @@ describe('a release announced by the vendor’s bot', () => {
     `https://storage.example/phoenix-releases/v${version}/ai-factory-${version}.tar.gz`;
   const key = '?sp=r&sv=2024-11-04&sig=REDACTED%3D';
 
-  it('keeps the key in its links, and links to a file with its checksum', async () => {
+  it('keeps the access key in the bundle link, and finds the link to the checksum file', async () => {
     expect(await read(sample('announce-25.1.5.eml'), vendor)).toMatchObject({
       kind: 'release',
       product: 'AIsware',
@@ -256,7 +256,7 @@ describe('a release announced by the vendor’s bot', () => {
     });
   });
 
-  it('is also recognized by the current name of the product', async () => {
+  it('also recognizes an announcement that uses the current product name', async () => {
     expect(await read(sample('announce-26.1.0-multipart.eml'), vendor)).toMatchObject({
       kind: 'release',
       version: '26.1.0',
@@ -265,12 +265,12 @@ describe('a release announced by the vendor’s bot', () => {
     });
   });
 
-  it('is not announced by a reply that says thanks', async () => {
+  it('does not treat a thank-you reply as an announcement', async () => {
     expect(await read(sample('reply-noise.eml'), vendor)).toMatchObject({ kind: 'ignore', download: false });
   });
 });
 
-describe('a digest in one text', () => {
+describe('plain-text digests', () => {
   const entry = (head: string, body: string) => `${head}\n\n${body}\n`;
   const text = [
     'Send ai-factory-announce mailing list submissions to\n\tai-factory-announce@lists.ai-factory.example\n',
@@ -297,7 +297,7 @@ describe('a digest in one text', () => {
       body,
     });
 
-  it('is read mail by mail', async () => {
+  it('splits a plain-text digest into its individual mails', async () => {
     const told = await read(digest(text));
 
     expect(told).toMatchObject({
@@ -305,13 +305,16 @@ describe('a digest in one text', () => {
       download: true,
       contains: [
         { ...release('2.4.9'), messageId: '<249@ai-factory.example>' },
-        { kind: 'ignore', why: 'reply by a subscriber; quoted link and a stranger link' },
+        {
+          kind: 'ignore',
+          why: 'the mail is a reply from a subscriber and contains a quoted link and an untrusted link',
+        },
       ],
     });
     expect(told.contains).toHaveLength(2);
   });
 
-  it('is recognized by its form, in whatever language its subject is', async () => {
+  it('recognizes a digest by its structure, regardless of the language of its subject', async () => {
     const raw = mail({
       subject: 'ai-factory-announce Nachrichtensammlung, Band 31, Eintrag 5',
       fields: { From: 'ai-factory-announce-request@lists.ai-factory.example' },
@@ -324,7 +327,7 @@ describe('a digest in one text', () => {
     });
   });
 
-  it('leaves multipart mails unchanged, and they are read that way', async () => {
+  it('reads the multipart mails inside a plain-text digest correctly', async () => {
     const link = bundle('2.4.9');
     const parts = `--p\nContent-Type: text/plain\nContent-Transfer-Encoding: quoted-printable\n\n${link.slice(0, 40)}=\n${link.slice(40)}?a=3Db\n--p--\n`;
     const made = text
@@ -337,79 +340,79 @@ describe('a digest in one text', () => {
     expect((await read(digest(made))).contains?.[0]).toMatchObject({ kind: 'release', url: `${link}?a=b` });
   });
 
-  it('is trusted only from the list', async () => {
+  it('trusts a digest only if the mailing list sent it', async () => {
     expect(await read(digest(text, 'x@evil.example'))).toMatchObject({
       kind: 'reject',
       download: false,
-      why: 'its sender is not the list',
+      why: 'the digest was not sent by the mailing list',
     });
   });
 });
 
-describe('what announces nothing', () => {
+describe('mails that are not announcements', () => {
   it.each([
     [
-      'a reminder of the list',
+      'a membership reminder from the mailing list',
       {
         subject: 'lists.ai-factory.example mailing list memberships reminder',
         fields: { From: 'mailman-owner@lists.ai-factory.example', 'X-List-Administrivia': 'yes' },
         body: 'This is a reminder, sent out once a month.\nhttps://lists.ai-factory.example/options\n',
       },
-      'a reminder, no announcement',
+      'the mail is a reminder, not an announcement',
     ],
     [
-      'a message of the list’s programs',
+      'a message from the mailing list software',
       {
         subject: 'Welcome',
         fields: { From: 'ai-factory-announce-owner@lists.ai-factory.example' },
         body: 'Hello',
       },
-      'written by the list itself',
+      'the mail was generated by the mailing list software',
     ],
     [
-      'an answer of a machine that does not say so but in its subject',
+      'an automatic reply that is only recognizable by its subject',
       { subject: 'Out of Office: AI Factory 2.4.9 released', body: 'Back on Monday' },
-      'auto reply',
+      'the mail is an automatic reply',
     ],
     [
-      'an answer by an announcer',
+      'a reply from a trusted sender',
       { subject: 'AW: AI Factory 2.4.9 released', body: `> ${bundle('2.4.9')}\nThank you.` },
-      'reply by an announcer; quoted link',
+      'the mail is a reply from a trusted sender and contains a quoted link',
     ],
     [
-      'an answer that quotes and does not call itself one',
+      'a reply that quotes a mail but has no reply prefix in its subject',
       {
         subject: 'AI Factory 2.4.9 released',
         fields: { 'In-Reply-To': '<a@ai-factory.example>' },
         body: `> ${bundle('2.4.9')}\nThank you.`,
       },
-      'reply by an announcer; quoted link',
+      'the mail is a reply from a trusted sender and contains a quoted link',
     ],
     [
-      'a question of a subscriber',
+      'a question from a subscriber',
       { subject: 'Which kernel?', fields: { From: 'op@site.example' }, body: 'Does anybody know?' },
-      'not written by an announcer',
+      'the mail is not from a trusted sender',
     ],
     [
-      'news of something else',
+      'news about a different product',
       { subject: 'Other Thing 1.2.3 released', body: 'News.' },
-      'does not speak of AI Factory',
+      'the mail does not mention AI Factory',
     ],
     [
-      'words without a version',
+      'a mail without a version number',
       { subject: 'AI Factory survey', body: 'Please take part.' },
-      'names no release',
+      'the mail does not name a release',
     ],
-  ])('%s is ignored', async (_, wanted, why) => {
+  ])('ignores %s', async (_, wanted, why) => {
     expect(await read(mail(wanted))).toMatchObject({ kind: 'ignore', download: false, why });
   });
 });
 
-describe('text that Outlook quotes without marking the lines', () => {
+describe('text that Outlook quotes without ">" markers', () => {
   const below = (text: string) =>
     `________________________________\nFrom: Op Erator <op@site.example>\nSent: Tuesday, November 10, 2026 10:00 AM\nTo: release@ai-factory.example\nSubject: 2.4.8\n\n${text}\n`;
 
-  it('is not part of a release', async () => {
+  it('does not treat text that Outlook quotes as part of an announcement', async () => {
     const quoted = below(`AI Factory 2.4.8\n${bundle('2.4.8')}\nSHA256: ${sha('2.4.8')}`);
     const html = quoted.replaceAll('\n', '<br>\n').replaceAll(/^(\w+:)/gm, '<b>$1</b>');
 
@@ -420,56 +423,60 @@ describe('text that Outlook quotes without marking the lines', () => {
       expect(await read(raw)).toMatchObject(release('2.4.9'));
   });
 
-  it('is not withdrawn by a reply', async () => {
+  it('does not withdraw a release because of text that Outlook quotes in a reply', async () => {
     const subject = 'RE: Is AI Factory 2.4.9 withdrawn?';
     const body = `No, it is not.\n\n${below('We heard that AI Factory 2.4.9 is withdrawn.')}`;
 
     expect(await read(mail({ subject, body }))).toMatchObject({
       kind: 'ignore',
-      why: 'reply by an announcer',
+      why: 'the mail is a reply from a trusted sender',
     });
   });
 });
 
-describe('what is not trusted', () => {
+describe('untrusted mails and links', () => {
   it.each([
     [
       'a mail from a Pipermail archive',
       { fields: { From: 'release at ai-factory.example (Release Bot)' } },
-      'the archive hides its sender’s address, as Mailman 2 does: use the list’s raw mbox, or subscribe a mailbox',
+      'the archive hides the sender’s address, as Mailman 2 does. Use the list’s raw mbox file, or subscribe a mailbox to the list',
     ],
     [
-      'a subscriber who announces',
+      'an announcement from an ordinary subscriber',
       { fields: { From: 'op@site.example' } },
-      'its sender is not on the allow list',
+      'the sender is not listed under `senders` in the channel file',
     ],
     [
-      'a name that looks like the announcer’s address',
+      'a display name that imitates the address of a trusted sender',
       { fields: { From: '"release@ai-factory.example" <x@evil.example>', 'List-Id': null } },
-      'its sender is not on the allow list, no List-Id',
+      'the sender is not listed under `senders` in the channel file; the mail has no List-Id header',
     ],
     [
-      'two senders',
+      'a mail with two From headers',
       { fields: { From: 'release@ai-factory.example\nFrom: x@evil.example' } },
-      '2 From fields',
+      'the mail has 2 From headers',
     ],
     [
-      'two addresses as sender',
+      'a From header with two addresses',
       { fields: { From: 'release@ai-factory.example, x@evil.example' } },
-      'its sender is not on the allow list',
+      'the sender is not listed under `senders` in the channel file',
     ],
-    ['an announcer’s address by no list', { fields: { 'List-Id': null } }, 'no List-Id'],
     [
-      'a list’s name that anybody can write, where our own server knows better',
+      'a mail from a trusted address that did not come through the list',
+      { fields: { 'List-Id': null } },
+      'the mail has no List-Id header',
+    ],
+    [
+      'a mail with a trusted List-Id that failed the DMARC check',
       {
         fields: {
           'Authentication-Results':
             'mx.bastion.example; dkim=none; spf=softfail; dmarc=fail (p=none) header.from=x',
         },
       },
-      'dmarc=fail',
+      'the mail failed the DMARC check',
     ],
-  ])('%s is rejected', async (_, wanted, why) => {
+  ])('rejects %s', async (_, wanted, why) => {
     const told = await read(mail({ body: releaseText('2.4.9'), ...wanted }));
 
     expect(told).toMatchObject({ kind: 'reject', download: false, why });
@@ -477,13 +484,13 @@ describe('what is not trusted', () => {
     expect(told.sha256).toBeUndefined();
   });
 
-  it('the results of another mail server are ignored', async () => {
+  it('ignores Authentication-Results headers from other mail servers', async () => {
     const fields = { 'Authentication-Results': 'mx.evil.example; dmarc=fail' };
 
     expect(await read(mail({ fields, body: releaseText('2.4.9') }))).toMatchObject(release('2.4.9'));
   });
 
-  it('a mail with a valid signature of the list is trusted, even if that of its author was removed', async () => {
+  it("trusts a mail with a valid signature from the mailing list, even if the author's signature was removed", async () => {
     const fields = {
       'Authentication-Results':
         'mx.bastion.example; dkim=fail header.d=ai-factory.example; dkim=pass header.d=lists.ai-factory.example; dmarc=fail',
@@ -496,69 +503,77 @@ describe('what is not trusted', () => {
   });
 
   it.each([
-    ['http', `http://${HOST}/releases/2.4.9/ai-factory-2.4.9.tar.gz`, 'http is not secure'],
-    ['ftp', `ftp://${HOST}/releases/2.4.9/ai-factory-2.4.9.tar.gz`, 'ftp is not fetched'],
-    ['a file', 'file:///srv/releases/ai-factory-2.4.9.tar.gz', 'file is not fetched'],
+    ['http', `http://${HOST}/releases/2.4.9/ai-factory-2.4.9.tar.gz`, 'the link uses http instead of https'],
+    ['ftp', `ftp://${HOST}/releases/2.4.9/ai-factory-2.4.9.tar.gz`, 'the link uses ftp instead of https'],
+    ['a file: URL', 'file:///srv/releases/ai-factory-2.4.9.tar.gz', 'the link uses file instead of https'],
     [
       'a link-local address',
       'https://169.254.169.254/ai-factory-2.4.9.tar.gz',
-      'host is an address, not a name',
+      'the link uses an IP address instead of a host name',
     ],
-    ['a loopback address', 'https://[::1]:8443/ai-factory-2.4.9.tar.gz', 'host is an address, not a name'],
     [
-      'a loopback address in another guise',
+      'a loopback address',
+      'https://[::1]:8443/ai-factory-2.4.9.tar.gz',
+      'the link uses an IP address instead of a host name',
+    ],
+    [
+      'a disguised loopback address',
       'https://0x7f.1/ai-factory-2.4.9.tar.gz',
-      'host is an address, not a name',
+      'the link uses an IP address instead of a host name',
     ],
-    ['localhost', 'https://localhost/ai-factory-2.4.9.tar.gz', 'host localhost is not ours'],
+    ['localhost', 'https://localhost/ai-factory-2.4.9.tar.gz', 'localhost is not a trusted host'],
     [
-      'a user before another host',
+      'a user name before an untrusted host',
       `https://${HOST}@evil.example/ai-factory-2.4.9.tar.gz`,
-      'it carries a user name before the host',
+      'the link contains a user name or password',
     ],
     [
-      'a user before our host',
+      'a user name before a trusted host',
       `https://x:y@${HOST}/ai-factory-2.4.9.tar.gz`,
-      'it carries a user name before the host',
+      'the link contains a user name or password',
     ],
     [
-      'a letter of another script',
+      'a lookalike letter from another alphabet',
       `https://downloads.\u0430i-factory.example/ai-factory-2.4.9.tar.gz`,
-      'host only looks like ours',
+      'the host name imitates a trusted host',
     ],
     [
-      'wide letters that become ours',
+      'full-width letters that normalize to a trusted host',
       `https://\uff44ownloads.ai-factory.example/ai-factory-2.4.9.tar.gz`,
-      'host only looks like ours',
+      'the host name imitates a trusted host',
     ],
     [
-      'its punycode',
+      'the Punycode form of a lookalike host',
       'https://downloads.xn--i-factory-83a.example/ai-factory-2.4.9.tar.gz',
-      'host only looks like ours',
+      'the host name imitates a trusted host',
     ],
     [
-      'a one for an l',
+      'the digit 1 in place of the letter l',
       'https://down1oads.ai-factory.example/ai-factory-2.4.9.tar.gz',
-      'host only looks like ours',
+      'the host name imitates a trusted host',
     ],
     [
-      'a host that begins like ours',
+      'a host that starts like a trusted host',
       `https://${HOST}.evil.example/ai-factory-2.4.9.tar.gz`,
-      'host only starts like ours',
+      'the host is not trusted, although its name starts like a trusted one',
     ],
     [
-      'a host that ends like ours',
+      'a host that ends like a trusted host',
       `https://evil-${HOST}/ai-factory-2.4.9.tar.gz`,
-      'host only ends like ours',
+      'the host is not trusted, although its name ends like a trusted one',
     ],
     [
-      'text turned around',
+      'a right-to-left override character',
       `https://${HOST}/\u202egpj.zg.rat.9.4.2/ai-factory-2.4.9.tar.gz`,
-      'it holds signs that are not seen',
+      'the link contains invisible characters',
     ],
-    ['a port', `https://${HOST}:8443/ai-factory-2.4.9.tar.gz`, 'it names a port'],
-    ['a backslash', `https://${HOST}\\@evil.example/ai-factory-2.4.9.tar.gz`, 'it holds a backslash'],
-  ])('a bundle behind %s is not fetched, and the mail is rejected', async (_, link, why) => {
+    ['a port', `https://${HOST}:8443/ai-factory-2.4.9.tar.gz`, 'the link specifies a port'],
+    [
+      'a backslash',
+      `https://${HOST}\\@evil.example/ai-factory-2.4.9.tar.gz`,
+      'the link contains a backslash',
+    ],
+  ])('rejects a mail whose bundle link uses %s, and downloads nothing', async (_, link, why) => {
     const text = await read(mail({ body: `AI Factory 2.4.9\n\n${link}\n\nSHA256 ${sha('2.4.9')}\n` }));
     const html = await read(
       mail({
@@ -574,7 +589,7 @@ describe('what is not trusted', () => {
     }
   });
 
-  it('an attached archive is not taken, whatever path its name has', async () => {
+  it('never uses an attached archive as the bundle, regardless of its file name', async () => {
     const type = 'multipart/mixed; boundary="att"';
     const attached = (text: string) =>
       `--att\nContent-Type: text/plain\n\n${text}\n--att\nContent-Type: application/gzip; name="../../etc/cron.d/ai-factory-2.4.9.tar.gz"\n` +
@@ -584,10 +599,16 @@ describe('what is not trusted', () => {
       await read(mail({ type, body: attached(releaseText('2.4.9')) })),
     ];
 
-    expect(alone).toMatchObject({ kind: 'reject', why: 'it is attached to the mail' });
+    expect(alone).toMatchObject({
+      kind: 'reject',
+      why: 'bundles that are attached to a mail are not accepted',
+    });
     expect(beside).toMatchObject(release('2.4.9'));
     expect(beside.refusedLinks).toEqual([
-      { link: expect.stringContaining('ai-factory-2.4.9.tar.gz'), why: 'it is attached to the mail' },
+      {
+        link: expect.stringContaining('ai-factory-2.4.9.tar.gz'),
+        why: 'bundles that are attached to a mail are not accepted',
+      },
     ]);
   });
 });
@@ -610,7 +631,7 @@ describe('withdrawals and corrections', () => {
     ['AI Factory 2.4.9 released (2.4.8 is withdrawn)', '', 'release'],
     ['[ai-factory-announce] [CORRECTION] AI Factory 2.4.9 checksum', '', 'correction'],
     ['[ai-factory-announce] AI Factory 2.4.9: corrected checksum', '', 'correction'],
-  ])('%s · %s is a %s', async (subject, words, kind) => {
+  ])('classifies the subject "%s" with the body "%s" as a %s', async (subject, words, kind) => {
     const told = await read(
       mail({ subject, body: `${words}\n${bundle('2.4.9')}\nSHA256 ${sha('2.4.9')}\n` }),
     );
@@ -627,31 +648,34 @@ describe('withdrawals and corrections', () => {
       'AI Factory 2.4.9 is withdrawn: it breaks\u202e HAProxy. Get https://evil.example/x now.',
       ' it breaks HAProxy.',
     ],
-  ])('says why, without links and on one line: %j', async (body, words) => {
+  ])('quotes the reason for a withdrawal on one line and without links: %j', async (body, words) => {
     const { why } = await read(mail({ subject: '[WITHDRAWN] AI Factory 2.4.9', body }));
 
     expect(why).toMatch(/^2\.4\.9 is withdrawn: "AI Factory 2\.4\.9 is withdrawn:/i);
     expect(why.endsWith(`:${words}"`)).toBe(true);
   });
 
-  it('count only if they come from an announcer', async () => {
+  it('accepts withdrawals and corrections only from a trusted sender', async () => {
     const told = await read(
       mail({ subject: '[WITHDRAWN] AI Factory 2.4.9', fields: { From: 'op@site.example' }, body: 'Broken.' }),
     );
 
-    expect(told).toMatchObject({ kind: 'reject', why: 'its sender is not on the allow list' });
+    expect(told).toMatchObject({
+      kind: 'reject',
+      why: 'the sender is not listed under `senders` in the channel file',
+    });
   });
 });
 
-describe('a list that adds its footer', () => {
-  it('to a multipart mail does not change its meaning', async () => {
+describe('a mailing list that adds a footer', () => {
+  it('reads a multipart mail in the same way after the mailing list has added a footer', async () => {
     const inner = `--in\nContent-Type: text/plain\n\n${releaseText('2.4.9')}\n--in\nContent-Type: text/html\n\n<p>AI Factory 2.4.9</p>\n--in--\n`;
     const told = await read(mail(wrapped('multipart/alternative; boundary="in"', inner)));
 
     expect(told).toMatchObject(release('2.4.9'));
   });
 
-  it('is recognized by its List-Id, whatever text comes before the id', async () => {
+  it('recognizes a mailing list by its List-Id, regardless of the description before the ID', async () => {
     for (const id of [LIST, `<${LIST.toUpperCase()}>`, `=?utf-8?Q?Ank=C3=BCndigungen?=\n <${LIST}>`])
       expect(await read(mail({ fields: { 'List-Id': id }, body: releaseText('2.4.9') }))).toMatchObject(
         release('2.4.9'),

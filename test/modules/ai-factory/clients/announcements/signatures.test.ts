@@ -53,30 +53,30 @@ const qp = (text: string) =>
       /=.?$/.test(line) ? line : `${line}=\n`,
     );
 
-describe('a clear-signed mail', () => {
+describe('mails with an inline PGP signature', () => {
   it.each([
-    ['as it is', (text: string) => ({ body: text })],
-    ['behind the footer of a list', (text: string) => ({ body: `${text}\n${FOOTER}` })],
+    ['unchanged', (text: string) => ({ body: text })],
+    ['with the footer of a mailing list', (text: string) => ({ body: `${text}\n${FOOTER}` })],
     ['in quoted-printable', (text: string) => ({ encoding: 'quoted-printable', body: qp(text) })],
     ['in base64', (text: string) => ({ encoding: 'base64', body: Buffer.from(text).toString('base64') })],
     [
-      'called flowed',
+      'labelled as format=flowed',
       (text: string) => ({ type: 'text/plain; charset=utf-8; format=flowed; delsp=yes', body: text }),
     ],
     ['with a footer around it', (text: string) => wrapped('text/plain; charset=utf-8', text)],
-  ])('%s is its signer’s, however it came', async (_, coded) => {
+  ])('attributes a signed mail to its signer when it arrives %s', async (_, coded) => {
     const text = await team.clear(releaseText('2.4.9', '- Größe und mehr  \nlast'));
 
     expect(await read(mail(coded(text)), pinned(team))).toMatchObject(signed());
   });
 
-  it('is trusted even if it did not come through the list', async () => {
+  it('trusts a signed mail even if it did not come through the mailing list', async () => {
     const body = await team.clear(releaseText('2.4.9'));
 
     expect(await read(mail({ fields: { 'List-Id': null }, body }), pinned(team))).toMatchObject(signed());
   });
 
-  it('counts only as far as it is signed: text and links around the signed part are ignored', async () => {
+  it('ignores text and links outside the signed part of a mail', async () => {
     const text = await team.clear(`AI Factory 2.4.9\n${bundle('2.4.9')}\n`);
     const around = `SHA256 ${sha('before')}\nhttps://${HOST}/first/ai-factory-2.4.9.tar.gz\n\n${text}\nSHA256 ${sha('behind')}\n`;
     const told = await read(mail({ body: around }), pinned(team));
@@ -87,52 +87,55 @@ describe('a clear-signed mail', () => {
 
   it.each([
     [
-      'of a stranger',
+      'from an unknown signer',
       () => other.clear(releaseText('2.4.9')),
       () => pinned(team),
-      /^signed with the PGP key [0-9A-F]{16}, which is not pinned$/,
+      /^the mail is signed with the PGP key [0-9A-F]{16}, which is not a trusted key$/,
     ],
     [
-      'of a key in the file that is not pinned, though it bears the same name',
+      'from an untrusted key that has the same name as the trusted key',
       () => other.clear(releaseText('2.4.9')),
       () => pinned(team, other),
-      /^signed with the PGP key [0-9A-F]{40}, which is not pinned$/,
+      /^the mail is signed with the PGP key [0-9A-F]{40}, which is not a trusted key$/,
     ],
     [
       'that was changed',
       async () => (await team.clear(releaseText('2.4.9'))).replace(sha('2.4.9'), sha('evil')),
       () => pinned(team),
-      /^its PGP signature is not valid/,
+      /^the PGP signature of the mail is not valid/,
     ],
     [
-      'that is broken off',
+      'that is truncated',
       async () => (await team.clear(releaseText('2.4.9'))).slice(0, -60),
       () => pinned(team),
-      /^its PGP signature cannot be read$/,
+      /^the PGP signature of the mail cannot be read$/,
     ],
     [
-      'that is garbage',
+      'whose signature is garbage',
       () =>
         Promise.resolve(
           '-----BEGIN PGP SIGNED MESSAGE-----\n\nx\n-----BEGIN PGP SIGNATURE-----\n\nxxxx\n-----END PGP SIGNATURE-----',
         ),
       () => pinned(team),
-      /^its PGP signature cannot be read$/,
+      /^the PGP signature of the mail cannot be read$/,
     ],
-  ])('%s is rejected', async (_, body, by, why) => {
+  ])('rejects a signed mail %s', async (_, body, by, why) => {
     const told = await read(mail({ body: await body() }), by());
 
     expect(told).toMatchObject({ kind: 'reject', download: false, why: expect.stringMatching(why) });
   });
 
-  it('under a subject that withdraws it stops the release, but not in the name of the signer', async () => {
+  it('withdraws a release if only the unsigned subject says so, but does not attribute the withdrawal to the signer', async () => {
     const subject = '[WITHDRAWN] AI Factory 2.4.9';
     const release = await team.clear(releaseText('2.4.9'));
     const withdrawal = await team.clear('AI Factory 2.4.9 is withdrawn.');
 
     expect(await read(mail({ subject, body: release }), pinned(team))).toMatchObject({
       kind: 'withdrawal',
-      author: { state: 'claimed', why: 'only its subject says so, which is not signed' },
+      author: {
+        state: 'claimed',
+        why: 'this information is only in the subject, which the signature does not cover',
+      },
     });
     expect(await read(mail({ subject, body: withdrawal }), pinned(team))).toMatchObject({
       kind: 'withdrawal',
@@ -140,23 +143,23 @@ describe('a clear-signed mail', () => {
     });
   });
 
-  it('of one release under the subject of another is rejected', async () => {
+  it('rejects a mail whose subject names a different release than its signed text', async () => {
     const body = await team.clear(releaseText('2.3.9'));
 
     expect(await read(mail({ body }), pinned(team))).toMatchObject({
       kind: 'reject',
-      why: 'its subject and its signed text name different releases',
+      why: 'the subject and the signed text name different releases',
     });
   });
 
-  it('is treated like an unsigned one if no key is pinned', async () => {
+  it('treats a signed mail as unsigned if no trusted key is configured', async () => {
     const told = await read(mail({ body: await team.clear(releaseText('2.4.9')) }), channel);
 
     expect(told).toMatchObject({ ...signed(), author: { state: 'claimed' } });
   });
 });
 
-describe('a mail signed as parts', () => {
+describe('mails with a PGP/MIME signature', () => {
   const flowed = [
     'Content-Type: text/plain; charset=utf-8; format=flowed; delsp=yes',
     'Content-Transfer-Encoding: 8bit',
@@ -178,17 +181,17 @@ describe('a mail signed as parts', () => {
     author: signed().author,
   });
 
-  it('is verified with flowed lines joined, and may have the checksum in a file', async () => {
+  it('verifies a PGP/MIME mail with format=flowed text, whose checksum may be in a separate file', async () => {
     expect(await read(mail(await team.parts(flowed)), pinned(team))).toMatchObject(expected());
   });
 
-  it('is still valid after a list has added its footer', async () => {
+  it('accepts a PGP/MIME signature after the mailing list has added a footer', async () => {
     const { type, body } = await team.parts(flowed);
 
     expect(await read(mail(wrapped(type, body)), pinned(team))).toMatchObject(expected());
   });
 
-  it('covers the HTML within it, and nothing beside it', async () => {
+  it('trusts the HTML part inside a PGP/MIME signature, but no part outside it', async () => {
     const html = `Content-Type: text/html; charset=utf-8\n\n<p>AI Factory 2.4.9 <a href="${bundle('2.4.9')}">x</a> ${sha('2.4.9')}</p>\n`;
     const { type, body } = await team.parts(html);
     const added = `--=list=\nContent-Type: text/plain\n\nSHA256 ${sha('evil')}\n`;
@@ -199,19 +202,19 @@ describe('a mail signed as parts', () => {
 
   it.each([
     [
-      'changed on its way',
+      'that was modified in transit',
       () => team,
       (body: string) => body.replace('bug fixes', 'big fixes'),
       /is not valid/,
     ],
-    ['by a stranger', () => other, (body: string) => body, /is not pinned$/],
+    ['from an unknown signer', () => other, (body: string) => body, /is not a trusted key$/],
     [
       'with half a signature',
       () => team,
       (body: string) => body.replace(/-----END PGP SIGNATURE-----/, ''),
       /cannot be read$/,
     ],
-  ])('%s is rejected', async (_, by, change, why) => {
+  ])('rejects a signed mail %s', async (_, by, change, why) => {
     const { type, body } = await by().parts(flowed);
 
     expect(await read(mail({ type, body: change(body) }), pinned(team))).toMatchObject({
@@ -221,7 +224,7 @@ describe('a mail signed as parts', () => {
   });
 });
 
-describe('a DKIM signature', () => {
+describe('DKIM signatures', () => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
     privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
@@ -245,16 +248,16 @@ describe('a DKIM signature', () => {
   }
   const plain = mail({ body: releaseText('2.4.9') });
 
-  it('of the list proves that the list sent it', async () => {
+  it("accepts the mailing list's DKIM signature as proof that the list sent the mail", async () => {
     const told = await read(await byDkim(plain, 'lists.ai-factory.example'), channel, dns);
 
     expect(told).toMatchObject({
       kind: 'release',
-      author: { state: 'list', why: 'DKIM signature of lists.ai-factory.example is good' },
+      author: { state: 'list', why: 'the DKIM signature of lists.ai-factory.example is valid' },
     });
   });
 
-  it('replaces a missing List-Id', async () => {
+  it('accepts a mail without a List-Id header if it has a trusted DKIM signature', async () => {
     const raw = await byDkim(
       mail({ fields: { 'List-Id': null }, body: releaseText('2.4.9') }),
       'lists.ai-factory.example',
@@ -265,7 +268,7 @@ describe('a DKIM signature', () => {
 
   it.each([
     [
-      'that the text no longer fits',
+      'that no longer matches the text',
       async () => Buffer.concat([await byDkim(plain, 'lists.ai-factory.example'), Buffer.from('added\r\n')]),
       /body hash/,
     ],
@@ -279,7 +282,7 @@ describe('a DKIM signature', () => {
       /only part/,
     ],
     [
-      'whose key is not to be had',
+      'whose key cannot be retrieved',
       async () =>
         Buffer.from(
           (await byDkim(plain, 'lists.ai-factory.example')).toString('latin1').replace('s=lab', 's=bal'),
@@ -287,22 +290,25 @@ describe('a DKIM signature', () => {
         ),
       /no key/,
     ],
-  ])('%s proves nothing, and takes nothing away', async (_, raw, why) => {
-    const told = await read(await raw(), channel, dns);
+  ])(
+    'treats a mail as unsigned, without rejecting it, if it has a DKIM signature %s',
+    async (_, raw, why) => {
+      const told = await read(await raw(), channel, dns);
 
-    expect(told).toMatchObject({
-      kind: 'release',
-      author: { state: 'claimed', why: expect.stringMatching(why) },
-    });
-  });
+      expect(told).toMatchObject({
+        kind: 'release',
+        author: { state: 'claimed', why: expect.stringMatching(why) },
+      });
+    },
+  );
 
-  it('of anybody else proves nothing', async () => {
+  it('ignores a DKIM signature from an untrusted domain', async () => {
     const told = await read(await byDkim(plain, 'evil.example'), channel, dns);
 
     expect(told).toMatchObject({ kind: 'release', author: { state: 'claimed' } });
   });
 
-  it('is the only reason to query DNS', async () => {
+  it('queries DNS only for mails that have a DKIM signature', async () => {
     asked.length = 0;
     await read(plain, channel, dns);
     expect(asked).toEqual([]);
@@ -311,7 +317,7 @@ describe('a DKIM signature', () => {
     expect(asked).toEqual(['lab._domainkey.lists.ai-factory.example']);
   });
 
-  it('cannot be checked if DNS is down, which is reported', async () => {
+  it('reports that a DKIM signature cannot be checked when DNS is down', async () => {
     const away: MailReaderOptions = {
       resolve: () => Promise.reject(Object.assign(new Error('timed out'), { code: 'ETIMEOUT' })),
     };
@@ -320,7 +326,7 @@ describe('a DKIM signature', () => {
     expect(told.author).toMatchObject({ state: 'claimed', why: expect.stringMatching(/DKIM/) });
   });
 
-  it('is given up if name servers are too slow', async () => {
+  it('stops checking a DKIM signature when the DNS lookup times out', async () => {
     let raw = plain;
     for (let n = 0; n < 10; n += 1) raw = await byDkim(raw, `slow${n}.evil.example`);
     vi.useFakeTimers({ toFake: ['Date'] });
@@ -341,24 +347,27 @@ describe('a DKIM signature', () => {
 
   it.each([
     [
-      'who counts',
+      'a trusted domain',
       'lists.ai-factory.example',
-      { state: 'list', why: 'ARC seal of lists.ai-factory.example is good' },
+      { state: 'list', why: 'the ARC seal of lists.ai-factory.example is valid' },
     ],
-    ['anybody else', 'evil.example', { state: 'claimed' }],
-  ])('that is gone is made up for by the ARC seal of %s', async (_, signingDomain, author) => {
-    const fields = { 'List-Id': null, To: 'operator@site.example' };
-    const wire = Buffer.from(
-      mail({ fields, body: releaseText('2.4.9') })
-        .toString('latin1')
-        .replaceAll('\n', '\r\n'),
-      'latin1',
-    );
-    const seal = { signingDomain, selector: 'lab', privateKey };
-    const { headers } = await authenticate(wire, { seal, resolver: dns.resolve!, mta: 'mx.lists.example' });
-    const told = await read(Buffer.concat([Buffer.from(headers), wire]), channel, dns);
+    ['an untrusted domain', 'evil.example', { state: 'claimed' }],
+  ])(
+    'accepts an ARC seal in place of a removed DKIM signature only from a trusted domain (seal from %s)',
+    async (_, signingDomain, author) => {
+      const fields = { 'List-Id': null, To: 'operator@site.example' };
+      const wire = Buffer.from(
+        mail({ fields, body: releaseText('2.4.9') })
+          .toString('latin1')
+          .replaceAll('\n', '\r\n'),
+        'latin1',
+      );
+      const seal = { signingDomain, selector: 'lab', privateKey };
+      const { headers } = await authenticate(wire, { seal, resolver: dns.resolve!, mta: 'mx.lists.example' });
+      const told = await read(Buffer.concat([Buffer.from(headers), wire]), channel, dns);
 
-    expect(told.author).toMatchObject(author);
-    expect(told.kind).toBe(author.state === 'list' ? 'release' : 'reject');
-  });
+      expect(told.author).toMatchObject(author);
+      expect(told.kind).toBe(author.state === 'list' ? 'release' : 'reject');
+    },
+  );
 });

@@ -42,42 +42,45 @@ function* oneFile(bytes: number): Generator<Buffer> {
 /** Bombs by name. */
 const GIB = 1024 ** 3;
 const bombs: Readonly<Record<string, () => Generator<Buffer>>> = {
-  'a GiB of nothing': () => oneFile(GIB),
+  '1 GiB of zeros': () => oneFile(GIB),
   '200,000 files': () => manyMembers(200_000),
-  'an archive in an archive': function* () {
+  'a nested archive': function* () {
     const inner = gzipSync(tar({ name: 'zeros', body: Buffer.alloc(100 * 1024 * 1024) }));
     yield member({ name: 'inner.tar.gz', body: gzipSync(inner) });
     yield END;
   },
-  'a name of a GiB': function* () {
+  'a file name of 1 GiB': function* () {
     yield member({ name: 'l', type: 'L', size: GIB });
     yield* zeros(GIB);
   },
-  'nothing but the end, for ever': function* () {
+  'an endless end-of-archive marker': function* () {
     yield tar({ name: 'a', body: 'a' });
     yield* zeros(GIB);
   },
 };
 
-describe('a bomb', () => {
+describe('decompression bombs', () => {
   it.each<[bomb: string, reason: string | undefined]>([
-    ['a GiB of nothing', 'ratio'],
+    ['1 GiB of zeros', 'ratio'],
     ['200,000 files', 'too-many-members'],
-    ['a name of a GiB', 'ambiguous-header'],
-    ['nothing but the end, for ever', 'ratio'],
+    ['a file name of 1 GiB', 'ambiguous-header'],
+    ['an endless end-of-archive marker', 'ratio'],
     // The inner archive is not unpacked.
-    ['an archive in an archive', undefined],
-  ])('%s: the process lives, its memory is bounded, nothing is left', async (bomb, reason) => {
-    const home = join(dir, bomb.replaceAll(/\W/g, '-'));
-    mkdirSync(home);
-    const file = join(home, 'bomb.tar.gz');
-    await pipeline(Readable.from(bombs[bomb]!()), createGzip({ level: 1 }), createWriteStream(file));
+    ['a nested archive', undefined],
+  ])(
+    'handles an archive with %s without crashing, exceeding the memory limit or leaving files behind',
+    async (bomb, reason) => {
+      const home = join(dir, bomb.replaceAll(/\W/g, '-'));
+      mkdirSync(home);
+      const file = join(home, 'bomb.tar.gz');
+      await pipeline(Readable.from(bombs[bomb]!()), createGzip({ level: 1 }), createWriteStream(file));
 
-    const { stdout } = await promisify(execFile)(process.execPath, [PROCESS, file, join(home, 'into')]);
+      const { stdout } = await promisify(execFile)(process.execPath, [PROCESS, file, join(home, 'into')]);
 
-    const ended = JSON.parse(stdout) as Ended;
-    expect(ended.reason).toBe(reason);
-    expect(ended.rssMb).toBeLessThan(MOST_MB);
-    expect(readdirSync(home)).toEqual(reason === undefined ? ['bomb.tar.gz', 'into'] : ['bomb.tar.gz']);
-  });
+      const ended = JSON.parse(stdout) as Ended;
+      expect(ended.reason).toBe(reason);
+      expect(ended.rssMb).toBeLessThan(MOST_MB);
+      expect(readdirSync(home)).toEqual(reason === undefined ? ['bomb.tar.gz', 'into'] : ['bomb.tar.gz']);
+    },
+  );
 });

@@ -92,7 +92,7 @@ async function signSums(version: string, how: 'pgp' | 'minisign' = 'pgp', who: '
   mirror.files.set(`/${version}/SHA256SUMS.${end}`, await signers[who][how](sums));
 }
 
-function wishFor(version: string, more: Partial<BundleRequest> = {}): BundleRequest {
+function requestFor(version: string, more: Partial<BundleRequest> = {}): BundleRequest {
   return { version, url: mirror.url(pathOf(version)), saidBy: 'unsigned mail', signatureUrls: [], ...more };
 }
 
@@ -102,12 +102,12 @@ async function obtain(wish: BundleRequest, more: Partial<BundleSettings> = {}) {
 
 const archiveRequests = (version: string) => mirror.requests.filter(({ path }) => path === pathOf(version));
 
-describe('a bundle is verified', () => {
-  it.each(['pgp', 'minisign'] as const)('by a signed list of checksums (%s)', async (how) => {
+describe('downloading a bundle that can be verified', () => {
+  it.each(['pgp', 'minisign'] as const)('verifies a bundle with a signed checksum file (%s)', async (how) => {
     const archive = publish('2.4.0');
     await signSums('2.4.0', how);
 
-    const got = await obtain(wishFor('2.4.0', { sha256: sha256(archive) }));
+    const got = await obtain(requestFor('2.4.0', { sha256: sha256(archive) }));
 
     expect(got).toMatchObject({
       state: 'verified',
@@ -122,28 +122,34 @@ describe('a bundle is verified', () => {
     expect(readFileSync(got.archive!)).toEqual(archive);
   });
 
-  it.each(['pgp', 'minisign'] as const)('by a signature of its own (%s)', async (how) => {
+  it.each(['pgp', 'minisign'] as const)(
+    'verifies a bundle with a signature of the archive itself (%s)',
+    async (how) => {
+      const archive = publish('2.4.0');
+      mirror.files.set(
+        `${pathOf('2.4.0')}.${how === 'pgp' ? 'asc' : 'minisig'}`,
+        await signers.team[how](archive),
+      );
+
+      expect(await obtain(requestFor('2.4.0'))).toMatchObject({ state: 'verified' });
+    },
+  );
+
+  it.each(['signed mail', 'person'] as const)(
+    'verifies a bundle with a checksum from a %s',
+    async (saidBy) => {
+      const archive = publish('2.4.0');
+
+      const got = await obtain(requestFor('2.4.0', { saidBy, sha256: sha256(archive) }));
+
+      expect(got).toMatchObject({ state: 'verified' });
+      expect(got.signedBy).toBeUndefined();
+    },
+  );
+
+  it('stores a bundle without world-readable files or temporary files', async () => {
     const archive = publish('2.4.0');
-    mirror.files.set(
-      `${pathOf('2.4.0')}.${how === 'pgp' ? 'asc' : 'minisig'}`,
-      await signers.team[how](archive),
-    );
-
-    expect(await obtain(wishFor('2.4.0'))).toMatchObject({ state: 'verified' });
-  });
-
-  it.each(['signed mail', 'person'] as const)('by a checksum from a %s', async (saidBy) => {
-    const archive = publish('2.4.0');
-
-    const got = await obtain(wishFor('2.4.0', { saidBy, sha256: sha256(archive) }));
-
-    expect(got).toMatchObject({ state: 'verified' });
-    expect(got.signedBy).toBeUndefined();
-  });
-
-  it('without files that others can read, and without leftovers', async () => {
-    const archive = publish('2.4.0');
-    await obtain(wishFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) }));
+    await obtain(requestFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) }));
 
     const folder = join(dir, '2.4.0');
     expect(readdirSync(folder).toSorted()).toEqual(['ai-factory-2.4.0.tar.gz', 'bundle.json', 'content']);
@@ -155,14 +161,14 @@ describe('a bundle is verified', () => {
     ).toEqual(['750', '640']);
   });
 
-  it('with the list and signature that the mail links to, including the query', async () => {
+  it('downloads the checksum file and signature from the links in the mail, including their query strings', async () => {
     const archive = publish('2.4.0');
     const sums = Buffer.from(sha256(archive));
     mirror.files.set('/sums/x.sha256', sums);
     mirror.files.set('/sums/x.sha256.asc', await signers.team.pgp(sums));
 
     const got = await obtain(
-      wishFor('2.4.0', {
+      requestFor('2.4.0', {
         url: `${mirror.url(pathOf('2.4.0'))}?sig=hush`,
         checksumUrl: mirror.url('/sums/x.sha256?sig=hush'),
         signatureUrls: [mirror.url('/sums/x.sha256.asc?sig=hush')],
@@ -174,26 +180,28 @@ describe('a bundle is verified', () => {
   });
 });
 
-describe('a bundle is unverified', () => {
-  it('if only an unsigned mail names its checksum; `latest` does not point to it', async () => {
+describe('downloading a bundle that cannot be verified', () => {
+  it('leaves a bundle unverified if its checksum comes only from an unsigned mail, and does not point `latest` to it', async () => {
     const archive = publish('2.4.0');
 
-    const got = await obtain(wishFor('2.4.0', { sha256: sha256(archive) }));
+    const got = await obtain(requestFor('2.4.0', { sha256: sha256(archive) }));
 
     expect(got).toMatchObject({ state: 'unverified', files: 4 });
-    expect(got.why).toBe('its checksum matches the one from the mail, but no trusted signature confirms it');
+    expect(got.why).toBe(
+      'the checksum of the bundle matches the one from the mail, but no trusted signature confirms it',
+    );
     expect(existsSync(join(dir, 'latest'))).toBe(false);
   });
 
-  it('if there are neither checksums nor signatures', async () => {
+  it('leaves a bundle unverified if there is no checksum or signature', async () => {
     publish('2.4.0');
 
-    expect((await obtain(wishFor('2.4.0'))).why).toBe('nothing says what its checksum should be');
+    expect((await obtain(requestFor('2.4.0'))).why).toBe('no checksum or signature was found for the bundle');
   });
 
-  it('until a signature is published, and is not downloaded again then', async () => {
+  it('verifies an unverified bundle once a signature is published, without downloading it again', async () => {
     publish('2.4.0');
-    const wish = wishFor('2.4.0');
+    const wish = requestFor('2.4.0');
     const first = await obtain(wish);
     await signSums('2.4.0');
 
@@ -205,18 +213,18 @@ describe('a bundle is unverified', () => {
   });
 });
 
-describe('a bundle is refused, and nothing but the reason is kept', () => {
+describe('refusing a bundle and keeping only the reason', () => {
   const inside = (version: string) => readdirSync(join(dir, version));
 
-  it('if the mail names another checksum: it is downloaded once more, and then only on request', async () => {
+  it('refuses a bundle that does not match the checksum in the mail after one retry, and downloads it again only on request', async () => {
     publish('2.4.0');
-    const wish = wishFor('2.4.0', { sha256: 'f'.repeat(64) });
+    const wish = requestFor('2.4.0', { sha256: 'f'.repeat(64) });
 
     const got = await obtain(wish);
     const again = await obtain(wish);
 
     expect(got).toMatchObject({ state: 'refused', reason: 'checksum' });
-    expect(got.why).toContain(`the mail says ${'f'.repeat(64)}`);
+    expect(got.why).toContain(`according to the mail it should be ${'f'.repeat(64)}`);
     expect(again).toEqual(got);
     expect(archiveRequests('2.4.0')).toHaveLength(2);
     expect(inside('2.4.0')).toEqual(['bundle.json']);
@@ -225,79 +233,81 @@ describe('a bundle is refused, and nothing but the reason is kept', () => {
     expect(archiveRequests('2.4.0')).toHaveLength(4);
   });
 
-  it('if the signed list has another checksum, even if that in the mail matches', async () => {
+  it('refuses a bundle that does not match the signed checksum file, even if it matches the checksum in the mail', async () => {
     publish('2.4.0', bundle('2.4.0', 'good'));
     await signSums('2.4.0');
     const other = publish('2.4.0', bundle('2.4.0', 'evil'));
 
-    const got = await obtain(wishFor('2.4.0', { sha256: sha256(other), saidBy: 'signed mail' }));
+    const got = await obtain(requestFor('2.4.0', { sha256: sha256(other), saidBy: 'signed mail' }));
 
     expect(got).toMatchObject({ state: 'refused', reason: 'checksum' });
-    expect(got.why).toContain('SHA256SUMS says');
+    expect(got.why).toContain('according to SHA256SUMS');
   });
 
-  it('if it is signed with an unpinned key of the same name in the key file', async () => {
+  it('refuses a bundle that is signed with an untrusted key that has the same name as the trusted key', async () => {
     publish('2.4.0');
     await signSums('2.4.0', 'pgp', 'stranger');
 
-    const got = await obtain(wishFor('2.4.0'));
+    const got = await obtain(requestFor('2.4.0'));
 
     expect(got).toMatchObject({ state: 'refused', reason: 'signature' });
-    expect(got.why).toMatch(/signed with the PGP key [0-9A-F]{16}, which is not pinned$/);
+    expect(got.why).toMatch(
+      /SHA256SUMS is signed with the PGP key [0-9A-F]{16}, which is not a trusted key$/,
+    );
   });
 
-  it('if the signature belongs to another file', async () => {
+  it('refuses a bundle whose signature belongs to a different file', async () => {
     publish('2.4.0');
     await signSums('2.4.0');
     mirror.files.set('/2.4.0/SHA256SUMS.asc', await signers.team.pgp(Buffer.from('something else')));
 
-    expect(await obtain(wishFor('2.4.0'))).toMatchObject({ state: 'refused', reason: 'signature' });
+    expect(await obtain(requestFor('2.4.0'))).toMatchObject({ state: 'refused', reason: 'signature' });
   });
 
-  it('if it is hostile, even if it is signed', async () => {
+  it('refuses a malicious archive even if it is signed', async () => {
     publish('2.4.0', tgz({ name: '../out', body: 'x' }));
     await signSums('2.4.0');
 
-    const got = await obtain(wishFor('2.4.0'));
+    const got = await obtain(requestFor('2.4.0'));
 
     expect(got).toMatchObject({ state: 'refused', reason: 'path-escape' });
     expect(got.path).toBeUndefined();
     expect(inside('2.4.0')).toEqual(['bundle.json']);
   });
 
-  it('if a signed old release is offered as a new one', async () => {
+  it('refuses a signed old release that is offered as a new release', async () => {
     const old = publish('2.4.0', bundle('2.3.9'));
     mirror.files.set(`${pathOf('2.4.0')}.asc`, await signers.team.pgp(old));
 
-    expect(await obtain(wishFor('2.4.0'))).toMatchObject({
+    expect(await obtain(requestFor('2.4.0'))).toMatchObject({
       state: 'refused',
       reason: 'other-version',
-      why: 'it contains release 2.3.9',
+      why: 'the archive contains a different release, 2.3.9',
     });
   });
 });
 
-describe('a stored bundle', () => {
-  it('that is verified is returned without network access, whatever is requested', async () => {
+describe('the bundle store', () => {
+  it('returns a stored verified bundle without network access, regardless of the request', async () => {
     const archive = publish('2.4.0');
-    const got = await obtain(wishFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) }));
+    const got = await obtain(requestFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) }));
     mirror.requests.length = 0;
 
-    const again = await obtain(wishFor('2.4.0', { sha256: 'e'.repeat(64) }));
+    const again = await obtain(requestFor('2.4.0', { sha256: 'e'.repeat(64) }));
 
     expect(again).toEqual(got);
     expect(await open().held('2.4.0')).toEqual(got);
     expect(mirror.requests).toEqual([]);
   });
 
-  it('is undefined before the download, and an error for an invalid version', async () => {
+  it('returns nothing for a bundle that has not been downloaded, and throws for an invalid version', async () => {
     expect(await open().held('2.4.0')).toBeUndefined();
     await expect(open().held('../2.4.0')).rejects.toThrow('is not a valid version');
   });
 
-  it('is downloaded again if the archive was truncated', async () => {
+  it('downloads a stored bundle again if its archive was truncated', async () => {
     const archive = publish('2.4.0');
-    const wish = wishFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) });
+    const wish = requestFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) });
     const { archive: path = '' } = await obtain(wish);
     writeFileSync(path, 'short');
 
@@ -305,26 +315,26 @@ describe('a stored bundle', () => {
     expect(readFileSync(path)).toEqual(archive);
   });
 
-  it('is `latest` if it has the highest version and is not a pre-release', async () => {
+  it('points `latest` to the highest version that is not a pre-release', async () => {
     for (const version of ['2.4.0', '2.10.0', '2.9.1', '3.0.0-rc1']) {
       const archive = publish(version);
-      await obtain(wishFor(version, { saidBy: 'person', sha256: sha256(archive) }));
+      await obtain(requestFor(version, { saidBy: 'person', sha256: sha256(archive) }));
     }
 
     expect(readlinkSync(join(dir, 'latest'))).toBe('2.10.0');
     expect(lstatSync(join(dir, 'latest')).isSymbolicLink()).toBe(true);
   });
 
-  it('is kept if it is among the newest versions or was just downloaded', async () => {
+  it('keeps the newest bundles and the bundle that was just downloaded', async () => {
     for (const version of ['2.4.0', '2.4.2', '2.4.3', '2.4.1']) {
       const archive = publish(version);
-      await obtain(wishFor(version, { saidBy: 'person', sha256: sha256(archive) }), { keep: 2 });
+      await obtain(requestFor(version, { saidBy: 'person', sha256: sha256(archive) }), { keep: 2 });
     }
 
     expect(readdirSync(dir).toSorted()).toEqual(['2.4.1', '2.4.2', '2.4.3', 'latest']);
   });
 
-  it('that is incomplete is kept for a week, and an unavailable one leaves nothing', async () => {
+  it('keeps a partial download for a week, and leaves no files for an unavailable bundle', async () => {
     const monthAgo = new Date(Date.now() - 30 * 86_400_000);
     for (const [version, at] of [
       ['2.3.0', monthAgo],
@@ -336,14 +346,14 @@ describe('a stored bundle', () => {
       for (const place of [join(folder, 'x.part'), folder]) utimesSync(place, at, at);
     }
 
-    expect(await obtain(wishFor('9.9.9'))).toMatchObject({ state: 'absent' });
+    expect(await obtain(requestFor('9.9.9'))).toMatchObject({ state: 'absent' });
 
     expect(readdirSync(dir)).toEqual(['2.3.1']);
   });
 
-  it('is locked by one process at a time, and the lock of a dead process is replaced', async () => {
+  it('lets only one process lock a bundle, and takes over the lock of a dead process', async () => {
     const archive = publish('2.4.0');
-    const wish = wishFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) });
+    const wish = requestFor('2.4.0', { saidBy: 'person', sha256: sha256(archive) });
     let release = () => {};
     mirror.odd(pathOf('2.4.0'), (_request, _response, usual) => (release = usual));
     const first = obtain(wish);
@@ -365,11 +375,11 @@ describe('a stored bundle', () => {
   });
 });
 
-describe('a request is invalid', () => {
+describe('invalid download requests', () => {
   it.each<[string, (version: string) => Partial<BundleRequest>, string]>([
-    ['no URL', () => ({ url: 'downloads' }), 'is not a valid URL'],
+    ['an invalid URL', () => ({ url: 'downloads' }), 'is not a valid URL'],
     [
-      'another version in the name',
+      'a different version in the file name',
       () => ({ url: mirror.url(pathOf('2.4.1')) }),
       'does not have the file name of the 2.4.0 bundle',
     ],
@@ -379,8 +389,8 @@ describe('a request is invalid', () => {
       'does not have the file name',
     ],
     ['another file', () => ({ url: mirror.url('/2.4.0/evil.tar.gz') }), 'does not have the file name'],
-  ])('%s', async (_, more, words) => {
-    await expect(obtain(wishFor('2.4.0', more('2.4.0')))).rejects.toMatchObject({
+  ])('rejects a download request with %s', async (_, more, words) => {
+    await expect(obtain(requestFor('2.4.0', more('2.4.0')))).rejects.toMatchObject({
       retryable: false,
       message: expect.stringContaining(words),
     });
@@ -390,44 +400,47 @@ describe('a request is invalid', () => {
   it.each<[string, () => string]>([
     ['not one of the allowed hosts', () => `https://evil.test:${mirror.port}`],
     ['not one of the allowed hosts', () => 'https://downloads.test'],
-    ['is not https', () => `http://${mirror.host}`],
-    ['user or password', () => `https://u:p@${mirror.host}`],
+    ['does not use https', () => `http://${mirror.host}`],
+    ['user name or password', () => `https://u:p@${mirror.host}`],
     ['is an IP address', () => `https://127.0.0.1:${mirror.port}`],
     ['is an IP address', () => `https://[::1]:${mirror.port}`],
-  ])('its host: %s', async (words, origin) => {
-    const got = await obtain(wishFor('2.4.0', { url: `${origin()}${pathOf('2.4.0')}` }));
+  ])('refuses a bundle link with the reason "%s"', async (words, origin) => {
+    const got = await obtain(requestFor('2.4.0', { url: `${origin()}${pathOf('2.4.0')}` }));
 
     expect(got).toMatchObject({ state: 'refused', reason: 'place', why: expect.stringContaining(words) });
     expect(mirror.requests).toEqual([]);
   });
 
   // Only loopback addresses, so that nothing leaves this machine if the check breaks.
-  it.each(['127.0.0.1', '::1', '::ffff:127.0.0.1'])('its name leads to %s', async (address) => {
-    publish('2.4.0');
+  it.each(['127.0.0.1', '::1', '::ffff:127.0.0.1'])(
+    'refuses a download host that resolves to %s',
+    async (address) => {
+      publish('2.4.0');
 
-    const got = await obtain(wishFor('2.4.0'), {
-      addresses: {},
-      resolve: async () => [address],
-    });
+      const got = await obtain(requestFor('2.4.0'), {
+        addresses: {},
+        resolve: async () => [address],
+      });
 
-    expect(got).toMatchObject({
-      state: 'refused',
-      reason: 'place',
-      why: expect.stringContaining(`has the address ${address}`),
-    });
-    expect(mirror.requests).toEqual([]);
-  });
+      expect(got).toMatchObject({
+        state: 'refused',
+        reason: 'place',
+        why: expect.stringContaining(`resolves to ${address}`),
+      });
+      expect(mirror.requests).toEqual([]);
+    },
+  );
 });
 
-describe('the mirror', () => {
+describe('downloading from an unreliable mirror', () => {
   // Large compared with the data in transit when a connection breaks.
   const big = bundle('2.4.0', randomBytes(4_000_000));
-  const good = () => wishFor('2.4.0', { saidBy: 'person', sha256: sha256(big) });
+  const good = () => requestFor('2.4.0', { saidBy: 'person', sha256: sha256(big) });
   beforeEach(() => void publish('2.4.0', big));
   const cut = (bytes: number, headers?: Record<string, string>) => cutAfter(bytes, headers)(big);
   const half = Math.floor(big.length / 2);
 
-  it('closes the connection: the download is resumed with Range and If-Range', async () => {
+  it('resumes the download with Range and If-Range after the mirror closes the connection', async () => {
     mirror.odd(pathOf('2.4.0'), cut(half), cut(500_000));
 
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
@@ -439,14 +452,14 @@ describe('the mirror', () => {
     expect(Number(third?.range?.match(/\d+/)?.[0])).toBeGreaterThan(Number(second?.range?.match(/\d+/)?.[0]));
   });
 
-  it('closes the connection without an ETag: the download starts again', async () => {
+  it('restarts the download if the mirror closes the connection and sent no ETag', async () => {
     mirror.odd(pathOf('2.4.0'), cut(half, { etag: 'W/"weak"' }));
 
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
     expect(archiveRequests('2.4.0').map(({ range }) => range)).toEqual([undefined, undefined]);
   });
 
-  it('always closes the connection: the call fails, and the next one resumes', async () => {
+  it('fails if the mirror keeps closing the connection, and resumes the download on the next call', async () => {
     mirror.odd(pathOf('2.4.0'), cut(half), ...Array.from({ length: 5 }, () => cut(0)));
     await expect(obtain(good())).rejects.toMatchObject({ name: 'BundleError', retryable: true });
 
@@ -454,7 +467,7 @@ describe('the mirror', () => {
     expect(archiveRequests('2.4.0').at(-1)?.range).toMatch(/^bytes=\d+-$/);
   });
 
-  it('stalls: the request is repeated after a timeout', async () => {
+  it('repeats the request after a timeout if the mirror stalls', async () => {
     const stall: Oddity = (_request, response) => {
       response.writeHead(200, { 'content-length': big.length });
       response.write(big.subarray(0, 100));
@@ -464,7 +477,7 @@ describe('the mirror', () => {
     expect(await obtain(good(), { silentMs: 300 })).toMatchObject({ state: 'verified' });
   });
 
-  it('changes the file in between: the download starts again', async () => {
+  it('restarts the download if the file changes on the mirror', async () => {
     const old = bundle('2.4.0', Buffer.alloc(2_000_000, 'old'));
     mirror.odd(pathOf('2.4.0'), cutAfter(half)(old));
 
@@ -473,12 +486,12 @@ describe('the mirror', () => {
 
   it.each<[string, () => Oddity]>([
     [
-      'another range than was asked for',
+      'a different range than requested',
       () => answer(206, { 'content-range': `bytes 0-${big.length - 1}/${big.length}` }, big),
     ],
-    ['a part with no range', () => answer(206, {}, big)],
+    ['no Content-Range header', () => answer(206, {}, big)],
     [
-      'a part of another file',
+      'part of a different file',
       () =>
         answer(
           206,
@@ -486,7 +499,7 @@ describe('the mirror', () => {
           big.subarray(half),
         ),
     ],
-    ['that there is no such range', () => answer(416, { 'content-range': 'bytes */10' })],
+    ['status 416', () => answer(416, { 'content-range': 'bytes */10' })],
     [
       'a part that ends early',
       () =>
@@ -496,13 +509,13 @@ describe('the mirror', () => {
           big.subarray(half, half + 10),
         ),
     ],
-  ])('lies about ranges (%s): it begins again', async (_, lie) => {
+  ])('restarts the download if the mirror answers a range request with %s', async (_, lie) => {
     mirror.odd(pathOf('2.4.0'), cut(half), lie());
 
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('returns other bytes for a range: the checksum fails, and the whole file is downloaded again', async () => {
+  it('downloads the whole file again if wrong bytes in a range make the checksum fail', async () => {
     const lie: Oddity = (request, response) => {
       const from = Number(request.headers.range?.match(/\d+/)?.[0]);
       response.writeHead(206, {
@@ -517,7 +530,7 @@ describe('the mirror', () => {
     expect(archiveRequests('2.4.0').map(({ range }) => range !== undefined)).toEqual([false, true, false]);
   });
 
-  it('returns a wrong length: too long counts as interrupted, too short as another file', async () => {
+  it('treats a Content-Length that is too large as an interrupted download, and one that is too small as a different file', async () => {
     mirror.odd(
       pathOf('2.4.0'),
       (_request, response) => {
@@ -532,13 +545,13 @@ describe('the mirror', () => {
     expect(archiveRequests('2.4.0')).toHaveLength(3);
   });
 
-  it('declares gzip as content encoding: the bytes are stored unchanged', async () => {
+  it('stores the bytes unchanged if the mirror declares gzip as the content encoding', async () => {
     mirror.odd(pathOf('2.4.0'), answer(200, { 'content-encoding': 'gzip' }, big));
 
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('does not have the file yet: that is not an error, and a later call finds it', async () => {
+  it('reports a bundle as absent until the mirror has it, and then downloads it', async () => {
     mirror.odd(pathOf('2.4.0'), answer(404));
 
     const got = await open().obtain(good(), noProgress, silent);
@@ -547,25 +560,25 @@ describe('the mirror', () => {
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('returns a web page with status 200 for a missing file: the file counts as missing', async () => {
+  it('treats a web page with status 200 as a missing bundle', async () => {
     const page = answer(200, { 'content-type': 'text/html; charset=utf-8' }, '<p>Not found</p>');
     for (const path of ['/2.4.0/SHA256SUMS', `${pathOf('2.4.0')}.asc`]) mirror.odd(path, page);
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
 
     mirror.odd(pathOf('2.4.1'), page);
-    expect(await obtain(wishFor('2.4.1', { sha256: sha256(big) }))).toMatchObject({ state: 'absent' });
+    expect(await obtain(requestFor('2.4.1', { sha256: sha256(big) }))).toMatchObject({ state: 'absent' });
   });
 
   it.each<[string, Oddity]>([
     [
-      'comes as slowly as it may',
+      'downloads too slowly',
       (_request, response) => {
         const drip = setInterval(() => response.write('a'), 20);
         response.writeHead(200).on('close', () => clearInterval(drip));
       },
     ],
-    ['is not to be had now', answer(503)],
-  ])('has a list that %s: the bundle is judged another time, and not fetched again', async (_, odd) => {
+    ['is temporarily unavailable', answer(503)],
+  ])('verifies the bundle later, without downloading it again, if the checksum file %s', async (_, odd) => {
     mirror.odd('/2.4.0/SHA256SUMS', odd);
     await expect(obtain(good(), { smallMs: 500 })).rejects.toMatchObject({ retryable: true });
     expect(readdirSync(join(dir, '2.4.0'))).toEqual([expect.stringMatching(/\.unchecked$/)]);
@@ -574,7 +587,7 @@ describe('the mirror', () => {
     expect(archiveRequests('2.4.0')).toHaveLength(1);
   });
 
-  it('is overloaded: a short Retry-After is respected, and a long one is passed to the caller', async () => {
+  it('waits for a short Retry-After delay, and passes a long delay on to the caller', async () => {
     mirror.odd(
       pathOf('2.4.0'),
       answer(503, { 'retry-after': '0' }),
@@ -586,7 +599,7 @@ describe('the mirror', () => {
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('denies access: that is a permanent error', async () => {
+  it('fails with a permanent error if the mirror denies access', async () => {
     mirror.odd(pathOf('2.4.0'), answer(403));
 
     await expect(obtain({ ...good(), url: `${good().url}?sig=hush` })).rejects.toMatchObject({
@@ -596,14 +609,14 @@ describe('the mirror', () => {
   });
 
   it.each<[string, () => string]>([
-    ['is not https', () => 'http://downloads.test/x'],
+    ['does not use https', () => 'http://downloads.test/x'],
     ['is not one of the allowed hosts', () => `https://evil.test:${mirror.port}/x`],
     ['is an IP address', () => `https://127.0.0.1:${mirror.port}/x`],
     ['is an IP address', () => `https://0x7f000001:${mirror.port}/`],
-    ['is not https', () => 'file:///etc/passwd'],
-    ['user or password', () => `https://a@downloads.test:${mirror.port}/x`],
-    ['without saying where to', () => 'https://['],
-  ])('redirects: %s', async (words, location) => {
+    ['does not use https', () => 'file:///etc/passwd'],
+    ['user name or password', () => `https://a@downloads.test:${mirror.port}/x`],
+    ['without a valid Location header', () => 'https://['],
+  ])('refuses a redirect with the reason "%s"', async (words, location) => {
     mirror.odd(pathOf('2.4.0'), answer(302, { location: location() }));
 
     const got = await obtain(good());
@@ -612,7 +625,7 @@ describe('the mirror', () => {
     expect(await obtain(good())).toMatchObject({ state: 'verified' });
   });
 
-  it('is inside the site on another port: requests and redirects use its name', async () => {
+  it('uses the host name in requests and redirects for an internal mirror on another port', async () => {
     const url = `https://other.test${pathOf('2.4.0')}`;
     const hosts: (string | undefined)[] = [];
     mirror.odd(pathOf('2.4.0'), ({ headers: { host } }, response) => {
@@ -625,7 +638,7 @@ describe('the mirror', () => {
     expect(hosts).toEqual(['other.test']);
   });
 
-  it('redirects to another allowed host: up to five redirects are followed', async () => {
+  it('follows up to five redirects between allowed hosts', async () => {
     const hop = (location: string) => answer(302, { location });
     mirror.odd(
       pathOf('2.4.0'),
@@ -641,7 +654,7 @@ describe('the mirror', () => {
     });
   });
 
-  it('sends more than is allowed: the download fails', async () => {
+  it('fails the download if the bundle exceeds the size limit', async () => {
     await expect(obtain(good(), { maxBytes: 1000 })).rejects.toMatchObject({ retryable: false });
 
     const endless: Oddity = (_request, response) => {
@@ -652,7 +665,7 @@ describe('the mirror', () => {
     await expect(obtain(good(), { maxBytes: 1000 })).rejects.toMatchObject({ retryable: false });
   });
 
-  it('has an untrusted certificate: that is a permanent error', async () => {
+  it('fails with a permanent error if the mirror has an untrusted certificate', async () => {
     const { ca: _ca, ...untrusting } = { ca: undefined };
     const bundles = openBundles({
       dir,
@@ -676,7 +689,7 @@ describe('the mirror', () => {
     });
   });
 
-  it('is down: that is retryable', async () => {
+  it('fails with a retryable error if the mirror is down', async () => {
     const bundles = open({
       addresses: {},
       resolve: async () => {
@@ -687,14 +700,14 @@ describe('the mirror', () => {
     await expect(bundles.obtain(good(), noProgress, silent)).rejects.toMatchObject({ retryable: true });
   });
 
-  it('is not used if the disk is full', async () => {
+  it('does not download a bundle if the disk is full', async () => {
     await expect(obtain(good(), { reserve: Number.MAX_SAFE_INTEGER })).rejects.toMatchObject({
       retryable: true,
       message: expect.stringContaining('GiB free'),
     });
   });
 
-  it('sends endlessly without a length: the download stops before the disk is full, and leaves nothing', async () => {
+  it('stops an endless download before the disk is full, and leaves no files behind', async () => {
     mirror.odd(pathOf('2.4.0'), (_request, response) => {
       const chunk = Buffer.alloc(1024 ** 2);
       const goOn = (): void => {
@@ -712,7 +725,7 @@ describe('the mirror', () => {
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  it('is left on an abort, and the partial download is kept', async () => {
+  it('keeps the partial download when the download is aborted', async () => {
     const stop = new AbortController();
     mirror.odd(pathOf('2.4.0'), (_request, response) => {
       response.writeHead(200, { 'content-length': big.length, etag: '"x"' });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { allowedAddresses } from '../../../../../src/modules/ai-factory/clients/bundles/mirror.ts';
 import { isPublicAddress } from '../../../../../src/modules/ai-factory/clients/bundles/public-address.ts';
 
-describe('an address', () => {
+describe('telling public IP addresses from private ones', () => {
   it.each([
     '0.0.0.0',
     '10.1.2.3',
@@ -42,7 +42,7 @@ describe('an address', () => {
     '1.2.3',
     '0x7f000001',
     '2130706433',
-  ])('%s is not of the Internet', (address) => {
+  ])('%s is not a public address', (address) => {
     expect(isPublicAddress(address)).toBe(false);
   });
 
@@ -55,11 +55,11 @@ describe('an address', () => {
     '100.128.0.1',
     '2606:4700::1111',
     '2a00:1450::1',
-  ])('%s is', (address) => {
+  ])('%s is a public address', (address) => {
     expect(isPublicAddress(address)).toBe(true);
   });
 
-  it('outside private networks is public', () => {
+  it('treats addresses outside the private ranges as public', () => {
     const last = fc.nat({ max: 255 });
     fc.assert(
       fc.property(
@@ -76,12 +76,12 @@ describe('an address', () => {
 });
 
 it.each(['10.0.0.1', '169.254.169.254', 'fd00::1'])(
-  'refuses a host with %s beside a public address',
+  'refuses a host that resolves to both %s and a public address',
   async (address) => {
     const resolve = async () => ['198.41.0.4', address];
 
     await expect(allowedAddresses('downloads.test', { hosts: [], resolve })).rejects.toThrow(
-      `has the address ${address}`,
+      `resolves to ${address}`,
     );
   },
 );

@@ -58,8 +58,8 @@ function archive() {
 
 const there = () => readdirSync(dir);
 
-describe('a bundle that is delivered', () => {
-  it('arrives complete, with its name, readable for owner and group', async () => {
+describe('copying a bundle over SFTP', () => {
+  it('uploads the complete bundle under its own name, readable by owner and group', async () => {
     const seen: number[] = [];
 
     const path = await deliveryTo(bastion).put(archive(), (done) => seen.push(done), silent);
@@ -71,7 +71,7 @@ describe('a bundle that is delivered', () => {
     expect(seen.at(-1)).toBe(bytes.length);
   });
 
-  it('twice is sent once', async () => {
+  it('does not upload a bundle again if it is already on the bastion', async () => {
     const first = await deliveryTo(bastion).put(archive(), noProgress, silent);
     const before = statSync(first).mtimeMs;
     const sent: number[] = [];
@@ -82,7 +82,7 @@ describe('a bundle that is delivered', () => {
     expect(statSync(first).mtimeMs).toBe(before);
   });
 
-  it('never replaces another file', async () => {
+  it('never overwrites a different file on the bastion', async () => {
     await deliveryTo(bastion).put(archive(), noProgress, silent);
     writeFileSync(join(dir, NAME), 'somebody’s own');
 
@@ -93,7 +93,7 @@ describe('a bundle that is delivered', () => {
     expect(readFileSync(join(dir, NAME), 'utf8')).toBe('somebody’s own');
   });
 
-  it('that had arrived before an interruption is not sent again; a partial one is', async () => {
+  it('after an interruption, reuses a complete upload and repeats a partial upload', async () => {
     await deliveryTo(bastion).put(archive(), noProgress, silent);
     const sent: number[] = [];
     const again = async (part: Buffer) => {
@@ -111,17 +111,17 @@ describe('a bundle that is delivered', () => {
     expect(sent.at(-1)).toBe(bytes.length);
   });
 
-  it('that arrives damaged is removed, and can be retried', async () => {
+  it('removes a corrupted upload and reports a retryable error', async () => {
     const damaged = { ...archive(), sha256: 'f'.repeat(64) };
 
     await expect(deliveryTo(bastion).put(damaged, noProgress, silent)).rejects.toMatchObject({
       retryable: true,
-      message: expect.stringContaining('arrived damaged'),
+      message: expect.stringContaining('had the wrong checksum'),
     });
     expect(there()).toEqual([]);
   });
 
-  it('goes through the jump host, or directly if the jump host is the target', async () => {
+  it('uploads through the jump host, or directly if the jump host is the target', async () => {
     const jump = `127.0.0.1:${bastion.port}`;
 
     await deliveryTo(bastion, { jump }).put(archive(), noProgress, silent);
@@ -136,14 +136,14 @@ describe('a bundle that is delivered', () => {
     expect(there()).toEqual([NAME]);
   });
 
-  it('needs SFTP there', async () => {
+  it('fails if the bastion does not offer SFTP', async () => {
     await expect(deliveryTo(noSftp).put(archive(), noProgress, silent)).rejects.toMatchObject({
       retryable: false,
-      message: expect.stringContaining('bastion offers no SFTP'),
+      message: expect.stringContaining('cannot open an SFTP session on bastion'),
     });
   });
 
-  it('to a machine that closes the connection can be retried', async () => {
+  it('reports a retryable error if the bastion closes the connection', async () => {
     const delivering = deliveryTo(bastion).put(archive(), () => bastion.signalSessions('SIGKILL'), silent);
 
     await expect(delivering).rejects.toMatchObject({ retryable: true });
@@ -151,7 +151,7 @@ describe('a bundle that is delivered', () => {
     expect(await deliveryTo(bastion).put(archive(), noProgress, silent)).toBe(join(dir, NAME));
   });
 
-  it('can be aborted', async () => {
+  it('stops the upload when it is aborted', async () => {
     const stop = new AbortController();
     const delivering = deliveryTo(bastion).put(archive(), () => stop.abort(new Error('enough')), stop.signal);
 
@@ -160,7 +160,7 @@ describe('a bundle that is delivered', () => {
   });
 });
 
-describe('bundles', () => {
+describe('choosing which bundles to copy to the bastion', () => {
   const path = `/2.4.0/${NAME}`;
   const shelf = () => join(home, 'shelf');
   const open = (delivery = true) =>
@@ -191,7 +191,7 @@ describe('bundles', () => {
   });
   beforeEach(() => void mirror.files.set(path, bytes));
 
-  it('that are verified are delivered, and the target is recorded', async () => {
+  it('copies a verified bundle to the bastion and records its path there', async () => {
     const bundles = open();
     await bundles.obtain(wish('person'), noProgress, silent);
 
@@ -206,12 +206,14 @@ describe('bundles', () => {
     expect(await open().held('2.4.0')).toEqual(delivered);
   });
 
-  it('that are unverified, missing or without a target are not delivered', async () => {
+  it('refuses to copy a bundle that is unverified or missing, or when no bastion is configured', async () => {
     const bundles = open();
     await expect(bundles.deliver('2.4.0', noProgress, silent)).rejects.toThrow('is not verified');
     await bundles.obtain(wish('unsigned mail'), noProgress, silent);
     await expect(bundles.deliver('2.4.0', noProgress, silent)).rejects.toThrow('is not verified');
-    await expect(open(false).deliver('2.4.0', noProgress, silent)).rejects.toThrow('cannot be delivered');
+    await expect(open(false).deliver('2.4.0', noProgress, silent)).rejects.toThrow(
+      'announcements.bundles.deliver is not configured',
+    );
     bundles.close();
 
     expect(existsSync(dir)).toBe(false);

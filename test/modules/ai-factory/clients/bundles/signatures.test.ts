@@ -24,18 +24,18 @@ beforeAll(async () => {
 const list = sample('SHA256SUMS-2.4.0');
 const over = (bytes: Buffer) => signedText('SHA256SUMS', bytes);
 
-describe('a signature', () => {
+describe('checking the signature of a file', () => {
   it.each([
     ['PGP', 'asc', 'PGP C43DDEB8AFDA547B24614FED6F402FEAA743A941'],
     ['minisign', 'minisig', 'minisign 2898123F586C3701'],
-  ])('of a release with the pinned key is good (%s)', async (_, end, by) => {
+  ])('accepts a release signature from the trusted key (%s)', async (_, end, by) => {
     const signature = sample(`SHA256SUMS-2.4.0.${end}`);
 
     expect(await verifySignature(signature, over(list), shipped)).toEqual({ state: 'good', by });
   });
 
   it.each(['pgp', 'minisign'] as const)(
-    'of a stranger is a stranger’s, though it is good (%s)',
+    'rejects a valid signature from an untrusted key (%s)',
     async (how) => {
       const signature = await signers.stranger[how](list);
 
@@ -45,23 +45,29 @@ describe('a signature', () => {
     },
   );
 
-  it.each(['pgp', 'minisign'] as const)('of another file is bad (%s)', async (how) => {
-    const signature = await signers.team[how](list);
+  it.each(['pgp', 'minisign'] as const)(
+    'rejects a signature that was made for a different file (%s)',
+    async (how) => {
+      const signature = await signers.team[how](list);
 
-    expect(await verifySignature(signature, over(Buffer.from('other')), signers.pinned)).toMatchObject({
-      state: 'bad',
-    });
-  });
+      expect(await verifySignature(signature, over(Buffer.from('other')), signers.pinned)).toMatchObject({
+        state: 'bad',
+      });
+    },
+  );
 
-  it.each(['pgp', 'minisign'] as const)('with an unpinned key is that of a stranger (%s)', async (how) => {
-    const nobody: PinnedKeys = { pgp: { fingerprints: [], keys: '' }, minisign: [] };
+  it.each(['pgp', 'minisign'] as const)(
+    'reports the signer as untrusted if the signing key is not listed as trusted (%s)',
+    async (how) => {
+      const nobody: PinnedKeys = { pgp: { fingerprints: [], keys: '' }, minisign: [] };
 
-    expect(await verifySignature(await signers.team[how](list), over(list), nobody)).toMatchObject({
-      state: 'stranger',
-    });
-  });
+      expect(await verifySignature(await signers.team[how](list), over(list), nobody)).toMatchObject({
+        state: 'stranger',
+      });
+    },
+  );
 
-  it('of minisign with another comment is bad', async () => {
+  it('rejects a minisign signature whose trusted comment was modified', async () => {
     const forged = signers.team
       .minisign(list)
       .toString()
@@ -69,11 +75,11 @@ describe('a signature', () => {
 
     expect(await verifySignature(Buffer.from(forged), over(list), signers.pinned)).toEqual({
       state: 'bad',
-      why: 'the minisign signature of SHA256SUMS has a trusted comment that was changed',
+      why: 'the minisign signature of SHA256SUMS is not valid, because its "trusted comment" line was modified',
     });
   });
 
-  it('with a changed byte is never valid, and never throws', async () => {
+  it('rejects a signature with a modified byte, without throwing', async () => {
     const good = ['asc', 'minisig'].map((end) => sample(`SHA256SUMS-2.4.0.${end}`));
     await fc.assert(
       fc.asyncProperty(
@@ -92,7 +98,7 @@ describe('a signature', () => {
     );
   });
 
-  it('with any changed byte in its packet gives a verdict, and never throws', async () => {
+  it('returns a verdict instead of throwing when any byte of the signature packet is modified', async () => {
     const packet = (await readPgp(sample('SHA256SUMS-2.4.0.asc'))).write() as Uint8Array;
     const verdicts = await Promise.all(
       [...packet.keys()].map((at) =>
@@ -106,7 +112,7 @@ describe('a signature', () => {
     });
   });
 
-  it('is bad, with the reason, if the keys are damaged', async () => {
+  it('rejects a signature and gives the reason if the trusted keys are damaged', async () => {
     const { fingerprints, keys } = signers.pinned.pgp;
     const damaged = {
       ...signers.pinned,
@@ -120,7 +126,7 @@ describe('a signature', () => {
   });
 
   it.each(['pgp', 'minisign'] as const)(
-    'over a file that cannot be read is no verdict but an error (%s)',
+    'throws an error instead of returning a verdict if the signed file cannot be read (%s)',
     async (how) => {
       const gone = {
         name: 'gone',
@@ -134,7 +140,7 @@ describe('a signature', () => {
     },
   );
 
-  it('that is not a signature is bad', async () => {
+  it('rejects a signature file that does not contain a signature', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (bytes) => {
         const { state } = await verifySignature(Buffer.from(bytes), over(list), signers.pinned);

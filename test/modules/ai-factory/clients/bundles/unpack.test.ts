@@ -67,8 +67,8 @@ function below(folder: string): Record<string, string> {
 
 const good: MadeMember = { name: 'good', body: 'good' };
 
-describe('a bundle is unpacked', () => {
-  it('with its folder, normalized modes and its checksum list', async () => {
+describe('unpacking a bundle', () => {
+  it('unpacks a bundle with its folder and checksum file, and normalizes the file permissions', async () => {
     const { into, files, root, hasInnerSums } = await unpack(bundle('2.4.0'));
 
     expect({ files, root, hasInnerSums }).toEqual({ files: 4, root: 'ai-factory-2.4.0', hasInnerSums: true });
@@ -87,23 +87,23 @@ describe('a bundle is unpacked', () => {
 
   it.each<[string, Buffer, Record<string, string>]>([
     [
-      'that is flat',
+      'without a top-level folder',
       tgz(good, { name: 'scripts/run.sh', body: 'x' }),
       { good: 'good', scripts: 'folder', 'scripts/run.sh': 'x' },
     ],
     ['made with tar -C . .', tgz({ name: './' }, { name: './good', body: 'good' }), { good: 'good' }],
     [
-      'with a long name, told by GNU',
+      'with a GNU long name',
       tgz(good, gnuLongName(`${'d'.repeat(90)}/${'f'.repeat(90)}`), { name: 'cut', body: 'long' }),
       { good: 'good', ['d'.repeat(90)]: 'folder', [`${'d'.repeat(90)}/${'f'.repeat(90)}`]: 'long' },
     ],
     [
-      'with a name that only PAX can tell',
+      'with a name that needs a PAX header',
       tgz(good, pax({ path: 'grün/ß' }), { name: 'gr_n', body: 'pax' }),
       { good: 'good', grün: 'folder', 'grün/ß': 'pax' },
     ],
     [
-      'with a comment for all of it, as git archives have',
+      'with a global comment, like the output of git archive',
       tgz(pax({ comment: 'f00' }, 'g'), good),
       { good: 'good' },
     ],
@@ -113,17 +113,17 @@ describe('a bundle is unpacked', () => {
       { good: 'good' },
     ],
     [
-      'with folders that are told by their names alone',
+      'with folders that are only marked by a trailing slash',
       tgz(good, { name: 'a/', type: '0' }, pax({ path: 'b/' }), { name: 'b' }),
       { good: 'good', a: 'folder', b: 'folder' },
     ],
     ['with an empty file', tgz(good, { name: 'empty' }), { good: 'good', empty: '' }],
-    ['with its size told twice alike', tgz(pax({ size: '4' }), good), { good: 'good' }],
-  ])('%s', async (_, archive, expected) => {
+    ['with the same size in two headers', tgz(pax({ size: '4' }), good), { good: 'good' }],
+  ])('unpacks an archive %s', async (_, archive, expected) => {
     expect(below((await unpack(archive)).into)).toEqual(expected);
   });
 
-  it('with the same result as by the system’s tar', async () => {
+  it("unpacks the same files as the system's tar", async () => {
     const home = mkdtempSync(join(dir, 'made-'));
     mkdirSync(join(home, 'tree/docs'), { recursive: true });
     writeFileSync(join(home, 'tree/docs/a'), 'a'.repeat(3000));
@@ -144,7 +144,7 @@ describe('a bundle is unpacked', () => {
     }
   });
 
-  it('into an existing folder only if that is empty', async () => {
+  it('unpacks into an existing folder only if the folder is empty', async () => {
     const { file, into } = place(tgz(good));
     mkdirSync(into, { recursive: true });
     await unpackBundle(file, into, { signal });
@@ -153,7 +153,7 @@ describe('a bundle is unpacked', () => {
     expect(below(into)).toEqual({ good: 'good' });
   });
 
-  it('and reports its progress', async () => {
+  it('reports progress while unpacking', async () => {
     const seen: number[] = [];
     const archive = tgz(good, { name: 'zeros', body: Buffer.alloc(5_000_000) });
 
@@ -182,19 +182,19 @@ noUtf8[1] = 0xff;
 sealed(noUtf8.subarray(0, 512));
 const sums = (text: string) => tgz(good, { name: 'SHA256SUMS', body: text });
 
-describe('a hostile archive is refused with its reason, and nothing is left of it', () => {
+describe('refusing a malicious archive without leaving files behind', () => {
   it.each<[reason: string, what: string, Buffer]>([
     ['path-escape', '../', tgz(good, { name: '../out', body: 'x' })],
     ['path-escape', '.. in the middle', tgz(good, { name: 'a/../../out', body: 'x' })],
     ['path-escape', '.. at the end', tgz(good, { name: 'a/..', type: '5' })],
     ['path-escape', './..', tgz(good, { name: './../out', body: 'x' })],
-    ['path-escape', 'by PAX', tgz(good, pax({ path: '../out' }), { name: 'fine', body: 'x' })],
+    ['path-escape', 'in a PAX header', tgz(good, pax({ path: '../out' }), { name: 'fine', body: 'x' })],
     [
       'path-escape',
-      'by a long name',
+      'in a GNU long name',
       tgz(good, gnuLongName(`${'../'.repeat(40)}out`), { name: 'fine', body: 'x' }),
     ],
-    ['path-escape', 'by the prefix', tgz(good, { name: 'out', body: 'x', prefix: '..' })],
+    ['path-escape', 'in the ustar prefix', tgz(good, { name: 'out', body: 'x', prefix: '..' })],
     ['absolute-path', '/etc', tgz(good, { name: '/etc/out', body: 'x' })],
     ['absolute-path', '//', tgz(good, { name: '//server/out', body: 'x' })],
     ['drive-path', 'C:', tgz(good, { name: 'C:out', body: 'x' })],
@@ -203,18 +203,18 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
     ['control-character', 'an escape', tgz(good, { name: 'a\u001b[2Jb', body: 'x' })],
     [
       'control-character',
-      'text turned round',
+      'a right-to-left override',
       tgz(good, pax({ path: 'a\u202egz.b' }), { name: 'x', body: 'x' }),
     ],
     ['control-character', 'a NUL by PAX', tgz(good, pax({ path: 'a\0b' }), { name: 'x', body: 'x' })],
-    ['control-character', 'a name behind the end of the name', tgz(goesOn)],
+    ['control-character', 'data after the end of the name', tgz(goesOn)],
     ['leading-dash', '-rf', tgz(good, { name: '-rf', body: 'x' })],
     ['leading-dash', 'in a folder', tgz(good, { name: 'a/--help', body: 'x' })],
     ['no-name', 'no name', tgz(good, { name: '', body: 'x' })],
     ['no-name', 'an empty part', tgz(good, { name: 'a//b', body: 'x' })],
-    ['name-too-long', '300 signs', tgz(good, gnuLongName('n'.repeat(300)), { name: 'n', body: 'x' })],
+    ['name-too-long', '300 characters', tgz(good, gnuLongName('n'.repeat(300)), { name: 'n', body: 'x' })],
     ['name-too-long', '400 folders', tgz(good, gnuLongName('n/'.repeat(400)), { name: 'n', body: 'x' })],
-    ['not-utf8', 'bytes that are none', tgz(good, noUtf8)],
+    ['not-utf8', 'invalid byte sequences', tgz(good, noUtf8)],
     ['duplicate', 'a file twice', tgz(good, good)],
     [
       'duplicate',
@@ -248,10 +248,10 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
     ['device', 'a pipe', tgz(good, { name: 'pipe', type: '6' })],
     ['unknown-kind', 'a volume label', tgz(good, { name: 'v', type: 'V' })],
     ['unknown-kind', 'a contiguous file', tgz(good, { name: 'c', type: '7', body: 'x' })],
-    ['sparse', 'GNU’s old way', tgz(good, { name: 's', type: 'S', magic: 'ustar  \0', body: 'x' })],
+    ['sparse', 'the old GNU format', tgz(good, { name: 's', type: 'S', magic: 'ustar  \0', body: 'x' })],
     [
       'sparse',
-      'by PAX',
+      'in a PAX header',
       tgz(good, pax({ 'GNU.sparse.major': '1', 'GNU.sparse.name': '../out' }), { name: 's', body: 'x' }),
     ],
     ['setuid', 'user', tgz(good, { name: 's', body: 'x', mode: 0o4755 })],
@@ -263,31 +263,43 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
     ['not-gzip', 'no bytes', Buffer.alloc(0)],
     ['not-tar', 'text', gzipSync('hello '.repeat(200))],
     ['not-tar', 'a damaged header', tgz(good, wrongHeader)],
-    ['not-tar', 'the tar of 1979', tgz({ ...good, magic: '\0\0\0\0\0\0\0\0' })],
-    ['truncated', 'gzip cut in its end', cut(zipped, 4)],
-    ['truncated', 'gzip cut in the middle', cut(zipped, 40)],
-    ['truncated', 'tar cut in a file', gzipSync(cut(tar(good, { name: 'body', body }), 1024 + 512))],
-    ['truncated', 'tar cut in a header', gzipSync(cut(tar(good, { name: 'body', body }), 1024 + 1024 + 100))],
-    ['truncated', 'a size that nothing follows', gzipSync(member({ ...good, size: 99_999 }))],
+    ['not-tar', 'the V7 tar format', tgz({ ...good, magic: '\0\0\0\0\0\0\0\0' })],
+    ['truncated', 'a truncated gzip trailer', cut(zipped, 4)],
+    ['truncated', 'a truncated gzip stream', cut(zipped, 40)],
+    [
+      'truncated',
+      'a tar archive truncated in a file',
+      gzipSync(cut(tar(good, { name: 'body', body }), 1024 + 512)),
+    ],
+    [
+      'truncated',
+      'a tar archive truncated in a header',
+      gzipSync(cut(tar(good, { name: 'body', body }), 1024 + 1024 + 100)),
+    ],
+    ['truncated', 'a size without any data', gzipSync(member({ ...good, size: 99_999 }))],
     ['corrupt', 'wrong CRC', wrongCrc],
     ['corrupt', 'wrong length', wrongLength],
-    ['no-end-mark', 'no end', gzipSync(member(good))],
-    ['no-end-mark', 'half an end', gzipSync(Buffer.concat([member(good), Buffer.alloc(512)]))],
-    ['data-after-end', 'behind gzip', Buffer.concat([zipped, Buffer.from('more')])],
-    ['data-after-end', 'zeros behind gzip', Buffer.concat([zipped, Buffer.alloc(8)])],
+    ['no-end-mark', 'no end-of-archive marker', gzipSync(member(good))],
+    [
+      'no-end-mark',
+      'half an end-of-archive marker',
+      gzipSync(Buffer.concat([member(good), Buffer.alloc(512)])),
+    ],
+    ['data-after-end', 'data after the gzip stream', Buffer.concat([zipped, Buffer.from('more')])],
+    ['data-after-end', 'zeros after the gzip stream', Buffer.concat([zipped, Buffer.alloc(8)])],
     [
       'data-after-end',
       'a second tar',
       gzipSync(Buffer.concat([tar(good), tar({ name: 'second', body: 'x' })])),
     ],
-    ['ambiguous-header', 'PAX: a path for all', tgz(pax({ path: '../out' }, 'g'), good)],
-    ['ambiguous-header', 'PAX: a size for all', tgz(pax({ size: '0' }, 'g'), good)],
+    ['ambiguous-header', 'PAX: a global path', tgz(pax({ path: '../out' }, 'g'), good)],
+    ['ambiguous-header', 'PAX: a global size', tgz(pax({ size: '0' }, 'g'), good)],
     ['ambiguous-header', 'PAX: another size', tgz(pax({ size: '0' }), { name: 'body', body })],
-    ['ambiguous-header', 'PAX: a size that is none', tgz(pax({ size: '0x4' }), good)],
-    ['ambiguous-header', 'PAX: a link of a file', tgz(pax({ linkpath: '/etc' }), good)],
+    ['ambiguous-header', 'PAX: an invalid size', tgz(pax({ size: '0x4' }), good)],
+    ['ambiguous-header', 'PAX: a link target on a regular file', tgz(pax({ linkpath: '/etc' }), good)],
     [
       'ambiguous-header',
-      'PAX: a record that lies about its length',
+      'PAX: a record with the wrong length',
       tgz(member({ name: 'p', type: 'x', body: `99${record('path', 'a').slice(1)}` }), good),
     ],
     [
@@ -296,27 +308,35 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
       tgz(member({ name: 'p', type: 'x', body: record('path', 'a') + record('path', 'b') }), good),
     ],
     ['ambiguous-header', 'PAX twice', tgz(pax({ path: 'a' }), pax({ path: 'b' }), good)],
-    ['ambiguous-header', 'PAX for nobody', tgz(good, pax({ path: 'a' }))],
+    ['ambiguous-header', 'a PAX header without an entry', tgz(good, pax({ path: 'a' }))],
     ['ambiguous-header', 'a long name and a path', tgz(gnuLongName('a'), pax({ path: 'b' }), good)],
     ['ambiguous-header', 'a folder with contents', tgz(good, { name: 'a', type: '5', body })],
-    ['ambiguous-header', 'a file that is called as a folder is', tgz(good, { name: 'a/', type: '0', body })],
     [
       'ambiguous-header',
-      'a file that only PAX calls as a folder is',
+      'a file with a trailing slash in its name',
+      tgz(good, { name: 'a/', type: '0', body }),
+    ],
+    [
+      'ambiguous-header',
+      'a file with a trailing slash only in its PAX name',
       tgz(good, pax({ path: 'a/' }), { name: 'a', body }),
     ],
     [
       'ambiguous-header',
-      'a long name of a kind that some take for a file',
+      'a long name in an obsolete format',
       tgz(good, member({ name: 'a', type: 'N', body: 'b\0' }), { name: 'c', body: 'x' }),
     ],
     ['ambiguous-header', 'a negative size', tgz({ ...good, size: '-0000000004' })],
     ['ambiguous-header', 'a negative binary size', tgz({ ...good, size: '\u00ff'.repeat(12) })],
-    ['ambiguous-header', 'an endless extension', tgz(member({ name: 'p', type: 'x', size: 100_000 }), good)],
+    [
+      'ambiguous-header',
+      'an oversized extended header',
+      tgz(member({ name: 'p', type: 'x', size: 100_000 }), good),
+    ],
     ['inner-checksum', 'another file', sums(`${sha256('bad')}  good\n`)],
     ['inner-checksum', 'a file that is not there', sums(`${sha256('good')}  good\n${sha256('x')}  gone\n`)],
-    ['inner-checksum', 'no list', sums('see our site\n')],
-  ])('%s: %s', async (reason, _, archive) => {
+    ['inner-checksum', 'an invalid checksum file', sums('see our site\n')],
+  ])('refuses an archive with the code %s: %s', async (reason, _, archive) => {
     const { home, file, into } = place(archive);
 
     await expect(unpackBundle(file, into, { signal })).rejects.toMatchObject({
@@ -334,7 +354,7 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
     ['too-large', tgz(good, { name: 'big', body }), { bytes: 600 }],
     ['too-large', gzipSync(member({ ...good, size: '77777777777' })), { bytes: 2 ** 30 }],
     ['ratio', tgz(good, { name: 'zeros', body: Buffer.alloc(4 * 2 ** 20) }), { ratioFrom: 2 ** 20 }],
-  ])('%s, by its budget', async (reason, archive, budget) => {
+  ])('refuses an archive that exceeds a limit, with the code %s', async (reason, archive, budget) => {
     const { home, file, into } = place(archive);
 
     await expect(
@@ -344,7 +364,7 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
     expect(readdirSync(home)).toEqual(['bundle.tar.gz']);
   });
 
-  it('an existing empty folder stays', async () => {
+  it('keeps an existing empty target folder when an archive is refused', async () => {
     const { file, into } = place(tgz({ name: '../out', body: 'x' }));
     mkdirSync(into, { recursive: true });
 
@@ -355,8 +375,8 @@ describe('a hostile archive is refused with its reason, and nothing is left of i
   });
 });
 
-describe('an archive that is not at fault', () => {
-  it('leaves nothing behind on an abort', async () => {
+describe('unpacking a valid archive under difficult conditions', () => {
+  it('leaves no files behind when unpacking is aborted', async () => {
     const stop = new AbortController();
     const { home, file, into } = place(tgz(good, { name: 'zeros', body: Buffer.alloc(9_000_000) }));
 
@@ -369,7 +389,7 @@ describe('an archive that is not at fault', () => {
     expect(readdirSync(home)).toEqual(['bundle.tar.gz']);
   });
 
-  it('can be retried if the disk is full', async () => {
+  it('reports a retryable error if the disk is too full to unpack the archive', async () => {
     const { home, file, into } = place(tgz(good));
 
     await expect(
@@ -381,15 +401,17 @@ describe('an archive that is not at fault', () => {
     expect(readdirSync(home)).toEqual(['bundle.tar.gz']);
   });
 
-  it('is not touched while another process unpacks it', async () => {
+  it('does not touch a folder that another process is unpacking into', async () => {
     const { file, into } = place(tgz(good));
     mkdirSync(`${into}.partial`, { recursive: true });
 
-    await expect(unpackBundle(file, into, { signal })).rejects.toThrow('if none is running, remove it');
+    await expect(unpackBundle(file, into, { signal })).rejects.toThrow(
+      'If no such process is running, remove that folder',
+    );
     expect(existsSync(`${into}.partial`)).toBe(true);
   });
 
-  it('may have a longer end marker than necessary', async () => {
+  it('accepts an archive with extra padding in its end-of-archive marker', async () => {
     const padded = gzipSync(Buffer.concat([gunzipSync(tgz(good)), END, END]));
 
     expect(below((await unpack(padded)).into)).toEqual({ good: 'good' });

@@ -76,7 +76,7 @@ describe('updating AI Factory', () => {
     const { report } = await site.foresee({ release: '2.4.0' });
 
     expect(report?.lines?.filter((line) => line.startsWith('missing'))).toEqual([
-      `missing  scripts/platform-setup.sh in ${path}`,
+      `missing   scripts/platform-setup.sh in ${path}`,
     ]);
   });
 
@@ -143,8 +143,8 @@ describe('updating AI Factory', () => {
     ]);
     const file = site.machine.file('env');
     expect(report?.lines?.slice(0, 3)).toEqual([
-      `missing  a mode of ${file} that keeps others from reading it: chmod 600 ${file}`,
-      `missing  VAULT_PASSWORD in ${file}`,
+      `missing   a mode of ${file} that keeps others from reading it: chmod 600 ${file}`,
+      `missing   VAULT_PASSWORD in ${file}`,
       expect.stringMatching(
         /^missing {2}the inventory .*ai-factory-2\.4\.0-\w{8}\/inventory\.yml \(INVENTORY/,
       ),
@@ -206,7 +206,7 @@ describe('an update that stops early', () => {
     );
     expect(run.report?.sheet?.rows.map((row) => row.slice(0, 3))).toEqual([
       ['Management cluster', '2.4.0', 'done'],
-      ['PaaS (iaas-console, observability)', '2.3.9 or 2.4.0, in part', 'failed'],
+      ['PaaS (iaas-console, observability)', 'between 2.3.9 and 2.4.0', 'failed'],
       ['Guest images', '2.3.9', 'to do'],
     ]);
     site.machine.mend();
@@ -279,7 +279,7 @@ describe('an update that stops early', () => {
     site.machine.write(`bundles/${folder}/manifest.txt`, '2.4.1');
 
     expect((await site.update()).error).toMatch(
-      /^bastion lacks unmodified release files in .*manifest\.txt: FAILED/,
+      /^prerequisites are missing on bastion: unmodified release files in .*manifest\.txt: FAILED/,
     );
   });
 

@@ -148,7 +148,7 @@ describe('the downtime in an update plan', () => {
       nodes: { atOnce: 1, totalMinutes: 6 * 45, names: ['ctl1', 'ctl2', 'ctl3', 'cmp1', 'cmp2', 'cmp3'] },
     });
     expect(step?.gates[0]).toMatch(/^no instances are left/);
-    expect(step?.gates[1]).toContain("EFI and not 'BIOS PC Compatible (legacy) boot'");
+    expect(step?.gates[1]).toContain("EFI, not 'BIOS PC Compatible (legacy) boot'");
     expect(formatWorst(made)).toBe('one node down at a time');
   });
 

@@ -89,7 +89,7 @@ it.each<[ReleaseRecord['state'], RegExp]>([
   ['refused', /the bundle was refused/],
   ['disputed', /the release has conflicting checksums/],
   ['withdrawn', /the release was withdrawn/],
-  ['verified', /its bundle is not on the bastion/],
+  ['verified', /the bundle is not on the bastion/],
 ])('refuses to install a release in the state %s', (state, why) => {
   const release = { ...caseOf(announced({ version: '3.0.0' })), state };
 

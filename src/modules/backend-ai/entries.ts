@@ -19,7 +19,7 @@ import type { Hop } from './upgrade-path.ts';
 export type MigrationPlan = {
   /** The upgrade path, with each line entered at a release that can migrate the database. */
   readonly hops: readonly Hop[];
-  /** Releases that a person has to downgrade the database for: see `TAKE_BACK`. */
+  /** Releases that a person has to downgrade the database for: see `REQUIRED_DOWNGRADES`. */
   readonly takesBack: readonly string[];
 };
 
@@ -27,7 +27,7 @@ export type MigrationPlan = {
  * Lines that no release can migrate the database to as it is: the revision that it has to be downgraded to first, and
  * what that does to the data. Taken from the migrations of the last releases before them, 24.09.14 and 26.4.10.
  */
-export const TAKE_BACK: Readonly<Record<string, { readonly to: string; readonly harm: string }>> = {
+export const REQUIRED_DOWNGRADES: Readonly<Record<string, { readonly to: string; readonly harm: string }>> = {
   '24.12': {
     to: 'e9e574a6e22d',
     harm: 'The downgrade loses no data, but it fails if an endpoint has no image or if the name of a virtual folder is longer than 64 characters',
@@ -68,7 +68,7 @@ export async function planMigrations(
       way = [...way.slice(0, i), { ...hop, to: entry! }, ...way.slice(passes + 1)];
       continue;
     }
-    const back = entry === undefined && hop.major ? TAKE_BACK[lineOf(hop.to)] : undefined;
+    const back = entry === undefined && hop.major ? REQUIRED_DOWNGRADES[lineOf(hop.to)] : undefined;
     const at = back === undefined ? -1 : had.indexOf(back.to);
     if (at >= 0 && (await wayTo(hop.to, had.slice(at))).by !== 'none') takesBack.push(hop.to);
     else return { refused: formatRefusal(hop, first, entry) };

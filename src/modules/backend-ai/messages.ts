@@ -1,7 +1,7 @@
 /** Texts of a Backend.AI upgrade for people: the plan, the questions, the manual steps, and the mails to users. */
 import { formatCount, formatEstimate, formatList } from '../../common/format.ts';
 import { type ComputeSession, formatSessions } from './backend-ai.ts';
-import { TAKE_BACK } from './entries.ts';
+import { REQUIRED_DOWNGRADES } from './entries.ts';
 import { formatRevisions, type PathForecast } from './forecast.ts';
 import { formatHealthFault } from './health.ts';
 import { isAtLeast, lineOf } from './releases.ts';
@@ -23,7 +23,7 @@ export const SET_WATCHER_TOKEN =
  * is still installed. Source: MIGRATION.md of the project, October 2026, without what the upgrade finds out by itself,
  * such as the Python version and how to migrate the database.
  */
-const BY_HAND: Readonly<Record<string, readonly string[]>> = {
+const MANUAL_STEPS: Readonly<Record<string, readonly string[]>> = {
   '23.03': [
     'remove all compute session containers, because none may be running when a 23.03 agent starts',
     'migrate virtual folders to the v3 structure, now or soon after the upgrade: python -m ai.backend.storage.migration -h',
@@ -46,17 +46,19 @@ const BY_HAND: Readonly<Record<string, readonly string[]>> = {
  * `python`: the version that the release needs, if it is not the installed one. `takesBack`: the releases that the
  * database has to be downgraded for.
  */
-export function byHandFor(
+export function manualStepsFor(
   { from, to, major }: Hop,
   python: string | null,
   takesBack: readonly string[] = [],
   forecast?: PathForecast,
 ): readonly string[] {
-  const back = takesBack.includes(to) ? TAKE_BACK[lineOf(to)] : undefined;
+  const back = takesBack.includes(to) ? REQUIRED_DOWNGRADES[lineOf(to)] : undefined;
   const taking =
     back &&
     `downgrade the database while ${from} is still installed, by running this in the manager's folder: alembic downgrade ${back.to}. ${back.harm}. Before you start, make sure that the backup can be restored`;
-  const ofLine = major ? [...(taking === undefined ? [] : [taking]), ...(BY_HAND[lineOf(to)] ?? [])] : [];
+  const ofLine = major
+    ? [...(taking === undefined ? [] : [taking]), ...(MANUAL_STEPS[lineOf(to)] ?? [])]
+    : [];
   const known = [...new Set([...ofLine, ...(forecast?.hops[to]?.byHand ?? [])])];
   if (python === null) return known;
   return [
@@ -108,7 +110,7 @@ export function describeUpgrades(
   const majors = hops.filter(({ major }) => major).length;
   const expected = hops.map(({ to }) => forecast?.hops[to]);
   const byHand = hops.map((hop, i) =>
-    byHandFor(hop, i === 0 ? python : (expected[i]?.python ?? null), takesBack, forecast),
+    manualStepsFor(hop, i === 0 ? python : (expected[i]?.python ?? null), takesBack, forecast),
   );
   const unreachable = Map.groupBy(forecast?.unreachable ?? [], ({ part }) => part.component);
   return {
@@ -143,7 +145,7 @@ export function describeUpgrades(
 }
 
 /** Covers the upgrades that are approved together. `byHand`: the manual steps of the first. */
-export function askToBegin(
+export function approvalQuestion(
   hops: readonly Hop[],
   {
     byHand,
@@ -159,7 +161,7 @@ export function askToBegin(
   const asked = approvedTogether(hops);
   const next = hops[asked.length];
   const later = asked.slice(1).flatMap((hop) => {
-    const steps = byHandFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast);
+    const steps = manualStepsFor(hop, forecast?.hops[hop.to]?.python ?? null, [], forecast);
     return steps.length === 0 ? [] : `For ${hop.to}, you will need to ${steps.join('; to ')}.`;
   });
   const through = asked.slice(1).map((hop) => hop.to);
@@ -190,7 +192,7 @@ The upgrade waits for compute sessions to end. Please save your work, end your s
   };
 }
 
-export function backMail(release: string) {
+export function availableAgainMail(release: string) {
   return {
     subject: 'Backend.AI is available again',
     text: `Backend.AI has been upgraded to ${release}. You can start compute sessions again.\n`,
@@ -198,7 +200,7 @@ export function backMail(release: string) {
 }
 
 /** Asked once everything is stopped. */
-export function askWhetherDone({ from, to }: Hop, byHand: readonly string[]): string {
+export function manualStepsQuestion({ from, to }: Hop, byHand: readonly string[]): string {
   const tasks = byHand.map((what, i) => `(${i + 1}) ${what}`).join('; ');
   return `Have you completed the manual steps for ${to}? Backend.AI is down, and its database has been backed up. Do these steps in order: ${tasks}. Answer yes to install ${to}. To restart ${from} instead, first undo your changes, then answer no.`;
 }

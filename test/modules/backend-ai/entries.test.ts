@@ -6,7 +6,7 @@ import {
   type ShippedMigrations,
   wholeHistory,
 } from '../../../src/modules/backend-ai/database.ts';
-import { planMigrations, TAKE_BACK } from '../../../src/modules/backend-ai/entries.ts';
+import { planMigrations, REQUIRED_DOWNGRADES } from '../../../src/modules/backend-ai/entries.ts';
 import { lineOf } from '../../../src/modules/backend-ai/releases.ts';
 import { type Hop, planUpgradePath } from '../../../src/modules/backend-ai/upgrade-path.ts';
 import { realRevisions } from './support/backend-ai-revisions.ts';
@@ -86,7 +86,7 @@ describe('planning Backend.AI database migrations', () => {
       expect([hops.length, takesBack]).toEqual([count, back]);
       const database = new Database('23.03.12');
       for (const { from, to } of hops) {
-        if (takesBack.includes(to)) database.downgrade(from, TAKE_BACK[lineOf(to)]!.to);
+        if (takesBack.includes(to)) database.downgrade(from, REQUIRED_DOWNGRADES[lineOf(to)]!.to);
         const had = [...between(from, database.at)];
         const way = migrationMethodFor(shipped(to), had, likelyDumps(from, published));
         if (way.by === 'none') throw new Error(`${to} is refused after the stop`);

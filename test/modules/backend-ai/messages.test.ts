@@ -1,10 +1,10 @@
 /** Plans, questions and manual steps of a Backend.AI upgrade as operators read them. */
 import { expect, it } from 'vitest';
 import {
-  askToBegin,
-  askWhetherDone,
-  byHandFor,
+  approvalQuestion,
   describeUpgrades,
+  manualStepsFor,
+  manualStepsQuestion,
 } from '../../../src/modules/backend-ai/messages.ts';
 
 const MINOR = { from: '24.03.10', to: '24.03.11', major: false };
@@ -12,9 +12,9 @@ const MAJOR = { from: '24.03.11', to: '24.09.0', major: true };
 const HOPS = [{ from: '24.03.9', to: '24.03.10', major: false }, MINOR, MAJOR];
 
 it('lists the manual steps of a release series only for the upgrade into that series', () => {
-  expect(byHandFor(MAJOR, null)).toEqual([expect.stringContaining('PostgreSQL from 15.1 to 16.3')]);
-  expect(byHandFor({ ...MAJOR, major: false }, null)).toEqual([]);
-  expect(byHandFor(MINOR, '==3.12.8')).toEqual([expect.stringContaining('with Python ==3.12.8')]);
+  expect(manualStepsFor(MAJOR, null)).toEqual([expect.stringContaining('PostgreSQL from 15.1 to 16.3')]);
+  expect(manualStepsFor({ ...MAJOR, major: false }, null)).toEqual([]);
+  expect(manualStepsFor(MINOR, '==3.12.8')).toEqual([expect.stringContaining('with Python ==3.12.8')]);
 });
 
 const MINUTES = { minorMinutes: 20, majorMinutes: 90 };
@@ -44,22 +44,22 @@ it('the plan describes every upgrade and the total downtime', () => {
 });
 
 it('asks for approval once for all minor upgrades, and again before a major upgrade', () => {
-  expect(askToBegin(HOPS, { byHand: [], minutes: MINUTES })).toMatch(
+  expect(approvalQuestion(HOPS, { byHand: [], minutes: MINUTES })).toMatch(
     /^Upgrade Backend\.AI from 24\.03\.9 to 24\.03\.10, and then to 24\.03\.11\? The whole cluster will be down for ~40 min in total\. .* You will be asked again before the upgrade to 24\.09\.0\. Read the changelog: https:\S+$/,
   );
-  expect(askToBegin([MAJOR], { byHand: ['do this', 'do that'], minutes: MINUTES })).toMatch(
+  expect(approvalQuestion([MAJOR], { byHand: ['do this', 'do that'], minutes: MINUTES })).toMatch(
     /^Upgrade Backend\.AI from 24\.03\.11 to 24\.09\.0\? This is a major upgrade\. The whole cluster will be down for ~1 h 30 min in total\. .* to do this; to do that\. Read the changelog: https:\S+$/,
   );
 });
 
 it('from 26.4 on, links to the changelog of the release series and warns that new sessions can still start', () => {
   expect(
-    askToBegin([{ from: '26.4.9', to: '26.4.10', major: false }], { byHand: [], minutes: MINUTES }),
+    approvalQuestion([{ from: '26.4.9', to: '26.4.10', major: false }], { byHand: [], minutes: MINUTES }),
   ).toMatch(/v2 API still accepts new sessions.*\/CHANGELOG\/26\.4\.md$/);
 });
 
 it('the question about manual steps lists them in order and explains what each answer does', () => {
-  expect(askWhetherDone(MAJOR, ['do this', 'do that'])).toBe(
+  expect(manualStepsQuestion(MAJOR, ['do this', 'do that'])).toBe(
     'Have you completed the manual steps for 24.09.0? Backend.AI is down, and its database has been backed up. Do these steps in order: (1) do this; (2) do that. Answer yes to install 24.09.0. To restart 24.03.11 instead, first undo your changes, then answer no.',
   );
 });

@@ -55,7 +55,7 @@ export interface Announcement {
 }
 
 /** Default values of an announcement. */
-export const NOTHING_SAID = {
+export const ANNOUNCEMENT_DEFAULTS = {
   security: false,
   nodeOs: false,
   maintenanceWindow: false,

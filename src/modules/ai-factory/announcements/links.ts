@@ -101,13 +101,13 @@ function whyUntrustedHost(hostname: string, hosts: readonly string[]): string {
   if (hosts.some((host) => hostname.endsWith(host)))
     return 'the host is not trusted, although its name ends like a trusted one';
   const isForeign = hostname.split('.').some((label) => label.startsWith('xn--'));
-  if (isForeign || hosts.some((host) => outlineOf(host) === outlineOf(hostname)))
+  if (isForeign || hosts.some((host) => lookalikeFormOf(host) === lookalikeFormOf(hostname)))
     return 'the host name imitates a trusted host';
   return `${hostname} is not a trusted host`;
 }
 
 /** Two names with the same outline look alike. */
-function outlineOf(hostname: string): string {
+function lookalikeFormOf(hostname: string): string {
   return hostname
     .replaceAll(/[.-]/g, '')
     .replaceAll('0', 'o')

@@ -72,13 +72,13 @@ function listFaultOf(mail: AnnouncementMail, { lists }: Channel): string | undef
   const ours = lists.map((list) => list.toLowerCase());
   if (ours.includes(id)) return undefined;
   // A cross-post arrives once from each list: one on the same host, or one of the recipients.
-  const isSister = ours.some((list) => id.endsWith(list.slice(list.indexOf('.'))));
+  const isOnSameHost = ours.some((list) => id.endsWith(list.slice(list.indexOf('.'))));
   const to = ['to', 'cc']
     .flatMap((name) => mail.fields.get(name) ?? [])
     .join(',')
     .toLowerCase();
   const isCrossPost = ours.some((list) => to.includes(postingAddress(list)));
-  return isSister || isCrossPost ? undefined : 'the List-Id header does not name a trusted mailing list';
+  return isOnSameHost || isCrossPost ? undefined : 'the List-Id header does not name a trusted mailing list';
 }
 
 function listIdOf({ fields }: AnnouncementMail): string | undefined {

@@ -4,7 +4,7 @@
  */
 
 import type { ObtainedBundle } from '../bundles/bundle.ts';
-import { formatWorst } from '../releases/format-release.ts';
+import { formatPlanDowntime } from '../releases/format-release.ts';
 import type {
   AnnouncementFacts,
   Confirmation,
@@ -126,7 +126,7 @@ export function mergePlan(known: ReleaseRecord, plan: UpdatePlan, at: string): R
     ...(downtime.windowMinutes && { minutes: downtime.windowMinutes }),
     needsApproval: approval.length > 0,
     ...(plan.unmetCondition !== undefined && { unmetCondition: plan.unmetCondition }),
-    said: formatWorst(plan),
+    said: formatPlanDowntime(plan),
   };
   const { at: _, ...before } = known.plan ?? { at };
   if (JSON.stringify(before) === JSON.stringify(facts)) return known;

@@ -4,7 +4,7 @@ import { bundleLinkOf, correctedBundleLink } from '../bundles/bundle-link.ts';
 import { levelOf } from '../releases/version.ts';
 import { NODE_OS, type VersionLine } from '../releases/version-lines.ts';
 import { conditionsIn } from '../update/upgrade-conditions.ts';
-import { type Announcement, NOTHING_SAID } from './announcement.ts';
+import { ANNOUNCEMENT_DEFAULTS, type Announcement } from './announcement.ts';
 import type { AnnouncementMail } from './announcement-mail.ts';
 import { attachedBundles } from './attached.ts';
 import type { Channel } from './channel.ts';
@@ -140,9 +140,9 @@ function whyUnclear({ words, version, kind, isAbout, line, channel }: MailContex
     return line === undefined || kind !== 'release' ? 'the mail does not name a release' : undefined;
   const series = line === undefined ? seriesIn(words.subject, channel) : undefined;
   // "Host OS 2027.1.2 for AI Factory 4.1" is not a release of AI Factory.
-  const isOfOther =
+  const isOtherProduct =
     series !== undefined && !version.startsWith(`${series}.`) && linkedVersions(words, channel).length === 0;
-  return isOfOther
+  return isOtherProduct
     ? `the mail names version ${version}, which is not a release of ${channel.products[0]} ${series}`
     : undefined;
 }
@@ -217,7 +217,7 @@ function bare(mail: AnnouncementMail, source: MailSource): Omit<Announcement, 'k
     messageId: mail.messageId ?? `<${mail.fingerprint.slice(0, 40)}@no-message-id.invalid>`,
     ...(date !== undefined && { date: date.toISOString() }),
     subject,
-    ...NOTHING_SAID,
+    ...ANNOUNCEMENT_DEFAULTS,
     author: source.author,
   };
 }

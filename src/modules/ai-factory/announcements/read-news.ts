@@ -3,7 +3,7 @@ import { plainName } from '../../../common/names.ts';
 import { readHtml } from '../../../common/text/html-to-text.ts';
 import { levelOf } from '../releases/version.ts';
 import { NODE_OS } from '../releases/version-lines.ts';
-import { type Announcement, NOTHING_SAID } from './announcement.ts';
+import { ANNOUNCEMENT_DEFAULTS, type Announcement } from './announcement.ts';
 import type { NewsEntry } from './announcement-source.ts';
 import type { Channel } from './channel.ts';
 import { checkLink, redactLink } from './links.ts';
@@ -20,7 +20,7 @@ export function readNews({ id, title, link, date, text }: NewsEntry, channel: Ch
     messageId: `<news ${plainName(id.replaceAll(/[<>]+/g, ' '), MOST_TITLE)}>`,
     ...(date !== undefined && { date }),
     subject,
-    ...NOTHING_SAID,
+    ...ANNOUNCEMENT_DEFAULTS,
     author: { state: 'claimed', why: 'the source is a release notes feed, which is only treated as a hint' },
   };
   const [named] = namedLines({ subject, text: '', isSigned: false }, channel);

@@ -24,7 +24,7 @@ export interface UnpackLimits {
  * A bundle contains container images and some scripts. Such images compress to a third at best; only empty data
  * compresses to a hundredth. 20,000 members can be written and removed again within seconds.
  */
-export const USUAL_BUDGET: UnpackLimits = {
+export const DEFAULT_UNPACK_LIMITS: UnpackLimits = {
   members: 20_000,
   bytes: 64 * 1024 ** 3,
   ratio: 100,
@@ -60,7 +60,7 @@ export class ArchiveMembers {
   #members = 0;
   #bytes = 0;
 
-  constructor(budget: UnpackLimits = USUAL_BUDGET) {
+  constructor(budget: UnpackLimits = DEFAULT_UNPACK_LIMITS) {
     this.#budget = budget;
   }
 

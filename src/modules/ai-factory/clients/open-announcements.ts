@@ -161,12 +161,12 @@ export async function storeOf({ stateDir, announcements }: Config): Promise<Omit
   const dir = join(stateDir, 'bundles');
   if (announcements === undefined) return { dir };
   const { bundles, mirrors } = announcements;
-  const { USUAL_BUDGET } = await import('../bundles/archive-members.ts');
+  const { DEFAULT_UNPACK_LIMITS } = await import('../bundles/archive-members.ts');
   const bytes = bundles.maxGiB * GIB;
   return {
     dir: bundles.dir ?? dir,
     keep: bundles.keep,
-    budget: { ...USUAL_BUDGET, bytes },
+    budget: { ...DEFAULT_UNPACK_LIMITS, bytes },
     maxBytes: bytes,
     ...(await mirrorsOf(mirrors)),
   };

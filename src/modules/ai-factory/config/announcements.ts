@@ -69,7 +69,7 @@ export function announcementsSchema(site: AnnouncementSite) {
     mirrors: z
       .strictObject({
         addresses: z
-          .record(Word, text(placeFault))
+          .record(Word, text(mirrorAddressFault))
           .default({})
           .describe(
             'The IP address of your mirror for each host name in the channel file, such as 192.0.2.20 or 192.0.2.20:8443. All other hosts must resolve to public addresses',
@@ -149,7 +149,7 @@ function sourceSchema(site: AnnouncementSite) {
     }));
 }
 
-function placeFault(place: string): string | undefined {
+function mirrorAddressFault(place: string): string | undefined {
   const { host, port } = parseListen(place);
   const isPlace = isIP(place) !== 0 || (isIP(host) !== 0 && port > 0 && port <= 65_535);
   return isPlace

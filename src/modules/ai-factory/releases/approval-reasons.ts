@@ -19,10 +19,10 @@ export function approvalReasons(way: UpdatePlanContext, steps: readonly PlanStep
         : `an announcement sets an upgrade condition that Nightshift cannot check: "${condition}"`,
     ),
     whyReadGuide(guide, { version: release.version, installed }),
-    bundleDoubt(release),
+    bundleApprovalReason(release),
     release.level === 'pre-release' ? `${release.version} is a pre-release` : undefined,
     installed === undefined ? 'the installed version is unknown' : undefined,
-    skippedDoubt(skipped),
+    skippedApprovalReason(skipped),
     ...steps
       .filter(({ downtime }) => downtime === 'depends')
       .map(({ name }) => `the downtime of ${name} depends on which settings change`),
@@ -49,14 +49,14 @@ export function openConditions({
   });
 }
 
-function bundleDoubt(release: ReleaseRecord): string | undefined {
+function bundleApprovalReason(release: ReleaseRecord): string | undefined {
   if (release.state === 'verified') return undefined;
   if (release.state === 'unverified') return `the bundle is not verified: ${clause(release.why)}`;
   if (soleComponentOf(release) !== undefined) return undefined;
   return `the bundle is not available: ${clause(release.why)}`;
 }
 
-function skippedDoubt(skipped: readonly ReleaseRecord[]): string | undefined {
+function skippedApprovalReason(skipped: readonly ReleaseRecord[]): string | undefined {
   const versions = skipped.map(({ version }) => version);
   if (versions.length === 0) return undefined;
   const unlinked = skipped.filter(

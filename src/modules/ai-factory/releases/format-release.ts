@@ -73,7 +73,7 @@ export function formatDowntime({ downtime, minutes, nodes, impacts }: PlanStep):
 }
 
 /** Downtime of the whole plan, short enough for a subject: `no downtime`, `maintenance window of 1 h to 2 h`. */
-export function formatWorst({
+export function formatPlanDowntime({
   downtime,
   steps,
   verdict,

@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../common/time/duration.ts';
 import { formatOwnWords } from '../announcements/own-words.ts';
 import { announcedAt } from '../announcements/statements.ts';
 import type { UpdatePlan } from '../update/plan-format.ts';
-import { formatByHand } from '../update/update-report.ts';
+import { formatManualSteps } from '../update/update-report.ts';
 import { conditionsOf } from '../update/upgrade-conditions.ts';
 import {
   argumentOf,
@@ -14,8 +14,8 @@ import {
   formatBytes,
   formatDowntime,
   formatLevel,
+  formatPlanDowntime,
   formatPlannedNotice,
-  formatWorst,
   nameOf,
   whatToDo,
 } from './format-release.ts';
@@ -44,7 +44,7 @@ const STATES = {
   unverified: 'not verified',
   refused: 'its bundle was refused',
 } as const;
-const SHOWN_DOUBTS = 12;
+const MAX_SHOWN_REASONS = 12;
 
 /** Returns plain text without secrets: links are shown without their query. */
 export function releaseMailText(occasion: Occasion, facts: ReleaseMailData): ReleaseMailText {
@@ -89,7 +89,7 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
     ]),
     '',
     `What to do: ${whatToDo(release)}. Then run:`,
-    ...confirmingOf(release),
+    ...confirmCommandFor(release),
     ...(release.bundle?.state === 'verified'
       ? ['The bundle that was already verified is kept and will not be overwritten.']
       : []),
@@ -115,7 +115,7 @@ const BODIES: Readonly<Record<Occasion, (facts: ReleaseMailData) => readonly str
 function subjectOf(occasion: Occasion, { release, plan, installed, now }: ReleaseMailData): string {
   const name = nameOf(release);
   const path = plan?.unmetCondition === undefined ? '' : `, no direct upgrade from ${installed}`;
-  const downtime = plan === undefined ? 'no update plan yet' : `${formatWorst(plan)}${path}`;
+  const downtime = plan === undefined ? 'no update plan yet' : `${formatPlanDowntime(plan)}${path}`;
   const security = release.security ? 'Security: ' : '';
   switch (occasion) {
     case 'here':
@@ -173,14 +173,14 @@ function provenance({ release }: ReleaseMailData): readonly string[] {
     ...(state === 'unverified'
       ? [
           'When you have confirmed that the checksum is correct, run:',
-          ...confirmingOf(release, bundle.sha256),
+          ...confirmCommandFor(release, bundle.sha256),
         ]
       : []),
     '',
   ];
 }
 
-function confirmingOf({ version }: ReleaseRecord, sum = 'SHA-256'): readonly string[] {
+function confirmCommandFor({ version }: ReleaseRecord, sum = 'SHA-256'): readonly string[] {
   return [`  nightshift release confirm ${version} --sha256 ${sum} --reason '…'`];
 }
 
@@ -197,7 +197,7 @@ function planOf({ release, plan }: ReleaseMailData): readonly string[] {
     ...steps,
     '',
     ...rows([
-      ['downtime', formatWorst(plan)],
+      ['downtime', formatPlanDowntime(plan)],
       ...(plan.tell.length === 0 ? ['nobody'] : plan.tell.map(formatPlannedNotice)).map(
         (one): LabelledText => ['notify', one],
       ),
@@ -219,12 +219,12 @@ function manualStepsOf({ steps }: UpdatePlan, release: ReleaseRecord): readonly 
   const conditions = conditionsOf([release]).map(
     (one) => `The announcement sets an upgrade condition: "${one}".`,
   );
-  return ['', ...conditions, ...steps.flatMap(formatByHand), '', `What to do: ${whatToDo(release)}.`];
+  return ['', ...conditions, ...steps.flatMap(formatManualSteps), '', `What to do: ${whatToDo(release)}.`];
 }
 
 function approvalOf({ approval }: UpdatePlan): readonly string[] {
   if (approval.length === 0) return ['', 'The upgrade guide says that no manual steps are required.'];
-  const shown = approval.slice(0, SHOWN_DOUBTS).map((doubt) => `  - ${plainName(doubt, 300)}`);
+  const shown = approval.slice(0, MAX_SHOWN_REASONS).map((doubt) => `  - ${plainName(doubt, 300)}`);
   const more = approval.length - shown.length;
   return [
     '',

@@ -4,7 +4,7 @@ import { HOUR_MS } from '../../../common/time/duration.ts';
 import { authorOf, counting } from '../announcements/statements.ts';
 import type { UpdatePlan } from '../update/plan-format.ts';
 import { type Occasion, type ReleaseMailText, releaseMailText } from './release-mail-text.ts';
-import { closesHoles, isWorthFetching, supersededBy } from './release-order.ts';
+import { fixesVulnerabilities, isWorthFetching, supersededBy } from './release-order.ts';
 import type { ReleaseRecord } from './release-record.ts';
 import { basisOf, disputedSums, hasBundle, soleComponentOf } from './release-state.ts';
 import { compareVersions, parseVersion } from './version.ts';
@@ -32,7 +32,7 @@ export interface DueMail {
 }
 
 /** A missing bundle is only reported after this time, because it may still appear. */
-const PATIENCE_MS = 2 * HOUR_MS;
+const NOTIFY_DELAY_MS = 2 * HOUR_MS;
 
 /**
  * The mail that is due now; undefined if there is none. Returns the same mail for the same request, until it is recorded
@@ -61,7 +61,7 @@ function occasionNow(request: NotificationRequest): DueNotification | undefined 
 /** The notification for the current state, whether or not it was already sent. */
 function newsOf({ release, now }: NotificationRequest): DueNotification | undefined {
   const { state, bundle, waiting, since, announcements, told } = release;
-  const isPatient = (from: string) => now.getTime() - Date.parse(from) < PATIENCE_MS;
+  const isWithinDelay = (from: string) => now.getTime() - Date.parse(from) < NOTIFY_DELAY_MS;
   const sum = bundle?.sha256.slice(0, 12) ?? '';
   switch (state) {
     case 'withdrawn':
@@ -78,19 +78,19 @@ function newsOf({ release, now }: NotificationRequest): DueNotification | undefi
     case 'refused': {
       const what = `${state} ${sum}`.trimEnd();
       const { corrections } = basisOf(release);
-      const wasTold = told.some((one) => one.what === what);
-      return wasTold && corrections > 0 && bundle?.basis.corrections === corrections
+      const wasNotified = told.some((one) => one.what === what);
+      return wasNotified && corrections > 0 && bundle?.basis.corrections === corrections
         ? { what: `corrected ${corrections}`, occasion: 'corrected' }
         : { what, occasion: 'here' };
     }
     case 'waiting':
-      return isPatient(waiting?.since ?? since) ? undefined : { what: 'waiting', occasion: 'waiting' };
+      return isWithinDelay(waiting?.since ?? since) ? undefined : { what: 'waiting', occasion: 'waiting' };
     case 'announced': {
       if (hasBundle(release)) return undefined;
       const isWhole =
         soleComponentOf(release) !== undefined &&
         counting(announcements).some((one) => authorOf(one) !== 'hint');
-      return !isWhole && isPatient(since) ? undefined : { what: 'announced', occasion: 'here' };
+      return !isWhole && isWithinDelay(since) ? undefined : { what: 'announced', occasion: 'here' };
     }
   }
 }
@@ -118,7 +118,8 @@ function reminder({
   if (installed === undefined || compareVersions(installed, release.version) >= 0) return undefined;
   const isOpen =
     release.state === 'verified' || release.state === 'unverified' || release.state === 'announced';
-  if (!isOpen || release.level === 'pre-release' || !closesHoles(release, installed, cases)) return undefined;
+  if (!isOpen || release.level === 'pre-release' || !fixesVulnerabilities(release, installed, cases))
+    return undefined;
   if (isMisfiled(release, installed) || supersededBy(release, cases) !== undefined) return undefined;
   const last = release.told
     .map(({ at }) => at)

@@ -16,7 +16,7 @@ function isUsable({ state, level }: Pick<ReleaseRecord, 'state' | 'level'>): boo
  * Whether a release may supersede others: its bundle is available, or its announcement is proven. A version from an
  * unproven mail or a feed, or one whose bundle is not available yet, supersedes nothing.
  */
-function takesPlaces(release: ReleaseRecord): boolean {
+function canSupersede(release: ReleaseRecord): boolean {
   if (!isUsable(release) || release.state === 'waiting') return false;
   return release.bundle !== undefined || release.announcements.some((one) => isProved(authorOf(one)));
 }
@@ -42,7 +42,7 @@ export function supersededBy(
     conditionsOf([one]).some((condition) => meetsCondition(release.version, condition)),
   );
   return (barrier === -1 ? newer : newer.slice(0, barrier)).findLast(
-    (one) => takesPlaces(one) && (seriesOf(one) === seriesOf(release) || follows(one, release)),
+    (one) => canSupersede(one) && (seriesOf(one) === seriesOf(release) || follows(one, release)),
   );
 }
 
@@ -96,7 +96,7 @@ export function skippedBetween(
 }
 
 /** Whether it, or a release that it skips, fixes vulnerabilities in the installed version. */
-export function closesHoles(
+export function fixesVulnerabilities(
   release: ReleaseRecord,
   installed: string | undefined,
   cases: readonly ReleaseRecord[],

@@ -9,7 +9,13 @@ import { formatOwnWords } from '../announcements/own-words.ts';
 import { announcedAt, authorOf, combineOffers } from '../announcements/statements.ts';
 import { type UpdatePlan, UpdatePlanSchema } from '../update/plan-format.ts';
 import type { UpdateProgress } from '../update/update-progress.ts';
-import { formatBytes, formatDowntime, formatPlannedNotice, formatWorst, whatToDo } from './format-release.ts';
+import {
+  formatBytes,
+  formatDowntime,
+  formatPlanDowntime,
+  formatPlannedNotice,
+  whatToDo,
+} from './format-release.ts';
 import { supersededBy } from './release-order.ts';
 import {
   type AnnouncementFacts,
@@ -91,8 +97,8 @@ export function explainRelease(
       ...formatWaiting(release, at),
       ...formatPlan(release, plan),
       ...formatUpdate(update, at),
-      ...formatTold(release, at),
-      `What to do: ${underWay(release, update) ?? toDoAbout(release, supersededBy(release, cases))}.`,
+      ...formatNotifications(release, at),
+      `What to do: ${nextStepDuringUpdate(release, update) ?? nextStepFor(release, supersededBy(release, cases))}.`,
     ]
       .slice(0, MOST_LINES)
       .concat(formatOwnWords(release)),
@@ -106,12 +112,12 @@ function shown(release: ReleaseRecord, cases: readonly ReleaseRecord[]): Release
     announcements: release.announcements.map(withoutSecrets),
     announcedAt: announcedAt(release.announcements) ?? release.since,
     ...(newer !== undefined && { supersededBy: newer.version }),
-    toDo: toDoAbout(release, newer),
+    toDo: nextStepFor(release, newer),
   };
 }
 
 /** An installed release still needs attention, even if it is superseded. */
-function toDoAbout(release: ReleaseRecord, newer: ReleaseRecord | undefined): string {
+function nextStepFor(release: ReleaseRecord, newer: ReleaseRecord | undefined): string {
   return newer === undefined || release.acted !== undefined
     ? whatToDo(release)
     : `nothing, because this release is superseded by ${newer.version}`;
@@ -204,7 +210,7 @@ function formatPlan({ state }: ReleaseRecord, plan: UpdatePlan | undefined): rea
     return [`Plan: there is nothing to do, because ${plainName(plan.why, 300)}.`];
   const skipped = plan.skipped.map(({ version, security }) => `${version}${security ? ' (security)' : ''}`);
   return [
-    `Plan: update from ${plan.installed ?? 'an unknown version'} (${formatWorst(plan)}).`,
+    `Plan: update from ${plan.installed ?? 'an unknown version'} (${formatPlanDowntime(plan)}).`,
     ...(skipped.length === 0 ? [] : [`The update skips ${formatList(skipped)}.`]),
     ...plan.tell.map((one) => `Notify ${formatPlannedNotice(one)}.`),
     ...plan.approval.map((doubt) => `Approval is needed because ${plainName(doubt, 300)}.`),
@@ -236,12 +242,18 @@ function formatUpdate(
   ];
 }
 
-function underWay({ state }: ReleaseRecord, update: UpdateProgress | undefined): string | undefined {
+function nextStepDuringUpdate(
+  { state }: ReleaseRecord,
+  update: UpdateProgress | undefined,
+): string | undefined {
   if (state !== 'verified' || update === undefined || update.endedAt !== undefined) return undefined;
   return `check the progress of the update: nightshift show ${update.run}`;
 }
 
-function formatTold({ told, acted }: ReleaseRecord, at: (instant: string) => string): readonly string[] {
+function formatNotifications(
+  { told, acted }: ReleaseRecord,
+  at: (instant: string) => string,
+): readonly string[] {
   return [
     ...(told.length === 0
       ? ['Operators have not been notified.']

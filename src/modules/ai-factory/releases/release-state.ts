@@ -109,13 +109,17 @@ function stateOf(
   const { bundle, waiting } = known;
   const sums = disputedSums(known);
   if (sums.length > 1) return { state: 'disputed', why: formatDispute(sums, bundle) };
-  if (bundle !== undefined && stillStands(known, bundle)) return { state: bundle.state, why: bundle.why };
+  if (bundle !== undefined && isVerdictCurrent(known, bundle))
+    return { state: bundle.state, why: bundle.why };
   if (waiting !== undefined) return { state: 'waiting', why: waiting.why };
   return { state: 'announced', why: formatAnnounced(known) };
 }
 
 /** A verified bundle stays verified until a correction arrives; others are verified again when more is known. */
-function stillStands(known: StateInputs, { state, basis }: NonNullable<ReleaseRecord['bundle']>): boolean {
+function isVerdictCurrent(
+  known: StateInputs,
+  { state, basis }: NonNullable<ReleaseRecord['bundle']>,
+): boolean {
   const now = basisOf(known);
   if (now.corrections !== basis.corrections) return false;
   return state === 'verified' || (now.sha256 === basis.sha256 && now.author === basis.author);

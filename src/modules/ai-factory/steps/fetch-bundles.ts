@@ -29,7 +29,7 @@ export interface ReleaseClients {
  * Time limit for one bundle, because it may be large and its mirror slow. The next run first reads new announcements, then
  * resumes the download.
  */
-const TURN_MS = 2 * HOUR_MS;
+const DOWNLOAD_LIMIT_MS = 2 * HOUR_MS;
 const STEP_MS = 3 * HOUR_MS;
 /** Pause before a retry after a temporary fault, and after one that a person has to repair. */
 const SOON_MS = 15 * 60_000;
@@ -140,11 +140,11 @@ async function fetchBundle(
     scope.skipped('there is no bundle to download');
     return { state: known?.state ?? 'unknown', why: known?.why ?? '' };
   }
-  const turn = scope.timers.after(TURN_MS);
+  const turn = scope.timers.after(DOWNLOAD_LIMIT_MS);
   const signal = AbortSignal.any([scope.signal, turn]);
   const ended = await bundles.obtain(request, progressOf(ctx), signal).catch((error: unknown) => {
     scope.signal.throwIfAborted();
-    return turn.aborted ? untilNextTurn(request.version) : waitAfter(error, request.version);
+    return turn.aborted ? deferToNextRun(request.version) : waitAfter(error, request.version);
   });
   const now = (await releases.get<ReleaseRecord>(key)) ?? known;
   if (JSON.stringify(basisOf(now)) !== JSON.stringify(basisOf(known))) {
@@ -163,8 +163,8 @@ async function fetchBundle(
   return { state: ended.state, why: ended.why };
 }
 
-function untilNextTurn(version: string): AbsentBundle {
-  const why = `the download did not finish within ${formatDuration(TURN_MS)}; the next run will resume it`;
+function deferToNextRun(version: string): AbsentBundle {
+  const why = `the download did not finish within ${formatDuration(DOWNLOAD_LIMIT_MS)}; the next run will resume it`;
   return { version, state: 'absent', why, againInMs: 0 };
 }
 

@@ -27,7 +27,7 @@ export async function notifyOfReleases(ctx: Ctx, site: ReleaseSite): Promise<rea
       if (release !== known) scope.table(RELEASES).set(releaseKey(release), release);
       if (mail !== undefined) told.push(mail);
     }
-    if (ctx.operators.length === 0 || isWatched(ctx)) return told;
+    if (ctx.operators.length === 0 || isManualDryRun(ctx)) return told;
     const subject = await passOnMails(ctx, scope, new Set(told.map(({ release }) => release)));
     return subject === undefined ? told : [...told, { release: '', what: 'passed on', subject }];
   });
@@ -56,7 +56,7 @@ async function notifyOfRelease(
     now,
     remindAt: site.remindAt,
   });
-  if (due === undefined || operators.length === 0 || isWatched(ctx)) return { release };
+  if (due === undefined || operators.length === 0 || isManualDryRun(ctx)) return { release };
   const { what, subject, text } = due;
   const before = release.told.map((one) => idOf(release, one.what));
   scope.mail(idOf(release, what), {
@@ -73,7 +73,7 @@ async function notifyOfRelease(
 }
 
 /** Whether a person started this dry run, and therefore reads its report. */
-function isWatched({ acting, trigger }: Ctx): boolean {
+function isManualDryRun({ acting, trigger }: Ctx): boolean {
   return !acting && (trigger.kind === 'cli' || trigger.kind === 'http');
 }
 

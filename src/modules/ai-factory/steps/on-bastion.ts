@@ -84,7 +84,7 @@ wrong=$(LC_ALL=C sha256sum --check --strict --quiet SHA256SUMS 2>&1) ||
   echo "unmodified release files in $2; remove the folder to unpack it again:" $(echo "$wrong" | head -n 3)`;
 
 /** Unpacks the bundle next to its archive, unless that was already done. Permanent error if it fails. */
-export async function unpackThere(
+export async function unpackOnBastion(
   ctx: Context<unknown>,
   bundle: DeliveredBundle,
   signal: AbortSignal,
@@ -96,7 +96,7 @@ export async function unpackThere(
 }
 
 /** Prerequisites of the release that are missing on the bastion, for a person to fix. Changes nothing. */
-export async function missingThere(
+export async function findMissingPrerequisites(
   ctx: Context<unknown>,
   { bundle, envFile }: DeliveredRelease,
   signal: AbortSignal,

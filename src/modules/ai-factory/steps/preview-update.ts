@@ -13,7 +13,12 @@ import { RELEASE_UPDATES, reusableProgress, type UpdateProgress } from '../updat
 import { type BastionState, previewReport } from '../update/update-report.ts';
 import { type UpdateSteps, updateStepsOf, whyNotUpdate } from '../update/update-steps.ts';
 import { startTimesOf, type Times, whyNoWindow } from '../update/update-times.ts';
-import { type DeliveredBundle, type DeliveredRelease, firstFailedCheck, missingThere } from './on-bastion.ts';
+import {
+  type DeliveredBundle,
+  type DeliveredRelease,
+  findMissingPrerequisites,
+  firstFailedCheck,
+} from './on-bastion.ts';
 import { planOf } from './plan-release.ts';
 import { siteOf, siteViewOf } from './site-view.ts';
 
@@ -97,19 +102,19 @@ export async function previewUpdate(ctx: Ctx, update: Update): Promise<void> {
     bundle === undefined || course.parts.length === 0
       ? undefined
       : await ctx.step('look at the bastion', { effect: 'read' }, ({ signal }) =>
-          lookThere(ctx, course, { bundle, envFile: ctx.options.envFile, signal }),
+          inspectBastion(ctx, course, { bundle, envFile: ctx.options.envFile, signal }),
         );
   reportPreview(ctx, update, seen);
   if (refusal !== undefined) throw new PermanentError(refusal);
 }
 
 /** Components are only checked if no prerequisite is missing. */
-async function lookThere(
+async function inspectBastion(
   ctx: Ctx,
   { parts }: UpdateSteps,
   there: DeliveredRelease & { readonly signal: AbortSignal },
 ): Promise<BastionState> {
-  const missing = await missingThere(ctx, there, there.signal);
+  const missing = await findMissingPrerequisites(ctx, there, there.signal);
   const unwell = new Set<string>();
   for (const part of missing.length === 0 ? parts : []) {
     const why = await firstFailedCheck(ctx, part, there);

@@ -22,7 +22,7 @@ import { awaitStart, prepareBastion, updatePart } from './update-part.ts';
 
 type Ctx = Context<UpdateSettings>;
 
-const ASKED_MS = 14 * DAY_MS;
+const APPROVAL_TIMEOUT_MS = 14 * DAY_MS;
 
 /**
  * Allows one update at a time. Permanent error if the update that this run waited for did not complete: a person has to
@@ -91,7 +91,7 @@ async function whyDeclined(ctx: Ctx, { plan, course }: Update): Promise<string |
       ...course.byHand.map(({ name }) => `${name} must be updated manually`),
       ...course.notices.map(({ who }) => `a notice will be sent to ${who}`),
     ],
-    withinMs: ASKED_MS,
+    withinMs: APPROVAL_TIMEOUT_MS,
     otherwise: 'no',
   });
   if (answer === 'yes') return undefined;

@@ -16,11 +16,11 @@ import { checksOf, needsWindow, whyNotUpdate, whyOutdated } from '../update/upda
 import { longestMs, promisedFor, windowMs } from '../update/update-times.ts';
 import {
   type DeliveredBundle,
+  findMissingPrerequisites,
   firstFailedCheck,
   inRelease,
-  missingThere,
   READY_MS,
-  unpackThere,
+  unpackOnBastion,
 } from './on-bastion.ts';
 import { timesOf, type Update, type UpdateSettings, viewOf } from './preview-update.ts';
 import { provisionNode } from './provision-node.ts';
@@ -39,7 +39,7 @@ const STEP_MS = 10 * 60_000;
 export async function awaitStart(ctx: Ctx, part: PlanStep, update: Delivered): Promise<void> {
   await awaitNotice(ctx, part, update);
   // The maintenance of each node takes its own turn.
-  if (part.nodes === undefined) await takeTurn(ctx, part);
+  if (part.nodes === undefined) await acquireFleetLease(ctx, part);
   await prepareBastion(ctx, `make ready for ${part.component}`, update);
 }
 
@@ -100,8 +100,8 @@ export async function prepareBastion(
     const planned = { installed: plan.installed, sha256: bundle.sha256 };
     const refusal = whyNotUpdate(release, installed, course) ?? whyOutdated(release, installed, planned);
     if (refusal !== undefined) throw new PermanentError(refusal);
-    await unpackThere(ctx, bundle, signal);
-    const missing = await missingThere(ctx, { bundle, envFile }, signal);
+    await unpackOnBastion(ctx, bundle, signal);
+    const missing = await findMissingPrerequisites(ctx, { bundle, envFile }, signal);
     if (missing.length > 0)
       throw new PermanentError(`prerequisites are missing on ${bundle.host}: ${missing.join('; ')}`);
   });
@@ -120,7 +120,7 @@ async function awaitNotice(ctx: Ctx, part: PlanStep, { course, before }: Deliver
 }
 
 /** Takes the lease `fleet`, so that no other run moves servers or reboots hypervisors. Checks the window again afterwards, because the wait may be long. */
-async function takeTurn(ctx: Ctx, part: PlanStep): Promise<void> {
+async function acquireFleetLease(ctx: Ctx, part: PlanStep): Promise<void> {
   const { component, name } = part;
   if (!needsWindow(part)) return ctx.lease(FLEET, `updating ${name}`);
   for (let turn = 1; ; turn += 1) {
@@ -164,14 +164,14 @@ async function verifyPart(ctx: Ctx, part: PlanStep, update: Delivered): Promise<
   const options = { effect: 'read', timeoutMs: withinMs + STEP_MS, retry: { tries: 1 } } as const;
   return ctx.step(`prove ${component}`, options, async (scope) => {
     let last: string | undefined;
-    const isWell = await poll(
+    const hasPassed = await poll(
       async () => {
         last = await firstFailedCheck(ctx, part, { bundle: update.bundle, envFile, signal: scope.signal });
         return last === undefined ? true : undefined;
       },
       { everyMs: pollSeconds * 1000, withinMs, ...scope },
     );
-    if (isWell === undefined)
+    if (hasPassed === undefined)
       throw new PermanentError(
         `the update commands for ${name} succeeded, but its checks were still failing after ${settleMinutes} min: ${last}`,
       );

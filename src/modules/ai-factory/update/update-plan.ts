@@ -24,7 +24,7 @@ export function planUpdate(request: PlanRequest): UpdatePlan {
     ...(installed !== undefined && { installed }),
     change: changeOf(release, installed),
   } as const;
-  const nothing = whyNothing(release, installed);
+  const nothing = whyNoUpdate(release, installed);
   if (nothing !== undefined) return { ...head, verdict: 'nothing', why: nothing, ...NOTHING };
 
   const skipped = skippedBetween(
@@ -46,7 +46,7 @@ export function planUpdate(request: PlanRequest): UpdatePlan {
     downtime: downtimeOf(steps, [release, ...skipped]),
     tell: noticesOf(steps, request),
     read: readingOf(release, skipped),
-    skipped: skipped.map(formatOfSkipped),
+    skipped: skipped.map(toSkippedRelease),
     assumes: [...assumes, ...unknownsOf(way, steps)],
     ...(bundle?.path !== undefined &&
       bundle.state !== 'refused' && {
@@ -73,7 +73,7 @@ const NOT_TO_BE_USED: Readonly<Partial<Record<ReleaseRecord['state'], string>>> 
 };
 
 /** Why an update to the release is not possible or not allowed; undefined if it is. */
-export function whyNothing(
+export function whyNoUpdate(
   { state, why, version }: ReleaseRecord,
   installed: string | undefined,
 ): string | undefined {
@@ -132,7 +132,7 @@ function readingOf(release: ReleaseRecord, skipped: readonly ReleaseRecord[]): U
   ].map(({ what, version, url }) => ({ what, version, ...(url !== undefined && { url }) }));
 }
 
-function formatOfSkipped({ version, state, security, announcements }: ReleaseRecord): SkippedRelease {
+function toSkippedRelease({ version, state, security, announcements }: ReleaseRecord): SkippedRelease {
   const { upgradeGuide } = combineOffers(announcements);
   return { version, state, security, ...(upgradeGuide !== undefined && { upgradeGuide }) };
 }

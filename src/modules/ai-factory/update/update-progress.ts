@@ -23,7 +23,7 @@ export type UpdateProgress = {
 };
 
 /** Older notices expire, and people are notified again. */
-const TOLD_FOR_MS = 45 * DAY_MS;
+const NOTICE_VALID_MS = 45 * DAY_MS;
 
 /** Runs whose update has started and is not complete. */
 export function unfinished(updates: Iterable<UpdateProgress>): readonly string[] {
@@ -36,7 +36,7 @@ export function reusableProgress(
   { over, now }: { readonly over: string | undefined; readonly now: Date },
 ): Pick<UpdateProgress, 'told' | 'done'> {
   const told = (known?.told ?? []).filter(
-    ({ notBefore }) => now.getTime() - Date.parse(notBefore) < TOLD_FOR_MS,
+    ({ notBefore }) => now.getTime() - Date.parse(notBefore) < NOTICE_VALID_MS,
   );
   return { told, done: known?.over === over ? (known?.done ?? []) : [] };
 }

@@ -3,7 +3,12 @@
 import { formatList } from '../../../common/format.ts';
 import { plainName } from '../../../common/names.ts';
 import { asTyped } from '../../../common/text/shell-quote.ts';
-import { formatDowntime, formatPlannedNotice, formatWorst, nameOf } from '../releases/format-release.ts';
+import {
+  formatDowntime,
+  formatPlanDowntime,
+  formatPlannedNotice,
+  nameOf,
+} from '../releases/format-release.ts';
 import type { PlanStep, UpdatePlan } from './plan-format.ts';
 import type { UpdateProgress } from './update-progress.ts';
 import { checksOf, type UpdateSteps } from './update-steps.ts';
@@ -26,7 +31,7 @@ export type BastionState = {
   readonly unwell: readonly string[];
 };
 
-interface Foreseen extends BastionState {
+interface PreviewFacts extends BastionState {
   readonly now: Date;
   readonly beginnings: StartTimes;
   /** Components that earlier runs have updated. */
@@ -37,13 +42,13 @@ interface Foreseen extends BastionState {
 export function previewReport(
   plan: UpdatePlan,
   { byHand, agree, ...course }: UpdateSteps,
-  { now, beginnings, missing, unwell, done }: Foreseen,
+  { now, beginnings, missing, unwell, done }: PreviewFacts,
 ): UpdateReport {
   const parts = course.parts.filter((part) => !done.some(({ component }) => component === part.component));
   const begins = [now, ...parts.map(({ component }) => beginnings.get(component))];
   const what = parts.length === 0 ? 'manual steps only' : formatList(parts.map(({ name }) => name));
   return {
-    headline: `Update from ${plan.installed ?? 'an unknown version'} to ${nameOf(plan)}: ${what} (${formatWorst(plan)}).`,
+    headline: `Update from ${plan.installed ?? 'an unknown version'} to ${nameOf(plan)}: ${what} (${formatPlanDowntime(plan)}).`,
     sheet: {
       columns: ['#', 'component', 'downtime', 'earliest start', 'commands'],
       rows: parts.map((part, i) => [
@@ -66,7 +71,7 @@ export function previewReport(
         (part) =>
           `check     ${part.name}: ${part.nodes ? `the \`provision.verify\` command and the checks that follow a drain, on ${formatList(part.nodes.names, 12)}` : part.verify.join('; ')}`,
       ),
-      ...byHand.flatMap(formatByHand),
+      ...byHand.flatMap(formatManualSteps),
     ],
   };
 }
@@ -91,7 +96,7 @@ export function reportUpdate(
     return [part.name, installed, 'to do', null] as const;
   });
   const left = rows.filter(([, , state]) => state !== 'done').map(([name]) => name);
-  const toLook = parts.flatMap((part) =>
+  const manualChecks = parts.flatMap((part) =>
     [
       ...checksOf(part).flatMap((check) => (check.by === 'person' ? [`check that ${check.words}`] : [])),
       ...part.after,
@@ -116,12 +121,12 @@ export function reportUpdate(
         ? `${nameOf(plan)} is installed.`
         : `${nameOf(plan)} is partly installed. Not updated yet: ${formatList(left)}.`,
     sheet,
-    lines: [...toLook, ...byHand.flatMap(formatByHand)],
+    lines: [...manualChecks, ...byHand.flatMap(formatManualSteps)],
   };
 }
 
 /** Manual steps for a component that people update. */
-export function formatByHand({
+export function formatManualSteps({
   name,
   before,
   gates,

@@ -5,7 +5,7 @@ import type { ReleaseRecord } from '../releases/release-record.ts';
 import { lineOf } from '../releases/version-lines.ts';
 import { type ComponentCheck, readCheck } from './component-check.ts';
 import type { PlanStep, UpdatePlan } from './plan-format.ts';
-import { whyNothing } from './update-plan.ts';
+import { whyNoUpdate } from './update-plan.ts';
 
 export type UpdateSteps = {
   /** Automatic parts, in order; each starts when the one before is verified. */
@@ -104,7 +104,7 @@ export function whyNotUpdate(
   const { state, bundle, version } = release;
   const why = release.why.replace(/\.$/, '');
   const no = (reason: string): string => `${nameOf(release)} cannot be installed: ${reason}`;
-  const nothing = whyNothing(release, installed);
+  const nothing = whyNoUpdate(release, installed);
   if (nothing !== undefined) return no(nothing);
   if (parts.length === 0) return no('all steps of this update are manual');
   if (state === 'unverified')

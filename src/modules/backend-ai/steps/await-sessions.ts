@@ -49,7 +49,7 @@ function haveEnded(ctx: Ctx, key: string, { hop, consent }: SessionDrain): Promi
   const wait = { why: 'compute sessions to end', withinMs: WITHIN_MS, everyMs: LOOK_EVERY_MS };
   return ctx.waitUntil(key, wait, async (scope) => {
     if (whyTooLate(ctx, scope.now(), downMs(hop, ctx.options)) !== undefined) return false;
-    const sessions = await seeHindering(ctx, scope, consent);
+    const sessions = await listBlockingSessions(ctx, scope, consent);
     if (sessions.length === 0) return true;
     const approve = `nightshift approve ${ctx.runId} '${consent}' --answer yes --reason '…'`;
     ctx.note({
@@ -77,7 +77,7 @@ export async function hasNewSessions(
     throw new PermanentError(
       `Backend.AI was not stopped, because the upgrade would not finish within the maintenance window: ${late}`,
     );
-  const sessions = await seeHindering(ctx, scope, consent);
+  const sessions = await listBlockingSessions(ctx, scope, consent);
   if (sessions.length === 0) return false;
   if (scope.attempt === 1) return true;
   throw new PermanentError(
@@ -85,7 +85,11 @@ export async function hasNewSessions(
   );
 }
 
-async function seeHindering(ctx: Ctx, scope: StepScope, consent: string): Promise<readonly ComputeSession[]> {
+async function listBlockingSessions(
+  ctx: Ctx,
+  scope: StepScope,
+  consent: string,
+): Promise<readonly ComputeSession[]> {
   const said = await scope.answer(consent);
   return said?.answer === 'yes' ? [] : listSessions(ctx, scope);
 }

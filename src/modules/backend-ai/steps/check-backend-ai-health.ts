@@ -19,11 +19,11 @@ export async function findUnreachable(
   known?: readonly HealthFault[],
 ): Promise<readonly HealthFault[]> {
   const faults = await ask(ctx, scope, parts);
-  const isExcused = ({ part, unreachable }: HealthFault) =>
+  const isExpected = ({ part, unreachable }: HealthFault) =>
     unreachable &&
     ctx.options.health[part.component] === undefined &&
     (known?.some((one) => isSamePart(one.part, part)) ?? true);
-  const unhealthy = faults.filter((fault) => !isExcused(fault));
+  const unhealthy = faults.filter((fault) => !isExpected(fault));
   if (unhealthy.length === 0) return faults;
   throw new PermanentError(
     `Backend.AI was not stopped, because these components are unhealthy: ${formatList(unhealthy.map(formatHealthFault), 6)}. Repair them, or correct their URLs in the \`health\` option`,

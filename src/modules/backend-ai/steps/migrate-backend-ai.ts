@@ -51,7 +51,7 @@ export async function readHistory(ctx: Ctx, scope: StepScope): Promise<readonly 
 export async function migrate(ctx: Ctx, migration: SchemaMigration): Promise<void> {
   const { to } = migration.hop;
   const lack = await ctx.step(`${to}: see what the database lacks`, LONG_READ, (scope) =>
-    findLack(ctx, migration, scope),
+    findMissingRevisions(ctx, migration, scope),
   );
   const { host } = managerOf(ctx);
   const alembic = (key: string, ...args: readonly string[]) =>
@@ -78,7 +78,7 @@ export async function upgradeToHead(
 }
 
 /** The release whose history tells `apply-missing-revisions` what is missing, or the missing revisions; null if none are. */
-async function findLack(
+async function findMissingRevisions(
   ctx: Ctx,
   migration: SchemaMigration,
   scope: StepScope,

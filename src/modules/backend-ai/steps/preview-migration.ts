@@ -9,7 +9,7 @@ import {
   parseShippedMigrations,
   type ShippedMigrations,
 } from '../database.ts';
-import { TAKE_BACK, whyNotMigratable } from '../entries.ts';
+import { REQUIRED_DOWNGRADES, whyNotMigratable } from '../entries.ts';
 import { lineOf } from '../releases.ts';
 import type { Hop } from '../upgrade-path.ts';
 import { asOwner, type Ctx, formatFailure, managerOf, runShort } from './ask-backend-ai.ts';
@@ -91,8 +91,8 @@ export function packageReader(
 }
 
 /**
- * Permanent error if a database with the history `had` cannot be migrated to the next release. `willTakeBack`: a person
- * will still downgrade it, as `TAKE_BACK` says for its line.
+ * Permanent error if a database with the history `had` cannot be migrated to the next release. `willDowngrade`: a person
+ * will still downgrade it, as `REQUIRED_DOWNGRADES` says for its line.
  */
 export async function assertMigratable(
   ctx: Ctx,
@@ -101,15 +101,15 @@ export async function assertMigratable(
     hop,
     published,
     had,
-    willTakeBack,
+    willDowngrade,
   }: {
     readonly hop: Hop;
     readonly published: readonly string[];
     readonly had: readonly string[];
-    readonly willTakeBack: boolean;
+    readonly willDowngrade: boolean;
   },
 ): Promise<void> {
-  const back = willTakeBack ? had.indexOf(TAKE_BACK[lineOf(hop.to)]?.to ?? '') : -1;
+  const back = willDowngrade ? had.indexOf(REQUIRED_DOWNGRADES[lineOf(hop.to)]?.to ?? '') : -1;
   const shipped = await askShipped(ctx, scope, hop.to);
   const way = migrationMethodFor(shipped, had.slice(Math.max(back, 0)), likelyDumps(hop.from, published));
   const why = whyNotMigratable(hop, way);

@@ -15,7 +15,7 @@ import {
 } from '../backend-ai.ts';
 import type { PathForecast } from '../forecast.ts';
 import { formatHealthFault } from '../health.ts';
-import { askWhetherDone, downMs } from '../messages.ts';
+import { downMs, manualStepsQuestion } from '../messages.ts';
 import { environmentsAt, replacesWsproxy } from '../replacements.ts';
 import type { Hop } from '../upgrade-path.ts';
 import {
@@ -69,7 +69,7 @@ export async function upgradeOnce(ctx: Ctx, upgrade: Upgrade): Promise<readonly 
   const { hop, published, parts } = upgrade;
   const { to } = hop;
   const { had, unasked, appProxy } = await stopWhenIdle(ctx, upgrade);
-  await orStartAgain(ctx, hop, unasked, () => prepare(ctx, upgrade));
+  await restartOnFailure(ctx, hop, unasked, () => prepare(ctx, upgrade));
   await whileDown(hop, async () => {
     await install(ctx, to, environmentsAt(to, partsAt(ctx, to), parts));
     await migrate(ctx, { hop, published, had });
@@ -89,9 +89,9 @@ async function stopWhenIdle(
   for (let attempt = 1; ; attempt += 1) {
     const prefix = attempt === 1 ? hop.to : `${hop.to}, attempt ${attempt}`;
     await awaitSessions(ctx, prefix, upgrade);
-    const had = await lookAgain(ctx, `${prefix}: look again`, upgrade);
+    const had = await recheckInstallation(ctx, `${prefix}: look again`, upgrade);
     const checked = await checkComponents(ctx, `${prefix}: check the components`, upgrade);
-    const outcome = await orStartAgain(ctx, hop, checked.unasked, () =>
+    const outcome = await restartOnFailure(ctx, hop, checked.unasked, () =>
       stop(ctx, `${prefix}: stop`, upgrade),
     );
     if (outcome !== 'busy') return { ...checked, had };
@@ -104,7 +104,7 @@ function stop(ctx: Ctx, key: string, upgrade: Upgrade): Promise<'busy' | 'stoppe
       scope.skipped('a compute session has just started');
       return 'busy';
     }
-    await ctx.handback.write(SUBJECT, formatWayBack(ctx, upgrade));
+    await ctx.handback.write(SUBJECT, formatRollbackCommands(ctx, upgrade));
     await systemctl(ctx, 'stop', upgrade.hop.from, scope);
     return 'stopped';
   });
@@ -124,7 +124,7 @@ async function checkComponents(ctx: Ctx, key: string, { hop, forecast }: Upgrade
  * Repeats the checks, because the run may have waited for an answer and a window since it was planned. Returns the history
  * of the database. Permanent error if it cannot be migrated.
  */
-function lookAgain(
+function recheckInstallation(
   ctx: Ctx,
   key: string,
   { hop, published, takesBack }: Upgrade,
@@ -138,7 +138,7 @@ function lookAgain(
         `the upgrade to ${to} was not started: it was planned from ${from}, but ${now.release} is now installed`,
       );
     const had = await readHistory(ctx, scope);
-    await assertMigratable(ctx, scope, { hop, published, had, willTakeBack: takesBack });
+    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: takesBack });
     return had;
   });
 }
@@ -155,11 +155,11 @@ async function prepare(ctx: Ctx, upgrade: Upgrade): Promise<void> {
     verdict: 'stands still',
     why: `${way}. The database has been backed up: ${said}`,
   });
-  if (upgrade.byHand.length > 0) await awaitHands(ctx, upgrade);
+  if (upgrade.byHand.length > 0) await awaitManualSteps(ctx, upgrade);
 }
 
 /** Starts the old release again if `act` fails. */
-async function orStartAgain<T>(
+async function restartOnFailure<T>(
   ctx: Ctx,
   hop: Hop,
   unasked: readonly InstalledComponent[],
@@ -177,11 +177,11 @@ async function orStartAgain<T>(
   }
 }
 
-async function awaitHands(
+async function awaitManualSteps(
   ctx: Ctx,
   { hop, parts, byHand, takesBack, python, published }: Upgrade,
 ): Promise<void> {
-  const question = askWhetherDone(hop, byHand);
+  const question = manualStepsQuestion(hop, byHand);
   const withinMs = downMs(hop, ctx.options);
   const key = `${hop.to}: by hand`;
   const about = parts.map(({ component, host }) => `${component} on ${host}`);
@@ -197,7 +197,7 @@ async function awaitHands(
     }
     if (!takesBack || python !== null) return;
     const had = await readHistory(ctx, scope);
-    await assertMigratable(ctx, scope, { hop, published, had, willTakeBack: false });
+    await assertMigratable(ctx, scope, { hop, published, had, willDowngrade: false });
   });
 }
 
@@ -271,7 +271,7 @@ async function systemctl(
 }
 
 /** Commands that bring the old release back, whatever has been done until then. */
-function formatWayBack(ctx: Ctx, { hop: { from, to }, parts }: Upgrade): readonly string[] {
+function formatRollbackCommands(ctx: Ctx, { hop: { from, to }, parts }: Upgrade): readonly string[] {
   const places = environmentsAt(from, partsAt(ctx, from), parts);
   const units = partsAt(ctx, from).map((part) => `ssh ${part.host} sudo systemctl start ${unitOf(part)}`);
   return [

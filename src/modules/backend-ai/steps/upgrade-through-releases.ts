@@ -7,7 +7,7 @@ import { firstStart } from '../../../common/time/window.ts';
 import { tryStep } from '../../../core/steps/try-step.ts';
 import { sendServiceNotice } from '../../openstack/owners/steps/owner-mail.ts';
 import { formatParts, type InstalledComponent } from '../backend-ai.ts';
-import { askToBegin, backMail, byHandFor, downMs, downtimeMail } from '../messages.ts';
+import { approvalQuestion, availableAgainMail, downMs, downtimeMail, manualStepsFor } from '../messages.ts';
 import type { Hop } from '../upgrade-path.ts';
 import type { Ctx } from './ask-backend-ai.ts';
 import { acceptSessions } from './await-sessions.ts';
@@ -50,10 +50,10 @@ async function upgradeEach(
   let unasked: readonly InstalledComponent[] = [];
   for (const [i, hop] of hops.entries()) {
     const python = i === 0 ? first : await findRequiredPython(ctx, hop, found.parts);
-    const byHand = byHandFor(hop, python, takesBack, forecast);
+    const byHand = manualStepsFor(hop, python, takesBack, forecast);
     if (i === 0 || hop.major) {
       if (i > 0) await reopen(ctx, hop.from, found);
-      const question = askToBegin(hops.slice(i), { byHand, minutes: ctx.options, forecast });
+      const question = approvalQuestion(hops.slice(i), { byHand, minutes: ctx.options, forecast });
       const about = found.parts.map(({ component, host }) => `${component} on ${host}`);
       const asked = { question, about, withinMs: ANSWER_MS, otherwise: 'no' } as const;
       const { answer, by, why } = await ctx.approval(`upgrade to ${hop.to}`, asked);
@@ -62,8 +62,8 @@ async function upgradeEach(
       await announce(ctx, hops.slice(i));
       consent = `${hop.to}: do not wait for sessions`;
     }
-    const goesBack = takesBack.includes(hop.to);
-    unasked = await upgradeOnce(ctx, { ...found, hop, byHand, consent, python, takesBack: goesBack });
+    const needsDowngrade = takesBack.includes(hop.to);
+    unasked = await upgradeOnce(ctx, { ...found, hop, byHand, consent, python, takesBack: needsDowngrade });
     ctx.progress(i + 1, hops.length, 'upgrades');
   }
   const { to } = hops.at(-1)!;
@@ -92,7 +92,7 @@ async function announce(ctx: Ctx, hops: readonly Hop[]): Promise<void> {
 
 async function reopen(ctx: Ctx, release: string, found: Pick<Upgrade, 'wasFrozen'>): Promise<void> {
   await acceptSessions(ctx, `take new sessions in ${release}`, found);
-  if (!found.wasFrozen) await notify(ctx, `back in ${release}`, backMail(release));
+  if (!found.wasFrozen) await notify(ctx, `back in ${release}`, availableAgainMail(release));
 }
 
 async function notify(

@@ -1,4 +1,4 @@
-/** update-ai-factory sends each notice and installs each component once, wherever its process dies. */
+/** update-ai-factory sends each notice and installs each component once, no matter when the daemon crashes. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type DeathPoint, openTestBed, type TestBed } from '../../../support/engine.ts';

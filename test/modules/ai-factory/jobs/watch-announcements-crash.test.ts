@@ -1,4 +1,4 @@
-/** watch-announcements fetches each bundle and sends each mail once, wherever its process dies. */
+/** watch-announcements downloads each bundle and sends each mail once, no matter when the daemon crashes. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';

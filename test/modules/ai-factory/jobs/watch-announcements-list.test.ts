@@ -1,4 +1,4 @@
-/** What operators hear about the mails of a list, both as they were posted and as a real Mailman 3 delivered them. */
+/** The notifications that operators get for the mails of a list, both as posted and as delivered by a real Mailman 3. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

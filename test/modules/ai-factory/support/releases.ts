@@ -1,4 +1,4 @@
-/** Announcements, cases, bundles and inventories for tests. */
+/** Builders for announcements, release records, bundles and inventories. */
 
 import type { SiteWindow } from '../../../../src/common/time/window.ts';
 import type { Announcement } from '../../../../src/modules/ai-factory/announcements/announcement.ts';

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { mergeBundle } from '../../../../src/modules/ai-factory/announcements/merge-announcements.ts';
 import { readDowntimeMatrix } from '../../../../src/modules/ai-factory/clients/read-downtime-matrix.ts';
-import { formatWorst } from '../../../../src/modules/ai-factory/releases/format-release.ts';
+import { formatPlanDowntime } from '../../../../src/modules/ai-factory/releases/format-release.ts';
 import type { ReleaseRecord } from '../../../../src/modules/ai-factory/releases/release-record.ts';
 import {
   DOWNTIME_CLASSES,
@@ -149,7 +149,7 @@ describe('the downtime in an update plan', () => {
     });
     expect(step?.gates[0]).toMatch(/^no instances are left/);
     expect(step?.gates[1]).toContain("EFI, not 'BIOS PC Compatible (legacy) boot'");
-    expect(formatWorst(made)).toBe('one node down at a time');
+    expect(formatPlanDowntime(made)).toBe('one node down at a time');
   });
 
   it('the downtime of a node OS update is unknown if the inventory has no nodes or no time per node', () => {

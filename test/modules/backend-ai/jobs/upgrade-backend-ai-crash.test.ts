@@ -1,4 +1,4 @@
-/** An upgrade of Backend.AI has the same result wherever in the journal its owner dies. */
+/** A Backend.AI upgrade has the same result no matter at which step the daemon crashes. */
 import { expect, it } from 'vitest';
 import { type DeathPoint, openTestBed } from '../../../support/engine.ts';
 import { everywhere } from '../../../support/everywhere.ts';

@@ -2,7 +2,7 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Channel } from '../../announcements/channel.ts';
-import { type UnpackLimits, USUAL_BUDGET } from '../../bundles/archive-members.ts';
+import { DEFAULT_UNPACK_LIMITS, type UnpackLimits } from '../../bundles/archive-members.ts';
 import { ArchiveRefused } from '../../bundles/archive-refused.ts';
 import type {
   AbsentBundle,
@@ -239,7 +239,7 @@ async function accept(
   const { store, settings } = context;
   const contents = store.contents(request.version);
   const path = join(store.folder(request.version), record.file ?? '');
-  const { budget = USUAL_BUDGET, reserve = GIB } = settings;
+  const { budget = DEFAULT_UNPACK_LIMITS, reserve = GIB } = settings;
   // Left over from a call that was killed, or from an earlier verification.
   await rm(`${contents}.partial`, { recursive: true, force: true });
   await rm(contents, { recursive: true, force: true });

@@ -19,8 +19,8 @@ import { codeOf } from '../../../../common/errors.ts';
 import {
   type ArchiveMember,
   ArchiveMembers,
+  DEFAULT_UNPACK_LIMITS,
   type UnpackLimits,
-  USUAL_BUDGET,
 } from '../../bundles/archive-members.ts';
 import { ArchiveRefused } from '../../bundles/archive-refused.ts';
 import { checkBundleSums, INNER_SUMS } from '../../bundles/bundle-sha256sums.ts';
@@ -87,7 +87,7 @@ export async function unpackBundle(
 }
 
 async function writeMembers(file: string, folder: string, unpacking: UnpackOptions): Promise<UnpackResult> {
-  const { signal, onPacked, budget = USUAL_BUDGET, reserve = RESERVE } = unpacking;
+  const { signal, onPacked, budget = DEFAULT_UNPACK_LIMITS, reserve = RESERVE } = unpacking;
   const room = await freeBytes(folder);
   const writer = new Writer(folder, Math.max(0, room - reserve));
   const members = new ArchiveMembers(budget);

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { USUAL_BUDGET } from '../../../../../src/modules/ai-factory/bundles/archive-members.ts';
+import { DEFAULT_UNPACK_LIMITS } from '../../../../../src/modules/ai-factory/bundles/archive-members.ts';
 import { unpackBundle } from '../../../../../src/modules/ai-factory/clients/bundles/unpack.ts';
 import {
   bundle,
@@ -349,7 +349,7 @@ describe('refusing a malicious archive without leaving files behind', () => {
     expect(existsSync(join(dirname(home), 'out'))).toBe(false);
   });
 
-  it.each<[string, Buffer, Partial<typeof USUAL_BUDGET>]>([
+  it.each<[string, Buffer, Partial<typeof DEFAULT_UNPACK_LIMITS>]>([
     ['too-many-members', tgz(good, { name: 'b' }, { name: 'c' }), { members: 2 }],
     ['too-large', tgz(good, { name: 'big', body }), { bytes: 600 }],
     ['too-large', gzipSync(member({ ...good, size: '77777777777' })), { bytes: 2 ** 30 }],
@@ -358,7 +358,7 @@ describe('refusing a malicious archive without leaving files behind', () => {
     const { home, file, into } = place(archive);
 
     await expect(
-      unpackBundle(file, into, { signal, budget: { ...USUAL_BUDGET, ...budget } }),
+      unpackBundle(file, into, { signal, budget: { ...DEFAULT_UNPACK_LIMITS, ...budget } }),
     ).rejects.toMatchObject({ reason });
 
     expect(readdirSync(home)).toEqual(['bundle.tar.gz']);

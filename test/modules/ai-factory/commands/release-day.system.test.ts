@@ -60,6 +60,6 @@ it('a bundle that is signed with an unknown key is refused and is not reported a
 
   expect((await day.site.nightshift('releases')).out).toMatch(/^2\.4\.0 .* refused /m);
   expect((await day.mails()).map(({ subject }) => subject)).toEqual([
-    expect.stringContaining(`AI Factory ${VERSION}: the bundle was refused`),
+    expect.stringContaining(`AI Factory ${VERSION}: its bundle was refused`),
   ]);
 });

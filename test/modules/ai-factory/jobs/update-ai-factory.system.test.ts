@@ -30,7 +30,7 @@ async function siteWith(place: string, release: Delivered = {}): Promise<Factory
 const MANAGEMENT = ['management-cluster', 'paas'];
 const UPDATED = ['2.4.0 --tags management', '2.4.0 --tags management-provision', '2.4.0 --tags provision'];
 const TOLD = [
-  'Maintenance of Management cluster, not before Wed 25 Nov 2026',
+  'Maintenance of Management cluster on or after Wed 25 Nov 2026',
   '[nightshift] AI Factory 2.4.0 is installed',
 ];
 
@@ -53,8 +53,8 @@ describe('updating AI Factory', () => {
     // Five working days after the notice, when the window opens.
     expect(site.now).toEqual(new Date('2026-12-01T22:00:00Z'));
     expect(await site.subjects()).toEqual([
-      'Maintenance of Management cluster, not before Tue 1 Dec 2026',
-      'Maintenance of OpenStack, not before Tue 1 Dec 2026',
+      'Maintenance of Management cluster on or after Tue 1 Dec 2026',
+      'Maintenance of OpenStack on or after Tue 1 Dec 2026',
       '[nightshift] AI Factory 3.0.0 is installed',
     ]);
     expect(run.report?.lines).toContain(
@@ -237,7 +237,9 @@ describe('an update that stops early', () => {
     expect(await engine.work(second)).toBe('waiting');
 
     expect((await site.finish(first)).state).toBe('failed');
-    expect((await site.finish(second)).error).toContain(`How to continue it: nightshift show ${first}`);
+    expect((await site.finish(second)).error).toContain(
+      `To see how to continue that update, run: nightshift show ${first}`,
+    );
 
     expect(site.machine.commands()).toEqual(UPDATED.slice(0, 1));
     site.machine.mend();

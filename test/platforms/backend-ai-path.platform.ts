@@ -63,40 +63,43 @@ describe.skipIf(!isDebian())('Backend.AI on its real revision graphs', { timeout
   it.each([
     ['by the last release of each line', true, 29, ['24.12.1', '26.7.0']],
     ['release by release', false, 131, ['24.12.0', '26.7.0']],
-  ])('is upgraded %s, and nothing is refused after a stop', async (_, shortest, count, downgrades) => {
-    const cluster = clusterWithAlembic(testBed.stateDir);
-    const sh = async (script: string) =>
-      expect(await cluster.host('m1').run(['sh', '-c', script], { timeoutMs: 300_000 })).toMatchObject({
-        exit: 0,
+  ])(
+    'upgrades Backend.AI %s, without refusing a migration after the cluster is stopped',
+    async (_, shortest, count, downgrades) => {
+      const cluster = clusterWithAlembic(testBed.stateDir);
+      const sh = async (script: string) =>
+        expect(await cluster.host('m1').run(['sh', '-c', script], { timeoutMs: 300_000 })).toMatchObject({
+          exit: 0,
+        });
+      await sh(`${ENVIRONMENT}/bin/alembic upgrade head`);
+      const questions = [...RELEASES.keys()].flatMap((to) => [
+        `upgrade to ${to}`,
+        ...(downgrades.includes(to) ? [] : [`${to}: by hand`]),
+      ]);
+
+      const run = await playUpgrade(testBed, cluster, {
+        release: '26.8.1',
+        options: { shortest },
+        backup: ['sh', '-c', RECORD],
+        answers: Object.fromEntries(questions.map((key) => [key, 'yes'])),
       });
-    await sh(`${ENVIRONMENT}/bin/alembic upgrade head`);
-    const questions = [...RELEASES.keys()].flatMap((to) => [
-      `upgrade to ${to}`,
-      ...(downgrades.includes(to) ? [] : [`${to}: by hand`]),
-    ]);
+      for (const to of downgrades) {
+        const { report } = await run.waits(`manual steps for ${to}`);
+        // The operator does what the plan announced before the first stop.
+        const step = report?.lines?.find((line) => line.startsWith(`Manual step for ${to}: downgrade`)) ?? '';
+        expect(step).toMatch(/The downgrade (loses no|damages) data/);
+        await sh(`${ENVIRONMENT}/bin/${/alembic downgrade \w+/.exec(step)![0]}`);
+        await run.answer(`${to}: by hand`, 'yes');
+      }
 
-    const run = await playUpgrade(testBed, cluster, {
-      release: '26.8.1',
-      options: { shortest },
-      backup: ['sh', '-c', RECORD],
-      answers: Object.fromEntries(questions.map((key) => [key, 'yes'])),
-    });
-    for (const to of downgrades) {
-      const { report } = await run.waits(`manual steps for ${to}`);
-      // The operator does what the plan announced before the first stop.
-      const step = report?.lines?.find((line) => line.startsWith(`Manual step for ${to}: downgrade`)) ?? '';
-      expect(step).toMatch(/The downgrade (loses no|damages) data/);
-      await sh(`${ENVIRONMENT}/bin/${/alembic downgrade \w+/.exec(step)![0]}`);
-      await run.answer(`${to}: by hand`, 'yes');
-    }
-
-    expect((await run.end()).error).toBeUndefined();
-    await sh(RECORD);
-    const complete = [...RELEASES].map(([release, { revisions }]) =>
-      [pipName(release), ...revisions.map(({ id }) => revisionName(id)).toSorted()].join(' '),
-    );
-    expect(cluster.read('applied')).toHaveLength(count + 1);
-    expect(cluster.read('applied').filter((state) => !complete.includes(state))).toEqual([]);
-    expect(cluster.state[0]).toBe('manager 26.8.1 runs');
-  });
+      expect((await run.end()).error).toBeUndefined();
+      await sh(RECORD);
+      const complete = [...RELEASES].map(([release, { revisions }]) =>
+        [pipName(release), ...revisions.map(({ id }) => revisionName(id)).toSorted()].join(' '),
+      );
+      expect(cluster.read('applied')).toHaveLength(count + 1);
+      expect(cluster.read('applied').filter((state) => !complete.includes(state))).toEqual([]);
+      expect(cluster.state[0]).toBe('manager 26.8.1 runs');
+    },
+  );
 });

@@ -55,7 +55,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     await machines?.close();
   });
 
-  it('replaces wsproxy with the app proxy, and tells the users', async () => {
+  it('replaces wsproxy with the app proxy, and notifies the users', async () => {
     await publish(machines, '25.13.0', withAppProxy('p1', 'p3'));
     const id = await daemon.start('--go', '--option', 'release=25.13.0');
     await approve(id, 'upgrade to 25.13.0');
@@ -81,7 +81,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     expect(await daemon.mail('available again')).toContain('To: users@example.org');
   });
 
-  it('is not stopped for a release whose dependency is missing', async () => {
+  it('does not stop the cluster if a dependency of the new release is missing', async () => {
     await publish(machines, '25.13.1', {
       ...withAppProxy('p1', 'p2', 'p3', 'p4'),
       agent: { requires: 'callosum' },
@@ -90,13 +90,13 @@ describe.skipIf(!CAN_BOOT_MACHINES)('Backend.AI on a real host', { timeout: PLAT
     expect((await daemon.run('--go')).error).toMatch(/^25\.13\.1 cannot be installed on bai: .*callosum/);
   });
 
-  it('is not stopped if the app-proxy database cannot be read', async () => {
+  it('does not stop the cluster if the app proxy database cannot be read', async () => {
     const { error } = await daemon.run('--go', '--option', 'appProxyAlembic=/home/bai/missing.ini');
 
     expect(error).toMatch(/^Backend\.AI was not stopped, because the app proxy database .*No config file/);
   });
 
-  it('migrates the app-proxy database, and fails if a component is active but does not answer', async () => {
+  it('migrates the app proxy database, and fails if a component starts but does not respond', async () => {
     await publish(machines, '25.13.1', { agent: {} });
     await sh('touch /run/hang-10201');
     const id = await daemon.start('--go', '--option', 'answerWithinSeconds=5');

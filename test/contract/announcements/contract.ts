@@ -62,7 +62,7 @@ export function describeSource(
     });
     afterEach(() => side.close());
 
-    it('that is empty can be read, and continues with later announcements', async () => {
+    it('reads an empty source, and picks up announcements that arrive later', async () => {
       const empty = await readOn(side.open());
       await side.add('one');
 
@@ -77,7 +77,7 @@ export function describeSource(
       expect((await readOn(side.open())).subjects).toEqual(['one', 'two', 'three']);
     });
 
-    it('returns each once, even if another process continues', async () => {
+    it('returns each announcement once, even if another process continues reading', async () => {
       await side.add('one');
       const first = await readOn(side.open());
       await side.add('two', 'three');
@@ -95,7 +95,7 @@ export function describeSource(
       expect(third.cursor).toEqual(second.cursor);
     });
 
-    it('repeats announcements whose reader crashed before saving its cursor', async () => {
+    it('returns announcements again if the reader crashed before saving its cursor', async () => {
       await side.add('one', 'two', 'three');
       const source = side.open();
       const { cursor } = await source.read(undefined, { most: 1, maxBytes: 1000, signal: never });
@@ -109,7 +109,7 @@ export function describeSource(
       expect(other.subjects).toEqual(['two', 'three']);
     });
 
-    it(`returns ${most} that arrived at once in pages, each once and in order`, async () => {
+    it(`returns ${most} announcements that arrived together in pages, each once and in order`, async () => {
       const all = Array.from({ length: most }, (_, n) => `mail ${String(n).padStart(4, '0')}`);
       await side.add(...all);
 
@@ -120,7 +120,7 @@ export function describeSource(
       expect(Math.max(...pages.map((page) => page.length))).toBe(Math.min(40, most));
     });
 
-    it('continues after malformed content', async () => {
+    it('continues reading announcements after malformed content', async () => {
       await side.add('one');
       await side.addGarbage();
       await side.add('two');
@@ -131,7 +131,7 @@ export function describeSource(
       expect((await readOn(side.open(), cursor)).subjects).toEqual([]);
     });
 
-    it('returns no more text of each than requested', async () => {
+    it('truncates each announcement to the requested size', async () => {
       await side.add(`long ${'x'.repeat(500)}`, 'short');
 
       const page = await side.open().read(undefined, { most: 2, maxBytes: 400, signal: never });
@@ -145,20 +145,20 @@ export function describeSource(
         expect(item.isCut).toBe(item.raw.length === 400);
     });
 
-    it('reads everything if the cursor belongs to another source', async () => {
+    it('reads the source from the start if the cursor belongs to a different source', async () => {
       await side.add('one');
 
       expect((await readOn(side.open(), { odd: 'cursor', offset: 'x', uid: 'x' })).subjects).toEqual(['one']);
     });
 
-    it('is not read after the run was aborted', async () => {
+    it('does not read the source after the run was aborted', async () => {
       await side.add('one');
       const stopped = { most: 1, maxBytes: 1000, signal: AbortSignal.abort(new Error('the run is over')) };
 
       await expect(side.open().read(undefined, stopped)).rejects.toThrow('the run is over');
     });
 
-    it('that fails throws an error that says whether it can be retried', async () => {
+    it('throws an error that says whether a retry can help if the source fails', async () => {
       await side.add('one');
       await side.breakDown();
 

@@ -110,7 +110,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 describe('a folder of mails', () => {
   const open = () => emlFolderSource('drop', { folder: dir, ...SETTLED });
 
-  it('includes a new file that is older than those already read', async () => {
+  it('reads a new mail file even if it is older than the files that were already read', async () => {
     await putFile(join(dir, 'b.eml'), mailOf('one'));
     const { cursor } = await readOn(open());
     writeFileSync(join(dir, '.old'), mailOf('two'));
@@ -120,7 +120,7 @@ describe('a folder of mails', () => {
     expect((await readOn(open(), cursor)).subjects).toEqual(['two']);
   });
 
-  it('is read from the start after the clock was set back, so that nothing is missed', async () => {
+  it('reads the folder from the start after the clock was set back, so that no mail is missed', async () => {
     await putFile(join(dir, 'a.eml'), mailOf('one'));
     const tomorrow = { changedNs: String(BigInt(Date.now() + 86_400_000) * 1_000_000n), name: 'z.eml' };
 
@@ -133,7 +133,7 @@ describe('an mbox', () => {
   const open = () => mboxSource('archive', { mbox: mbox(), ...SETTLED });
   const write = (...contents: string[]) => writeFileSync(mbox(), contents.map(inMbox).join(''));
 
-  it('does not mistake a line of a mail for the start of another', async () => {
+  it('does not mistake a line in a mail body for the start of the next mail', async () => {
     const text = `${mailOf('one')}\nFrom here on it is quiet.\n\nFrom: nobody\n\n>From you\n>>From us\n`;
     write(text, mailOf('two'));
     // Some writers do not escape such lines.
@@ -152,7 +152,7 @@ describe('an mbox', () => {
     'From release at x.example  Tue Nov 24 10:00:00 2026 +0000',
     'From 17@xxx Tue Nov 24 10:00:00 +0000 2026',
     'From release@x.example Tue, 24 Nov 2026 10:00:00 GMT',
-  ])('recognizes the separator of each writer: %s', async (line) => {
+  ])('recognizes the mbox separator line of different mail programs: %s', async (line) => {
     writeFileSync(mbox(), ['one', 'two'].map((one) => `${line}\r\n${mailOf(one)}\n`).join(''));
 
     expect((await readOn(open())).subjects).toEqual(['one', 'two']);
@@ -168,7 +168,7 @@ describe('an mbox', () => {
           .join(''),
     ],
     ['with a mark of its order of bytes', (all) => `\ufeff${all.map(inMbox).join('')}`],
-  ])('may be written %s', async (_, written) => {
+  ])('reads an mbox file that was written %s', async (_, written) => {
     const quoting = `${mailOf('one')}\n${FROM}\nthey wrote to us.\n`;
     writeFileSync(mbox(), written([quoting, mailOf('two'), mailOf('three')]));
 
@@ -184,7 +184,7 @@ describe('an mbox', () => {
     ['from which a mail was taken out', () => write(mailOf('two'), mailOf('three'))],
     ['that is another one', () => write(...Array.from({ length: 9 }, (_, n) => mailOf(`other ${n}`)))],
     ['that was started again', () => write(mailOf('three'))],
-  ])('%s is read from the start', async (_, change) => {
+  ])('reads an mbox file from the start in this case: %s', async (_, change) => {
     write(mailOf('one'), mailOf('two'));
     const { cursor } = await readOn(open());
     change();
@@ -195,7 +195,7 @@ describe('an mbox', () => {
     expect(subjects.length).toBeGreaterThan(0);
   });
 
-  it('that was rotated is read to its end first', async () => {
+  it('finishes reading a rotated mbox file before it reads the new file', async () => {
     write(mailOf('one'));
     const { cursor } = await readOn(open());
     appendFileSync(mbox(), ['two', 'three'].map((one) => inMbox(mailOf(one))).join(''));
@@ -225,7 +225,7 @@ describe('an mbox', () => {
     ]);
   });
 
-  it('reads endless lines without keeping more than requested', async () => {
+  it('reads an extremely long line without storing more bytes than requested', async () => {
     write(`Subject: one\n\n${'x'.repeat(3_000_000)}\nFrom me 10:00 2026\n`, mailOf('two'));
 
     const page = await open().read(undefined, { most: 9, maxBytes: 1000, signal: never });
@@ -237,7 +237,7 @@ describe('an mbox', () => {
     ]);
   });
 
-  it('is rejected if it is another kind of file', async () => {
+  it('rejects a file that is not in mbox format', async () => {
     writeFileSync(mbox(), mailOf('one'));
 
     const failed = readOn(open());

@@ -130,7 +130,7 @@ async function serving(answer: Answer) {
 describe('an archive', () => {
   const file = (): string => join(dir, 'all.mbox');
 
-  it('is not fetched again while it is unchanged, nor between two pages', async () => {
+  it('does not download an unchanged archive again, either in a later run or for the next page', async () => {
     const mbox = Buffer.concat(['one', 'two', 'three'].map((one) => inMbox(mailOf(one))));
     const { url, asked } = await serving((request, response) =>
       request.headers['if-none-match'] === '"v1"'
@@ -147,7 +147,7 @@ describe('an archive', () => {
     expect(asked).toEqual(['/ -', '/ "v1"']);
   });
 
-  it('with a date filter is queried from some days ago, so that nothing is missed', async () => {
+  it('requests an archive with a date filter from a few days back, so that no mail is missed', async () => {
     const mails = ['one', 'two'];
     const { url, asked } = await serving((_, response) =>
       response
@@ -185,7 +185,7 @@ describe('an archive', () => {
       says: 'not in mbox format',
     },
   ])(
-    '$title is an error that names no secret, and leaves nothing half',
+    'reports an error without secrets and leaves no partial download: $title',
     async ({ body, retryable, says }) => {
       const { url } = await serving((_, response) => response.writeHead(200).end(body));
       const source = archiveSource('archive', { url: `${url}/x.mbox.gz?token=hunter2`, file: file() });
@@ -203,7 +203,7 @@ describe('an archive', () => {
     [404, false, 'the server returned 404: gone away'],
     [503, true, 'the server returned 503: gone away'],
     [302, false, 'the server returned 302: redirects are not followed, so configure the final URL'],
-  ])('that responds with %i is an error', async (status, retryable, says) => {
+  ])('reports an error if the archive server responds with status %i', async (status, retryable, says) => {
     const { url } = await serving((_, response) =>
       response.writeHead(status, { location: '/x' }).end('gone away'),
     );
@@ -216,7 +216,7 @@ describe('an archive', () => {
 });
 
 describe('a feed', () => {
-  it('is read in the format of Docusaurus', () => {
+  it('reads a feed in the format that Docusaurus generates', () => {
     const xml = AROUND.rss(
       '<item><title><![CDATA[AIsware v25.1.5]]></title><link>https://docs.x.example/blog/v25.1.5</link><guid>https://docs.x.example/blog/v25.1.5</guid><pubDate>Fri, 21 Aug 2026 00:00:00 GMT</pubDate></item>' +
         '<item><title><![CDATA[AI Factory v25.1.3]]></title><link>https://docs.x.example/blog/v25.1.3</link><guid isPermaLink="true">https://docs.x.example/blog/v25.1.3</guid><pubDate>Mon, 01 Jun 2026 00:00:00 GMT</pubDate><content:encoded>Fixes &amp;amp; CVE-2026-1&#8230;</content:encoded></item>',
@@ -240,7 +240,7 @@ describe('a feed', () => {
     ]);
   });
 
-  it('links the page of an entry, not the feed itself', () => {
+  it('uses the link to the page of a feed entry, not the link to the feed itself', () => {
     expect(readNewsFeed(AROUND.atom(ITEMS.atom('one', 1)))).toMatchObject([
       { id: 'g1', title: 'one', link: 'https://docs.x.example/1', text: 'Words of one' },
     ]);
@@ -252,13 +252,13 @@ describe('a feed', () => {
       '<!DOCTYPE x [<!ENTITY a "b">]><rss/>',
       'the feed declares XML entities, which are not allowed',
     ],
-    ['is no feed', '<html><body>Sign in</body></html>', 'the document is not an RSS or Atom feed'],
+    ['is an HTML page', '<html><body>Sign in</body></html>', 'the document is not an RSS or Atom feed'],
     ['is nothing', '', ''],
-  ])('that %s is rejected', (_, xml, says) => {
+  ])('rejects a feed that %s', (_, xml, says) => {
     expect(() => readNewsFeed(xml)).toThrow(says);
   });
 
-  it('returns an entry again after it has changed', async () => {
+  it('returns a feed entry again after it has changed', async () => {
     let words = 'first';
     const { url } = await serving((_, response) => response.end(AROUND.rss(ITEMS.rss(words, 1))));
     const { cursor } = await readOn(newsFeed('news', { url }));

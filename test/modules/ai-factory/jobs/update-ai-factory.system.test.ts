@@ -146,7 +146,7 @@ describe('updating AI Factory', () => {
       `missing   a mode of ${file} that keeps others from reading it: chmod 600 ${file}`,
       `missing   VAULT_PASSWORD in ${file}`,
       expect.stringMatching(
-        /^missing {2}the inventory .*ai-factory-2\.4\.0-\w{8}\/inventory\.yml \(INVENTORY/,
+        /^missing {3}the inventory .*ai-factory-2\.4\.0-\w{8}\/inventory\.yml \(INVENTORY/,
       ),
     ]);
     expect(site.machine.commands()).toEqual([]);

@@ -141,7 +141,7 @@ describe('the upgrade plan', () => {
     const { report } = await plan(clusterOf(MINORS[0], MINORS[1], { ...LAST, python: OTHER_PYTHON }));
 
     expect(report?.sheet?.rows.map((row) => row.slice(-2))).toEqual([
-      ['unchanged', 'no'],
+      ['unchanged', 'none'],
       ['1 revision', '1 step'],
     ]);
     expect(report?.lines?.[0]).toMatch(/^Manual step for 24\.03\.11: .* with Python ==3\.13\.\*/);
@@ -152,7 +152,7 @@ describe('the upgrade plan', () => {
     cluster.write('published.backend.ai-accelerator-cuda-open', '24.3.10, 24.3.9');
 
     expect((await plan(cluster)).error).toMatch(
-      /index of a1 has no backend\.ai-accelerator-cuda-open 24\.03\.11\. .*release=24\.03\.10 /,
+      /index that a1 uses does not have backend\.ai-accelerator-cuda-open 24\.03\.11\. .*release=24\.03\.10$/,
     );
   });
 

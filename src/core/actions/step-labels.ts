@@ -8,7 +8,7 @@ export type StepLabels = (journal: readonly JournalEntry[]) => (key: string) => 
 /** Returns a function that gives the label of a step. A step that no module knows is called by its key. */
 export async function stepLabeller(journal: readonly JournalEntry[] = []): Promise<(key: string) => string> {
   const labellers = (await contributions('stepLabels')).map((labels) => labels(journal));
-  // A later module takes precedence: `remember 1` of patch-compliance also fits a pattern for hypervisors.
+  // A later module takes precedence, because its keys may also match a general pattern of an earlier module.
   return (key) => labellers.map((label) => label(key)).findLast(Boolean) ?? key;
 }
 

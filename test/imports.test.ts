@@ -99,7 +99,7 @@ function whyForbidden(file: string, imported: string): string | undefined {
 const FILES = globSync(['src/**/*.{ts,js}', 'jobs/*.ts'], { cwd: ROOT });
 
 describe('the import rules', () => {
-  it('hold for every file', () => {
+  it('finds no forbidden import in any file', () => {
     const broken = FILES.flatMap((file) => importsOf(file).flatMap((one) => whyForbidden(file, one) ?? []));
 
     expect(FILES.length).toBeGreaterThan(700);
@@ -117,11 +117,11 @@ describe('the import rules', () => {
     ['src/modules/osism/a.ts', 'node:fs', 'rules may not import node:fs'],
     ['src/modules/osism/steps/a.ts', '../clients/b.ts', 'steps may not import wiring'],
     ['src/core/http/a.ts', 'ioredis', 'only its client may import ioredis'],
-  ])('report %s when it imports %s', (file, imported, why) => {
+  ])('reports %s when it imports %s', (file, imported, why) => {
     expect(whyForbidden(file, imported)).toContain(why);
   });
 
-  it('find every module after those that it requires', () => {
+  it('lists every module after the modules that it requires', () => {
     const early = MODULES.flatMap(({ name, requires }, index) =>
       requires
         .filter((required) => !MODULES.slice(0, index).some((one) => one.name === required))
@@ -131,7 +131,7 @@ describe('the import rules', () => {
     expect(early).toEqual([]);
   });
 
-  it('let each job use one module and those that it requires, so that other modules can be removed', () => {
+  it('lets each job import only one module and its requirements, so that other modules can be removed', () => {
     const mixed = FILES.filter((file) => partOf(file) === 'jobs').filter((file) => {
       const parts = importsOf(file).map((one) => partOf(normalize(join(dirname(file), one))));
       const used = [...new Set(parts.filter((part) => REQUIRES.has(part)))];
@@ -141,7 +141,7 @@ describe('the import rules', () => {
     expect(mixed).toEqual([]);
   });
 
-  it('leave no name of a job in the code of the core', () => {
+  it('finds no job name in the code of the core', () => {
     const jobs = globSync('jobs/*.ts', { cwd: ROOT }).map((file) =>
       file.slice('jobs/'.length, -'.ts'.length),
     );
@@ -153,7 +153,7 @@ describe('the import rules', () => {
     expect(found).toEqual([]);
   });
 
-  it('are complete: the folders that the linter has rules for exist', () => {
+  it('has lint rules only for folders that exist', () => {
     const { overrides } = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
       overrides: { files: string[] }[];
     };

@@ -44,7 +44,7 @@ function resolves(target: string): boolean {
 describe('the manual', () => {
   const pages = ['README.md', ...filesIn('docs').filter(isPage)];
 
-  test('has no link to a file or heading that does not exist', () => {
+  test('finds no link in the manual to a file or heading that does not exist', () => {
     const broken = pages.flatMap((page) =>
       links(page)
         .filter((target) => !resolves(target))
@@ -53,7 +53,7 @@ describe('the manual', () => {
     expect(broken).toEqual([]);
   });
 
-  test('has no page that cannot be reached from the README', () => {
+  test('can reach every page of the manual from the README', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
       const targets = links(page).map((target) => target.split('#')[0]!);
@@ -62,7 +62,7 @@ describe('the manual', () => {
     expect(pages.filter((page) => !reached.has(page))).toEqual([]);
   });
 
-  test('has every page that the sources and the example configuration name', () => {
+  test('finds every manual page that the source code and the example configuration refer to', () => {
     const named = ['Dockerfile', ...filesIn('src', 'jobs', 'config')].flatMap((file) =>
       [...read(file).matchAll(/(?<!https?:\S*)\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].map(([target]) => ({
         file,
@@ -73,7 +73,7 @@ describe('the manual', () => {
     expect(named.filter(({ target }) => !resolves(target))).toEqual([]);
   });
 
-  test('has no pages outside docs/', () => {
+  test('finds no Markdown pages outside docs/', () => {
     expect(filesIn('src', 'jobs', 'config', 'test').filter(isPage)).toEqual([]);
   });
 });

@@ -97,7 +97,7 @@ describe.each([
       const nightshift = () =>
         start(String(node), [join(home, place, 'src/nightshift.js'), 'run', '--x', 'a b']);
 
-      it('passes on arguments, input, output and exit code, and prints nothing itself', async () => {
+      it('passes arguments, input, output and exit code through, and prints nothing itself', async () => {
         const { child, line, end } = nightshift();
 
         expect(JSON.parse(String(await line()))).toEqual({
@@ -110,7 +110,7 @@ describe.each([
         expect(await end()).toEqual({ code: 5, signal: null, errors: '' });
       });
 
-      it.each(['SIGINT', 'SIGTERM'] as const)('passes %s on, once', async (signal) => {
+      it.each(['SIGINT', 'SIGTERM'] as const)('forwards %s exactly once', async (signal) => {
         const { child, line, end } = nightshift();
         await line();
 
@@ -122,7 +122,7 @@ describe.each([
         expect((await end()).code).toBe(5);
       });
 
-      it.skipIf(!existsSync('/usr/bin/script'))('receives one Ctrl-C on a terminal once', async () => {
+      it.skipIf(!existsSync('/usr/bin/script'))('delivers a Ctrl-C on a terminal exactly once', async () => {
         const command = `exec ${node} ${join(home, place, 'src/nightshift.js')}`;
         const { child, line, end } = start('/usr/bin/script', ['-qec', command, '/dev/null']);
         await line();
@@ -148,7 +148,7 @@ describe.each([
         expect((await end()).signal).toBe('SIGKILL');
       });
 
-      it('ends with the same signal as its command line', async () => {
+      it('exits with the same signal as the command that it started', async () => {
         const { child, line, end } = nightshift();
         await line();
 
@@ -161,7 +161,7 @@ describe.each([
 });
 
 it.skipIf(older === undefined)(
-  'says in one line what is needed where there is no newer Node (skipped likewise)',
+  'explains in one line which Node version is needed if no newer Node is installed',
   async () => {
     const alone = join(home, 'alone/src');
     mkdirSync(alone, { recursive: true });

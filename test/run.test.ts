@@ -15,7 +15,7 @@ function report(...statuses: string[]) {
   };
 }
 
-describe('the count of a test run', () => {
+describe('the summary line of a test run', () => {
   it.each([
     { why: 'all passed', exit: 0, report: report('passed', 'passed'), line: '2 passed, 0 failed' },
     { why: 'one failed', exit: 1, report: report('passed', 'failed'), line: '1 passed, 1 failed' },
@@ -45,7 +45,7 @@ describe('the count of a test run', () => {
       report: undefined,
       line: '0 passed, 1 failed',
     },
-  ])('is "$line" when $why', ({ exit, report, line }) => {
+  ])('prints "$line" when $why', ({ exit, report, line }) => {
     expect(sentence(tally(exit, report))).toBe(line);
   });
 
@@ -53,7 +53,7 @@ describe('the count of a test run', () => {
     expect(tally(0, report('passed', 'skipped')).skippedNames).toEqual(['a skipped test']);
   });
 
-  it('is summed over several runs', () => {
+  it('adds up the counts of several test runs', () => {
     const runs = [
       tally(0, report('passed', 'pending')),
       tally(1, report('passed', 'failed')),
@@ -64,12 +64,12 @@ describe('the count of a test run', () => {
   });
 });
 
-describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its run', () => {
+describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its test run', () => {
   it.each([
     { way: 'in a session of its own', command: 'setsid --fork sleep 60' },
     { way: 'without an environment', command: 'env -i setsid --fork sleep 60' },
     { way: 'under another title', command: 'exec -a other sleep 60 &' },
-  ])('is found and ended: $way', async ({ command }) => {
+  ])('finds and ends a leftover process: $way', async ({ command }) => {
     await run('bash', ['-c', command], process.env);
 
     const ended = await endStrays(0);
@@ -78,7 +78,7 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its run'
     expect(await endStrays(2_000)).toEqual([]);
   });
 
-  it('is not touched if it belongs to another run', async () => {
+  it('does not end a process that belongs to another test run', async () => {
     const other = spawn('sleep', ['60']);
     await once(other, 'spawn');
 
@@ -89,13 +89,13 @@ describe.runIf(existsSync('/usr/bin/prlimit'))('a process that outlives its run'
     other.kill('SIGKILL');
   });
 
-  it('returns how its program ended', async () => {
+  it('returns the exit status of the program that it ran', async () => {
     expect(await run('sh', ['-c', 'exit 5'], process.env)).toBe(5);
     expect(await run('sh', ['-c', 'kill -KILL $$'], process.env)).toBe(137);
   });
 });
 
-it('runs no fewer tests in CI because a file was renamed', () => {
+it('checks that every test file listed for CI exists', () => {
   const files = Object.values(IN_CI).flat();
 
   expect(files.filter((file) => !existsSync(join(import.meta.dirname, '..', file)))).toEqual([]);

@@ -64,7 +64,7 @@ describe('five hypervisors, with a server on each', () => {
     const { exit, out } = await site.nightshift('run', 'defragment-hypervisors', '--option', 'keepEmpty=0');
 
     expect(exit).toBe(0);
-    expect(out).toContain('Dry run: nothing is changed (add --go to make changes).');
+    expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
     expect(out).toMatch(/\d+ moves? to empty \d hypervisors? \(\d is the most possible\)\./);
     expect(await standing()).toEqual(before);
     expect(await disabled()).toEqual({});

@@ -70,7 +70,7 @@ describe('five hypervisors that await a kernel', () => {
     const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
 
     expect(exit).toBe(0);
-    expect(out).toContain('Dry run: nothing is changed (add --go to make changes).');
+    expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
     expect(out).toContain('5 hypervisors need a reboot. Tonight 5, held 0, not tonight 0.');
     expect(out).toContain(`${OLD_KERNEL} runs, ${NEW_KERNEL} boots next`);
     expect(await everything()).toEqual(before);

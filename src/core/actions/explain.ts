@@ -3,6 +3,7 @@ import type { JobConfig } from '../config/schema.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { SubjectNote } from '../engine/runs/runs.ts';
 import { contributions } from '../module-api/contributions.ts';
+import { verdictName } from './verdict-names.ts';
 
 export type ExplainEngine = Pick<Engine, 'control' | 'runs'>;
 
@@ -42,7 +43,7 @@ function combined(known: SubjectNote, { note, present, history = [] }: SubjectNo
   if (present === undefined || subject.split(' ')[0] !== note.subject.split(' ')[0]) return known;
   return {
     ...known,
-    present: [...present, ...(known.present ?? [`${subject}: ${verdict}, ${why}`])],
+    present: [...present, ...(known.present ?? [`${subject}: ${verdictName(verdict)}, ${why}`])],
     history: [...(known.history ?? []), ...history],
   };
 }
@@ -50,7 +51,7 @@ function combined(known: SubjectNote, { note, present, history = [] }: SubjectNo
 /** Adds the latest note of a run about the same subject. */
 export function withRunNote(known: SubjectNote, runNote: SubjectNote | undefined): SubjectNote {
   if (runNote === undefined) return known;
-  const line = `Also: ${runNote.note.verdict}, ${runNote.note.why} (${runNote.run}).`;
+  const line = `Also: ${verdictName(runNote.note.verdict)}, ${runNote.note.why} (${runNote.run}).`;
   return { ...known, note: { ...known.note, lines: [...(known.note.lines ?? []), line] } };
 }
 

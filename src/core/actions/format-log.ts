@@ -3,6 +3,7 @@
 import { formatDuration, formatInstant } from '../../common/format.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import type { Json } from '../engine/job.ts';
+import type { LabelOf } from './step-labels.ts';
 
 interface ParsedLogLine {
   readonly time: string;
@@ -13,17 +14,18 @@ interface ParsedLogLine {
 }
 
 const STEP_EVENTS = new Set(['begins', 'done', 'skipped']);
+const ROUTINE_MS = 1000;
 const KNOWN = new Set(['time', 'level', 'job', 'run', 'step', 'try', 'message']);
 
 /**
  * Returns a function that renders lines in order, with a heading such as `Tue 24 Nov 2026, GMT` before each day.
  * Times are in `zone`.
  */
-export function logRenderer(zone: string): (json: string) => string[] {
+export function logRenderer(zone: string, labelOf?: LabelOf): (json: string) => string[] {
   let [minute, day] = ['', ''];
   return (json) => {
     const at = parseLine(json)?.time.slice(0, 16) ?? minute;
-    const rendered = renderLogLine(json, zone);
+    const rendered = renderLogLine(json, zone, labelOf);
     if (at === minute) return [rendered];
     minute = at;
     const before = day;
@@ -33,27 +35,39 @@ export function logRenderer(zone: string): (json: string) => string[] {
 }
 
 /** `22:58:03  migrate gpu-a off hv19  asked Nova  target=hv03`; a line in another format is shown as it is. */
-export function renderLogLine(json: string, zone = 'UTC'): string {
+export function renderLogLine(json: string, zone = 'UTC', labelOf?: LabelOf): string {
   const line = parseLine(json);
   if (line === undefined) return toSingleLine(json);
-  return `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line)}`.trimEnd();
+  return `${new Date(line.time).toLocaleTimeString('en-GB', { timeZone: zone })}  ${formatLogMessage(line, labelOf)}`.trimEnd();
 }
 
 /** A line without its time. */
-export function formatLogMessage(line: ParsedLogLine): string {
+export function formatLogMessage(line: ParsedLogLine, labelOf: LabelOf = (key) => key): string {
   // A step that waits is entered again each time that it wakes up, although nothing has failed.
   const isUneventful = line.level === 'info' && line.message === 'done';
   const again = (line.try ?? 1) > 1 && !isUneventful ? ` (attempt ${line.try})` : '';
   return [
-    line.step === undefined ? '' : `${line.step}${again}`,
+    line.step === undefined ? '' : `${labelOf(line.step)}${again}`,
     line.level === 'info' ? line.message : `${line.level}: ${line.message}`,
     ...Object.entries(line)
-      .filter(([name]) => !KNOWN.has(name))
+      .filter(([name, value]) => !KNOWN.has(name) && !isNamedIn(line.message, value))
       .map(formatField),
   ]
     .map(toSingleLine)
     .filter((part) => part !== '')
     .join('  ');
+}
+
+/** A field such as `server` is for programs if the message already names its value. */
+function isNamedIn(message: string, value: unknown): boolean {
+  return typeof value === 'string' && message.split(/[\s,;:()]+|\.$/).includes(value) && value !== '';
+}
+
+/** True for the start of one of Nightshift's own steps, and for its end if it was quick. They would bury the progress. */
+export function isRoutine(json: string, labelOf: LabelOf): boolean {
+  const line = parseLine(json);
+  if (line?.step === undefined || line.level !== 'info' || labelOf(line.step) === line.step) return false;
+  return STEP_EVENTS.has(line.message) && Number(line['tookMs'] ?? 0) < ROUTINE_MS;
 }
 
 /** A child run's line for the log of its parent, under the child's name. The starts and ends of steps are left out. */

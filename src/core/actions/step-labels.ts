@@ -2,20 +2,50 @@
 import type { JournalEntry } from '../engine/job.ts';
 import { contributions } from '../module-api/contributions.ts';
 
+export type LabelOf = (key: string) => string;
+
 /** Labels the steps of a module. The journal of the run supplies names that a key lacks, and may be empty. */
-export type StepLabels = (journal: readonly JournalEntry[]) => (key: string) => string | undefined;
+export type StepLabels = (
+  job: string,
+  journal: readonly JournalEntry[],
+) => (key: string) => string | undefined;
 
 /** Returns a function that gives the label of a step. A step that no module knows is called by its key. */
-export async function stepLabeller(journal: readonly JournalEntry[] = []): Promise<(key: string) => string> {
-  const labellers = (await contributions('stepLabels')).map((labels) => labels(journal));
-  // A later module takes precedence, because its keys may also match a general pattern of an earlier module.
-  return (key) => labellers.map((label) => label(key)).findLast(Boolean) ?? key;
+export async function stepLabeller(job: string, journal: readonly JournalEntry[] = []): Promise<LabelOf> {
+  const labellers = (await contributions('stepLabels')).map((labels) => labels(job, journal));
+  // A module takes precedence over the modules that it requires, whose patterns may match its keys by accident.
+  return (key) => labellers.map((label) => label(key)).findLast(Boolean) ?? CORE_LABELS(key) ?? key;
 }
 
-/** Labels each step by the first pattern that matches its whole key. `$1` in a label stands for the first group. */
-export function labelsByPattern(labels: readonly (readonly [key: RegExp, label: string])[]): StepLabels {
-  return () => (key) => {
-    const match = labels.find(([pattern]) => pattern.test(key));
-    return match && key.replace(...match);
+/**
+ * Finds the label of a key in a table of patterns. `*` stands for one word and `**` for any text. In the label, `$1`
+ * stands for the first of them, or for its entry in `names`. The first match counts.
+ */
+export function labelsByPattern(
+  labels: Readonly<Record<string, string>>,
+): (key: string, names?: ReadonlyMap<string, string>) => string | undefined {
+  const patterns = Object.entries(labels).map(([key, label]) => {
+    const source = key.replaceAll(/\*+/g, (stars) => (stars === '*' ? '([^\\s,]+)' : '(.+)'));
+    return [new RegExp(`^${source}(?:, look \\d+)?$`), label] as const;
+  });
+  return (key, names) => {
+    for (const [pattern, label] of patterns) {
+      const words = pattern.exec(key);
+      if (words === null) continue;
+      return label.replaceAll(/\$(\d)/g, (_, n: string) => {
+        const word = words[Number(n)] ?? '';
+        return names?.get(word) ?? word;
+      });
+    }
+    return undefined;
   };
 }
+
+const CORE_LABELS = labelsByPattern({
+  targets: 'Select the targets',
+  'window at the start': 'Check the maintenance window',
+  'window from *': 'Check the maintenance window before $1',
+  'window before **': 'Check the maintenance window before $1',
+  'end of **': 'Wait for the child run $1',
+  'mail report': 'Send the report',
+});

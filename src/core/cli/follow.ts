@@ -1,9 +1,18 @@
 /** Follows a run: prints its growing log and its progress until the run ends or the person leaves. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../common/errors.ts';
 import { compareText } from '../../common/text/compare-text.ts';
 import { formatProgress } from '../actions/describe-runs.ts';
-import { asChildLine, logRenderer, parseLine, renderLogLine, renderProgress } from '../actions/format-log.ts';
+import {
+  asChildLine,
+  isRoutine,
+  logRenderer,
+  parseLine,
+  renderLogLine,
+  renderProgress,
+} from '../actions/format-log.ts';
+import { type LabelOf, stepLabeller } from '../actions/step-labels.ts';
 import type { Engine } from '../engine/engine.ts';
 import { isOver, type RunRecord } from '../engine/runs/runs.ts';
 import { childLogReader, logReader } from './log-readers.ts';
@@ -63,9 +72,13 @@ function byTime(a: string, b: string): number {
 async function childSteps({ runs }: Engine, { children }: RunRecord): Promise<string[]> {
   const running = children.filter(({ state }) => state === 'running');
   const records = await Promise.all(running.map(({ id }) => runs.get(id)));
-  return records
-    .flatMap((run) => run?.steps ?? [])
-    .flatMap(({ key, state }) => (state === 'begun' ? [key] : []));
+  const labels = records.map(async (run) => {
+    const begun = run?.steps.filter(({ state }) => state === 'begun') ?? [];
+    if (run === undefined || begun.length === 0) return [];
+    const labelOf = await stepLabeller(run.job, await runs.journal(run.id));
+    return begun.map(({ key }) => labelOf(key));
+  });
+  return (await Promise.all(labels)).flat();
 }
 
 /** True when neither the run nor any of its child runs will make progress soon without help. */
@@ -75,9 +88,9 @@ export function isSettled({ state, children }: Pick<RunRecord, 'state' | 'childr
 }
 
 /** Prints the growing log with a status line below it; without a terminal, one line for each progress update. */
-export function showLog(terminal: Terminal, zone: string): RunObserver {
+export function showLog(terminal: Terminal, zone: string, labelOf: LabelOf): RunObserver {
   let printed = '';
-  const render = logRenderer(zone);
+  const render = logRenderer(zone, labelOf);
   return {
     showsChildren: true,
     line: (json) => terminal.print(...render(json)),
@@ -91,12 +104,23 @@ export function showLog(terminal: Terminal, zone: string): RunObserver {
   };
 }
 
+/** Like `showLog`, without the lines about routine steps. */
+export function showProgress(terminal: Terminal, zone: string, labelOf: LabelOf): RunObserver {
+  const log = showLog(terminal, zone, labelOf);
+  return {
+    ...log,
+    line(json) {
+      if (!isRoutine(json, labelOf)) log.line(json);
+    },
+  };
+}
+
 /** A single status line with progress and current activity. Prints nothing without a terminal. */
-export function showStatus(terminal: Terminal, zone: string): RunObserver {
+export function showStatus(terminal: Terminal, zone: string, labelOf: LabelOf): RunObserver {
   let latest = '';
   return {
     line(json) {
-      latest = renderLogLine(json, zone);
+      latest = renderLogLine(json, zone, labelOf);
     },
     update({ progress }, doing) {
       terminal.transient(formatStatus(terminal, progress, doing.length === 0 ? latest : doing.join(', ')));

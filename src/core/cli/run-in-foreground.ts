@@ -2,11 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatCount } from '../../common/format.ts';
+import { stepLabeller } from '../actions/step-labels.ts';
 import { isOver, type RunRecord } from '../engine/runs/runs.ts';
 import type { CommandContext } from './command-context.ts';
 import { codeOfState, EXIT } from './exit-codes.ts';
 import { interruptSignal, outputClosed } from './exit-handling.ts';
-import { followRun, isSettled, showLog, showStatus } from './follow.ts';
+import { followRun, isSettled, showProgress, showStatus } from './follow.ts';
 import { renderRun } from './output/render-run.ts';
 import { renderReport } from './output/render-runs.ts';
 
@@ -29,6 +30,7 @@ export async function runInForeground(
   { follow, from = 0, hasReachedGoal }: Following,
 ): Promise<number> {
   const { engine, terminal, view } = context;
+  const labelOf = await stepLabeller((await engine.runs.get(id))?.job ?? '');
   const leaving = new AbortController();
   const stop = AbortSignal.any([interruptSignal(), leaving.signal]);
   let isDone = false;
@@ -39,7 +41,7 @@ export async function runInForeground(
   });
   const [run] = await Promise.all([
     followRun(engine, id, {
-      listener: (follow ? showLog : showStatus)(terminal, view.zone),
+      listener: (follow ? showProgress : showStatus)(terminal, view.zone, labelOf),
       from,
       until: (seen) => isDone || isSettled(seen),
     }),
@@ -48,7 +50,7 @@ export async function runInForeground(
   terminal.json(run);
   if (isSettled(run)) {
     const state = run.state === 'waiting' && (await hasReachedGoal?.()) ? 'succeeded' : run.state;
-    terminal.print(...formatOutcome({ ...run, state }, context));
+    terminal.print(...(await formatOutcome({ ...run, state }, context)));
     if (!(await engine.daemonLives())) terminal.print(...formatUnattended(run));
     return codeOfState(state);
   }
@@ -63,11 +65,13 @@ async function continueWithoutOutput(
   leave: () => void,
 ): Promise<void> {
   if (await engine.daemonLives()) {
-    terminal.warn(`Output closed. A daemon is executing ${id}; to follow its log: nightshift log -f ${id}`);
+    terminal.warn(
+      `The output was closed. A daemon is executing ${id}. To follow its log: nightshift log -f ${id}`,
+    );
     leave();
     return;
   }
-  const what = 'output closed; the run continues without it';
+  const what = 'the output was closed, but the run continues';
   const log = engine.logs.open((await engine.runs.get(id))?.job ?? '', id);
   log.log.warn(what);
   log.close();
@@ -85,7 +89,7 @@ async function executeRun(
   const handOver = (): void => {
     if (!daemon)
       terminal.warn(
-        'Handing the run over once the current step allows it. Press Ctrl-C again to exit immediately.',
+        'The run will be interrupted as soon as its current step allows. Press Ctrl-C again to exit immediately.',
       );
     handingOver = engine.handOver();
   };
@@ -104,10 +108,13 @@ async function executeRun(
 }
 
 /** The report of a successful run; otherwise the run itself. */
-function formatOutcome(run: RunRecord, { engine, view }: Omit<CommandContext, 'installation'>): string[] {
-  return run.state === 'succeeded' && run.report !== undefined
-    ? renderReport(run.report, view)
-    : renderRun(run, view, engine.jobs.get(run.job)?.job.options);
+async function formatOutcome(
+  run: RunRecord,
+  { engine, view }: Omit<CommandContext, 'installation'>,
+): Promise<string[]> {
+  if (run.state === 'succeeded' && run.report !== undefined) return renderReport(run.report, view);
+  const labelOf = await stepLabeller(run.job, await engine.runs.journal(run.id));
+  return renderRun(run, { ...view, labelOf }, engine.jobs.get(run.job)?.job.options);
 }
 
 /** What is still waiting and needs a daemon, or a person to resume it. */
@@ -119,7 +126,7 @@ function formatUnattended({ id, state, children }: RunRecord): string[] {
   const wait = left === 1 ? 'is' : 'are';
   return [
     '',
-    `${formatCount(left, 'run')} started by it ${wait} still waiting, and no daemon is running. Start one: nightshift daemon`,
+    `${formatCount(left, 'child run')} ${wait} still waiting, and no daemon is running. To start one: nightshift daemon`,
   ];
 }
 
@@ -129,7 +136,7 @@ async function formatInterrupted(
 ): Promise<string[]> {
   if (await engine.daemonLives())
     return [`${id} is ${state}; a daemon is executing it. To follow its log: nightshift log -f ${id}`];
-  return [`${id} stays ${state}, and no daemon is running. To continue it: nightshift resume ${id}`];
+  return [`${id} is still ${state}, and no daemon is running. To continue it: nightshift resume ${id}`];
 }
 
 /** `more`: additional fields for the JSON output. */
@@ -138,7 +145,7 @@ export async function leaveToDaemon(
   id: string,
   more: object = {},
 ): Promise<number> {
-  terminal.print(`A daemon is executing it. To follow its log: nightshift log -f ${id}`);
+  terminal.print(`A daemon is executing the run. To follow its log: nightshift log -f ${id}`);
   terminal.json({ ...(await engine.runs.get(id)), ...more });
   return EXIT.done;
 }

@@ -15,7 +15,7 @@ export async function warnOfFaults(path: string | undefined, terminal: Terminal)
   } catch (error) {
     const count = error instanceof ConfigError ? error.faults.length : 1;
     terminal.warn(
-      `The configuration has ${formatCount(count, 'fault')} that did not affect this command. See: nightshift check-config`,
+      `The configuration has ${formatCount(count, 'error')} that did not affect this command. See: nightshift check-config`,
     );
   }
 }

@@ -1,11 +1,14 @@
 /** Opens the parts of the demo: a simulated cloud and an ordinary installation that manages it. */
+
 import { once } from 'node:events';
 import { appendFileSync, utimesSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { messageOf } from '../../common/errors.ts';
 import { asTyped } from '../../common/text/shell-quote.ts';
+import { snapshotOf } from '../../core/config/settings-files.ts';
 import { ensurePrivateRedis } from '../../core/engine/redis/private-redis.ts';
 import { type OpenServer, openServer } from '../../core/http/server.ts';
+import { writeStatus } from '../../core/installation/daemon-status.ts';
 import { type Installation, openInstallation } from '../../core/installation/installation.ts';
 import { openSimulator, type Simulator } from '../cloud/simulator.ts';
 import { cloudFile, type DemoSettings, type Folder, readHistory, stateDir } from './folder.ts';
@@ -68,6 +71,14 @@ export async function openDemo(
       await simulator.close();
     },
   };
+}
+
+/** Lets commands such as `check-config` find the demo's daemon. Returns the function that refuses a reload. */
+export async function showAsDaemon({ installation: { config } }: DemoEnvironment): Promise<() => void> {
+  const settings = await snapshotOf(config, Date.now());
+  const error = 'The demo cannot reload its settings. To try your own jobs, restart it with --jobs DIR.';
+  writeStatus(config.stateDir, { settings });
+  return () => writeStatus(config.stateDir, { settings, reload: { beganAt: Date.now(), error } });
 }
 
 /** Does nothing in a night that has begun. */

@@ -4,8 +4,10 @@
  * Exit codes: 0 the night is over, or was stopped at a terminal · 1 something failed that was not meant to · 2 invalid options · 3 a run needs a
  * decision · 128 + n stopped by a signal.
  */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
 import { CommanderError } from 'commander';
 import { PermanentError } from '../../common/errors.ts';
 import { EXIT } from '../../core/cli/exit-codes.ts';
@@ -14,7 +16,7 @@ import { wrap } from '../../core/cli/output/table.ts';
 import { codeOfError } from '../../core/cli/report-failure.ts';
 import { version } from '../../core/installation/version.ts';
 import { type DemoOptions, parseDemoOptions } from '../commands/demo-command.ts';
-import { type DemoEnvironment, openDemo } from './environment.ts';
+import { type DemoEnvironment, openDemo, showAsDaemon } from './environment.ts';
 import { countChanges, seedFleet, sizeOf } from './fleet.ts';
 import {
   beginNight,
@@ -56,6 +58,7 @@ async function main(): Promise<number> {
   if (night === undefined) return exitCodeAfter(stop);
   const environment = await openDemo(folder, night, { siteJobs, program });
   try {
+    if (screen.interactive) stop.onReload = await showAsDaemon(environment);
     announce(environment, folder, night, interrupted !== undefined);
     const before = seedFleet(night.fleet);
     const changes = () => countChanges(before, environment.simulator.world.state);
@@ -191,6 +194,8 @@ function countMails(folder: Folder): number {
 interface StopSignal {
   readonly signal: AbortSignal;
   by: NodeJS.Signals;
+  /** Answers `nightshift reload`, which sends SIGHUP while the terminal is still open. */
+  onReload?: () => void;
 }
 
 /** Aborts on the first signal; the second one exits immediately. */
@@ -200,6 +205,7 @@ function handleSignals(): StopSignal {
   let at = 0;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => {
+      if (signal === 'SIGHUP' && stop.onReload && isatty(1)) return stop.onReload();
       const again = controller.signal.aborted && performance.now() - at > SAME_SIGNAL_MS;
       if (again) process.exit(128 + constants.signals[signal]);
       at = performance.now();

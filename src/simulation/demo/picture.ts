@@ -5,6 +5,7 @@ import { byName } from '../../common/names.ts';
 import { toSingleLine } from '../../common/text/strip-control-chars.ts';
 import { wallClockAt } from '../../common/time/local-time.ts';
 import { renderProgress } from '../../core/actions/format-log.ts';
+import { verdictName } from '../../core/actions/verdict-names.ts';
 import { widthOf, wrap } from '../../core/cli/output/table.ts';
 import type { Note } from '../../core/engine/job.ts';
 import { isOver, isWaitingForPerson, type RunRecord, type StepView } from '../../core/engine/runs/runs.ts';
@@ -76,7 +77,7 @@ function noteLines(root: RunRecord, notes: readonly Note[], steps: readonly Step
     .toSorted((a, b) => a.at.localeCompare(b.at) || byName(a.note.subject, b.note.subject))
     .map(({ note, at }) => {
       const { subject, verdict, why } = note;
-      const head = `  ${nameIn(subject).padEnd(width)}  ${verdict.padEnd(5)}  `;
+      const head = `  ${nameIn(subject).padEnd(width)}  ${verdictName(verdict).padEnd(8)}  `;
       const text = toSingleLine(why);
       const key = `note ${root.id} ${subject} ${verdict} ${why}`;
       return { key, time: at, text: head + text, hang: widthOf(head) };
@@ -101,7 +102,7 @@ function startLine(root: RunRecord, steps: number): KeyedLine {
 
 function decisionLine({ id, waiting, questions, steps }: RunRecord): KeyedLine {
   const why = toSingleLine(questions?.[0]?.question ?? waiting?.for ?? '');
-  return { key: `asks ${id} ${why}`, time: lastTime(steps), text: `  needs you: ${why}`, hang: 4 };
+  return { key: `asks ${id} ${why}`, time: lastTime(steps), text: `  needs attention: ${why}`, hang: 4 };
 }
 
 function endLine(root: RunRecord): KeyedLine {
@@ -159,7 +160,7 @@ export function statusLines(runs: readonly RunRecord[], width: number): string[]
         .flatMap((member) => member.steps.filter(({ state }) => state === 'begun'))
         .map(({ key }) => shorten(key));
       const words =
-        current.length > 0 || waiting === undefined ? current.join(', ') : `waits for ${waiting.for}`;
+        current.length > 0 || waiting === undefined ? current.join(', ') : `waiting for ${waiting.for}`;
       return [INDENT + bar, INDENT + toSingleLine(words)];
     });
 }

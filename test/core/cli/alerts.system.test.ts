@@ -84,8 +84,8 @@ function mails(): string[] {
   );
 }
 
-describe('a job that fails', () => {
-  it('is reported by mail and webhook, and listed, until it works again', async () => {
+describe('a failing job', () => {
+  it('reports the failure by mail and webhook, and lists the job as failing until it succeeds again', async () => {
     const failed = await site.ping({ trouble: 'for good' });
     await site.ping({ trouble: 'for good' });
     await eventually('the mail', async () => mails().length > 0);
@@ -126,7 +126,7 @@ describe('a job that fails', () => {
   });
 });
 
-it('prints commands that work in a shell with another directory and without NIGHTSHIFT_CONFIG', async () => {
+it('suggests commands that also work from another directory and without NIGHTSHIFT_CONFIG', async () => {
   const commands = posts.flatMap(({ post }) => post.text.match(/\S*nightshift(?:\.js)?(?: \S+)+/g) ?? []);
   const env = { PATH: process.env.PATH, HOME: site.dir, HOOK: hook, SIGN, ...COMPILE_CACHE };
 

@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('breaker lists what is stopped and why, and reset-breaker lets it continue', async () => {
+it('lists open breakers with their reasons, and lets the job continue after reset-breaker', async () => {
   const shown = await site.nightshift('breaker');
   const reset = await site.nightshift('reset-breaker', 'reboot-hypervisors', '--reason', 'a bad DIMM');
   const after = await site.json('breaker');

@@ -10,15 +10,15 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('is reported as valid', async () => {
+it('reports a valid configuration as valid', async () => {
   const { exit, out } = await site.nightshift('check-config');
 
-  expect(out).toContain(`${join(site.dir, 'nightshift.yaml')}: no faults.\n`);
+  expect(out).toContain(`${join(site.dir, 'nightshift.yaml')} is valid.\n`);
   expect(exit).toBe(0);
   expect(await site.json('check-config')).toEqual({ file: join(site.dir, 'nightshift.yaml'), faults: [] });
 });
 
-it('is reported with all errors and lines by every command, and nothing is started', async () => {
+it('makes every command list all configuration errors with their line numbers, and start nothing', async () => {
   site.write(
     'faulty.yaml',
     'dryRun: maybe\nstateDir: elsewhere\njobs:\n  send-pin: {}\n  reboot-hypervisors: { armed: 3 }\n',
@@ -44,7 +44,7 @@ it('is reported with all errors and lines by every command, and nothing is start
   expect(JSON.parse(run.out)).toMatchObject({ faults: [{ line: 1 }, { line: 4 }, { line: 5 }] });
 });
 
-it('is reported if clouds are missing in clouds.yaml or have incomplete credentials', async () => {
+it('reports clouds that are missing from clouds.yaml or have incomplete credentials', async () => {
   site.write('clouds.yaml', 'clouds: { lab: { auth: { auth_url: "http://127.0.0.1:9/v3" } } }');
   site.write('cloudy.yaml', 'clouds:\n  main: { cloud: prod }\n  spare: { cloud: lab }\n');
 
@@ -56,7 +56,7 @@ it('is reported if clouds are missing in clouds.yaml or have incomplete credenti
   expect(exit).toBe(78);
 });
 
-it('that is not valid YAML is reported with the line', async () => {
+it('reports a YAML syntax error with its line number', async () => {
   site.write('broken.yaml', 'dryRun: true\nwindows: { nightly: {\n');
 
   const { exit, err } = await site.nightshift('check-config', '-c', 'broken.yaml');
@@ -65,7 +65,7 @@ it('that is not valid YAML is reported with the line', async () => {
   expect(exit).toBe(78);
 });
 
-it('must exist if it was named', async () => {
+it('reports an error if the named configuration file does not exist', async () => {
   const { exit, err } = await site.nightshift('runs', '-c', 'missing.yaml');
 
   expect(err).toContain('the file does not exist');
@@ -86,7 +86,7 @@ it.each([
     { 'reboot-hypervisors.ts': 'export default { summary: "x", options: {}, run() {} };' },
     /jobsDir: \S+reboot-hypervisors\.ts has the same name as a built-in job; rename it/,
   ],
-])('is invalid if the folder of the site’s jobs %s', async (_, folder, files, fault) => {
+])('rejects the configuration if the folder with the site’s own jobs %s', async (_, folder, files, fault) => {
   if (Object.keys(files).length > 0) mkdirSync(join(site.dir, folder));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(site.dir, folder, name), text);
   site.write(`${folder}.yaml`, `jobsDir: ${folder}\n`);

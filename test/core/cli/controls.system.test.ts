@@ -77,7 +77,7 @@ describe('a running daemon whose configuration was broken after its start', () =
   const config = () => join(site.dir, 'nightshift.yaml');
   const daemon = () => new RegExp(`1 daemon received the request: \\S+:${service.child.pid}\\.`);
 
-  it('can be frozen and thawed, and its run cancelled, from another directory with an empty environment', async () => {
+  it('lets an operator freeze, thaw and cancel from another directory with an empty environment', async () => {
     const shell = { cwd: folder() };
 
     const frozen = await typed(shell, '-c', config(), 'freeze', '--reason', 'storage');
@@ -93,7 +93,7 @@ describe('a running daemon whose configuration was broken after its start', () =
     expect(readdirSync(shell.cwd)).toEqual([]);
   });
 
-  it('can be inspected, and its run killed, although the configuration is no longer valid YAML', async () => {
+  it('lets an operator inspect and kill a run although the configuration is no longer valid YAML', async () => {
     appendFileSync(config(), 'windows: { nightly: {\n');
 
     const listed = await site.nightshift('runs');
@@ -107,7 +107,7 @@ describe('a running daemon whose configuration was broken after its start', () =
     expect(killed).toMatchObject({ exit: 0, err: expect.stringMatching(ELSEWHERE) });
   });
 
-  it('is never confused with another Redis if the configuration does not say which one it uses', async () => {
+  it('does not connect to a different Redis when the configuration no longer names one', async () => {
     const text = readFileSync(config(), 'utf8');
     site.write('nightshift.yaml', text.replace('stateDir: state', 'statedir: state'));
 
@@ -119,7 +119,7 @@ describe('a running daemon whose configuration was broken after its start', () =
     expect(existsSync(join(site.dir, 'var'))).toBe(false);
   });
 
-  it('resumes a run itself when told to', async () => {
+  it('continues a run when an operator resumes it', async () => {
     await site.nightshift('kill', id);
 
     const { exit, out } = await site.nightshift('resume', id);
@@ -129,7 +129,7 @@ describe('a running daemon whose configuration was broken after its start', () =
   });
 });
 
-it('a daemon that does not respond is not reported as notified', async () => {
+it('does not claim to have notified a daemon that is not responding', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
   // What a daemon leaves behind that was just killed.
@@ -142,7 +142,7 @@ it('a daemon that does not respond is not reported as notified', async () => {
   expect(out).not.toContain('received the request');
 });
 
-it('names the user of each command, even if one process runs several', async () => {
+it('records the user of each command, even if one process runs several commands', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
   await site.ping();
@@ -154,7 +154,7 @@ it('names the user of each command, even if one process runs several', async () 
   expect(await site.json('freeze')).toMatchObject({ why: 'kim: no reason given' });
 });
 
-it('a run that no daemon can execute is queued, and the reason is shown', async () => {
+it('queues a run that no daemon can execute, and shows the reason', async () => {
   const site = await openSite();
   onTestFinished(() => site.close());
   const id = await site.ping({ trouble: 'for good' });
@@ -168,22 +168,26 @@ it('a run that no daemon can execute is queued, and the reason is shown', async 
   expect(await site.json<RunRecord>('show', id)).toMatchObject({ state: 'queued' });
 });
 
-describe('without any state', () => {
+describe('commands in an installation that has no state yet', () => {
   const inFolder = (cwd: string, ...args: string[]) =>
     runCommand({ args, cwd, env: { PATH: process.env.PATH } });
 
-  it('runs says so, and creates nothing', async () => {
+  it('reports that there are no runs, and creates no files', async () => {
     const cwd = folder();
 
     const [listed, json] = [await inFolder(cwd, 'runs'), await inFolder(cwd, 'runs', '--json')];
 
     const where = `${join(cwd, 'var/nightshift')} (no configuration file found)`;
-    expect(listed).toEqual({ exit: 0, out: `No runs: no state found in ${where}\n`, err: '' });
+    expect(listed).toEqual({
+      exit: 0,
+      out: `There are no runs, because no state was found in ${where}\n`,
+      err: '',
+    });
     expect(JSON.parse(json.out)).toEqual([]);
     expect(readdirSync(cwd)).toEqual([]);
   });
 
-  it('freeze is refused, as it would have no effect', async () => {
+  it('refuses a freeze, because it would have no effect', async () => {
     const cwd = folder();
 
     const { exit, err } = await inFolder(cwd, 'freeze');
@@ -193,7 +197,7 @@ describe('without any state', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
-  it('runs does not write to a Redis that was never used', async () => {
+  it('does not write to an unused Redis when listing runs', async () => {
     const cwd = folder();
     const server = await redisServer();
     onTestFinished(() => server.remove());
@@ -204,7 +208,7 @@ describe('without any state', () => {
     const keys = await redis.keys('*').finally(() => redis.disconnect());
     expect({ exit, out }).toEqual({
       exit: 0,
-      out: expect.stringContaining('No runs: no state found in Redis ('),
+      out: expect.stringContaining('There are no runs, because no state was found in Redis ('),
     });
     expect(keys).toEqual([]);
     expect(readdirSync(cwd)).toEqual([]);
@@ -263,7 +267,7 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
     return [...new Set(files.map((file) => statSync(join(dir, 'state', file)).uid))];
   }
 
-  it('is found by root without its REDIS_URL; other users are told which user to switch to', async () => {
+  it("lets root reach the service's Redis without REDIS_URL, and tells other users which user to switch to", async () => {
     const server = await redisServer('--requirepass', 'hunter2', '--unixsocketperm', '777');
     onTestFinished(() => server.remove());
     chmodSync(server.dir, 0o755);
@@ -284,7 +288,7 @@ describe.skipIf(!maySwitch)('a service with its own user and environment', () =>
     expect(owners()).toEqual([SERVICE]);
   });
 
-  it('can use its private Redis after root has started it', async () => {
+  it('lets the service use its private Redis after root has started that Redis', async () => {
     writeFileSync(config, `stateDir: state\nhttp: { listen: '127.0.0.1:0' }\n`);
     const end = await serve({});
     await end();

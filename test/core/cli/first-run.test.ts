@@ -49,14 +49,14 @@ beforeAll(async () => {
 afterAll(() => Promise.all([site.close(), cloud.close(), relay.close()]));
 
 describe('init', () => {
-  it('does not guess between clouds', async () => {
+  it('asks which cloud to use if there are several', async () => {
     const { exit, err } = await site.nightshift('-c', 'new/site.yaml', 'init');
 
     expect({ exit, err }).toEqual({ exit: 2, err: expect.stringContaining('prod and stale') });
     expect(existsSync(join(site.dir, 'new'))).toBe(false);
   });
 
-  it('writes a valid file with the hash of its token, and a key if there is none', async () => {
+  it('writes a valid configuration with a token hash, and creates an SSH key if there is none', async () => {
     const { out } = await site.nightshift('-c', 'new #1/site.yaml', 'init', '--cloud', 'prod');
 
     const token = /ns_[\w-]{43}/.exec(out)![0];
@@ -84,17 +84,17 @@ describe('init', () => {
   });
 });
 
-it('accepts the reference as it stands', async () => {
+it('accepts the example configuration unchanged', async () => {
   const { exit, out } = await site.nightshift(
     '-c',
     join(EXAMPLES, 'nightshift.example.yaml'),
     'check-config',
   );
 
-  expect({ exit, out }).toEqual({ exit: 0, out: expect.stringContaining('none: dryRun is true') });
+  expect({ exit, out }).toEqual({ exit: 0, out: expect.stringContaining('none, because dryRun is true') });
 });
 
-describe('the configuration of init, with mail and a feed added', () => {
+describe('the configuration that init writes, with mail and a feed added', () => {
   let written: Record<string, object>;
 
   beforeAll(async () => {
@@ -150,7 +150,7 @@ describe('the configuration of init, with mail and a feed added', () => {
     };
   }
 
-  it('has no schedule, which would start unattended nights as soon as the job is armed', () => {
+  it('leaves the schedule out, so that arming the job does not start unattended reboots', () => {
     expect(written.jobs).toEqual({
       'reboot-hypervisors': expect.not.objectContaining({ schedule: expect.anything() }),
     });
@@ -210,7 +210,7 @@ describe('the configuration of init, with mail and a feed added', () => {
       { feeds: { scan: { drop: { file: 'gone.csv' } } } },
       /^feed scan: .*gone\.csv.*`feeds\.scan`/s,
     ],
-  ])('explains %s', async (_, change, explanation) => {
+  ])('explains how to fix %s', async (_, change, explanation) => {
     configure(change);
 
     expect(await connect()).toMatchObject({ exit: 78, failures: [expect.stringMatching(explanation)] });
@@ -233,7 +233,7 @@ describe('the configuration of init, with mail and a feed added', () => {
     ['reboot-hypervisors', /^Dry run: .*needs? a reboot/s],
     ['list-kernels', /^hv03\S* {2}6\.1\./m],
     ['restart-nova-compute', /^(\d) hypervisors: \1 done/m],
-  ])('runs %s', async (job, report) => {
+  ])('runs the command %s', async (job, report) => {
     configure({
       dryRun: false,
       jobsDir: join(EXAMPLES, 'jobs'),

@@ -8,7 +8,7 @@ import { makeCertificate } from '../../support/smtp.ts';
 import { freePort } from '../../support/sshd.ts';
 import { redisServer } from '../engine/support/redis-server.ts';
 
-it('follows the health of a daemon whose API and Redis use TLS with a private authority', async () => {
+it('checks the health of a daemon whose API and Redis use TLS with a private certificate authority', async () => {
   const site = await openSite();
   for (const [name, pem] of Object.entries(makeCertificate())) site.write(name, pem);
   const redisPort = await freePort();

@@ -48,7 +48,7 @@ describe('invalid input', () => {
       'there is no run send-ping~1999; to list all runs: nightshift runs',
     ],
     ['an unknown subject', ['why', 'hv19'], 'no run has recorded anything about "hv19"'],
-  ])('%s is reported on standard error, with exit code 2', async (_, args, words) => {
+  ])('reports %s on standard error, with exit code 2', async (_, args, words) => {
     const { exit, out, err } = await site.nightshift(...args);
 
     expect(err).toContain(words);
@@ -56,7 +56,7 @@ describe('invalid input', () => {
     expect(exit).toBe(2);
   });
 
-  it('all errors in options are reported together, and no run is created', async () => {
+  it('reports all invalid options together, and creates no run', async () => {
     const { exit, err } = await site.nightshift('run', 'send-ping', '-o', 'tmies=2', '-o', 'restMs=long');
 
     expect(err.split('\n')).toEqual([
@@ -69,7 +69,7 @@ describe('invalid input', () => {
     expect(await site.json('runs')).toEqual([]);
   });
 
-  it('with --json, errors are JSON, too', async () => {
+  it('prints errors as JSON if --json is given', async () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '-o', 'tmies=2', '--json');
 
     expect(JSON.parse(out)).toMatchObject({
@@ -82,7 +82,7 @@ describe('invalid input', () => {
 });
 
 describe('help', () => {
-  it('fits on one screen, and starts with the everyday commands', async () => {
+  it('prints help that fits on one screen and starts with the everyday commands', async () => {
     const { exit, out } = await site.nightshift('--help');
 
     expect(out.match(/(?<=^ {2})[a-z-]+/gm)?.slice(0, 3)).toEqual(['demo', 'init', 'check-config']);
@@ -92,7 +92,7 @@ describe('help', () => {
     expect(exit).toBe(0);
   });
 
-  it('leads to every command, directly or through its noun', async () => {
+  it('lists every command in the help, directly or under its group', async () => {
     const { out } = await site.nightshift('--help');
 
     const { commands } = await commandLine();
@@ -102,14 +102,14 @@ describe('help', () => {
     expect(lost.map((command) => command.name())).toEqual(['__complete']);
   });
 
-  it.each(['run', 'decide', 'daemon', 'why'])('of %s explains the command', async (command) => {
+  it.each(['run', 'decide', 'daemon', 'why'])('prints a description in the help of %s', async (command) => {
     const { exit, out } = await site.nightshift(command, '--help');
 
     expect(out).toMatch(/^Usage: nightshift \w+.*\n\n[A-Z][^]*?\.\n\n/);
     expect(exit).toBe(0);
   });
 
-  it('is shown without arguments', async () => {
+  it('shows the help when no arguments are given', async () => {
     const { exit, err } = await site.nightshift();
 
     expect(err).toContain('Usage: nightshift');
@@ -117,7 +117,7 @@ describe('help', () => {
     expect(await site.json('plan')).toEqual({ error: 'no command given' });
   });
 
-  it('is also available as a command', async () => {
+  it('also shows the help with the command "help"', async () => {
     const [help, flag] = await Promise.all([
       site.nightshift('help', 'claim'),
       site.nightshift('claim', '--help'),
@@ -127,7 +127,7 @@ describe('help', () => {
   });
 });
 
-describe('other names of commands', () => {
+describe('command aliases', () => {
   it.each([
     ['job list', 'jobs'],
     ['hypervisor reboot list', 'reboot list'],
@@ -145,7 +145,7 @@ describe('other names of commands', () => {
 });
 
 describe('jobs', () => {
-  it('lists shipped jobs and the site’s own, with where they are armed', async () => {
+  it('lists built-in and custom jobs, and shows where each is armed', async () => {
     const { exit, out } = await site.nightshift('jobs');
 
     const ours = [...(await ownJobs())].map(
@@ -176,7 +176,7 @@ describe('jobs', () => {
     ]);
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('fit a terminal of 80 columns', async () => {
+  it.skipIf(!existsSync('/usr/bin/script'))('keeps its output within a terminal of 80 columns', async () => {
     const shown = await site.onTerminal('jobs', 'reboot-hypervisors');
 
     expect(shown).toContain('nextKernel ');

@@ -17,11 +17,11 @@ it.each([
   [{ SUDO_COMMAND: '/usr/bin/nightshift runs', USER: 'root' }, 'sudo nightshift'],
   [{ SUDO_COMMAND: '/opt/ns/src/nightshift.js runs', USER: 'ns' }, 'sudo -u ns /opt/ns/src/nightshift.js'],
   [{ SUDO_COMMAND: '/bin/bash', USER: 'root' }, 'nightshift'],
-])('with %o, commands begin with %s', (env, program) => {
+])('with the environment %o, starts suggested commands with %s', (env, program) => {
   expect(programAsTyped(env)).toBe(program);
 });
 
-it('adapts every command in a text', () => {
+it('adds the program name and configuration flag to every command in a text', () => {
   expect(withProgram('`nightshift runs`, then nightshift run x', "ns -c '$&'")).toBe(
     "`ns -c '$&' runs`, then ns -c '$&' run x",
   );
@@ -34,17 +34,17 @@ it.each([
   'sudo -u nightshift kill 1',
   '/etc/nightshift runs out of space',
   'nightshift -c FILE runs',
-])('leaves "%s" as it is', (text) => {
+])('does not treat "%s" as a command', (text) => {
   expect(withProgram(text, 'other')).toBe(text);
 });
 
-it('knows only commands that exist', async () => {
+it('recognises only commands that exist', async () => {
   expect((await commandLine()).commands.map((command) => command.name())).toEqual(
     expect.arrayContaining(SUGGESTED_COMMANDS),
   );
 });
 
-it('names the program and the configuration for readers in another shell', () => {
+it('includes the program path and configuration file in commands that will be run from another shell', () => {
   const PATH = mkdtempSync(join(tmpdir(), 'ns-path-'));
   onTestFinished(() => rmSync(PATH, { recursive: true }));
   const ofNpm = join(PATH, 'node_modules');
@@ -58,7 +58,7 @@ it('names the program and the configuration for readers in another shell', () =>
   expect(programForOthers('/a.yaml', { PATH: ofNpm })).toMatch(/src\/nightshift\.js'? -c \/a\.yaml$/);
 });
 
-it('adapts and accepts every command in the sources of mails', async () => {
+it('accepts every command that appears in a mail, after adding the configuration flag', async () => {
   const names = (await commandLine()).commands.map((command) => command.name());
   const word = String.raw`'[^'\n]*'|[\w=|-]+`;
   const pattern = new RegExp(

@@ -46,7 +46,7 @@ it.each([
   ['only=a only=9.10', { only: ['a', '9.10'] }],
   ['only=[a]', { only: ['a'] }],
   ['unheard=3', { unheard: 3 }],
-])('%s is parsed by the type of the option', (line, values) => {
+])('parses %s according to the type of the option', (line, values) => {
   const words = line.split(/ (?=\w+=)/);
   const typed = words.reduce<RawOptions>((before, word) => parseOptions(word, before), {});
 
@@ -66,7 +66,7 @@ const typedTexts = fc.oneof(
     .map((parts) => parts.join('')),
 );
 
-it('passes on texts unchanged for every shipped job', async () => {
+it('passes string options unchanged to every built-in job', async () => {
   const jobs = [...(await ownJobs()).values()];
   const options = jobs.flatMap(({ job }) => {
     const { properties = {} } = z.toJSONSchema(job.options, { io: 'input', unrepresentable: 'any' });
@@ -83,7 +83,7 @@ it('passes on texts unchanged for every shipped job', async () => {
   );
 });
 
-it('formats the options needed to repeat a run', () => {
+it('formats the options that are needed to repeat a run', () => {
   const schema = z.strictObject({
     name: z.string(),
     limit: z.int().default(5),

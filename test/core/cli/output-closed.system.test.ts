@@ -18,7 +18,7 @@ async function site(): Promise<Site> {
 it.each([
   ['its output is closed', (child: ReturnType<Site['start']>['child']) => void child.stdout?.destroy()],
   ['its terminal is closed', (child: ReturnType<Site['start']>['child']) => void child.kill('SIGHUP')],
-])('a run continues when %s, and its log says so', async (_, leave) => {
+])('continues the run when %s, and notes that in its log', async (_, leave) => {
   const { start, pings, dir } = await site();
   const running = start('run', 'send-ping', '--go', '--follow', '-o', 'restMs=1000', '-o', 'times=4');
   await running.says('ping 1 {2}done');
@@ -29,7 +29,7 @@ it.each([
   const [id = ''] = out.split(':');
   expect(pings()).toEqual(['ping 1', 'ping 2', 'ping 3', 'ping 4']);
   expect(exit).toBe(0);
-  expect(err).toContain(`${id}: output closed; the run continues without it.`);
+  expect(err).toContain(`${id}: the output was closed, but the run continues.`);
   expect(readFileSync(join(dir, 'state/logs', `${id}.ndjson`), 'utf8')).toContain('output closed');
 });
 
@@ -40,7 +40,7 @@ it.each([
     (child: ReturnType<typeof spawn>) => child.stdout?.destroy(),
   ],
   ['when it is interrupted', 'show', (child: ReturnType<typeof spawn>) => child.kill('SIGINT')],
-])('no private Redis is left running %s', async (_, command, leave) => {
+])('leaves no private Redis running %s', async (_, command, leave) => {
   const dir = mkdtempSync(join(tmpdir(), 'ns-closed-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   writeFileSync(join(dir, 'nightshift.yaml'), 'stateDir: state\n');

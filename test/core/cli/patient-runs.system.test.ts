@@ -32,7 +32,7 @@ jobs:
   });
   afterEach(() => site.close());
 
-  it('resume continues a run that waits for another, and that other run', async () => {
+  it('resumes both a waiting run and the child run that it is waiting for', async () => {
     const running = site.start('run', 'await-child', '--go', '--follow');
     await running.says('start writer {2}done');
     running.child.kill('SIGINT');
@@ -44,25 +44,28 @@ jobs:
     expect(resumed).toMatchObject({ exit: 0, out: `${id} resumed.\nIt has said all.\n` });
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('a run that waits for another shows what that does', async () => {
-    const shown = await site.onTerminal('run', 'await-child', '--go');
+  it.skipIf(!existsSync('/usr/bin/script'))(
+    'shows the progress of the child run that a run is waiting for',
+    async () => {
+      const shown = await site.onTerminal('run', 'await-child', '--go');
 
-    const lines = shown.split('\r\u001b[K').map((line) => line.trimEnd());
-    expect(lines).toContainEqual(expect.stringMatching(/^line \d+$/));
-  });
+      const lines = shown.split('\r\u001b[K').map((line) => line.trimEnd());
+      expect(lines).toContainEqual(expect.stringMatching(/^line \d+$/));
+    },
+  );
 
-  it('--follow shows what child runs report, under their names', async () => {
+  it('shows the messages of child runs under their names with --follow', async () => {
     const { out } = await site.nightshift('run', 'await-child', '--go', '--follow', '-o', 'lines=3');
 
     expect(out.match(/(?<= {2}writer {2})line \d/g)).toEqual(['line 0', 'line 1', 'line 2']);
     expect(out).not.toContain('(attempt 2)');
   });
 
-  it('says that no daemon continues the runs that a run left waiting', async () => {
+  it('warns that no daemon will continue the child runs that are still waiting', async () => {
     const { out } = await site.nightshift('run', 'leave-child', '--go');
 
     expect(out).toMatch(
-      /goes on by itself\.\n\n1 run started by it is still waiting, and no daemon is running\. Start one: nightshift daemon\n$/,
+      /goes on by itself\.\n\n1 child run is still waiting, and no daemon is running\. To start one: nightshift daemon\n$/,
     );
   });
 });
@@ -125,7 +128,7 @@ jobs:
 
   const answers = (): string => readFileSync(join(site.dir, 'answers'), 'utf8');
 
-  it('lists its jobs', async () => {
+  it('lists the jobs through the API', async () => {
     const { out } = await site.nightshift('jobs');
 
     for (const { summary } of [askFirst, awaitChild, leaveChild, writeLog]) expect(out).toContain(summary);

@@ -10,21 +10,24 @@ async function site(settings = ''): Promise<Site> {
 }
 
 describe('an unreachable Redis', () => {
-  it.each(['runs', 'daemon'])('ends %s quickly with one sentence and exit code 69', async (command) => {
-    const away = await site(`redis: { url: "redis://127.0.0.1:${await freePort()}" }`);
+  it.each(['runs', 'daemon'])(
+    'exits from %s quickly with a one-sentence error and exit code 69',
+    async (command) => {
+      const away = await site(`redis: { url: "redis://127.0.0.1:${await freePort()}" }`);
 
-    const { exit, out, err } = await away.nightshift(command);
+      const { exit, out, err } = await away.nightshift(command);
 
-    expect(err).toMatch(
-      /^Redis redis:\/\/127\.0\.0\.1:\d+ cannot be reached: connect ECONNREFUSED 127\.0\.0\.1:\d+\n$/,
-    );
-    expect(out).toBe('');
-    expect(exit).toBe(69);
-  });
+      expect(err).toMatch(
+        /^Redis redis:\/\/127\.0\.0\.1:\d+ cannot be reached: connect ECONNREFUSED 127\.0\.0\.1:\d+\n$/,
+      );
+      expect(out).toBe('');
+      expect(exit).toBe(69);
+    },
+  );
 });
 
 describe('a Redis whose settings have become unsafe', () => {
-  it('starts no run, but takes a freeze with a warning', async () => {
+  it('starts no run, but accepts a freeze with a warning', async () => {
     const { nightshift, ping, redis } = await site();
     await ping();
     await redis.config('SET', 'maxmemory-policy', 'allkeys-lru');
@@ -41,7 +44,7 @@ describe('a Redis whose settings have become unsafe', () => {
 });
 
 describe('a Redis that lost data', () => {
-  it('is not trusted: reads show a warning, and nothing is started until a person accepts it', async () => {
+  it('warns on read-only commands, and starts nothing until an operator accepts the data loss', async () => {
     const { nightshift, json, ping, redis } = await site();
     const id = await ping();
     await redis.flushall();
@@ -64,7 +67,7 @@ describe('a Redis that lost data', () => {
 
     expect(accepted.out).toContain('Accepted: Redis has lost all Nightshift data');
     expect(accepted.exit).toBe(0);
-    expect(accepted.out).toContain('While a daemon is running, it looks for further orphans');
+    expect(accepted.out).toContain('A running daemon keeps looking for orphans');
     await nightshift('thaw');
     expect((await nightshift('thaw')).out).toMatch(/^The freeze is lifted\.\n/);
     expect((await nightshift('run', 'send-ping', '--go')).exit).toBe(0);
@@ -74,7 +77,7 @@ describe('a Redis that lost data', () => {
     });
   });
 
-  it('takes a halt but no thaw, stays untrusted, and is still halted once it is accepted', async () => {
+  it('accepts a halt but not a thaw, and stays halted after the data loss is accepted', async () => {
     const { nightshift, ping, redis } = await site();
     await ping();
     await redis.hincrby('{nightshift}:meta', 'seq', -1);

@@ -66,7 +66,7 @@ beforeAll(async () => {
 
 afterAll(() => site.close());
 
-it('reports old settings until SIGHUP applies the new ones', async () => {
+it('warns about outdated settings until SIGHUP applies the new ones', async () => {
   configure({ sha256: second.sha256 });
   expect((await site.nightshift('jobs')).err).toMatch(
     /old settings: \S+nightshift\.yaml changed.*nightshift reload/,
@@ -79,7 +79,7 @@ it('reports old settings until SIGHUP applies the new ones', async () => {
   expect((await site.nightshift('jobs')).err).toBe('');
 });
 
-it('applies nothing if a job is broken', async () => {
+it('applies no change if a job file is broken', async () => {
   configure();
   site.write('jobs/broken.ts', '\nthrow new Error("typo");');
 
@@ -91,7 +91,7 @@ it('applies nothing if a job is broken', async () => {
   expect(await accepts(second)).toBe(true);
 });
 
-it('applies nothing if the new port is taken', async () => {
+it('applies no change if the new port is in use', async () => {
   const other = await startSmtp({ disabledCommands: ['STARTTLS'] });
   configure({ listen: other.port });
 
@@ -102,7 +102,7 @@ it('applies nothing if the new port is taken', async () => {
   expect(await accepts(second)).toBe(true);
 });
 
-it('refuses another state directory, and does not create it', async () => {
+it('refuses to reload with a different state directory, and does not create it', async () => {
   configure({ stateDir: 'elsewhere' });
 
   daemon.child.kill('SIGHUP');
@@ -111,7 +111,7 @@ it('refuses another state directory, and does not create it', async () => {
   expect(existsSync(join(site.dir, 'elsewhere'))).toBe(false);
 });
 
-it('refuses a changed environment file, which only a restart applies', async () => {
+it('refuses to reload a changed environment file, because that needs a restart', async () => {
   configure();
   site.write('environment', 'TOKEN=new');
 
@@ -147,12 +147,12 @@ it('lets a step that must not be repeated finish, and continues its run with the
   expect(readFileSync(join(site.dir, 'acted'), 'utf8')).toBe('once');
 });
 
-it('finds no daemon after it was killed', async () => {
+it('reports that there is no daemon to reload after the daemon was killed', async () => {
   daemon.child.kill('SIGKILL');
   await daemon.ended;
 
   expect(await site.nightshift('reload')).toMatchObject({
     exit: 2,
-    err: expect.stringContaining('Found no daemon'),
+    err: expect.stringContaining('No daemon was found'),
   });
 });

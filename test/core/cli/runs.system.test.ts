@@ -28,29 +28,29 @@ function stepOf(run: RunRecord, key: string) {
 }
 
 describe('run', () => {
-  it('is a dry run without --go, and says how to act', async () => {
+  it('does a dry run without --go, and says how to make changes', async () => {
     const { exit, out, err } = await site.nightshift('run', 'send-ping', '-o', 'times=3');
 
-    expect(out).toBe('Dry run: nothing is changed (add --go to make changes).\nWould ping 3 times.\n');
+    expect(out).toBe('This is a dry run, so nothing will be changed (add --go to make changes).\nWould ping 3 times.\n');
     expect(err).toBe('');
     expect(exit).toBe(0);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
   });
 
-  it('lists everything that is missing to act', async () => {
+  it('lists every setting that prevents the run from making changes', async () => {
     site.write('dry.yaml', 'stateDir: state\n');
 
     const { out } = await site.nightshift('-c', 'dry.yaml', 'run', 'reboot-hypervisors');
 
     expect(out).toMatch(
-      /^Dry run: nothing is changed \(the configuration says dryRun: true; reboot-hypervisors is not armed; --go was not given\)\.\n/,
+      /^This is a dry run, so nothing will be changed \(the configuration says dryRun: true; reboot-hypervisors is not armed; --go was not given\)\.\n/,
     );
   });
 
   it('executes the run itself if no daemon is running, and prints its report', async () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
-    expect(out).toMatch(/^send-ping~\d{8}T\d{6}Z-\w{4}: acting\.\nPinged 2 times\.\nping {2}into\n/);
+    expect(out).toMatch(/^Started send-ping~\d{8}T\d{6}Z-\w{4}\. This run makes changes\.\nPinged 2 times\.\nping {2}into\n/);
     expect(exit).toBe(0);
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
   });
@@ -63,14 +63,14 @@ describe('run', () => {
     expect(out).toContain('2 of 2 pings\n');
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('draws a bar on a terminal', async () => {
+  it.skipIf(!existsSync('/usr/bin/script'))('draws a progress bar on a terminal', async () => {
     const shown = await site.onTerminal('run', 'send-ping', '--go', '--follow', '-o', 'restMs=500');
 
     expect(shown).toContain('█████████████░░░░░░░░░░░░░  1/2 pings\r\u001b[K');
     expect(shown.split('\n').filter((line) => line.startsWith('1 of 2'))).toEqual([]);
   });
 
-  it('prints only the run with --json', async () => {
+  it('prints nothing but the run record with --json', async () => {
     const run = await site.json<RunRecord>('run', 'send-ping', '--go', '--follow');
 
     expect(run).toMatchObject({
@@ -83,14 +83,14 @@ describe('run', () => {
     });
   });
 
-  it('leaves the run to a running daemon, and log -f follows it to its end', async () => {
+  it('lets a running daemon execute the run, which log -f follows to its end', async () => {
     const service = await daemon();
 
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go', '-o', 'restMs=1500');
     const [id = ''] = out.split(':');
     const log = await site.nightshift('log', '-f', id);
 
-    expect(out).toContain(`A daemon is executing it. To follow its log: nightshift log -f ${id}\n`);
+    expect(out).toContain(`A daemon is executing the run. To follow its log: nightshift log -f ${id}\n`);
     expect(exit).toBe(0);
     expect(log.out).toMatch(/ping 1 {2}begins[^]*1 of 2 pings[^]*ping 2 {2}done/);
     expect(log.exit).toBe(0);
@@ -108,12 +108,12 @@ describe('run', () => {
       'nightshift is starting',
       'web console and HTTP API are listening',
       'nightshift is ready',
-      'shutting down; runs are handed to other daemons',
+      'shutting down and handing runs over to other daemons',
     ]);
   });
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
-    'hands the run over on %s, says how to resume it, and resume works',
+    'interrupts the run on %s and prints a resume command that works',
     async (signal) => {
       const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=1000');
       await running.says('ping 1 {2}done');
@@ -123,9 +123,9 @@ describe('run', () => {
       const [id = ''] = out.split(':');
 
       expect(out).toContain(
-        `${id} stays queued, and no daemon is running. To continue it: nightshift resume ${id}\n`,
+        `${id} is still queued, and no daemon is running. To continue it: nightshift resume ${id}\n`,
       );
-      expect(err).toContain('Handing the run over');
+      expect(err).toContain('The run will be interrupted');
       expect(exit).toBe(75);
       expect(site.pings()).toEqual(['ping 1']);
 
@@ -137,7 +137,7 @@ describe('run', () => {
     },
   );
 
-  it('can be interrupted while a daemon executes the run', async () => {
+  it('lets the user stop following while a daemon keeps executing the run', async () => {
     await daemon();
     const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=1000');
     await running.says('ping 1 {2}done');
@@ -152,7 +152,7 @@ describe('run', () => {
     expect(exit).toBe(75);
   });
 
-  it('ends with exit code 3 and the reason if the run waits for another', async () => {
+  it('exits with code 3 and gives the reason if the run is waiting for another run', async () => {
     const holder = await site.ping({ trouble: 'unclear' });
 
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
@@ -164,7 +164,7 @@ describe('run', () => {
     expect(exit).toBe(3);
   });
 
-  it('can be resumed after its process was killed and its lease has expired', async () => {
+  it('resumes a run after its process was killed and its lease has expired', async () => {
     const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=700');
     await running.says('ping 1 {2}done');
     running.child.kill('SIGKILL');
@@ -187,7 +187,7 @@ describe('a run that needs a decision', () => {
   it('shows what is known and the commands to decide; the exit code is 3', async () => {
     const [{ out }, log] = await Promise.all([site.nightshift('show', id), site.nightshift('log', '-f', id)]);
 
-    expect(out).toContain("Needs you: did 'ping 2' happen?\n  known         the ping got no reply\n");
+    expect(out).toContain("Needs attention: did 'ping 2' happen?\n  known         the ping got no reply\n");
     expect(out).toContain(`nightshift decide ${id} --step 'ping 2' --happened yes --reason '…'`);
     expect(log.exit).toBe(3);
   });
@@ -196,7 +196,7 @@ describe('a run that needs a decision', () => {
     ['yes', 'took effect; the run continues with the next step', 0, ['ping 1', 'ping 2']],
     ['no', 'did not take effect; it will be run again', 0, ['ping 1', 'ping 2', 'ping 2']],
     ['failed', 'did not take effect; it counts as failed', 1, ['ping 1', 'ping 2']],
-  ])('goes on when a person says %s', async (happened, words, code, pings) => {
+  ])('continues the run when an operator answers %s', async (happened, words, code, pings) => {
     const word = ['--happened', happened, '--reason', 'stood beside it'];
     const decided = await site.nightshift('decide', id, '--step', 'ping 2', ...word);
     const resumed = await site.nightshift('resume', id);
@@ -213,7 +213,7 @@ describe('a run that needs a decision', () => {
     );
   });
 
-  it('continues by itself if a daemon is running', async () => {
+  it('continues the run after a decision if a daemon is running', async () => {
     const { child } = await daemon();
 
     const { out } = await site.nightshift('decide', id, '--step', 'ping 2', '--happened', 'yes');
@@ -247,7 +247,7 @@ describe('a run that needs a decision', () => {
     );
   });
 
-  it('cleans up when it is cancelled, and another run gets the link', async () => {
+  it('cleans up after a cancelled run and releases its lease to the next run', async () => {
     const cancelled = await site.nightshift('cancel', id, '--reason', 'wrong link');
 
     expect(cancelled.out).toBe(
@@ -258,7 +258,7 @@ describe('a run that needs a decision', () => {
     expect((await site.nightshift('run', 'send-ping', '--go')).exit).toBe(0);
   });
 
-  it('ends immediately on kill, which says that nothing was cleaned up and where to check', async () => {
+  it('ends a killed run immediately, and says that nothing was cleaned up and what to check', async () => {
     const { exit, out } = await site.nightshift('kill', id);
 
     expect(out).toBe(
@@ -269,13 +269,13 @@ describe('a run that needs a decision', () => {
 });
 
 describe('a run that failed', () => {
-  it('has exit code 1, says what failed, and can be resumed from there', async () => {
+  it('exits with code 1, names the failed step, and allows resuming from that step', async () => {
     const failed = await site.nightshift('run', 'send-ping', '--go', '-o', 'trouble=for good');
     const [id = ''] = failed.out.split(':');
 
     expect(failed.exit).toBe(1);
     expect(failed.out).toContain('  error       ping 2: no route to it\n');
-    expect(failed.out).toContain(`Needs you: 'ping 2' failed\n  to continue  nightshift resume ${id}\n`);
+    expect(failed.out).toContain(`Needs attention: 'ping 2' failed\n  to continue  nightshift resume ${id}\n`);
 
     const resumed = await site.nightshift('resume', id, '--reason', 'a new rope');
 
@@ -285,7 +285,7 @@ describe('a run that failed', () => {
 });
 
 describe('freeze, halt and thaw', () => {
-  it('hold disruptive actions, say so, and let them continue', async () => {
+  it('pauses disruptive steps with a message, and continues them after a thaw', async () => {
     const frozen = await site.nightshift('freeze', '--reason', 'network works');
     const held = await site.nightshift('run', 'send-ping', '--go');
     const [id = ''] = held.out.split(':');
@@ -306,7 +306,7 @@ describe('freeze, halt and thaw', () => {
   });
 });
 
-it('a run that is left to a daemon says that disruptions are frozen', async () => {
+it('warns of the freeze when it passes a run to a daemon', async () => {
   await daemon();
   await site.nightshift('freeze', '--reason', 'network works');
 
@@ -316,7 +316,7 @@ it('a run that is left to a daemon says that disruptions are frozen', async () =
 });
 
 describe('stored data', () => {
-  it('is found by an unambiguous prefix', async () => {
+  it('finds a run by a unique prefix of its ID', async () => {
     const id = await site.ping({ times: 11 });
 
     const [whole, name, several] = await Promise.all([
@@ -337,7 +337,7 @@ describe('stored data', () => {
     expect(await site.json('show', 'send-ping')).toMatchObject({ id: second });
   });
 
-  it('is JSON with --json for every command', async () => {
+  it('prints JSON for every command with --json', async () => {
     const id = await site.ping();
 
     expect(await site.json('runs')).toMatchObject([{ id, state: 'succeeded' }]);
@@ -372,7 +372,7 @@ describe('stored data', () => {
     ).toContain(id);
   });
 
-  it('is shown even if the disk is full when the command exits', async () => {
+  it('prints the result even if the disk is full when the command exits', async () => {
     const id = await site.ping();
     const lock = join(site.dir, 'state/redis-mark.json.lock');
     // A folder in place of the lock file makes the write fail, as on a full disk.
@@ -387,7 +387,7 @@ describe('stored data', () => {
     expect(exit).toBe(0);
   });
 
-  it('may be piped to a program that stops reading early', async () => {
+  it('exits cleanly when its output is piped to a program that stops reading early', async () => {
     const id = await site.ping({ times: 40 });
 
     const { child, ended } = site.start('log', id);

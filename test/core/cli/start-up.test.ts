@@ -26,13 +26,13 @@ it.each([
   ['--version', ['commander']],
   ['__complete -- ru', ['commander']],
   ['__complete -- run --', ['commander']],
-])('"%s" loads no other packages than %j', async (line, packages) => {
+])('loads for "%s" no packages other than %j', async (line, packages) => {
   const loaded = (await loadedBy(line)).match(/(?<=\/node_modules\/)[^/]+/g);
 
   expect([...new Set(loaded)]).toEqual(packages);
 });
 
-it('"runs" loads no job, and of the modules only their lists', async () => {
+it('loads no job and no module code for "runs"', async () => {
   const loaded = await loadedBy('runs');
 
   expect(loaded).toContain('/src/core/engine/engine.ts');

@@ -28,7 +28,7 @@ it('says that nothing is running in a new installation', async () => {
   expect(exit).toBe(0);
 });
 
-it('starts with a freeze, of which lists and dry runs warn as well', async () => {
+it('shows a freeze first, and also warns of it in lists and dry runs', async () => {
   await site.nightshift('freeze', '--reason', 'Ceph is degraded');
   const id = await site.ping();
   const frozen = /^Frozen since .* \(kim: Ceph is degraded\).* nightshift thaw\n/;
@@ -53,7 +53,7 @@ it('lists a failed run with the command that shows it', async () => {
   expect(await site.json('status')).toMatchObject({ daemons: 0, running: [], needs: [{ run: id }] });
 });
 
-it('filters runs by time, and by the names of states that people read', async () => {
+it('filters runs by time, and by the displayed names of states', async () => {
   const id = await site.ping();
 
   expect(await site.json('runs', '--since', '1h', '--state', 'Succeeded')).toMatchObject([{ id }]);

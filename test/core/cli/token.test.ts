@@ -24,7 +24,7 @@ describe('nightshift token', () => {
     expect(findToken('Bearer ns_another', tokens)).toBeUndefined();
   });
 
-  it('is read-only by default, and prints JSON with --json', async () => {
+  it('creates a read-only token by default, and prints JSON with --json', async () => {
     const answer = JSON.parse(await nightshift('--json', 'token', 'prometheus')) as Record<string, string>;
 
     expect(answer).toMatchObject({ name: 'prometheus', may: 'read' });

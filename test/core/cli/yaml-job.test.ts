@@ -46,7 +46,7 @@ function settingsWith(folder: string, ssh: string): string {
   return `dryRun: false\nstateDir: state\nhttp: { listen: '127.0.0.1:0' }\njobsDir: ${folder}\njobs: { ${job} }\n${ssh}\n`;
 }
 
-it('is listed with its options like any job', async () => {
+it('lists a YAML job with its options like any other job', async () => {
   const { out } = await site.nightshift('-c', 'yaml-job.yaml', 'jobs', 'leave-word');
 
   expect(out.replaceAll(/ +/g, ' ')).toContain(
@@ -61,13 +61,13 @@ it('is listed with its options like any job', async () => {
   );
 });
 
-it('shows what it would do, and does it with --go', async () => {
+it('shows what a YAML job would do, and does it with --go', async () => {
   const args = ['-c', 'yaml-job.yaml', 'run', 'leave-word', '-o', 'word=9.10'];
   const dry = await site.nightshift(...args);
   const real = await site.nightshift(...args, '--go');
 
   expect(dry.out.split('\n').slice(0, 3)).toEqual([
-    'Dry run: nothing is changed (add --go to make changes).',
+    'This is a dry run, so nothing will be changed (add --go to make changes).',
     'The job has no targets; its steps run once.',
     `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
   ]);
@@ -76,7 +76,7 @@ it('shows what it would do, and does it with --go', async () => {
   expect(site.pings()).toEqual(['9.10']);
 });
 
-it('reports invalid options like any job', async () => {
+it('reports invalid options of a YAML job like those of any other job', async () => {
   const { err, exit } = await site.nightshift(
     '-c',
     'yaml-job.yaml',
@@ -98,7 +98,7 @@ it('reports invalid options like any job', async () => {
   expect(exit).toBe(2);
 });
 
-it('has its errors reported with those of the configuration, with file, line and column', async () => {
+it('reports errors in a YAML job together with configuration errors, with file, line and column', async () => {
   const { err, exit } = await site.nightshift('check-config', '-c', 'faulty.yaml');
 
   const at = (file: string) => join(site.dir, 'faulty', file);

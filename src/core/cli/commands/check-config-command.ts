@@ -23,8 +23,7 @@ interface CheckOptions extends GlobalOptions {
 export function defineCheckConfig(command: Command): void {
   command
     .description(
-      "Validates the configuration, its secrets, the site's own jobs and the clouds in clouds.yaml, and lists every fault. " +
-        'Changes nothing and sends no mail.',
+      'Validates the configuration, its secrets, your own jobs and the clouds in clouds.yaml, and lists every error. It changes nothing and sends no mail.',
     )
     .option(
       '--connect',
@@ -33,7 +32,7 @@ export function defineCheckConfig(command: Command): void {
     .addOption(
       new Option(
         '--hypervisor <hypervisor>',
-        'connect to this hypervisor (default: the first that is up)',
+        'the hypervisor to test SSH with (default: the first one that is up)',
       ).implies({ connect: true }),
     )
     .action(async (_: unknown, self: Command) => {
@@ -56,13 +55,13 @@ async function check(options: CheckOptions): Promise<number> {
     );
   // Only a warning: the file may be meant for another user or machine.
   const unwritable = stateDirectoryFault(config.stateDir);
-  if (unwritable !== undefined) terminal.warn(`A daemon would not start here: ${unwritable}.`);
+  if (unwritable !== undefined) terminal.warn(`A daemon cannot start on this machine: ${unwritable}.`);
   if (file === null)
     terminal.print(
-      'No configuration file found: using defaults (dry run only).',
+      'No configuration file was found, so the defaults apply. They allow only dry runs.',
       'To create one: nightshift init',
     );
-  else terminal.print(`${file}: no faults.`, ...summarize(config, new Date()));
+  else terminal.print(`${file} is valid.`, ...summarize(config, new Date()));
   const result = { file, faults: [], ...(outdated.length > 0 && { outdatedDaemons: outdated }) };
   if (!options.connect) {
     terminal.json(result);
@@ -77,7 +76,7 @@ async function check(options: CheckOptions): Promise<number> {
     '',
     ...renderConnections(connections),
     '',
-    failed === 0 ? 'No check failed.' : `${formatCount(failed, 'check')} failed.`,
+    failed === 0 ? 'All checks passed.' : `${formatCount(failed, 'check')} failed.`,
   );
   terminal.json({ ...result, connections });
   return failed === 0 ? EXIT.done : EXIT.configuration;
@@ -95,11 +94,12 @@ function summarize({ dryRun, jobs, timezone: zone, mail }: Config, now: Date): s
       : nextInstants({ ...job, cron, zone: job.timezone ?? zone }, now, 1).map((at) => ({ name, at })),
   );
   const [next] = scheduled.toSorted((a, b) => a.at.getTime() - b.at.getTime());
-  const changes = armed.length === 0 ? 'none: no job is armed' : `allowed for ${formatList(armed)}`;
+  const changes = armed.length === 0 ? 'none, because no job is armed' : `allowed for ${formatList(armed)}`;
   const schedule =
-    next && `${formatCount(scheduled.length, 'job')}; next is ${next.name}, ${formatInstant(next.at, zone)}`;
+    next &&
+    `${formatCount(scheduled.length, 'job')}; the next run is ${next.name} on ${formatInstant(next.at, zone)}`;
   return [
-    `  changes   ${dryRun ? 'none: dryRun is true' : changes}`,
+    `  changes   ${dryRun ? 'none, because dryRun is true' : changes}`,
     `  schedule  ${schedule ?? 'no jobs'}`,
     `  mail      ${mail !== undefined && 'smtp' in mail ? `sent through ${mail.smtp}` : 'kept in a folder, not sent'}`,
   ];

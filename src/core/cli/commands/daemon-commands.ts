@@ -25,8 +25,7 @@ const POLL_MS = 100;
 export function defineDaemon(command: Command): void {
   command
     .description(
-      'Starts scheduled runs, executes runs and serves the HTTP API until SIGTERM or Ctrl-C, then hands its runs over to ' +
-        'other daemons. SIGHUP reloads its settings. Logs to standard error: plain lines on a terminal, otherwise JSON.',
+      'Starts scheduled runs, executes runs, and serves the web console and the HTTP API. On SIGTERM or Ctrl-C, it hands its runs over to other daemons and exits. SIGHUP reloads the configuration. The log goes to standard error, as plain text on a terminal and otherwise as JSON.',
     )
     .action(async () => {
       process.exitCode = await runDaemon(command.optsWithGlobals());
@@ -36,8 +35,7 @@ export function defineDaemon(command: Command): void {
 export function defineReload(command: Command): void {
   command
     .description(
-      'Sends SIGHUP to the daemons on this machine and waits for the result. They read the configuration, jobs, mail ' +
-        'templates and secrets again, and apply all of it or, if anything is wrong, none of it. Runs continue.',
+      'Makes the daemons on this machine reload the configuration, jobs, mail templates and secrets, and waits for the result. If any of these has an error, no change is applied. Runs in progress continue.',
     )
     .action(async () => {
       process.exitCode = await reloadAll(command.optsWithGlobals());
@@ -67,7 +65,7 @@ async function runDaemon(common: GlobalOptions): Promise<number> {
       warnOfDoubt(daemon.installation.engine, terminal);
       await daemon.start();
       await Promise.race([shutdown, reloadOnHangups(daemon)]);
-      daemon.installation.log.info('shutting down; runs are handed to other daemons');
+      daemon.installation.log.info('shutting down and handing runs over to other daemons');
       terminal.json({ handedOver: true });
       return EXIT.done;
     },
@@ -94,7 +92,7 @@ async function reloadAll(common: GlobalOptions): Promise<number> {
   const daemons = await Promise.all(localDaemons(stateDir).map(({ pid }) => reloadOne(stateDir, pid)));
   if (daemons.length === 0)
     throw new UserError(
-      `Found no daemon to reload on this machine (state directory ${stateDir}). If stateDir has changed, or the daemon is of an older version, restart it.`,
+      `No daemon was found on this machine for the state directory ${stateDir}. If you changed stateDir, or if the daemon is an older version, restart it instead.`,
     );
   for (const { pid, result, why = '' } of daemons) {
     if (result === 'applied') terminal.print(`The daemon (pid ${pid}) is running with the new settings.`);
@@ -114,7 +112,7 @@ async function reloadOne(stateDir: string, pid: number): Promise<Reloaded> {
   while (!timeout.aborted) {
     await sleep(POLL_MS);
     const status = localDaemons(stateDir).find((daemon) => daemon.pid === pid);
-    if (status === undefined) return { pid, result: 'unknown', why: 'has ended' };
+    if (status === undefined) return { pid, result: 'unknown', why: 'has exited' };
     const { beganAt = 0, error } = status.reload ?? {};
     if (beganAt >= askedAt)
       return error === undefined ? { pid, result: 'applied' } : { pid, result: 'refused', why: error };

@@ -33,13 +33,16 @@ type HostKey = NonNullable<HostStatus['newKey']>;
 const AT_ONCE = 8;
 
 export function defineHosts(command: Command): void {
-  describeArgument(command, "only these; * matches any text, and '!NAME' excludes");
+  describeArgument(command, "list only these hosts; * matches any text, and '!NAME' excludes a host");
   command
     .description(
       'Lists the machines on which jobs can run, and logs in to each. Exits with 1 if a login fails, a host key is unknown, or the names match nothing.',
     )
     .addOption(
-      new Option('--from <source>', 'default: hosts if inventories are configured, else hypervisors')
+      new Option(
+        '--from <source>',
+        'the kind of target to list (default: hosts if inventories are configured, otherwise hypervisors)',
+      )
         .choices(['hosts', 'hypervisors', 'servers'])
         .conflicts('job'),
     )
@@ -48,13 +51,22 @@ export function defineHosts(command: Command): void {
       "a filter, such as group=web, 'tag=!canary' or metadata.role=db; repeatable",
       parseOptions,
     )
-    .option('--job <job>', 'the targets of this YAML job')
-    .option('-o, --option <name=value>', 'an option of that job; repeatable', parseOptions)
-    .addOption(new Option('--no-connect', 'only list them').conflicts(['trust', 'fingerprint']))
+    .option('--job <job>', 'list the targets of this YAML job')
+    .option(
+      '-o, --option <name=value>',
+      'set an option of the job given with --job; repeatable',
+      parseOptions,
+    )
+    .addOption(
+      new Option('--no-connect', 'list the hosts without logging in to them').conflicts([
+        'trust',
+        'fingerprint',
+      ]),
+    )
     .option('--trust', 'show each new host key and ask whether to trust it')
     .option(
       '--fingerprint <sha256>',
-      'trust the new key of the named hosts if it has this fingerprint; repeatable',
+      'trust the new host key of the named hosts if it has this fingerprint; repeatable',
       (one: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), one],
     )
     .action(async (names: string[], _: unknown, self: Command) => {
@@ -147,7 +159,7 @@ async function isConfirmed(
   terminal.print(
     '',
     `${host} presents the key ${fingerprint}.`,
-    `On its console, \`${check}\` must print the same.`,
+    `To verify it, run \`${check}\` on the host's console. It must print the same fingerprint.`,
   );
   const prompt = createInterface({ input: process.stdin, output: process.stdout, terminal: false });
   const answer = await new Promise<string>((resolve) => {
@@ -176,7 +188,7 @@ function renderHosts({ noun, where }: FoundHosts, hosts: readonly HostStatus[], 
     connection,
   ]);
   const counts = [...Map.groupBy(hosts, ({ connection }) => connection)].map(
-    ([word, { length }]) => `${length} ${word === 'new key' ? 'with a new key' : word}`,
+    ([word, { length }]) => `${length} ${word === 'new key' ? 'with an unknown host key' : word}`,
   );
   const keys = new Set(
     hosts.flatMap(({ newKey }) => (newKey ? [`new key  ${newKey.host}  ${newKey.fingerprint}`] : [])),
@@ -189,6 +201,6 @@ function renderHosts({ noun, where }: FoundHosts, hosts: readonly HostStatus[], 
       why === undefined ? [] : [toSingleLine(`${connection}  ${name}  ${why}`)],
     ),
     ...keys,
-    ...(keys.size === 0 ? [] : ['To confirm new keys, repeat this command with --trust.']),
+    ...(keys.size === 0 ? [] : ['To confirm the unknown host keys, repeat this command with --trust.']),
   ];
 }

@@ -87,12 +87,12 @@ const commands: CommandList = {
     },
     {
       usage: 'test-notification <name>',
-      summary: 'send a test message to an entry of `notifications`',
+      summary: 'send a test message to a notification channel',
       load: async () => (await import('./test-notification-command.ts')).defineTestNotification,
     },
     {
       usage: 'accept-redis',
-      summary: 'accept a Redis that was flushed, restored or replaced',
+      summary: 'continue after Redis was flushed, restored or replaced',
       load: async () => (await import('./service-commands.ts')).defineAcceptRedis,
     },
     {

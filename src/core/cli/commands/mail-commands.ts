@@ -27,8 +27,7 @@ export function defineMail(command: Command): void {
     .command('preview')
     .summary(command.summary())
     .description(
-      `Renders a mail (${MAIL_TEMPLATES.join(', ')}) with example data, from your template in the folder mailTemplates ` +
-        'or the built-in one. --json also prints the data: save and edit it, then pass it with --facts.',
+      `Shows a mail (${MAIL_TEMPLATES.join(', ')}) with example data. It uses your template in mailTemplates if there is one, and otherwise the built-in template. --json also prints the data, which you can save, edit and pass back with --facts.`,
     )
     .argument('<mail>', 'name of the mail')
     .option('--example <name>', 'use another example, such as reminder')

@@ -1,9 +1,11 @@
 /** Read-only commands: `jobs`, `show`, `log` and `why`. */
+
 import type { Command } from 'commander';
 import { explainSubject } from '../../actions/explain.ts';
 import { parseLine } from '../../actions/format-log.ts';
 import { findRunToRead, findSubject } from '../../actions/resolve-name.ts';
 import { findJob } from '../../actions/start-run.ts';
+import { stepLabeller } from '../../actions/step-labels.ts';
 import { optionsIn } from '../../config/control-settings.ts';
 import { isStepOf } from '../../yaml-jobs/step-key.ts';
 import {
@@ -23,7 +25,7 @@ import { renderWhy } from '../output/render-runs.ts';
 export function defineJobs(command: Command): void {
   command
     .description(
-      'Lists jobs: on which clouds each is armed, and when it runs. With a job name, shows its options.',
+      'Lists the jobs with their schedules and where they are armed. If you name a job, lists its options.',
     )
     .action(withInstallation(jobs));
 }
@@ -31,8 +33,7 @@ export function defineJobs(command: Command): void {
 export function defineShow(command: Command): void {
   command
     .description(
-      'Shows a run: its options, report, notes and steps, and what it needs from you. Name a run by its id, its start ' +
-        'or its end. The name of a job stands for its latest run.',
+      'Shows the options, report, notes and steps of a run, and any decision that it needs from you. You can give the whole run ID, its beginning or its end. A job name selects the latest run of that job.',
     )
     .action(withRedis('reads', show));
 }
@@ -40,7 +41,7 @@ export function defineShow(command: Command): void {
 export function defineLog(command: Command): void {
   command
     .description('Prints the log of a run. With --json, prints one JSON object per line.')
-    .option('-f, --follow', 'keep printing until the run ends or waits')
+    .option('-f, --follow', 'keep printing until the run ends or starts waiting')
     .option('--host <host>', 'print only the lines of this host')
     .option('--step <step>', 'print only the lines of the step with this name')
     .action(withRedis('reads', log));
@@ -49,10 +50,7 @@ export function defineLog(command: Command): void {
 export function defineWhy(command: Command): void {
   command
     .description(
-      'Explains the state of a subject, such as "hypervisor hv19". The name alone ("hv19") or an unambiguous prefix is ' +
-        'enough. For an owner ("owner alice@example.org") or a server ("server ID") it shows patch findings with their ' +
-        'dates, notices sent and the next step. For a release ("release 2.4.0") it shows the announcement, whether its ' +
-        'bundle is verified, and the update plan.',
+      'Explains the current state of a hypervisor, server, owner or release, followed by its history. The name alone ("hv19") or a unique prefix is enough. For an owner ("owner alice@example.org") or a server ("server ID"), it shows patch findings with their due dates, the notices that were sent, and the next step. For a release ("release 2.4.0"), it shows the announcement, whether the bundle is verified, and the update plan.',
     )
     .addHelpText('after', '\nExample: nightshift why hypervisor hv19')
     .action(withRedis('reads', why));
@@ -94,7 +92,8 @@ async function show({ engine, settings, terminal, view }: RedisContext, prefix: 
   const run = await engine.runs.get(await findRunToRead(engine, prefix));
   if (run === undefined) return EXIT.badInput;
   const jobs = await loadJobsOf(settings);
-  terminal.print(...renderRun(run, view, jobs[run.job]?.options));
+  const labelOf = await stepLabeller(run.job, await engine.runs.journal(run.id));
+  terminal.print(...renderRun(run, { ...view, labelOf }, jobs[run.job]?.options));
   terminal.json(run);
   return EXIT.done;
 }
@@ -106,7 +105,8 @@ async function log(
 ): Promise<number> {
   const id = await findRunToRead(engine, prefix);
   let [lines, printed] = [0, 0];
-  const shown = common.json === true ? rawLog : showLog(terminal, view.zone);
+  const labelOf = await stepLabeller((await engine.runs.get(id))?.job ?? '', await engine.runs.journal(id));
+  const shown = common.json === true ? rawLog : showLog(terminal, view.zone, labelOf);
   const listener: RunObserver = {
     ...(follow === true ? shown : { update: () => {} }),
     line(json) {
@@ -121,8 +121,8 @@ async function log(
     until: follow === true ? isSettled : () => true,
     ...(follow === true ? { signal: interruptSignal() } : {}),
   });
-  if (lines === 0) terminal.warn(`No log of ${id} in ${settings.stateDir}/logs or in Redis.`);
-  else if (printed === 0) terminal.warn(`The log of ${id} has no line of that host or step.`);
+  if (lines === 0) terminal.warn(`No log of ${id} was found in ${settings.stateDir}/logs or in Redis.`);
+  else if (printed === 0) terminal.warn(`The log of ${id} has no lines for that host or step.`);
   return follow === true ? codeOfState(run.state) : EXIT.done;
 }
 

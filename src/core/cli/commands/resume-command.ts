@@ -18,7 +18,7 @@ import { leaveToDaemon, runInForeground } from '../run-in-foreground.ts';
 
 export function defineResume(command: Command): void {
   describeAction(command, RESUME_RUN)
-    .option('-f, --follow', 'print the log until the run ends or waits')
+    .option('-f, --follow', 'show progress until the run ends or starts waiting')
     .action(withRedis('changes', resume));
 }
 

@@ -16,7 +16,7 @@ interface RetryOptions {
 
 export function defineRetry(command: Command): void {
   describeAction(command, RETRY_RUN)
-    .option('-f, --follow', 'print the log until the run ends or waits')
+    .option('-f, --follow', 'show progress until the run ends or starts waiting')
     .action(withInstallation(retry));
 }
 

@@ -8,19 +8,17 @@ import { dryRunFlag, parseOptions } from '../option-flag.ts';
 export function defineRun(command: Command): void {
   command
     .description(
-      'Starts a run of a job. Without --go it is a dry run: it plans, explains and changes nothing. A run changes things ' +
-        'only if the configuration has dryRun: false, the job is armed there, and --go is given. The run is executed by a ' +
-        'daemon if one is running, otherwise by this command; Ctrl-C then interrupts it, and it can be resumed.',
+      'Starts a run of a job. The run makes changes only if you add --go, the configuration has dryRun: false, and the job is armed. Otherwise it is a dry run, which only shows what would happen. If no daemon is running, this command executes the run itself. You can then interrupt it with Ctrl-C and resume it later.',
     )
     .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptions)
     .option(
       '--by <deadline>',
-      'for reboots: a date such as 2026-07-15, or an advisory; same as --option by=…',
+      'the deadline for reboots: a date such as 2026-07-15, or a security advisory; same as --option by=…',
     )
     .option('--hosts <names>', 'run only on these targets, separated by commas')
     .option('--go', 'make changes; without it, the run is a dry run')
     .addOption(dryRunFlag())
-    .option('-f, --follow', 'print the log until the run ends or waits')
+    .option('-f, --follow', 'show progress until the run ends or starts waiting')
     .addHelpText('after', `\nExample: nightshift run ${exampleJob()} --option limit=2 --go --follow`)
     .action(withInstallation(run));
 }
@@ -58,7 +56,11 @@ async function run(
   const { id, acting } = await startRun(installation, { job, options, go: go === true, trigger });
   const closed = acting.acting && closedWindowWarning(installation.config, { job, options, now: new Date() });
   if (closed) terminal.warn(closed);
-  terminal.print(acting.acting ? `${id}: acting.` : `Dry run: nothing is changed (${acting.why}).`);
+  terminal.print(
+    acting.acting
+      ? `Started ${id}. This run makes changes.`
+      : `This is a dry run, so nothing will be changed (${acting.why}).`,
+  );
   if (acting.acting && follow === undefined && (await engine.daemonLives()))
     return leaveToDaemon(context, id);
   return runInForeground(context, id, { follow: follow === true });

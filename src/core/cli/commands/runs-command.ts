@@ -15,7 +15,7 @@ import { renderRuns } from '../output/render-runs.ts';
 export function defineRuns(command: Command): void {
   command
     .description(
-      'Lists runs, newest first. Runs that another run started are counted in its line, unless they failed or need a person.',
+      "Lists runs, newest first. Child runs are summarised on their parent's line, unless they failed or need attention.",
     )
     .option('--job <job>', 'only runs of this job')
     .addOption(withChoices(new Option('--state <state>', 'only runs in this state'), RUN_STATE_FILTERS))
@@ -25,10 +25,10 @@ export function defineRuns(command: Command): void {
       optionParser(checkSince),
     )
     .option('--limit <n>', 'maximum number of runs to list', optionParser(parseCount), 50)
-    .option('--children', 'also list the runs that other runs started')
+    .option('--children', 'also list child runs')
     .action(
       withRedis('reads', runs, (terminal, where) => {
-        terminal.print(`No runs: no state found in ${where}`);
+        terminal.print(`There are no runs, because no state was found in ${where}`);
         terminal.json([]);
         return EXIT.done;
       }),

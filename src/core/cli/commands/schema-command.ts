@@ -6,8 +6,7 @@ import type { GlobalOptions } from '../command-context.ts';
 export function defineSchema(command: Command): void {
   command
     .description(
-      'Prints the JSON Schema of YAML jobs (job) or of the configuration (config), for editors. The schema of the ' +
-        'configuration lists the jobs of the site, so write it again after adding one.',
+      'Prints the JSON Schema of YAML jobs (job) or of the configuration (config), for use in editors. The schema of the configuration includes your own jobs, so generate it again after you add a job.',
     )
     .addHelpText('after', '\nExample: nightshift schema job > job.schema.json')
     .action(async (kind: string, _: unknown, self: Command) => {

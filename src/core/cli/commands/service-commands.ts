@@ -10,8 +10,7 @@ import { EXIT } from '../exit-codes.ts';
 export function defineAcceptRedis(command: Command): void {
   command
     .description(
-      'Continues with Redis as it is, after it was flushed, restored from an older copy or replaced. Unfinished runs wait ' +
-        'for a decision, because they may have done more than their journals show. Jobs stay frozen until you thaw them.',
+      'Accepts the current contents of Redis after it was flushed, restored from a backup or replaced. Each unfinished run then waits for your decision, because it may have done more than its journal shows. Jobs stay frozen until you run `nightshift thaw`.',
     )
     .action(withInstallation(acceptRedis));
 }
@@ -24,7 +23,7 @@ async function acceptRedis({ engine, terminal, installation: { config } }: Comma
   const parked = await control.acceptRedis({ by: currentUser() });
   const orphans = await listOrphans(engine, config.stateDir);
   terminal.print(
-    `Accepted: ${doubt}.`,
+    `Nightshift now uses Redis as it is. The problem was: ${doubt}.`,
     '',
     ...lost,
     '',
@@ -33,7 +32,7 @@ async function acceptRedis({ engine, terminal, installation: { config } }: Comma
       : `${formatCount(parked, 'unfinished run needs', 'unfinished runs need')} your decision. See: nightshift runs --state needs-decision`,
     ...(orphans.length === 0 ? [] : ['', ...describeOrphans(orphans)]),
     '',
-    'Jobs are frozen. While a daemon is running, it looks for further orphans; to see them, run: nightshift orphan list',
+    'Jobs are frozen. A running daemon keeps looking for orphans, which are changes that no run is going to undo. To list them, run: nightshift orphan list',
     'When everything is in order, run: nightshift thaw',
   );
   terminal.json({ doubt, parked, lostChanges, orphans: orphans.map(({ subject }) => subject) });

@@ -13,9 +13,11 @@ import { type GlobalOptions, terminalFor } from '../command-context.ts';
 import { describeArgument } from '../describe-argument.ts';
 
 export function defineTestNotification(command: Command): void {
-  describeArgument(command, 'name of the entry');
+  describeArgument(command, 'name of an entry in `notifications`');
   command
-    .description('Sends a test message with the templates of the entry, and reports whether it was accepted.')
+    .description(
+      'Sends a test message to one entry of `notifications`, using its templates, and reports whether the message was accepted.',
+    )
     .action((name: string, _: unknown, self: Command) => send(name, self.optsWithGlobals<GlobalOptions>()));
 }
 

@@ -11,8 +11,7 @@ export function defineToken(command: Command): void {
   describeArgument(command, 'name of the person or program that will use it').argParser(parseName);
   command
     .description(
-      'Creates a token, and the line that enables it in the configuration. The token is shown once and not stored; the ' +
-        'configuration contains only its hash.',
+      'Creates a token for the API and the web console, and prints the configuration line that enables it. The token is shown only once. The configuration contains only its hash.',
     )
     .addOption(
       new Option('--may <what>', 'what the token allows').choices(['read', 'operate']).default('read'),

@@ -1,4 +1,5 @@
 /** Formats a single run as lines for people: error, report, notes, steps, child runs and pending actions. */
+
 import type { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
@@ -14,6 +15,8 @@ import {
   runStateName,
 } from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
+import type { LabelOf } from '../../actions/step-labels.ts';
+import { verdictName } from '../../actions/verdict-names.ts';
 import type { Json, Note, Report, Sheet } from '../../engine/job.ts';
 import type { ChildView, RunRecord } from '../../engine/runs/runs.ts';
 import { renderFacts, renderReport, type View } from './render-runs.ts';
@@ -28,12 +31,20 @@ const OPTION_WIDTH = 60;
 const BESIDE_KEY = 48;
 const MIN_KEY_WIDTH = 12;
 
+interface RunView extends View {
+  readonly labelOf?: LabelOf;
+}
+
 /** `schema`: the job's options, to leave out those with default values; --json prints them all. */
-export function renderRun(run: RunRecord, view: View, schema?: z.ZodType): string[] {
+export function renderRun(run: RunRecord, view: RunView, schema?: z.ZodType): string[] {
+  const { failedStep } = run;
+  const labelled =
+    failedStep === undefined ? run : { ...run, failedStep: view.labelOf?.(failedStep) ?? failedStep };
   const options = formatOptions(nonDefaultOptions(run.options, schema));
   const facts = [
-    ['asked', `${formatRequest(run, view.zone)}, ${options}`] as const,
-    ...runFacts(run, view),
+    ['requested', formatRequest(run, view.zone)] as const,
+    ...(options === '' ? [] : [['options', options] as const]),
+    ...runFacts(labelled, view),
     ['definition', truncate(run.definition, DIGEST_WIDTH)] as const,
   ];
   const sections = [
@@ -43,7 +54,7 @@ export function renderRun(run: RunRecord, view: View, schema?: z.ZodType): strin
     stepsOf(run, view),
     childrenOf(run.children, view),
     // Last, so that it stays on the screen.
-    pendingActions(run).flatMap(renderNeed),
+    pendingActions(labelled).flatMap(renderNeed),
   ];
   return sections
     .filter((lines) => lines.length > 0)
@@ -59,7 +70,7 @@ function notesOf({ notes, report, error = '' }: RunRecord, { zone }: View): stri
   if (sorted.length === 0) return [];
   const rows = sorted.map(({ subject, verdict, why, until }) => [
     subject,
-    verdict,
+    verdictName(verdict),
     [why, until === undefined ? undefined : `until ${formatInstant(new Date(until), zone)}`]
       .filter(Boolean)
       .join('; '),
@@ -86,23 +97,21 @@ function formatCell(cell: Sheet['rows'][number][number]): string {
   return typeof cell === 'object' ? '' : String(cell);
 }
 
-function stepsOf({ steps, error }: RunRecord, { width, now, colour }: View): string[] {
+function stepsOf(
+  { steps, error }: RunRecord,
+  { width, now, colour, labelOf = (key) => key }: RunView,
+): string[] {
   if (steps.length === 0) return [];
   const rows = steps.map((step, i) => [
     i + 1,
-    truncate(step.key, Math.max(width - BESIDE_KEY, MIN_KEY_WIDTH)),
+    truncate(labelOf(step.key), Math.max(width - BESIDE_KEY, MIN_KEY_WIDTH)),
     step.state,
-    step.effect,
-    step.tries,
+    step.tries > 1 ? step.tries : null,
     formatRuntime(step, now),
     // The run's error is that of its last step, and is shown above.
     step.why === error ? '' : (step.why ?? ''),
   ]);
-  return renderRows(
-    { columns: ['#', 'step', 'state', 'effect', 'tries', 'took', 'why'], rows },
-    width,
-    colour,
-  );
+  return renderRows({ columns: ['#', 'step', 'state', 'tries', 'took', 'reason'], rows }, width, colour);
 }
 
 function childrenOf(children: readonly ChildView[], { width, zone, colour }: View): string[] {
@@ -115,13 +124,13 @@ function childrenOf(children: readonly ChildView[], { width, zone, colour }: Vie
     at(child.since),
     [child.for, child.until === null ? null : `until ${at(child.until)}`].filter(Boolean).join(', '),
   ]);
-  return renderRows({ columns: ['started', 'state', 'since', 'waits for'], rows }, width, colour);
+  return renderRows({ columns: ['child run', 'state', 'since', 'waiting for'], rows }, width, colour);
 }
 
 function renderNeed({ what, known, details = [], commands }: PendingAction): string[] {
   const facts = known === undefined ? commands : [['known', known] as const, ...commands];
   return [
-    toSingleLine(`Needs you: ${what}`),
+    toSingleLine(`Needs attention: ${what}`),
     ...details.map((line) => `  ${toSingleLine(line)}`),
     ...renderFacts(facts),
   ];
@@ -132,7 +141,7 @@ function formatOptions(options: Json): string {
   const words = given.map(
     ([name, value]) => `${name}=${asWord(typeof value === 'string' ? value : JSON.stringify(value))}`,
   );
-  return words.length === 0 ? 'no options' : words.join(' ');
+  return words.join(' ');
 }
 
 /** Quoted for the shell, as typed after `--option`; long values are shortened. */

@@ -3,6 +3,7 @@
 import { formatInstant } from '../../../common/format.ts';
 import { stripControlChars, toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { formatProgress, formatRuntime, inZone, runStateName } from '../../actions/describe-runs.ts';
+import { verdictName } from '../../actions/verdict-names.ts';
 import type { Note, Report } from '../../engine/job.ts';
 import type { LeaseTurn, RunSummary, SubjectNote } from '../../engine/runs/runs.ts';
 import type { ListedRun } from './fold-runs.ts';
@@ -42,7 +43,7 @@ export function renderRuns(runs: readonly ListedRun[], { zone, width, now, colou
     formatRuntime(run, now),
     formatWhere(run),
   ]);
-  const columns = ['run', 'state', 'by', ...(hasRoom ? ['began'] : []), 'took', 'what'];
+  const columns = ['run', 'state', 'by', ...(hasRoom ? ['started'] : []), 'took', 'result'];
   return renderRows({ columns, rows }, width, colour);
 }
 
@@ -60,14 +61,14 @@ export function renderWhy(known: SubjectNote, view: Omit<View, 'now'>): string[]
   const facts: (readonly [string, string] | undefined)[] = [
     evidence === undefined ? undefined : ['evidence', evidence],
     until === undefined ? undefined : ['until', `${instant(until)} at the latest`],
-    present === undefined ? ['said by', `${run}, ${instant(at)}`] : undefined,
+    present === undefined ? ['reported by', `${run}, ${instant(at)}`] : undefined,
   ];
   const table = sheet === undefined ? [] : renderRows(inZone(sheet, view.zone), view.width - 2, view.colour);
   const events = history.map(
     (event) => [instant(event.at), event.run ? `${event.text}\nRun: ${event.run}` : event.text] as const,
   );
   return [
-    ...(present ?? [`${note.subject}: ${note.verdict}${begun}, ${note.why}`]).map(toSingleLine),
+    ...(present ?? [`${note.subject}: ${verdictName(note.verdict)}${begun}, ${note.why}`]).map(toSingleLine),
     ...table.map((line) => `  ${line}`),
     ...lines.map(toSingleLine),
     ...turnsOf(known, instant),
@@ -85,7 +86,7 @@ function turnsOf(
   if (present !== undefined && queue.length === 0)
     return [toSingleLine(`Its current run is ${format(held)}.`)];
   // The note may be out of date if another run is working on the subject.
-  const now = held.run === run ? [] : [toSingleLine(`${note.subject} is now held by ${format(held)}`)];
+  const now = held.run === run ? [] : [toSingleLine(`${note.subject} is now reserved by ${format(held)}`)];
   if (queue.length === 0) return [...now, toSingleLine(`No other run is waiting for ${note.subject}.`)];
   return [...now, ...queue.map((turn) => toSingleLine(`Also waiting for ${note.subject}: ${format(turn)}`))];
 }
@@ -106,7 +107,7 @@ function formatWhere({ id, acting, progress, waiting, cancel, error, headline, f
   const words = [
     acting ? '' : 'dry run',
     progress === undefined ? '' : formatProgress(progress),
-    waiting === undefined ? '' : `waits for ${waiting.for.replaceAll(`${id}~`, '')}`,
+    waiting === undefined ? '' : `waiting for ${waiting.for.replaceAll(`${id}~`, '')}`,
     cancel === undefined || error?.includes(cancel) ? '' : `cancelled by ${cancel}`,
     error ?? headline?.replace(/\.$/, '') ?? '',
     folded ?? '',

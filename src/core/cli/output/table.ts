@@ -35,13 +35,11 @@ export function renderTable(
 }
 
 /**
- * Like `renderTable`, but cuts nothing: columns that do not fit are listed below their row, with their names.
+ * Like `renderTable`, but cuts nothing: columns that do not fit are listed below their row, with their names. Empty
+ * columns are left out.
  */
-export function renderRows(
-  { columns, rows }: Rows,
-  width = Number.POSITIVE_INFINITY,
-  colour = false,
-): string[] {
+export function renderRows(table: Rows, width = Number.POSITIVE_INFINITY, colour = false): string[] {
+  const { columns, rows } = withoutEmptyColumns(table);
   const tableOf = (count: number, painted = false) =>
     renderTable({ columns: columns.slice(0, count), rows }, Number.POSITIVE_INFINITY, painted);
   let beside = columns.length;
@@ -55,6 +53,13 @@ export function renderRows(
       return rest === '' ? [head] : [head, ...wrap(INDENT + rest, { width, hang: INDENT.length })];
     }),
   ];
+}
+
+function withoutEmptyColumns({ columns, rows }: Rows): Rows {
+  const kept = [...columns.keys()].filter(
+    (i) => rows.length === 0 || rows.some((row) => (row[i] ?? '') !== ''),
+  );
+  return { columns: kept.map((i) => columns[i]!), rows: rows.map((row) => kept.map((i) => row[i] ?? null)) };
 }
 
 /** The columns that did not fit; a single one is shown without its name. */

@@ -119,7 +119,7 @@ function dismiss(visit: Visit, run: RunDetails): FormConfirmation | FormOutcome 
 async function resumeOrDecide(visit: Visit, run: RunDetails): Promise<FormConfirmation | FormOutcome> {
   if (run.state !== 'needs-decision' && !canResume(run))
     return nothingChanged(`This run cannot be resumed, because its state is "${runBadge(run).word}".`);
-  const labelOf = await stepLabeller(await visit.engine.runs.journal(run.id));
+  const labelOf = await stepLabeller(run.job, await visit.engine.runs.journal(run.id));
   const unknown = run.steps.find(({ state }) => state === 'unknown');
   if (unknown !== undefined) return decide(visit, run, unknown, labelOf(unknown.key));
   return {

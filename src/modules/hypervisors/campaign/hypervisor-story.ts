@@ -1,5 +1,7 @@
 /** The answer to `why` for a hypervisor: its present state first, then what has happened to it, with dates. */
+
 import { compareText } from '../../../common/text/compare-text.ts';
+import { verdictName } from '../../../core/actions/verdict-names.ts';
 import type { SubjectNote } from '../../../core/engine/runs/runs.ts';
 import type { SeenHypervisor } from '../probe/last-seen.ts';
 import type { RebootRecord } from '../reboot/reboot-record.ts';
@@ -80,7 +82,7 @@ function historyOf({ seen: { answer }, reboot, noted }: StoryFacts): NonNullable
     answer && { at: answer.at, text: `${checked}: ${answer.why}` },
     reboot && { at: reboot.at, text: `${REBOOT_ENDS[reboot.verdict]}: ${reboot.why}`, run: reboot.run },
     noted && noted.note.why !== reboot?.why && noted.note.verdict !== 'not checked'
-      ? { at: noted.at, text: `${noted.note.verdict}: ${noted.note.why}`, run: noted.run }
+      ? { at: noted.at, text: `${verdictName(noted.note.verdict)}: ${noted.note.why}`, run: noted.run }
       : undefined,
   ];
   return events

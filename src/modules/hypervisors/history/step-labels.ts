@@ -1,9 +1,22 @@
 /** Labels for the steps of campaigns, drains and reboots. */
-import type { StepLabels } from '../../../core/actions/step-labels.ts';
+
+import { labelsByPattern, type StepLabels } from '../../../core/actions/step-labels.ts';
+import { CAMPAIGN_JOB } from '../forecast/forecast-record.ts';
 import { movesIn } from './story-moves.ts';
 
-/** Keys with their labels. `*` stands for one word, and `$1` for the first such word. The first match counts. */
-const LABELS = Object.entries({
+/** These keys are so short that other jobs use them, too. */
+const CAMPAIGN_LABELS = labelsByPattern({
+  plan: 'Plan the night',
+  forecast: 'Update the forecast',
+  'start *': 'Start the child run for $1',
+});
+
+const LABELS = labelsByPattern({
+  'stop requests before *': 'Check for a request to stop before $1',
+  'begin to wait for *': 'Record that $1 is blocked',
+  'tell the owners on *': 'Notify the owners of servers on $1',
+  'end the downtime of *': 'Record that $1 is up again',
+  'wait for * to recover on *': 'Wait for the role $1 to recover',
   'remember lives': 'Record how long servers live',
   needs: 'Ask each hypervisor whether it needs a reboot',
   baseline: 'Record the health of the cloud',
@@ -53,23 +66,11 @@ const LABELS = Object.entries({
   'remember *': 'Save the result for $1',
   'end of the servers pinned to *': 'Wait for the servers that cannot leave $1',
   'answers of the owners on *': 'Wait for the owners of servers on $1',
-}).map(
-  ([key, label]) => [new RegExp(`^${key.replaceAll('*', '([^\\s,]+)')}(?:, look \\d+)?$`), label] as const,
-);
+});
 
-const stepLabels: StepLabels = (journal) => {
+const stepLabels: StepLabels = (job, journal) => {
   const names = new Map(movesIn(journal, true).map(({ id, name }) => [id, name]));
-  return (key) => {
-    for (const [pattern, label] of LABELS) {
-      const words = pattern.exec(key);
-      if (words === null) continue;
-      return label.replaceAll(/\$(\d)/g, (_, n: string) => {
-        const word = words[Number(n)] ?? '';
-        return names.get(word) ?? word;
-      });
-    }
-    return undefined;
-  };
+  return (key) => LABELS(key, names) ?? (job === CAMPAIGN_JOB ? CAMPAIGN_LABELS(key) : undefined);
 };
 
 export default stepLabels;

@@ -15,11 +15,9 @@ const BOUNCE_LABELS = new Map([
   ['tell operators', 'Notify operators'],
 ]);
 
-/** Other jobs have steps with the same keys, so the first step of the run shows which job it is. */
-const stepLabels: StepLabels = ([first]) => {
-  if (first?.key === 'take refusals') return (key) => BOUNCE_LABELS.get(key);
-  const isPoll = first?.key === 'look' && Object.hasOwn(Object(first.value), 'takenAt');
-  return (key) => (isPoll ? COMPLIANCE_LABELS.get(key.replace(/ \d+$/, '')) : undefined);
+const stepLabels: StepLabels = (job) => (key) => {
+  if (job === 'read-bounces') return BOUNCE_LABELS.get(key);
+  return job === 'patch-compliance' ? COMPLIANCE_LABELS.get(key.replace(/ \d+$/, '')) : undefined;
 };
 
 export default stepLabels;

@@ -47,7 +47,7 @@ const unknown = {
 } as const;
 
 describe('a report', () => {
-  it('has its headline, its table fitted to the terminal, and its lines unchanged', () => {
+  it('prints the headline, the table fitted to the terminal, and the remaining lines unchanged', () => {
     const report = {
       headline: '2 hypervisors need a reboot.',
       sheet: {
@@ -67,7 +67,7 @@ describe('a report', () => {
     ]);
   });
 
-  it('may have only a headline', () => {
+  it('prints a report that has only a headline', () => {
     expect(renderReport({ headline: 'No hypervisor needs a reboot.' }, view)).toEqual([
       'No hypervisor needs a reboot.',
     ]);
@@ -75,14 +75,14 @@ describe('a report', () => {
 });
 
 describe('a list of runs', () => {
-  it('names the child that a run waits for by its key', () => {
+  it('uses the short name of the child run that a run is waiting for', () => {
     const waiting = { for: `${run.id}~hv07 to end`, since: '2026-11-24T22:50:00Z' };
     expect(renderRuns([{ ...run, state: 'waiting', waiting }], { ...view, width: 200 })[1]).toContain(
       'waits for hv07 to end',
     );
   });
 
-  it('has a line for each: requester, time, duration and result', () => {
+  it('prints one line per run with its requester, time, duration and result', () => {
     const runs: RunRecord[] = [
       {
         ...run,
@@ -126,7 +126,7 @@ describe('a list of runs', () => {
     ]);
   });
 
-  it('shows a parent run only in the id of its child', () => {
+  it("does not repeat the parent's ID as the requester of a child run", () => {
     const child: RunRecord = { ...queued, id: `${ID}~hv07`, trigger: { kind: 'run', by: ID } };
 
     expect(renderRuns([child], { ...view, width: 80 })).toEqual([
@@ -135,13 +135,13 @@ describe('a list of runs', () => {
     ]);
   });
 
-  it('says so if it is empty', () => {
+  it('prints a message if there are no runs', () => {
     expect(renderRuns([], view)).toEqual(['No runs.']);
   });
 });
 
 describe('the details of a run', () => {
-  it('are its options, report, notes with reasons, and steps', () => {
+  it("shows a run's options, report, notes and steps", () => {
     const whole: RunRecord = {
       ...run,
       state: 'succeeded',
@@ -194,7 +194,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('shorten an option that is a script', () => {
+  it('shortens an option whose value is a script', () => {
     const script = `\nif command -v grubby; then\n  ${'grubby --default-kernel; '.repeat(9)}\nfi`;
 
     const lines = renderRun({ ...run, options: { nextKernel: script, short: 'a\nb' } }, view);
@@ -204,7 +204,7 @@ describe('the details of a run', () => {
     );
   });
 
-  it('omit notes that the report contains, unless they say more', () => {
+  it('omits notes that only repeat the report', () => {
     const notes = [
       { subject: 'hypervisor hv03', verdict: 'done', why: 'rebooted in 41 s' },
       { subject: 'hypervisor hv11', verdict: 'held', why: 'disabled by somebody else: "ask Kim"' },
@@ -230,7 +230,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('list the runs that it started, and what they wait for', () => {
+  it('lists child runs and what they are waiting for', () => {
     const children: RunRecord['children'] = [
       { id: 'a~hv03', state: 'succeeded', for: null, since: '2026-11-24T22:45:00Z', until: null },
       {
@@ -249,7 +249,7 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('show the error of a failed step once', () => {
+  it('shows the error of a failed step only once', () => {
     const failed = {
       key: 'needs',
       effect: 'read',
@@ -268,12 +268,12 @@ describe('the details of a run', () => {
     ]);
   });
 
-  it('show what is known about a needed decision, with commands quoted for the shell', () => {
+  it('shows what is known about a pending decision, with commands quoted for the shell', () => {
     const lines = renderRun({ ...run, state: 'needs-decision', steps: [unknown] }, view);
 
     const needs = lines.slice(lines.findIndex((line) => line.startsWith('Needs you')));
     expect(needs).toEqual([
-      "Needs you: did 'reboot hv07'\\''s host' happen?",
+      "Needs attention: did 'reboot hv07'\\''s host' happen?",
       '  known         the daemon died',
       '                its boot id was not read',
       `  it did        nightshift decide ${ID} --step 'reboot hv07'\\''s host' --happened yes --reason '…'`,
@@ -292,7 +292,7 @@ describe('the details of a run', () => {
         waiting: { for: 'Redis lost some of its past', since: '2026-11-24T22:50:00Z' },
       },
       needs: [
-        'Needs you: Redis lost some of its past',
+        'Needs attention: Redis lost some of its past',
         `  to continue  nightshift resume ${ID}`,
         `  to stop      nightshift kill ${ID}`,
       ],
@@ -305,7 +305,7 @@ describe('the details of a run', () => {
         steps: [{ ...unknown, key: "approval stop kim's db-1", state: 'begun' }],
       },
       needs: [
-        'Needs you: an answer to "May db-1 stop?"',
+        'Needs attention: an answer to "May db-1 stop?"',
         `  yes  nightshift approve ${ID} 'stop kim'\\''s db-1' --answer yes --reason '…'`,
         `  no   nightshift approve ${ID} 'stop kim'\\''s db-1' --answer no --reason '…'`,
       ],
@@ -318,7 +318,7 @@ describe('the details of a run', () => {
         error: 'no room',
         endedAt: '2026-11-24T22:50:00Z',
       },
-      needs: ["Needs you: 'drain hv07' failed", `  to continue  nightshift resume ${ID}`],
+      needs: ["Needs attention: 'drain hv07' failed", `  to continue  nightshift resume ${ID}`],
     },
     {
       what: 'was a dry run and failed at a step',
@@ -331,14 +331,14 @@ describe('the details of a run', () => {
       record: { state: 'waiting', waiting: { for: 'x', since: '2026-11-24T22:50:00Z' } },
       needs: [],
     },
-  ] as const)('of a run that $what end with what a person can do', ({ record, needs }) => {
+  ] as const)("ends with the operator's choices for a run that $what", ({ record, needs }) => {
     const lines = renderRun({ ...run, ...record }, view);
 
     const from = lines.findIndex((line) => line.startsWith('Needs you'));
     expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
   });
 
-  it('show where it failed, what it waits for and which daemon executes it', () => {
+  it('shows where a run failed, what it is waiting for and which daemon is executing it', () => {
     const lines = renderRun(
       {
         ...run,
@@ -365,7 +365,7 @@ describe('the details of a run', () => {
 });
 
 describe('why', () => {
-  it('shows the latest note on a subject, with its run and time', () => {
+  it('shows the latest note about a hypervisor, with its run and time', () => {
     const note = {
       subject: 'hypervisor hv19',
       verdict: 'waits',
@@ -393,7 +393,7 @@ describe('why', () => {
   } as const;
   const held = { run: 'r1', why: 'drains and reboots it', since: '2026-11-24T22:57:00Z' };
 
-  it('shows the table with local times, and says that nothing else waits', () => {
+  it('shows times in the local time zone, and says that no other run is waiting', () => {
     const known = { run: 'r1', at: '2026-11-24T23:05:00Z', note: waiting, held, queue: [] };
 
     expect(renderWhy(known, { ...view, zone: 'Europe/Berlin' })).toEqual([
@@ -406,17 +406,17 @@ describe('why', () => {
     ]);
   });
 
-  it('names the run that currently holds the subject', () => {
+  it('names the run that has reserved the hypervisor', () => {
     const done = { subject: 'hypervisor hv19', verdict: 'done', why: 'rebooted in 41 s' };
     const known = { run: 'r0', at: '2026-11-17T23:05:00Z', note: done, held, queue: [] };
 
     expect(renderWhy(known, view).slice(0, 2)).toEqual([
       'hypervisor hv19: done, rebooted in 41 s',
-      'hypervisor hv19 is now held by r1 (drains and reboots it), since Tue 24 Nov 2026 22:57 UTC',
+      'hypervisor hv19 is now reserved by r1 (drains and reboots it), since Tue 24 Nov 2026 22:57 UTC',
     ]);
   });
 
-  it('lists the runs that wait for the subject', () => {
+  it('lists the runs that are waiting for the hypervisor', () => {
     const queue = [{ run: 'r2', why: 'drains and reboots it', since: '2026-11-24T23:01:00Z' }];
     const lines = renderWhy({ run: 'r1', at: '2026-11-24T23:05:00Z', note: waiting, held, queue }, view);
 

@@ -28,7 +28,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('shortens the next widest if one is not enough, but never numbers', () => {
+  it('shortens the next widest column if necessary, but never shortens numbers', () => {
     expect(renderTable(sheet, 20)).toEqual([
       '#  hypervi…  guests  why       drain   GiB',
       '1  hv03           0  6.1.0-1…  –         0',
@@ -36,7 +36,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('has only a header without rows', () => {
+  it('prints only the header if there are no rows', () => {
     expect(renderTable({ columns: ['run', 'state'], rows: [] })).toEqual(['run  state']);
   });
 
@@ -63,7 +63,7 @@ describe('a table', () => {
     expect(row).toBe('�[2Jgpu -a��');
   });
 
-  it('is never wider than the terminal, unless its columns cannot be shortened', () => {
+  it('never prints a table wider than the terminal, unless its columns cannot be shortened', () => {
     const cell = fc.oneof(
       fc.string({ maxLength: 40 }),
       fc.string({ unit: 'grapheme', maxLength: 20 }),
@@ -98,11 +98,11 @@ describe('a table with a column that is never shortened', () => {
     ],
   };
 
-  it('has it next to the others if there is room', () => {
+  it('prints the long column next to the others if there is room', () => {
     expect(renderRows(steps, 100)).toEqual(renderTable(steps));
   });
 
-  it('has it below them otherwise, rather than shorten a name', () => {
+  it('prints the long column on the next line instead of shortening a name', () => {
     expect(renderRows(steps, 50)).toEqual([
       'step                               state',
       'plan                               done',
@@ -112,7 +112,7 @@ describe('a table with a column that is never shortened', () => {
     ]);
   });
 
-  it('has labelled columns below a name if they do not fit next to it', () => {
+  it('prints columns with their labels on the next line if they do not fit', () => {
     expect(renderRows(steps, 36)).toEqual([
       'step',
       'plan',
@@ -124,7 +124,7 @@ describe('a table with a column that is never shortened', () => {
     ]);
   });
 
-  it('has every word at any width, and no line wider than the terminal unless a single word is', () => {
+  it('keeps every word at any width, and exceeds the terminal only for a word that is too long', () => {
     const word = fc.stringMatching(/^[a-z0-9~-]{1,12}$/);
     const text = fc.array(word, { minLength: 1, maxLength: 12 }).map((words) => words.join(' '));
 
@@ -152,7 +152,7 @@ describe('truncate', () => {
     ['日本語', 5, '日本…'],
     ['日本語', 4, '日…'],
     ['x', 0, '…'],
-  ])('%s to %d columns: %s', (text, width, cut) => {
+  ])('truncates %s to %d columns as %s', (text, width, cut) => {
     expect(truncate(text, width)).toBe(cut);
   });
 });

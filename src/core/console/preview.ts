@@ -1,4 +1,5 @@
 /** Comparison of dry runs. A job is started only if a new dry run says the same as the one that the person saw. */
+import { verdictName } from '../actions/verdict-names.ts';
 import type { Report } from '../engine/job.ts';
 import type { RunDetails } from '../engine/runs/runs.ts';
 
@@ -30,7 +31,10 @@ export function changesBetween(before: Plan, after: Plan): PreviewChanges | unde
 function linesOf({ id, definition, options, report, notes }: Plan): Map<string, string> {
   const lines = [
     ...(report === undefined ? [] : [report.headline, ...detailsOf(report)]),
-    ...notes.flatMap((note) => [`${note.subject}: ${note.verdict}, ${note.why}`, ...detailsOf(note)]),
+    ...notes.flatMap((note) => [
+      `${note.subject}: ${verdictName(note.verdict)}, ${note.why}`,
+      ...detailsOf(note),
+    ]),
     ...Object.entries(options ?? {}).map(([name, value]) => `Option ${name}: ${JSON.stringify(value)}`),
     `Version of the job: ${definition}`,
   ];

@@ -1,6 +1,6 @@
 /** Run logs formatted for people: local times, a heading per day, and foreign lines unchanged. */
 import { expect, it } from 'vitest';
-import { asChildLine, logRenderer, renderLogLine } from '../../../src/core/actions/format-log.ts';
+import { asChildLine, isRoutine, logRenderer, renderLogLine } from '../../../src/core/actions/format-log.ts';
 
 const line = (time: string, more = {}) =>
   JSON.stringify({ time, level: 'info', job: 'j', run: 'r', step: 'plan', message: 'done', ...more });
@@ -51,4 +51,31 @@ it.each([
   });
 
   expect(asChildLine(json, 'a~1').map((one) => renderLogLine(one))).toEqual(shown);
+});
+
+const labelOf = (key) => (key === 'plan' ? 'Plan the night' : key);
+const logLine = (fields) => JSON.stringify({ time: '2026-11-24T22:00:00Z', level: 'info', ...fields });
+
+it('shows the label of a step, and omits fields that the message already names', () => {
+  const line = logLine({
+    step: 'plan',
+    message: 'web-1 moved to hv03.',
+    server: 'web-1',
+    to: 'hv03',
+    from: 'hv0',
+  });
+  expect(renderLogLine(line, 'UTC', labelOf)).toBe(
+    '22:00:00  Plan the night  web-1 moved to hv03.  from=hv0',
+  );
+});
+
+it.each([
+  [{ step: 'plan', message: 'begins' }, true],
+  [{ step: 'plan', message: 'done', tookMs: 30 }, true],
+  [{ step: 'plan', message: 'done', tookMs: 30_000 }, false],
+  [{ step: 'plan', message: 'done', level: 'warn' }, false],
+  [{ step: 'plan', message: 'found 3 hypervisors' }, false],
+  [{ step: 'restart hv01', message: 'done', tookMs: 30 }, false],
+])('decides whether the log line %j is routine: %s', (fields, expected) => {
+  expect(isRoutine(logLine(fields), labelOf)).toBe(expected);
 });

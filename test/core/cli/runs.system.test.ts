@@ -31,7 +31,9 @@ describe('run', () => {
   it('does a dry run without --go, and says how to make changes', async () => {
     const { exit, out, err } = await site.nightshift('run', 'send-ping', '-o', 'times=3');
 
-    expect(out).toBe('This is a dry run, so nothing will be changed (add --go to make changes).\nWould ping 3 times.\n');
+    expect(out).toBe(
+      'This is a dry run, so nothing will be changed (add --go to make changes).\nWould ping 3 times.\n',
+    );
     expect(err).toBe('');
     expect(exit).toBe(0);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
@@ -50,7 +52,9 @@ describe('run', () => {
   it('executes the run itself if no daemon is running, and prints its report', async () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
-    expect(out).toMatch(/^Started send-ping~\d{8}T\d{6}Z-\w{4}\. This run makes changes\.\nPinged 2 times\.\nping {2}into\n/);
+    expect(out).toMatch(
+      /^Started send-ping~\d{8}T\d{6}Z-\w{4}\. This run makes changes\.\nPinged 2 times\.\nping {2}into\n/,
+    );
     expect(exit).toBe(0);
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
   });
@@ -275,7 +279,9 @@ describe('a run that failed', () => {
 
     expect(failed.exit).toBe(1);
     expect(failed.out).toContain('  error       ping 2: no route to it\n');
-    expect(failed.out).toContain(`Needs attention: 'ping 2' failed\n  to continue  nightshift resume ${id}\n`);
+    expect(failed.out).toContain(
+      `Needs attention: 'ping 2' failed\n  to continue  nightshift resume ${id}\n`,
+    );
 
     const resumed = await site.nightshift('resume', id, '--reason', 'a new rope');
 

@@ -66,8 +66,8 @@ describe('the permanent lines', () => {
       ],
       lines: [
         `22:30  reboot-hypervisors  ${HEADLINE}`,
-        '22:30    hv11  held   disabled by somebody else',
-        '22:34    hv3   done   rebooted in 2 min',
+        '22:30    hv11  skipped   disabled by somebody else',
+        '22:34    hv3   done      rebooted in 2 min',
       ],
     },
     {
@@ -94,7 +94,7 @@ describe('the permanent lines', () => {
       ],
       lines: [
         `22:30  reboot-hypervisors  ${HEADLINE}`,
-        '22:30    needs you: an operator to decide whether "reboot hv3" took effect',
+        '22:30    needs attention: an operator to decide whether "reboot hv3" took effect',
       ],
     },
     {
@@ -116,9 +116,9 @@ describe('the permanent lines', () => {
       ],
       lines: [
         `22:30  reboot-hypervisors  ${HEADLINE}`,
-        '22:30    hv11  held   disabled by somebody else',
-        '22:30    hv23  waits  2 servers cannot move',
-        '22:35    hv3   done   rebooted in 2 min',
+        '22:30    hv11  skipped   disabled by somebody else',
+        '22:30    hv23  waiting   2 servers cannot move',
+        '22:35    hv3   done      rebooted in 2 min',
         '22:36  reboot-hypervisors  succeeded',
       ],
     },
@@ -132,7 +132,7 @@ describe('the permanent lines', () => {
     const later = newLines(again.told, [run({ report: { headline: 'other' }, notes: [held, done] })]);
 
     expect(again.lines).toEqual([]);
-    expect(later.lines.map(({ text }) => text.trim())).toEqual(['hv3   done   rebooted in 2 min']);
+    expect(later.lines.map(({ text }) => text.trim())).toEqual(['hv3   done      rebooted in 2 min']);
   });
 
   it('repeat the name of the run after lines of another run', () => {
@@ -142,9 +142,9 @@ describe('the permanent lines', () => {
 
     expect(more.lines.map(({ text }) => text)).toEqual([
       'defragment',
-      '  hv3  done   rebooted in 2 min',
+      '  hv3  done      rebooted in 2 min',
       'reboot-hypervisors',
-      '  hv11  held   disabled by somebody else',
+      '  hv11  skipped   disabled by somebody else',
     ]);
   });
 
@@ -178,7 +178,7 @@ describe('the status lines', () => {
     {
       what: 'what a run waits for',
       about: { state: 'waiting', waiting: { for: 'the lease fleet', since: '' } },
-      lines: ['       reboot-hypervisors  1 step', '       waits for the lease fleet'],
+      lines: ['       reboot-hypervisors  1 step', '       waiting for the lease fleet'],
     },
     { what: 'nothing for a finished run', about: { state: 'failed' }, lines: [] },
   ])('show $what', ({ about, lines }) => {

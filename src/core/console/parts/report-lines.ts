@@ -1,4 +1,5 @@
 /** The lines of a report, which jobs write for a terminal: indented, with two spaces after a label, and a command at the end. */
+import { verdictName } from '../../actions/verdict-names.ts';
 import { type Badge, badge, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import type { Tone } from './icons.ts';
@@ -26,7 +27,7 @@ interface ReportLine {
 }
 
 export function verdictBadge(verdict: string): Badge {
-  return { tone: VERDICT_TONES.get(verdict) ?? 'fine', word: verdict };
+  return { tone: VERDICT_TONES.get(verdict) ?? 'fine', word: verdictName(verdict) };
 }
 
 /** Commands that are listed under an item are folded, because the console has buttons for most of them. */

@@ -78,7 +78,7 @@ describe('a list of runs', () => {
   it('uses the short name of the child run that a run is waiting for', () => {
     const waiting = { for: `${run.id}~hv07 to end`, since: '2026-11-24T22:50:00Z' };
     expect(renderRuns([{ ...run, state: 'waiting', waiting }], { ...view, width: 200 })[1]).toContain(
-      'waits for hv07 to end',
+      'waiting for hv07 to end',
     );
   });
 
@@ -111,8 +111,8 @@ describe('a list of runs', () => {
     ];
 
     expect(renderRuns(runs, { ...view, zone: 'Europe/Berlin', width: 200 })).toEqual([
-      'run                                  state      by    began                      took           what',
-      'reboot-hypervisors~20261124T224100Z  waiting    cron  Tue 24 Nov 2026 23:41 CET  12 min so far  1 of 2 hypervisors; waits for "hypervisor hv07"',
+      'run                                  state      by    started                    took           result',
+      'reboot-hypervisors~20261124T224100Z  waiting    cron  Tue 24 Nov 2026 23:41 CET  12 min so far  1 of 2 hypervisors; waiting for "hypervisor hv07"',
       'b                                    failed     kim   Tue 24 Nov 2026 23:41 CET  3 min          no answer',
       'c                                    cancelled  cron  Tue 24 Nov 2026 23:41 CET  3 min          dry run; cancelled by kim: wrong night while it waited for hv07',
       'd                                    queued     cron  –                          –              –',
@@ -120,7 +120,7 @@ describe('a list of runs', () => {
     expect(renderRuns(runs.slice(0, 2), { ...view, width: 80 })).toEqual([
       'run                                  state    by    took',
       'reboot-hypervisors~20261124T224100Z  waiting  cron  12 min so far',
-      '    1 of 2 hypervisors; waits for "hypervisor hv07"',
+      '    1 of 2 hypervisors; waiting for "hypervisor hv07"',
       'b                                    failed   kim   3 min',
       '    no answer',
     ]);
@@ -130,8 +130,8 @@ describe('a list of runs', () => {
     const child: RunRecord = { ...queued, id: `${ID}~hv07`, trigger: { kind: 'run', by: ID } };
 
     expect(renderRuns([child], { ...view, width: 80 })).toEqual([
-      'run                                       state   by   took  what',
-      `${ID}~hv07  queued  run  –     –`,
+      'run                                       state   by',
+      `${ID}~hv07  queued  run`,
     ]);
   });
 
@@ -173,7 +173,8 @@ describe('the details of a run', () => {
 
     expect(renderRun(whole, view)).toEqual([
       `${ID}  succeeded`,
-      '  asked       Tue 24 Nov 2026 22:41 UTC by cron, limit=2',
+      '  requested   Tue 24 Nov 2026 22:41 UTC by cron',
+      '  options     limit=2',
       '  dry run     nothing is changed',
       '  started     Tue 24 Nov 2026 22:41 UTC',
       '  ended       Tue 24 Nov 2026 22:45 UTC, took 4 min',
@@ -185,12 +186,12 @@ describe('the details of a run', () => {
       'All done.',
       '',
       'Notes',
-      '  hypervisor hv7   waits  a GPU server; until Fri 4 Dec 2026 17:00 UTC',
-      '  hypervisor hv11  held   disabled by somebody else: "disk swap, ask Kim"',
+      '  hypervisor hv7   waiting  a GPU server; until Fri 4 Dec 2026 17:00 UTC',
+      '  hypervisor hv11  skipped  disabled by somebody else: "disk swap, ask Kim"',
       '',
-      '#  step         state    effect      tries  took  why',
-      '1  plan         done     read            1  41 s  –',
-      '2  cordon hv07  skipped  idempotent      0  41 s  already so',
+      '#  step         state    took  reason',
+      '1  plan         done     41 s  –',
+      '2  cordon hv07  skipped  41 s  already so',
     ]);
   });
 
@@ -199,8 +200,8 @@ describe('the details of a run', () => {
 
     const lines = renderRun({ ...run, options: { nextKernel: script, short: 'a\nb' } }, view);
 
-    expect(lines[1]).toBe(
-      '  asked       Tue 24 Nov 2026 22:41 UTC by cron, nextKernel=if command -v grubby; then grubby --default-kernel; grubby… short=a b…',
+    expect(lines[2]).toBe(
+      '  options     nextKernel=if command -v grubby; then grubby --default-kernel; grubby… short=a b…',
     );
   });
 
@@ -225,8 +226,8 @@ describe('the details of a run', () => {
 
     expect(lines.slice(lines.indexOf('Notes'))).toEqual([
       'Notes',
-      '  hypervisor hv03  done   rebooted in 41 s',
-      '  hypervisor hv19  waits  a GPU server; until Fri 4 Dec 2026 17:00 UTC',
+      '  hypervisor hv03  done     rebooted in 41 s',
+      '  hypervisor hv19  waiting  a GPU server; until Fri 4 Dec 2026 17:00 UTC',
     ]);
   });
 
@@ -243,9 +244,9 @@ describe('the details of a run', () => {
     ];
 
     expect(renderRun({ ...run, children }, view).slice(-3)).toEqual([
-      'started  state      since                      waits for',
-      'a~hv03   succeeded  Tue 24 Nov 2026 22:45 UTC  –',
-      'a~hv19   waiting    Tue 24 Nov 2026 22:50 UTC  2 GPU servers cannot move, until Tue 1 Dec 2026 22:50 UTC',
+      'child run  state      since                      waiting for',
+      'a~hv03     succeeded  Tue 24 Nov 2026 22:45 UTC  –',
+      'a~hv19     waiting    Tue 24 Nov 2026 22:50 UTC  2 GPU servers cannot move, until Tue 1 Dec 2026 22:50 UTC',
     ]);
   });
 
@@ -271,7 +272,7 @@ describe('the details of a run', () => {
   it('shows what is known about a pending decision, with commands quoted for the shell', () => {
     const lines = renderRun({ ...run, state: 'needs-decision', steps: [unknown] }, view);
 
-    const needs = lines.slice(lines.findIndex((line) => line.startsWith('Needs you')));
+    const needs = lines.slice(lines.findIndex((line) => line.startsWith('Needs attention')));
     expect(needs).toEqual([
       "Needs attention: did 'reboot hv07'\\''s host' happen?",
       '  known         the daemon died',
@@ -334,7 +335,7 @@ describe('the details of a run', () => {
   ] as const)("ends with the operator's choices for a run that $what", ({ record, needs }) => {
     const lines = renderRun({ ...run, ...record }, view);
 
-    const from = lines.findIndex((line) => line.startsWith('Needs you'));
+    const from = lines.findIndex((line) => line.startsWith('Needs attention'));
     expect(from < 0 ? [] : lines.slice(from)).toEqual(needs);
   });
 
@@ -353,7 +354,8 @@ describe('the details of a run', () => {
     );
 
     expect(lines.slice(1)).toEqual([
-      "  asked       Tue 24 Nov 2026 22:41 UTC by cron, hosts='[\"hv01\"]' reason=kernel reboot='sh -c '\\''reboot'\\'''",
+      '  requested   Tue 24 Nov 2026 22:41 UTC by cron',
+      "  options     hosts='[\"hv01\"]' reason=kernel reboot='sh -c '\\''reboot'\\'''",
       '  started     Tue 24 Nov 2026 22:41 UTC, 12 min so far',
       '  process     daemon-a',
       '  waiting     for hv19, since Tue 24 Nov 2026 22:50 UTC',
@@ -375,11 +377,11 @@ describe('why', () => {
     };
 
     expect(renderWhy({ run: ID, at: '2026-11-24T22:58:00Z', note, queue: [] }, view)).toEqual([
-      'hypervisor hv19: waits, 2 GPU servers cannot move',
-      '  evidence  gpu-a',
-      '            gpu-b',
-      '  until     Fri 4 Dec 2026 17:00 UTC at the latest',
-      `  said by   ${ID}, Tue 24 Nov 2026 22:58 UTC`,
+      'hypervisor hv19: waiting, 2 GPU servers cannot move',
+      '  evidence     gpu-a',
+      '               gpu-b',
+      '  until        Fri 4 Dec 2026 17:00 UTC at the latest',
+      `  reported by  ${ID}, Tue 24 Nov 2026 22:58 UTC`,
     ]);
   });
 
@@ -397,12 +399,12 @@ describe('why', () => {
     const known = { run: 'r1', at: '2026-11-24T23:05:00Z', note: waiting, held, queue: [] };
 
     expect(renderWhy(known, { ...view, zone: 'Europe/Berlin' })).toEqual([
-      'hypervisor hv19: waits since Tue 24 Nov 2026 23:58 CET, 1 server to end',
+      'hypervisor hv19: waiting since Tue 24 Nov 2026 23:58 CET, 1 server to end',
       '  server  told                        n',
       '  gpu-a   Wed 25 Nov 2026 00:00 CET  41',
       'It is disabled (by nightshift r1), so no new servers are placed on it.',
       'No other run is waiting for hypervisor hv19.',
-      '  said by  r1, Wed 25 Nov 2026 00:05 CET',
+      '  reported by  r1, Wed 25 Nov 2026 00:05 CET',
     ]);
   });
 

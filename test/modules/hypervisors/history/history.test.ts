@@ -128,7 +128,7 @@ describe('the story of a reboot', () => {
     ['migrate cold a off hv1', 'Cold-migrate web-a'],
     ['a step of a site', undefined],
   ])('labels the step "%s"', (key, label) => {
-    expect(stepLabels(journalOf(look(1, 'a')))(key)).toBe(label);
+    expect(stepLabels('reboot-hypervisor', journalOf(look(1, 'a')))(key)).toBe(label);
   });
 });
 

@@ -1,18 +1,13 @@
-/** Labels for the steps of `patch-compliance` and `read-bounces`. */
+/** The labels of the steps of the patching jobs. */
 import { expect, it } from 'vitest';
 import { stepLabeller } from '../../../../src/core/actions/step-labels.ts';
 
-const startedAt = '2026-11-24T09:00:00.000Z';
-const poll = { key: 'look', value: { takenAt: startedAt } };
-
 it.each([
-  { job: 'patch-compliance', first: poll, key: 'look', label: 'Read the feed and evaluate the servers' },
-  { job: 'patch-compliance', first: poll, key: 'remember 1', label: 'Store the findings' },
-  { job: 'patch-compliance', first: poll, key: 'tell 12', label: 'Queue the notices' },
-  { job: 'read-bounces', first: { key: 'take refusals' }, key: 'tell operators', label: 'Notify operators' },
-  { job: 'another job', first: { key: 'look', value: null }, key: 'report', label: 'report' },
-])('labels the step $key of $job as $label', async ({ first, key, label }) => {
-  const labelOf = await stepLabeller([{ ...first, state: 'done', startedAt }]);
-
-  expect(labelOf(key)).toBe(label);
+  ['patch-compliance', 'look', 'Read the feed and evaluate the servers'],
+  ['patch-compliance', 'remember 1', 'Store the findings'],
+  ['read-bounces', 'tell operators', 'Notify operators'],
+  ['reboot-hypervisor', 'remember hv01', 'Save the result for hv01'],
+  ['my-own-job', 'look', 'look'],
+])('labels the step of %s with the key "%s" as "%s"', async (job, key, label) => {
+  expect((await stepLabeller(job))(key)).toBe(label);
 });

@@ -9,5 +9,5 @@ it.each([
   ['25.13.0: app proxy: add what the database lacks', '25.13.0: app proxy: Apply the missing revisions'],
   ['make ready for the night', 'make ready for the night'],
 ])('shows the step key "%s" as "%s"', async (key, label) => {
-  expect((await stepLabeller())(key)).toBe(label);
+  expect((await stepLabeller('any-job'))(key)).toBe(label);
 });

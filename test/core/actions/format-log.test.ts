@@ -53,8 +53,9 @@ it.each([
   expect(asChildLine(json, 'a~1').map((one) => renderLogLine(one))).toEqual(shown);
 });
 
-const labelOf = (key) => (key === 'plan' ? 'Plan the night' : key);
-const logLine = (fields) => JSON.stringify({ time: '2026-11-24T22:00:00Z', level: 'info', ...fields });
+const labelOf = (key: string) => (key === 'plan' ? 'Plan the night' : key);
+const logLine = (fields: object) =>
+  JSON.stringify({ time: '2026-11-24T22:00:00Z', level: 'info', ...fields });
 
 it('shows the label of a step, and omits fields that the message already names', () => {
   const line = logLine({

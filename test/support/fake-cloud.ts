@@ -22,6 +22,7 @@ import type {
   Occupancy,
   Owner,
   OwnershipKeys,
+  RequestShape,
   Resources,
   Server,
   ServerAction,
@@ -167,6 +168,11 @@ export class FakeCloud extends FakeHostServices implements Cloud {
     const servers = [...this.servers.values()].flatMap((server) => this.#asNovaShows(server));
     const hypervisors = [...this.hosts.values()].map((host) => host.asHypervisor(this.#usedOn(host.name)));
     return structuredClone({ takenAt: this.at(this.#now), hypervisors, servers, groups: this.groups });
+  }
+
+  /** Behaves like a Placement whose policy forbids the question. */
+  async candidates(shapes: readonly RequestShape[]): Promise<undefined[]> {
+    return shapes.map(() => undefined);
   }
 
   async service(name: string) {

@@ -1,4 +1,5 @@
 /** Live migrations, with the same steps, allocations and status changes as in Nova. */
+import { CPU_TRAIT } from '../../modules/openstack/fleet/migration-compatibility.ts';
 import { faultInMetadata, type MigrationFault } from './faults.ts';
 import { shouldFail } from './inject-failure.ts';
 import { answers } from './power.ts';
@@ -143,7 +144,7 @@ const NO_HOST: ActionFailure = {
   details: 'No valid host was found. There are not enough hosts available.',
 };
 
-/** Nova checks source and destination with each other, and tries another destination if the check fails. */
+/** Nova checks source and destination with each other, and by default tries every other destination if the check fails. */
 function destinationFor(
   world: World,
   server: SimulatedServer,
@@ -166,24 +167,28 @@ function destinationFor(
     const no = fault === 'refuse' ? 'lab:migrate=refuse' : whyNotTo(world, server, { from, to });
     if (no === undefined) return to;
     refuseBetween(migration, to, no);
-    if (fault === 'refuse' || except.size === MOST_DESTINATIONS - 1) return undefined;
+    if (fault === 'refuse') return undefined;
     except.add(to);
   }
 }
 
-/** Nova's `migrate_max_retries` is unlimited, but its scheduler offers only three hosts. */
-const MOST_DESTINATIONS = 3;
+const INCOMPATIBLE_CPU = 'Unacceptable CPU info: CPU doesn’t have compatibility.';
 
-/** The error of the destination's check, if a fault rule applies. */
+/**
+ * The error of the destination's check, if its CPU is older or a fault rule applies. Unless a site configures a CPU
+ * model, Nova has libvirt compare the CPUs of the two hosts, whatever the guest uses.
+ */
 function whyNotTo(
   world: World,
   server: SimulatedServer,
   { from, to }: { from: string; to: string },
 ): string | undefined {
   const [source, destination] = [world.hypervisor(from), world.hypervisor(to)];
+  const isMissing = (trait: string) => trait.startsWith(CPU_TRAIT) && !destination.traits.includes(trait);
+  if (source.traits.some(isMissing)) return INCOMPATIBLE_CPU;
   switch (shouldFail(world, 'arrival', { hypervisor: destination.name, server })?.what) {
     case 'CPU differs':
-      return 'Unacceptable CPU info: CPU doesn’t have compatibility.';
+      return INCOMPATIBLE_CPU;
     case 'does not fit':
       return 'Insufficient compute resources: Requested instance NUMA topology cannot fit the given host NUMA topology.';
     case 'one-way door':

@@ -76,14 +76,16 @@ function fits(world: World, hypervisor: SimulatedHypervisor, flavor: SimulatedFl
   const capacity = capacityOf(hypervisor);
   const used = world.used(hypervisor.host);
   const size = sizesOf(flavor);
-  return (['vcpus', 'pcpus', 'ramMb', 'diskGb'] as const).every(
-    (what) => (used[what] ?? 0) + (size[what] ?? 0) <= (capacity[what] ?? 0),
-  );
+  return (['vcpus', 'pcpus', 'ramMb', 'diskGb'] as const).every((what) => {
+    const wanted = size[what] ?? 0;
+    // Overcommitment does not raise `max_unit`: no single server may be larger than the machine.
+    return wanted <= (hypervisor.stock[what] ?? 0) && (used[what] ?? 0) + wanted <= (capacity[what] ?? 0);
+  });
 }
 
 function hasTraits({ traits }: SimulatedHypervisor, { extraSpecs }: SimulatedFlavor): boolean {
   return Object.entries(extraSpecs).every(
-    ([key, value]) => value !== 'required' || !key.startsWith('trait:') || traits.includes(key.slice(6)),
+    ([key, value]) => !key.startsWith('trait:') || traits.includes(key.slice(6)) === (value === 'required'),
   );
 }
 

@@ -28,8 +28,6 @@ const REBOOTS = 'reboot-hypervisors';
 const NOT_TONIGHT = /^not tonight {2}\d+ \((.+?)\): /;
 /** Ends after this many nights without change; long enough for servers that end after a weekend. */
 const QUIET_NIGHTS = 5;
-/** After this many nights on which a campaign moved servers without getting any further, it never will. */
-const FUTILE_NIGHTS = 4;
 
 /** Ends when nothing needs a reboot, only blocked hypervisors remain, nothing changes any more, or `nights` have passed. */
 export async function runCampaignOn(
@@ -41,13 +39,12 @@ export async function runCampaignOn(
   const from = world.now;
   const tally = countOutcome(world);
   const needed = inNeed(world).length;
-  let [night, quiet, futile, calls] = [0, 0, 0, 0];
+  let [night, quiet, calls] = [0, 0, 0];
   let before = tally();
   let isStill = false;
   while (night < nights && !isStill && (night === 0 || inNeed(world).length > 0)) {
     const first = engine.cron.forecast(new Date(world.now), 1)[0];
     if (first === undefined) break;
-    const left = inNeed(world).length;
     await environment.play({
       upTo: noonAfter(Date.parse(first.at), site.timezone),
       ...(signal !== undefined && { signal }),
@@ -57,13 +54,10 @@ export async function runCampaignOn(
     night += 1;
     const after = tally();
     quiet = after.changes === before.changes ? quiet + 1 : 0;
-    if (inNeed(world).length < left) futile = 0;
-    else if (site.schedules.length === 1 && after.moves > before.moves) futile += 1;
     before = after;
     // A person, another job or the end of a server may yet unblock a hypervisor.
     const mayChange = actions > 0 || (site.schedules.length > 1 && quiet === 0) || isAnEndAwaited(world);
-    isStill =
-      quiet === QUIET_NIGHTS || futile === FUTILE_NIGHTS || (!mayChange && (await areAllBlocked(engine)));
+    isStill = quiet === QUIET_NIGHTS || (!mayChange && (await areAllBlocked(engine)));
     progress(night, needed - inNeed(world).length, needed);
   }
   const unfinished = await unfinishedOn(environment);
@@ -72,7 +66,7 @@ export async function runCampaignOn(
   return {
     seed,
     from: new Date(from).toISOString(),
-    nights: night - (end === 'nothing changes' ? Math.max(quiet, futile) : 0),
+    nights: night - (end === 'nothing changes' ? quiet : 0),
     end,
     needed,
     done: needed - unfinished.length,

@@ -6,6 +6,7 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { agentContract, lostAgentContract } from './agents.ts';
 import { type Bench, openBench } from './bench.ts';
+import { candidatesContract } from './candidates.ts';
 import type { CloudBench } from './cloud-bench.ts';
 import { coldMigrationContract } from './cold-migration.ts';
 import { cordonContract } from './cordon.ts';
@@ -45,6 +46,7 @@ export const CLOUD_PARTS: Readonly<Record<string, Part<CloudBench>>> = {
 
 const ALL_PARTS: Readonly<Record<string, Part<Bench>>> = {
   ...CLOUD_PARTS,
+  'its allocation candidates': candidatesContract,
   'its devices': devicesContract,
   'a hypervisor that is rebooted': rebootContract,
   'a cell that is lost': lostCellContract,

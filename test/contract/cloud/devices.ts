@@ -101,6 +101,22 @@ export function devicesContract(open: () => Bench): void {
     expect(await bench.cloud.allocatedOn(consumer)).toEqual([bench.hv[1]]);
   });
 
+  it('make their hypervisor an allocation candidate while one is free', async () => {
+    const [hv01, hv02, hv03] = bench.hv;
+    await provide(hv01, { total: 1, reserved: 0 }, [TRAIT]);
+    await provide(hv02, { total: 1, reserved: 0 });
+    await book(await provide(hv03, { total: 1, reserved: 0 }), 1);
+    const size = { vcpus: 1, ramMb: 512, diskGb: 1 };
+    const shapes = [[], [TRAIT]].map((traits) => ({
+      size,
+      extraRequest: { resources: { [CLASS]: 1 }, traits },
+    }));
+
+    const answers = await bench.cloud.candidates(shapes);
+
+    expect(answers.map((names) => names?.toSorted())).toEqual([[hv01, hv02], [hv01]]);
+  });
+
   it('are absent if Placement tracks only vCPUs, memory and disk', async () => {
     expect(await toys()).toEqual([]);
   });

@@ -1,6 +1,6 @@
 /** What is left to do in one run of a campaign: hypervisors that still need a reboot, and drains that get a second try. */
 import { codeOfEarlierObstacle } from '../probe/earlier-releases.ts';
-import { isMigrationFailure } from '../probe/obstacle.ts';
+import { isMigrationFailure, isStubbornCode } from '../probe/obstacle.ts';
 import type { PlannedReboot, RebootPlan } from './reboot-plan.ts';
 import type { RebootOutcome } from './reboot-report.ts';
 
@@ -22,7 +22,9 @@ export function stillPending({ plan, outcomes }: CampaignProgress): string[] {
 }
 
 /** The key under which the next run of this hypervisor is started. */
-export function runKeyOf({ retried }: CampaignProgress, name: string): string {
+export function runKeyOf({ plan, retried }: CampaignProgress, name: string): string {
+  const isIn = (list: readonly { readonly name: string }[]) => list.some((one) => one.name === name);
+  if (isIn(plan.waits) && isIn(plan.order)) return `${name} wait`;
   return retried.has(name) ? `${name} again` : name;
 }
 
@@ -40,7 +42,7 @@ export function failedOnce({
     const planned = plan.order.find((one) => one.name === name);
     if (planned === undefined || planned.givenBackAt !== undefined) return [];
     const isEnabled = (code ?? codeOfEarlierObstacle(why)) === 'enabled-by-others';
-    return isEnabled ? [] : [{ planned, byMigration: isMigrationFailure(code) }];
+    return isEnabled || isStubbornCode(code) ? [] : [{ planned, byMigration: isMigrationFailure(code) }];
   });
 }
 

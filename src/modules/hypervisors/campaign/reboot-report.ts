@@ -25,6 +25,8 @@ export interface RebootOutcome {
   readonly why: string;
   /** The kind of obstacle that ended the work on it. */
   readonly code?: ObstacleCode;
+  /** After its drain had failed, the campaign started a wait for the server that could not be moved. */
+  readonly isWaiting?: true;
   /** Duration of its drain, if there was one. */
   readonly drainMs?: number;
   /** The run that rebooted it. */
@@ -99,7 +101,8 @@ export function describeNight(night: CampaignResult) {
       ? []
       : [`done  ${done.length}: ${formatList(namesOf(done), SHOWN)}${longestDrain(done)}`]),
     ...outcomesOf(night, 'given back').map(
-      ({ name, why }) => `given back  ${name}  ${why}. It is in service as before.`,
+      ({ name, why, isWaiting }) =>
+        `given back  ${name}  ${why}. ${isWaiting ? 'It is now disabled and is waiting for that server.' : 'It is in service as before.'}`,
     ),
     ...outcomesOf(night, 'skipped').map(({ name, why }) => `skipped  ${name}  ${why}`),
     ...plan.waits.map(formatWait),

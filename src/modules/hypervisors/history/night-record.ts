@@ -99,8 +99,8 @@ export function notRebootedIn({ plan, outcomes, limit, stopped }: CampaignResult
     stopped === undefined ? 'The campaign did not reach it' : `The campaign stopped: ${stopped}`;
   const byState: [NotRebooted['state'], readonly { name: string; why: string }[]][] = [
     ['failed', [...ended('failed'), ...(plan.left ?? [])]],
-    ['returned', ended('given back')],
-    ['blocked', plan.waits],
+    ['returned', ended('given back').filter(({ isWaiting }) => !isWaiting)],
+    ['blocked', [...ended('given back'), ...plan.waits]],
     ['skipped', [...ended('held'), ...held]],
     ['unknown', unchecked.map(({ name, cause }) => ({ name, why: cause }))],
     ['postponed', plan.order.map(({ name }) => ({ name, why: unreached }))],

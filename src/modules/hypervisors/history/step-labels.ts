@@ -25,6 +25,7 @@ const LABELS = labelsByPattern({
   'gate before *': 'Check the health of the cloud before $1',
   'gate before *, again': 'Wait for the cloud to be healthy before $1',
   'go on after *': 'Continue after $1',
+  'plan the waits for stubborn servers': 'Plan the waits for servers whose migration keeps failing',
   'breakers after *': 'Update the breakers after $1',
   'settings for *': 'Check the settings for $1',
   'look at *': 'Check whether $1 can be rebooted',

@@ -8,12 +8,20 @@ export type ObstacleCode =
   | 'migration-failed'
   /** Nova found no target for a live migration. */
   | 'migration-refused'
+  | StubbornCode
   /** Somebody has disabled it under another reason. */
   | 'taken-over'
   /** Somebody else has rebooted it. */
   | 'no-reboot-needed'
   /** Its servers have not ended in time, and their owners have not agreed to a stop. */
   | 'waited-in-vain';
+
+/** Live migrations have failed so often that campaigns now treat a server as one that cannot be moved. */
+export type StubbornCode =
+  /** Its migrations to several targets have failed, so the server itself is the cause. */
+  | 'server-keeps-failing'
+  /** The cause is elsewhere. Usually Nova finds no target. */
+  | 'drain-keeps-failing';
 
 export type Obstacle = {
   readonly why: string;
@@ -26,4 +34,8 @@ export function isMigrationFailure(
   code: string | undefined,
 ): code is 'migration-failed' | 'migration-refused' {
   return code === 'migration-failed' || code === 'migration-refused';
+}
+
+export function isStubbornCode(code: ObstacleCode | undefined): code is StubbornCode {
+  return code === 'server-keeps-failing' || code === 'drain-keeps-failing';
 }

@@ -5,6 +5,7 @@ import type { Cloud } from '../fleet/cloud.ts';
 import { listActions, readWhyMigrationFailed } from './actions.ts';
 import { readAgents } from './agents.ts';
 import { openAttachments } from './attachments.ts';
+import { listCandidates } from './candidates.ts';
 import { listDevices } from './devices.ts';
 import { OpenStackError } from './error.ts';
 import { readFleet } from './fleet.ts';
@@ -101,6 +102,7 @@ export function openStackCloud(settings: OpenStackSettings, exchange?: SendHttpR
     whyMigrationFailed: (serverId) => readWhyMigrationFailed(session, serverId),
     abortMigration: (serverId, migrationId) => abort(session, serverId, migrationId),
     allocatedOn: (consumer) => listProvidersOf(session, consumer),
+    candidates: (shapes) => listCandidates(session, shapes),
     bookings: () => listBookings(session),
     devices: () => listDevices(session),
     disableReasons: () => readDisableReasons(session),

@@ -1,7 +1,7 @@
 /** Flavor and image properties of a server, and the resources that Placement allocates for them. */
 
 import { z } from 'zod';
-import type { Resources } from '../fleet/cloud.ts';
+import type { ExtraRequest, Resources } from '../fleet/cloud.ts';
 import { dedicated, PCPU } from '../fleet/resources.ts';
 
 export const Flavor = z.object({
@@ -59,6 +59,23 @@ export function traitsRequiredBy({ extra_specs: specs }: Flavor): string[] {
   return Object.entries(specs).flatMap(([key, value]) =>
     value === 'required' ? (/^trait[\w-]*:(.+)$/.exec(key)?.[1] ?? []) : [],
   );
+}
+
+const CLASSES_OF_SIZE = new Set(['VCPU', PCPU, 'MEMORY_MB', 'DISK_GB']);
+
+/** The traits and further resources of the flavor's unnumbered request group; undefined if it has none. */
+export function extraRequestOf(flavor: Flavor): ExtraRequest | undefined {
+  const specs = Object.entries(flavor.extra_specs).filter(([key]) => /^(trait|resources):/.test(key));
+  const traits = specs.flatMap(([key, value]) => {
+    const trait = /^trait:(.+)$/.exec(key)?.[1];
+    if (trait === undefined || (value !== 'required' && value !== 'forbidden')) return [];
+    return value === 'required' ? trait : `!${trait}`;
+  });
+  const resources = [...requestedBy({ ...flavor, extra_specs: Object.fromEntries(specs) })].filter(
+    ([name, amount]) => amount > 0 && !CLASSES_OF_SIZE.has(name),
+  );
+  if (traits.length + resources.length === 0) return undefined;
+  return { resources: Object.fromEntries(resources), traits: traits.toSorted() };
 }
 
 /** How many of the guest's CPUs are dedicated. The flavor's policy overrides the image's, but not its real-time mask. */

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { NewServer, Server } from '../fleet/cloud.ts';
 import { unlessGone } from './error.ts';
-import { Flavor, ImageProperties, sizeOf, traitsRequiredBy } from './flavor.ts';
+import { extraRequestOf, Flavor, ImageProperties, sizeOf, traitsRequiredBy } from './flavor.ts';
 import { type Attachments, obstaclesOf } from './migration-obstacles.ts';
 import { readPages } from './pages.ts';
 import type { ServiceCall, Session } from './session.ts';
@@ -50,6 +50,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
   const image = attachments?.image ?? (row.image ? row.image.properties : undefined);
   const task = row['OS-EXT-STS:task_state'];
   const requiredTraits = row.flavor ? traitsRequiredBy(row.flavor) : [];
+  const extraRequest = row.flavor && extraRequestOf(row.flavor);
   const addresses = Object.values(row.addresses).flatMap((ports) => ports.map(({ addr }) => addr));
   return {
     id: row.id,
@@ -62,6 +63,7 @@ export function toServer(row: ServerRow, attachments?: Attachments): Server {
     size: row.flavor ? sizeOf(row.flavor, row.image === '', image) : { vcpus: 0, ramMb: 0, diskGb: 0 },
     ...(row.flavor && obstaclesOf(row.flavor, image, attachments)),
     ...(requiredTraits.length > 0 && { requiredTraits }),
+    ...(extraRequest && { extraRequest }),
     ...(row.pinned_availability_zone !== undefined && { zone: row.pinned_availability_zone }),
     locked: row.locked,
     metadata: row.metadata,

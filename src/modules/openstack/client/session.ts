@@ -13,6 +13,7 @@ import {
 import { OpenStackError } from './error.ts';
 import {
   chooseMicroversion,
+  compareVersions,
   offerOf,
   type SupportedVersions,
   VersionDocument,
@@ -64,6 +65,8 @@ export interface Session {
   isRestricted(): Promise<boolean>;
   /** Whether an endpoint of the service is configured or in the catalog. */
   has(service: ServiceType): Promise<boolean>;
+  /** Whether calls to Nova or Placement use this microversion or a newer one. */
+  speaks(service: 'compute' | 'placement', microversion: string): Promise<boolean>;
   /** Whether the cloud has Neutron. */
   hasNetwork(): Promise<boolean>;
   /** Whether the catalog lists Manila. */
@@ -95,6 +98,7 @@ export function openSession(
       return !roles.includes('admin') && roles.some((role) => RESTRICTED_ROLES.has(role));
     },
     has,
+    speaks,
     hasNetwork,
     hasManila,
   });
@@ -108,6 +112,11 @@ export function openSession(
       if (!(error instanceof OpenStackError) || error.status !== 401) throw error;
       return make(call, schema, { name, login: await currentLogin(login) });
     }
+  }
+
+  async function speaks(service: ServiceType, wanted: string): Promise<boolean> {
+    const { microversion = '' } = await endpointOf(await currentLogin(), service);
+    return compareVersions(microversion, wanted) >= 0;
   }
 
   async function hasNetwork(): Promise<boolean> {

@@ -56,6 +56,10 @@ export interface Server {
   readonly coldMigration?: 'possible' | 'refused';
   /** The traits that its flavor requires; absent if there are none. */
   readonly requiredTraits?: readonly string[];
+  /** What its flavor asks of Placement in addition to `size`; absent if there is nothing. */
+  readonly extraRequest?: ExtraRequest;
+  /** Hypervisors that have enough room by `size`, but that Placement does not offer for it. Set by `withCandidates`. */
+  readonly rejectedBy?: readonly string[];
   /** Set in a fleet if it is a physical machine. `hypervisor` is then the name of its bare-metal node. */
   readonly bareMetal?: true;
   /** Availability zone that it is pinned to; null if it may leave its zone; absent if Nova does not report it (before 2024.1). */
@@ -72,6 +76,17 @@ export interface Server {
   /** Nova's explanation for status ERROR, if any. */
   readonly fault?: string;
 }
+
+/** The unnumbered request group of a flavor. Numbered groups stand for devices, and are left to Nova's scheduler. */
+export interface ExtraRequest {
+  /** Amounts by resource class, such as a licence or a reservation. */
+  readonly resources: Readonly<Record<string, number>>;
+  /** As Placement spells them: `CUSTOM_SSD` is required, and `!CUSTOM_SSD` is forbidden. */
+  readonly traits: readonly string[];
+}
+
+/** What a server needs from a hypervisor, as far as Placement decides it. */
+export type RequestShape = Pick<Server, 'size' | 'extraRequest'>;
 
 /** A server to create on one particular hypervisor, in our own project. */
 export interface NewServer {
@@ -296,6 +311,11 @@ export interface Cloud extends HostServices {
   actions(serverId: string): Promise<readonly ServerAction[]>;
   /** Hypervisors on which this consumer has allocations in Placement. */
   allocatedOn(consumer: string): Promise<readonly string[]>;
+  /**
+   * The hypervisors on which Placement could allocate each shape now, including disabled ones. Takes one call, and one
+   * more per shape. An entry is undefined if Placement refuses the question or is too old for it.
+   */
+  candidates(shapes: readonly RequestShape[]): Promise<readonly (readonly string[] | undefined)[]>;
   /** All allocations in Placement. Takes one call per provider, so it is meant for daytime reports. */
   bookings(): Promise<readonly Booking[]>;
   /** All devices in Placement. Takes one call per provider, and two more for each with devices. */

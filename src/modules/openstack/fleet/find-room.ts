@@ -32,7 +32,7 @@ interface ServerToPlace {
   readonly zone: string | undefined;
   /** Hypervisors that only guests that are migrated cold can reach. Empty if it is such a guest. */
   readonly barred: ReadonlySet<string>;
-  /** Hypervisors without a trait that its flavor requires. */
+  /** Hypervisors without a trait that its flavor requires, and those that Placement does not offer for it. */
   readonly unsuitable: ReadonlySet<string>;
   readonly groups: readonly HardGroup[];
 }
@@ -52,8 +52,9 @@ interface HardGroup {
 
 /**
  * Finds a place for each of `guests`, which are on `from`. Targets must be enabled and up, have free capacity in
- * Placement, be in the zone that the guest is pinned to, have the traits that it requires, and respect hard server
- * groups. If Nova does not report the pinned zone, it is that of `from`. Best fit, most constrained and largest first,
+ * Placement, be in the zone that the guest is pinned to, have the traits that it requires, not be in its `rejectedBy`, and
+ * respect hard server groups.
+ * If Nova does not report the pinned zone, it is that of `from`. Best fit, most constrained and largest first,
  * followed by a bounded search.
  *
  * Devices, NUMA and the site's own filters are left to the scheduler, which may refuse these targets. If it
@@ -98,9 +99,10 @@ export function findRoom(
 }
 
 function unsuitableFor(server: Server, { hypervisors }: Fleet, from: Hypervisor): ReadonlySet<string> {
-  if (server.requiredTraits === undefined) return NONE;
+  const { requiredTraits, rejectedBy } = server;
+  if (requiredTraits === undefined) return rejectedBy === undefined ? NONE : new Set(rejectedBy);
   const lacking = hypervisors.filter((to) => missingTraits(server, { from, to }).length > 0);
-  return new Set(lacking.map(({ name }) => name));
+  return new Set([...lacking.map(({ name }) => name), ...(rejectedBy ?? [])]);
 }
 
 function within(fleet: Fleet, from: Hypervisor, reach: MigrationRules): Fleet {
@@ -270,16 +272,13 @@ function hardestFirst(a: ServerToPlace, b: ServerToPlace): number {
 }
 
 function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string {
-  const { name, size, requiredTraits = [] } = guest.server;
+  const { name, size } = guest.server;
   const targets = [...free.keys()].filter(
     (target) => isWithin(guest, zones.get(target)) && !guest.barred.has(target),
   );
-  const suitable = targets.filter((target) => !guest.unsuitable.has(target));
-  if (
-    suitable.length < targets.length &&
-    suitable.every((target) => !fits(size, free.get(target) ?? NOTHING))
-  )
-    return `no other hypervisor with ${formatList(requiredTraits)} has ${amounts(size)} free for ${name}`;
+  const roomy = targets.filter((target) => fits(size, free.get(target) ?? NOTHING));
+  if (roomy.length > 0 && roomy.every((target) => guest.unsuitable.has(target)))
+    return whyUnsuitable(guest.server, roomy);
   const narrow = guest.groups.find((g) => !targets.some((target) => admits(g, target, from)));
   if (narrow?.group.policy === 'affinity') {
     return `server group ${narrow.group.name} (affinity) ties ${name} to this hypervisor`;
@@ -295,6 +294,21 @@ function whyNowhere(guest: ServerToPlace, { free, zones, from }: Search): string
   const where =
     group === undefined ? 'no other hypervisor' : `no hypervisor allowed by server group ${group}`;
   return `${where} has ${amounts(size)} free for ${name}`;
+}
+
+/** `roomy`: the hypervisors that have enough room for the server. */
+function whyUnsuitable(server: Server, roomy: readonly string[]): string {
+  const { name, size, requiredTraits = [], extraRequest, rejectedBy } = server;
+  const { resources = {}, traits = [] } = extraRequest ?? {};
+  const forbidden = traits.flatMap((trait) => (trait.startsWith('!') ? [`no ${trait.slice(1)}`] : []));
+  const others = [...Object.keys(resources), ...forbidden];
+  if (requiredTraits.length > 0 && (rejectedBy === undefined || others.length === 0))
+    return `no other hypervisor with ${formatList(requiredTraits)} has ${amounts(size)} free for ${name}`;
+  const cause =
+    others.length > 0
+      ? `its flavor asks for ${formatList([...requiredTraits, ...others])}`
+      : 'the server is probably larger than max_unit allows there';
+  return `Placement does not offer ${formatList(roomy, 3)} for ${name}, although ${amounts(size)} would fit; ${cause}`;
 }
 
 function whyNotTogether(guests: readonly ServerToPlace[], free: ReadonlyMap<string, Resources>): string {

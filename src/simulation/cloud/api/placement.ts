@@ -12,6 +12,7 @@ import {
   type ServiceResponse,
 } from './http.ts';
 import type { Keystone } from './keystone.ts';
+import { allocationCandidates } from './placement-candidates.ts';
 
 const NEWEST_MINOR = 39;
 
@@ -35,6 +36,7 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
     ['GET', /^\/allocations\/([^/]+)$/, (_, consumer = '') => allocationsOf(consumer)],
     ['PUT', /^\/allocations\/([^/]+)$/, ({ body }, consumer = '') => book(consumer, body)],
     ['DELETE', /^\/allocations\/([^/]+)$/, (_, consumer = '') => dropAllocations(consumer)],
+    ['GET', /^\/allocation_candidates$/, ({ query }) => candidates(query)],
     // Accepts any class and trait.
     ['PUT', /^\/(?:resource_classes|traits)\/CUSTOM_[A-Z0-9_]+$/, () => ({ status: 201 })],
   ];
@@ -71,6 +73,13 @@ export function openPlacement(world: World, keystone: Keystone): ServiceHandler 
       .flat()
       .filter(({ id, name }) => asked('uuid', id) && asked('name', name));
     return ok({ resource_providers: rows.map(rowOf) });
+  }
+
+  function candidates(query: URLSearchParams): ServiceResponse {
+    const body = allocationCandidates(world, query);
+    return body
+      ? ok(body)
+      : { status: 400, body: errors(400, 'Bad Request', 'Invalid query string parameters') };
   }
 
   function makeProvider({ name, uuid, parent_provider_uuid: parent }: JsonFields): ServiceResponse {

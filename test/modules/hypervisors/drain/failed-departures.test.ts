@@ -5,63 +5,50 @@ import { type DrainPolicy, decideDrain } from '../../../../src/modules/hyperviso
 import {
   type FailedDeparture,
   stubbornAmong,
+  whyStubborn,
   withFailedDeparture,
 } from '../../../../src/modules/hypervisors/drain/failed-departures.ts';
 import type { Guest } from '../../../../src/modules/hypervisors/drain/steps/guest.ts';
 import { moveGuests } from '../../../../src/modules/hypervisors/drain/steps/move-guests.ts';
 import { rebootSettings } from '../../../../src/modules/hypervisors/reboot/steps/reboot-options.ts';
 
-it.each<[string, [from: string, run?: string][], boolean]>([
-  ['one failed drain', [['hv1', 'a']], false],
+/** Each failure is `SERVER HYPERVISOR RUN HOW`. `failed` was sent to two targets, `one-target` to one, `refused` to none. */
+it.each<[string, string[], string | undefined]>([
+  ['one failed drain', ['web hv1 a failed'], undefined],
+  ['one failed drain that was recorded twice', ['web hv1 a failed', 'web hv1 a failed'], undefined],
+  ['two failed drains', ['web hv1 a failed', 'web hv1 b failed'], 'server-keeps-failing'],
+  ['failed drains of different hypervisors', ['web hv2 a failed', 'web hv1 b failed'], undefined],
   [
-    'one failed drain that was recorded twice',
-    [
-      ['hv1', 'a'],
-      ['hv1', 'a'],
-    ],
-    false,
+    'its first failure, which follows that of another server',
+    ['db hv1 a failed', 'web hv1 b failed'],
+    undefined,
   ],
+  ['two refusals', ['web hv1 a refused', 'web hv1 b refused'], undefined],
+  ['three refusals', ['web hv1 a refused', 'web hv1 b refused', 'web hv1 c refused'], 'drain-keeps-failing'],
   [
-    'two failed drains',
-    [
-      ['hv1', 'a'],
-      ['hv1', 'b'],
-    ],
-    true,
+    'three refusals of different servers',
+    ['db hv1 a refused', 'mail hv1 b refused', 'web hv1 c refused'],
+    'drain-keeps-failing',
   ],
-  ['drains for which Nova found no target', [['hv1', 'a'], ['hv1'], ['hv1']], false],
+  ['refusals on other hypervisors', ['db hv2 a refused', 'db hv2 b refused', 'web hv1 c refused'], undefined],
+  ['two failures on the way to the only target', ['web hv1 a one-target', 'web hv1 b one-target'], undefined],
   [
-    'failed drains of different hypervisors',
-    [
-      ['hv2', 'a'],
-      ['hv1', 'b'],
-    ],
-    false,
+    'three failures on the way to the only target',
+    ['web hv1 a one-target', 'web hv1 b one-target', 'web hv1 c one-target'],
+    'drain-keeps-failing',
   ],
-  [
-    'two failed drains of a hypervisor that it has left',
-    [
-      ['hv2', 'a'],
-      ['hv2', 'b'],
-    ],
-    false,
-  ],
-])('decides whether a server is stubborn after %s', (_, drains, isStubborn) => {
-  const failed = drains
-    .map(
-      ([from, run]): FailedDeparture => ({ from, at: '', runs: run ? [run] : [], targets: ['hv8', 'hv9'] }),
-    )
-    .reduce((before, latest) => withFailedDeparture(before, latest));
+])('decides whether a server is stubborn after %s', (_, failures, code) => {
+  const known: Record<string, FailedDeparture> = {};
+  for (const failure of failures) {
+    const [id = '', from = '', run = '', how] = failure.split(' ');
+    const targets = how === 'refused' ? [] : how === 'failed' ? ['hv8', 'hv9'] : ['hv9'];
+    const runs = how === 'refused' ? [] : [run];
+    known[id] = withFailedDeparture(known, id, { from, at: '', runs, drains: [run], targets });
+  }
 
-  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv1' }], { web: failed })).toEqual(
-    isStubborn ? ['web'] : [],
-  );
-});
-
-it('does not blame a server that has only ever been sent to one target', () => {
-  const failed = { from: 'hv1', at: '', runs: ['a', 'b'], targets: ['hv2'] };
-
-  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv1' }], { web: failed })).toEqual([]);
+  expect(whyStubborn(known.web!)).toBe(code);
+  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv1' }], known)).toEqual(code ? ['web'] : []);
+  expect(stubbornAmong([{ id: 'web', hypervisor: 'hv7' }], known)).toEqual([]);
 });
 
 const COLD = { allow: { cold: true, stop: false }, owners: { ask: false } };

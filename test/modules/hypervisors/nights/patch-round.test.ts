@@ -22,7 +22,7 @@ describe('a server whose live migration always fails', () => {
   it.each([1, 2])(
     'gets a second try and then counts as blocked, with %i drains at once',
     async (hypervisors) => {
-      const site = await openWith({ parallel: { hypervisors, perZone: hypervisors } });
+      const site = await openWith({ maxWaiting: 0, parallel: { hypervisors, perZone: hypervisors } });
 
       await site.passDays(1);
 
@@ -47,18 +47,29 @@ describe('a server whose live migration always fails', () => {
     expect(new Set(tried.map(({ to }) => to)).size).toBe(4);
   });
 
-  it('is restarted after the notice period if its owner agrees', async () => {
+  it('is waited for from the same night on, and restarted after the notice period if its owner agrees', async () => {
     const site = await openWith({ owners: { ask: true, noticeHours: 24 } });
-    await site.passDays(2);
+    await site.passDays(1);
     expect(await site.why('hv1')).toMatch(/^waits: /);
     const asked = (await site.mails()).filter(({ to }) => !to.includes(OPERATOR));
     expect(asked.map(({ text }) => text)).toEqual([expect.stringContaining(STUBBORN)]);
+    const report = (await site.mails()).find(({ to }) => to.includes(OPERATOR));
+    expect(report?.text).toContain('It is now disabled and is waiting for that server.');
 
     site.world.server(STUBBORN)!.metadata['nightshift:drain'] = 'stop';
     await site.passDays(1);
 
-    expect(site.rebootNights().hv1).toBe(3);
+    expect(site.rebootNights().hv1).toBe(2);
     expect(site.world.server(STUBBORN)).toMatchObject({ host: 'hv1', vmState: 'active' });
+  });
+
+  it('is not waited for if as many hypervisors are waiting as the site allows', async () => {
+    const site = await open(smallFleet({ hypervisors: 5, gpus: [1] }), { isolatedAggregates: ['gpu'] });
+    site.faults.migrations[STUBBORN] = 'fail';
+
+    await site.passDays(1);
+
+    expect(['gpu1', 'hv1'].map((name) => site.world.named(name).disabled)).toEqual([true, false]);
   });
 
   it('is migrated cold after a notice where the site allows that', async () => {
@@ -75,11 +86,46 @@ describe('a server whose live migration always fails', () => {
   it('leads to one request for a decision if its owner never replies', async () => {
     const site = await openWith({ hosts: ['hv1'], owners: { ask: true, noticeHours: 1, deadlineDays: 0.2 } });
 
-    await site.passDays(3);
+    await site.passDays(2);
 
     expect(site.world.log.filter(({ what }) => what === 'cordoned')).toHaveLength(4);
     const requests = (await site.mails()).filter(({ subject }) => subject.includes('your decision'));
     expect(requests).toMatchObject([{ to: [OPERATOR], text: expect.stringContaining(STUBBORN) }]);
+  });
+});
+
+describe('a drain for which Nova finds no valid host', () => {
+  const requestsIn = async (site: Awaited<ReturnType<typeof open>>) =>
+    (await site.mails()).filter(({ subject }) => subject.includes('your decision'));
+
+  it('is given up after three attempts, and operators are asked once', async () => {
+    const site = await open(smallFleet(), { hosts: ['hv1'], waitDays: 0.2 });
+    site.faults.migrations['hv1-s2'] = 'no valid host';
+
+    await site.passDays(2);
+    const migrations = site.world.state.migrations.length;
+    await site.passDays(2);
+
+    const refusal = site.world.state.migrations.find(({ status }) => status === 'error')!;
+    expect(site.moves().filter(({ at }) => at > refusal.createdAt)).toEqual([]);
+    expect(site.world.state.migrations).toHaveLength(migrations);
+    expect(await site.forecast()).toMatchObject({ remaining: 1, blocked: 1, finishAt: null });
+    expect(await requestsIn(site)).toMatchObject([
+      { to: [OPERATOR], text: expect.stringMatching(/hv1-s2.*No valid host.*isolatedAggregates/s) },
+    ]);
+  });
+
+  it('stops moving servers back and forth if the free room is in an aggregate that they cannot enter', async () => {
+    const { servers, ...fleet } = smallFleet({ hypervisors: 3, each: 7, gpus: [1, 1] });
+    const site = await open({ ...fleet, servers: servers.slice(1) }, { maxWaiting: 0 });
+
+    await site.passDays(3);
+    const migrations = site.world.state.migrations.length;
+    await site.passDays(2);
+
+    expect(site.world.state.migrations).toHaveLength(migrations);
+    expect(await site.forecast()).toMatchObject({ remaining: 5, blocked: 5 });
+    expect(await requestsIn(site)).toHaveLength(3);
   });
 });
 
@@ -107,6 +153,51 @@ describe('targets', () => {
       /some hypervisors have room, but servers cannot move into or out of the isolated aggregate gpu$/,
     );
     expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
+  });
+
+  /** hv1 has a server with 16 vCPUs. The others have 8 cores and allocate 64, except for `large`. */
+  function overcommitted(large: readonly string[]) {
+    const { hypervisors, servers, ...rest } = smallFleet({ each: 1 });
+    const small = { vcpus: 8, cpuRatio: 8 };
+    return {
+      ...rest,
+      hypervisors: hypervisors.map((one) => (large.includes(one.name) ? one : { ...one, ...small })),
+      servers: servers.with(0, { ...servers[0]!, vcpus: 16 }),
+    };
+  }
+
+  it('must be allocation candidates in Placement, or nothing is disabled', async () => {
+    const site = await open(overcommitted(['hv1']), { hosts: ['hv1'] });
+
+    await site.passDays(1);
+
+    expect(await site.why('hv1')).toMatch(/Placement does not offer hv2, hv3 and hv4 for hv1-s1.*max_unit/);
+    expect(site.world.log.filter(({ what }) => what === 'cordoned')).toEqual([]);
+  });
+
+  it.each([1, 2])(
+    'are chosen among the allocation candidates, with %i drains at once',
+    async (hypervisors) => {
+      const parallel = { hypervisors, perZone: hypervisors };
+      const site = await open(overcommitted(['hv1', 'hv4']), { hosts: ['hv1', 'hv2'], parallel });
+
+      await site.passDays(1);
+
+      const tried = site.world.state.migrations.filter(({ server }) => server === 'hv1-s1');
+      expect(tried).toMatchObject([{ wanted: 'hv4', status: 'completed' }]);
+    },
+  );
+
+  it('with an older CPU are refused by Nova if the campaign ignores CPUs', async () => {
+    const { hypervisors, ...rest } = smallFleet({ each: 1 });
+    const cpuOf = (name: string) => ['HW_CPU_X86_AVX2', ...(name === 'hv1' ? ['HW_CPU_X86_AVX512F'] : [])];
+    const fleet = { ...rest, hypervisors: hypervisors.map((one) => ({ ...one, cpu: cpuOf(one.name) })) };
+    const site = await open(fleet, { hosts: ['hv1', 'hv2'], cpuDirection: false });
+
+    await site.passDays(1);
+
+    expect(site.rebootNights()).toEqual({ hv2: 1 });
+    expect(await site.why('hv1')).toContain('Unacceptable CPU info');
   });
 
   it('must have the traits that a flavor requires', async () => {

@@ -590,3 +590,21 @@ it('no error contains a token or the password', async () => {
   expect(openstack.keystone.tokens).toContain('token-1');
   expect(`${error.stack} ${JSON.stringify(error)}`).not.toMatch(/token-1|secret/);
 });
+
+describe('allocation candidates', () => {
+  const shapes = [{ size: { vcpus: 1, ramMb: 2048, diskGb: 0 } }];
+
+  it('are unknown if the policy forbids the question', async () => {
+    expect(await cloud.candidates(shapes)).toEqual([undefined]);
+  });
+
+  it.each([
+    ['1.28', undefined],
+    ['1.29', []],
+  ])('at microversion %s of Placement are %j if it offers none', async (version, names) => {
+    openstack.placement.maxMicroversion = version;
+    openstack.placement.candidates = { status: 200, body: { allocation_requests: [] } };
+
+    expect(await cloud.candidates(shapes)).toEqual([names]);
+  });
+});

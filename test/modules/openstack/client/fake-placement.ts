@@ -7,6 +7,8 @@ export interface Placement {
   /** Allocations by uuid of the provider and of the consumer. */
   readonly booked: Map<string, Record<string, { resources: Record<string, number> }>>;
   maxMicroversion: string;
+  /** The answer to every question about allocation candidates. */
+  candidates: Reply;
   versions(): Reply;
   answer(asked: Asked): Reply;
 }
@@ -23,6 +25,10 @@ export function fakePlacement(): Placement {
     providers,
     booked: new Map([[hv01, sample('allocations').allocations]]),
     maxMicroversion: '1.39',
+    candidates: {
+      status: 403,
+      body: { errors: [{ status: 403, title: 'Forbidden', detail: 'placement:allocation_candidates:list' }] },
+    },
     versions: () => ({
       status: 200,
       body: { versions: [{ id: 'v1.0', min_version: '1.0', max_version: placement.maxMicroversion }] },
@@ -34,6 +40,7 @@ export function fakePlacement(): Placement {
   function answer({ path, query }: Asked): Reply {
     const [, list, id = '', what] = path.split('/');
     if (list === 'allocations') return { status: 200, body: { allocations: allocationsOf(id) } };
+    if (list === 'allocation_candidates') return placement.candidates;
     if (id === '') return { status: 200, body: { resource_providers: find(query) } };
     const provider = providers.find(({ uuid }) => uuid === id);
     if (provider === undefined) return notFound;

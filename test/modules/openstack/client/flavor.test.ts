@@ -1,7 +1,7 @@
 /** Flavors: the size of a server on its hypervisor, and whether it can be migrated. */
 
 import { describe, expect, it } from 'vitest';
-import { Flavor, sizeOf } from '../../../../src/modules/openstack/client/flavor.ts';
+import { extraRequestOf, Flavor, sizeOf } from '../../../../src/modules/openstack/client/flavor.ts';
 import { obstaclesOf } from '../../../../src/modules/openstack/client/migration-obstacles.ts';
 
 const small = { vcpus: 1, ram: 2048, disk: 10, ephemeral: 0, swap: 0 };
@@ -73,4 +73,15 @@ describe('the eight CPUs of a server', () => {
 
     expect(size).toEqual({ vcpus, pcpus, ramMb: 2048, diskGb: 10 });
   });
+});
+
+it.each([
+  [{ 'resources:VCPU': '2', 'resources:CUSTOM_NONE': '0', 'hw:cpu_policy': 'shared' }, undefined],
+  [{ 'resources1:VGPU': '1', 'trait1:CUSTOM_A100': 'required' }, undefined],
+  [
+    { 'resources:CUSTOM_LICENCE': '2', 'trait:CUSTOM_SSD': 'required', 'trait:CUSTOM_OLD': 'forbidden' },
+    { resources: { CUSTOM_LICENCE: 2 }, traits: ['!CUSTOM_OLD', 'CUSTOM_SSD'] },
+  ],
+])('reads what a flavor with %j asks of Placement besides its size', (extra_specs, request) => {
+  expect(extraRequestOf(Flavor.parse({ ...small, extra_specs }))).toEqual(request);
 });

@@ -2,6 +2,7 @@
 
 import { whyNotNow } from '../../../../common/time/window.ts';
 import type { StepScope } from '../../../../context.ts';
+import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { readLastResorts } from '../../drain/steps/record-arrivals.ts';
 import { WAITS } from '../../drain/steps/wait-for-servers.ts';
@@ -85,7 +86,6 @@ export async function chooseNext(
   const since = budgetStart(window, scope.now()).getTime();
   const pending = [...stillPending(night), ...ctx.options.avoid];
   const state = {
-    fleet,
     underWay: running.flatMap(({ drain }) => drain ?? []),
     failed: night.outcomes.flatMap(({ name, verdict }) => (verdict === 'failed' ? [name] : [])),
     attempted: Object.entries(holds.records).flatMap(([name, { at }]) =>
@@ -94,7 +94,27 @@ export async function chooseNext(
     pending: new Set(pending),
     lastResorts: await readLastResorts(scope, pending),
   };
-  return nextDrain([head, ...rest], state, parallelRulesOf(ctx, night.plan.stubborn));
+  const rules = parallelRulesOf(ctx, night.plan.stubborn);
+  return chooseWithCandidates(ctx, fleet, (known) =>
+    nextDrain([head, ...rest], { ...state, fleet: known }, rules),
+  );
+}
+
+/** Asks Placement only about the servers of the chosen hypervisor, and chooses again if the answer rules out targets. */
+async function chooseWithCandidates(
+  { cloud }: Campaign,
+  read: Fleet,
+  choose: (fleet: Fleet) => NextDrain,
+): Promise<NextDrain> {
+  const asked = new Set<string>();
+  for (let fleet = read; ; ) {
+    const next = choose(fleet);
+    if (next.is !== 'parallel' || asked.has(next.name)) return next;
+    asked.add(next.name);
+    const known = await withCandidates(cloud, fleet, ({ hypervisor }) => hypervisor === next.name);
+    if (known === fleet) return next;
+    fleet = known;
+  }
 }
 
 /** A hypervisor that a run outside this campaign is draining or rebooting. Where its servers go is unknown. */

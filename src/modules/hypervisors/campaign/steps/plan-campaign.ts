@@ -2,6 +2,8 @@
 
 import type { Context, StepScope } from '../../../../context.ts';
 import type { Measured } from '../../../openstack/fleet/bandwidth.ts';
+import { withCandidates } from '../../../openstack/fleet/candidates.ts';
+import type { Server } from '../../../openstack/fleet/cloud.ts';
 import type { Life } from '../../../openstack/fleet/server-lifetimes.ts';
 import { stubbornAmong } from '../../drain/failed-departures.ts';
 import { roomRules } from '../../drain/steps/capacity-options.ts';
@@ -30,7 +32,7 @@ import { admissionOf, type Campaign, type CampaignSite, ruleOf } from './campaig
 import { readReservations } from './keep-empty.ts';
 import { readExclusions } from './read-exclusions.ts';
 
-const PLANNER = import.meta.resolve('../reboot-order.ts');
+export const PLANNER = import.meta.resolve('../reboot-order.ts');
 
 /** `stopped` says why nothing of the plan is started, or is null. `idle` lists claims that match no hypervisor. */
 export type CampaignPlan = RebootPlan &
@@ -106,7 +108,8 @@ export async function readQuestion(
   // An unarmed job still shows what it would do.
   const armed = ctx.acting || site.armed !== false ? site.armed : true;
   const holds = await readExclusions(site, scope, ruleOf(site));
-  const fleet = await ctx.cloud.fleet();
+  const needsReboot = ({ hypervisor }: Server): boolean => needs[hypervisor]?.need === 'yes';
+  const fleet = await withCandidates(ctx.cloud, await ctx.cloud.fleet(), needsReboot);
   const ended = await endedRuns(scope, fleet);
   const waiting: Record<string, KnownWait> = {};
   for (const [name, wait] of await table(WAITS).all<KnownWait>())

@@ -26,6 +26,7 @@ import type { CampaignPlan } from './plan-campaign.ts';
 import { retryDrains, retryRemaining } from './retry-drains.ts';
 import { ParallelCampaign } from './run-parallel.ts';
 import { holdUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts';
+import { waitForStubborn } from './wait-for-stubborn.ts';
 
 /**
  * Each hypervisor gets its own run. Reports and mails the result. Throws when a hypervisor was left disabled for a
@@ -95,6 +96,7 @@ async function runBatches(
     if (isParallel) stop ??= await new ParallelCampaign(ctx, night).run(together.flat());
     stop ??= await retryRemaining(ctx, night);
     stop ??= await startWaits(ctx, night, { waits: last, turns });
+    await waitForStubborn(ctx, night, stop);
     return stop ?? {};
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, cancelled: true, error };

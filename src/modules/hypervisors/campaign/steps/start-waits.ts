@@ -1,4 +1,5 @@
 /** Starts the runs that wait for servers that cannot be moved, and reports those that were not started. */
+import { runKeyOf } from '../campaign-progress.ts';
 import type { HeldHypervisor, PlannedWait, RebootPlan } from '../reboot-plan.ts';
 import type { CampaignNight, CampaignStop } from './campaign-night.ts';
 import { type Campaign, childFor } from './campaign-options.ts';
@@ -15,7 +16,8 @@ export async function startWaits(
 ): Promise<CampaignStop | undefined> {
   for (const { name, why, run } of waits) {
     if (run !== undefined) continue;
-    const { admitted, refusal } = await checkBeforeStart(ctx, night, [{ name, why }], (_, held) =>
+    const candidate = { name, why, label: runKeyOf(night, name) };
+    const { admitted, refusal } = await checkBeforeStart(ctx, night, [candidate], (_, held) =>
       turns.set(name, held),
     );
     if (refusal !== undefined) return stopFor(refusal);

@@ -4,6 +4,7 @@ import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
 import { serverName } from '../../../../common/names.ts';
 import type { Context } from '../../../../context.ts';
+import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type RoomQuestion } from '../../../openstack/fleet/find-room.ts';
 import { whyMustWait } from '../cluster-members.ts';
@@ -101,7 +102,7 @@ async function chooseTargets(
   { from, settings, failing = [] }: Source,
 ): Promise<ReadonlyMap<string, string>> {
   if (settings.avoid.length + failing.length === 0 || ids.length === 0) return new Map();
-  const fleet = await cloud.fleet();
+  const fleet = await withCandidates(cloud, await cloud.fleet(), ({ id }) => ids.includes(id));
   const soon = soonDrained(fleet, settings.avoid);
   if (soon.length + failing.length === 0) return new Map();
   const once = placesFor(fleet, ids, { from, not: [...soon, ...failing], reach: settings });
@@ -121,7 +122,7 @@ export async function chooseAnother(
   { guest: { id }, from, settings }: GuestMove,
   { tried, failing = [] }: Pick<Source, 'failing'> & { readonly tried: readonly string[] },
 ): Promise<string | undefined> {
-  const fleet = await cloud.fleet();
+  const fleet = await withCandidates(cloud, await cloud.fleet(), (server) => server.id === id);
   const soon = soonDrained(fleet, settings.avoid);
   const place = (not: readonly string[]) => placesFor(fleet, [id], { from, not, reach: settings }).get(id);
   const barred = [...tried, ...outOfReach(fleet, from, settings)];

@@ -7,7 +7,7 @@ import {
   type FailedDeparture,
   type FailedDepartures,
   isRecent,
-  isStubborn,
+  whyStubborn,
   withFailedDeparture,
 } from '../failed-departures.ts';
 import { type Guest, type GuestMove, migrationsSince } from './guest.ts';
@@ -30,24 +30,25 @@ export async function recordFailedDeparture(
 ): Promise<Obstacle> {
   const stubborn = await tryStep(() =>
     ctx.step(`remember the server after ${key}`, { effect: 'read' }, async (scope) => {
-      const failed = withFailedDeparture((await readFailedDepartures(scope))[guest.id], {
+      const failed = withFailedDeparture(await readFailedDepartures(scope), guest.id, {
         from,
         at: scope.now().toISOString(),
         runs: code === 'migration-failed' ? [ctx.runId] : [],
+        drains: [ctx.runId],
         targets: (await migrationsSince(ctx, guest)).flatMap(({ to }) => to ?? []),
       });
       scope.table(FAILED_DEPARTURES).set(guest.id, failed);
-      return isStubborn(failed);
+      return whyStubborn(failed) ?? null;
     }),
   );
-  if (!stubborn.ok || !stubborn.value) return { why, code };
-  const consequence = `this has happened before, so campaigns now treat ${serverName(guest)} as a server that cannot be moved`;
-  return { why: `${why}; ${consequence}`, code };
+  if (!stubborn.ok || stubborn.value === null) return { why, code };
+  const consequence = `this is not the first failed drain of ${from}, so campaigns now treat ${serverName(guest)} as a server that cannot be moved`;
+  return { why: `${why}; ${consequence}`, code: stubborn.value };
 }
 
 /**
- * The running guests of a hypervisor, each with the targets that it did not reach in earlier drains. Deletes the
- * records of servers that no longer run there, and those that are too old.
+ * The running guests of a hypervisor, each with the targets that it did not reach in earlier drains if it is to be
+ * migrated again. Deletes the records of servers that no longer run there, and those that are too old.
  */
 export async function withFailedTargets(
   { table, now }: Scope,
@@ -62,7 +63,7 @@ export async function withFailedTargets(
     else targets.set(id, failed.targets);
   }
   return guests.map((guest) => {
-    const failedTo = targets.get(guest.id);
+    const failedTo = guest.by === 'stop' ? undefined : targets.get(guest.id);
     return failedTo === undefined ? guest : { ...guest, failedTo };
   });
 }

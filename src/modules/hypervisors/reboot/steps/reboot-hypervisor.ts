@@ -25,7 +25,7 @@ import { type EmptyRebootOutcome, type EmptyRebootSettings, rebootEmptyHost } fr
 import { type Before, type LookSettings, type Recheck, recheck, whyChanged } from './recheck.ts';
 import { recordFutileReboot } from './record-futile-reboot.ts';
 import { recordOutcome, toRebootRecord } from './record-outcome.ts';
-import { reportVainWait } from './report-vain-wait.ts';
+import { requestDecision } from './request-decision.ts';
 import {
   abandonDrain,
   abortAndEnable,
@@ -162,7 +162,7 @@ async function giveUpWait(
   if (ended.verdict !== 'given back' || before === undefined) return ended;
   if (code === 'no-reboot-needed') return { ...ended, verdict: 'skipped' };
   await recordOutcome(ctx, name, toRebootRecord(ended, before));
-  if (code === 'waited-in-vain') await reportVainWait(ctx, name, { why, bootId: before.bootId });
+  await requestDecision(ctx, name, { why, code, bootId: before.bootId });
   return ended;
 }
 
@@ -176,6 +176,7 @@ async function empty(
   expectBackInWindow(ctx, name);
   const ended = await drainAndReboot(ctx, name, before, agreed);
   await recordOutcome(ctx, name, toRebootRecord(ended, { ...before, next: ended.kernel ?? before.next }));
+  await requestDecision(ctx, name, { why: ended.why, code: ended.code, bootId: before.bootId });
   return ended;
 }
 

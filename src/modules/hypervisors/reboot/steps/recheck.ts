@@ -2,6 +2,7 @@
 
 import type { Clients, Context, StepScope } from '../../../../context.ts';
 import type { Measured } from '../../../openstack/fleet/bandwidth.ts';
+import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { type Exclusions, whyAllStopped } from '../../campaign/exclusions.ts';
 import { predictSeconds } from '../../campaign/prediction.ts';
@@ -168,7 +169,7 @@ export async function planOne(
   const measured = Object.fromEntries(await scope.table(BANDWIDTH).all<Measured>());
   const servers = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
   return planReboots({
-    fleet,
+    fleet: await withCandidates(ctx.cloud, fleet, ({ hypervisor }) => hypervisor === name),
     needs: { [name]: need },
     armed,
     limit: 1,

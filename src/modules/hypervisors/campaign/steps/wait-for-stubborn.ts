@@ -1,0 +1,47 @@
+/** Starts waiting for the servers that turned out to be stubborn in this run, so that their owners are asked a day sooner. */
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import { isStubbornCode } from '../../probe/obstacle.ts';
+import { stillPending } from '../campaign-progress.ts';
+import { whyNoMoreDrains } from '../failed-drains.ts';
+import { planReboots } from '../reboot-order.ts';
+import type { CampaignNight, CampaignStop } from './campaign-night.ts';
+import type { Campaign } from './campaign-options.ts';
+import { type CampaignPlan, PLANNER, readQuestion } from './plan-campaign.ts';
+import { startWaits, type WaitTurns } from './start-waits.ts';
+
+/**
+ * For the end of a run. `stop` says why the run has ended early, if it has; a wait then starts only if the remaining
+ * drains do not need its room. The next run plans every wait that is not started here.
+ */
+export async function waitForStubborn(
+  ctx: Campaign,
+  night: CampaignNight & { readonly plan: CampaignPlan },
+  stop: CampaignStop | undefined,
+): Promise<void> {
+  const { plan, outcomes } = night;
+  const blocked = new Set(outcomes.flatMap(({ name, code }) => (isStubbornCode(code) ? [name] : [])));
+  const maxWaiting = ctx.options.maxWaiting - plan.waits.length;
+  const isCloudAtFault =
+    stop?.red || stop?.broken || whyNoMoreDrains({ outcomes, order: plan.order }, ctx.options.maxGivenBack);
+  if (blocked.size === 0 || maxWaiting <= 0 || isCloudAtFault) return;
+
+  const open = new Set(stillPending(night)).difference(new Set(plan.waits.map(({ name }) => name)));
+  const needs = Object.fromEntries(Object.entries(plan.needs).filter(([name]) => open.has(name)));
+  const planned = await tryStep(() =>
+    ctx.step('plan the waits for stubborn servers', { effect: 'read' }, async (scope) => {
+      const question = { ...(await readQuestion(ctx, scope, { site: ctx, needs })), maxWaiting };
+      const { waits, stubborn = [] } = await scope.compute(PLANNER, planReboots, question);
+      const due = waits.filter(({ name, startsFirst }) => blocked.has(name) && (startsFirst || !stop));
+      return { waits: due, stubborn };
+    }),
+  );
+  if (!planned.ok) return;
+  const turns: WaitTurns = new Map();
+  await startWaits(
+    ctx,
+    { ...night, plan: { ...plan, ...planned.value } },
+    { waits: planned.value.waits, turns },
+  );
+  for (const [index, outcome] of outcomes.entries())
+    if (turns.get(outcome.name) === null) outcomes[index] = { ...outcome, isWaiting: true };
+}

@@ -1,0 +1,81 @@
+/** The mails that ask operators to decide about a hypervisor that campaigns cannot empty. */
+import { MOST_DRAINS } from './failed-departures.ts';
+
+export interface BlockedHypervisor {
+  readonly hypervisor: string;
+  /** How the wait or the latest drain ended. */
+  readonly why: string;
+  readonly run: string;
+  readonly asksOwners: boolean;
+}
+
+export interface DecisionMail {
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** Its servers have neither ended, nor have their owners agreed to a restart. */
+export function vainWaitMail(blocked: BlockedHypervisor): DecisionMail {
+  const { hypervisor, why, asksOwners } = blocked;
+  const remedy = asksOwners
+    ? [
+        '- If you may decide for the owners, allow a restart of each server. The next wait then',
+        '  stops it after the notice period, reboots the hypervisor and starts the server again:',
+        '      openstack server set --property nightshift:drain=stop SERVER',
+      ]
+    : [
+        '- Let Nightshift ask the owners to agree to a restart (option owners: { ask: true }),',
+        '  or let it wait longer (option waitDays).',
+      ];
+  return mailOf(blocked, [
+    `${hypervisor} still needs a reboot, because it has servers that cannot be moved.`,
+    'Nightshift has stopped waiting for them and has returned the hypervisor to service:',
+    '',
+    `  ${why}`,
+    '',
+    'Please choose one of these:',
+    '',
+    '- Shut the servers down or migrate them yourself. The next campaign then reboots the hypervisor.',
+    ...remedy,
+    `- Leave the hypervisor out for now; see: nightshift claim --help`,
+    '',
+    'If you do nothing, later campaigns will disable the hypervisor and wait again.',
+  ]);
+}
+
+/** Its drains keep failing, and the cause is not one particular server. */
+export function failingDrainsMail(blocked: BlockedHypervisor): DecisionMail {
+  const { hypervisor, why, asksOwners } = blocked;
+  const ask = asksOwners ? ', or for its owner to agree to a restart' : '';
+  return mailOf(blocked, [
+    `${hypervisor} still needs a reboot, but ${MOST_DRAINS} attempts to drain it have failed.`,
+    'Campaigns have stopped trying, so that no more servers are moved in vain. The last attempt ended like this:',
+    '',
+    `  ${why}`,
+    '',
+    'Please choose one of these:',
+    '',
+    '- Fix the cause. If Nova found no valid host, the log of nova-scheduler names the filter that',
+    '  removed the last one. Make room on a hypervisor that can take the server. If the free room is',
+    '  in an aggregate or a cell that the server cannot use, set the option isolatedAggregates or',
+    `  cellPrefixes. Then cancel the run that is waiting for ${hypervisor}, if there is one, and try again:`,
+    `      nightshift run reboot-hypervisor --option hypervisor=${hypervisor} --go`,
+    '- Shut the server down or migrate it yourself. The next campaign then drains the hypervisor.',
+    '- Leave the hypervisor out for now; see: nightshift claim --help',
+    '',
+    `If you do nothing, campaigns may disable the hypervisor and wait for the server to be deleted${ask}.`,
+  ]);
+}
+
+function mailOf({ hypervisor, run }: BlockedHypervisor, body: readonly string[]): DecisionMail {
+  const lines = [
+    ...body,
+    'You will not get this mail again until it has been rebooted.',
+    '',
+    `Details: nightshift show ${run}`,
+  ];
+  return {
+    subject: `[nightshift] ${hypervisor} is blocked and needs your decision`,
+    text: `${lines.join('\n')}\n`,
+  };
+}

@@ -1,0 +1,46 @@
+/** Tells operators what they can do about a hypervisor that campaigns cannot empty. */
+import type { Context } from '../../../../context.ts';
+import { tryStep } from '../../../../core/steps/try-step.ts';
+import {
+  type BlockedHypervisor,
+  type DecisionMail,
+  failingDrainsMail,
+  vainWaitMail,
+} from '../../drain/decision-mails.ts';
+import type { OwnerSettings } from '../../drain/steps/owner-options.ts';
+import type { Obstacle, ObstacleCode } from '../../probe/obstacle.ts';
+
+/** The table: hypervisor → the id of the boot in which operators were told. */
+const DECISION_REQUESTS = 'vain-waits';
+
+interface DecisionRequest {
+  /** Part of the key of the step. */
+  readonly about: string;
+  readonly mailOf: (blocked: BlockedHypervisor) => DecisionMail;
+}
+
+const REQUESTS: Partial<Record<ObstacleCode, DecisionRequest>> = {
+  'waited-in-vain': { about: 'the wait for', mailOf: vainWaitMail },
+  'drain-keeps-failing': { about: 'the drains of', mailOf: failingDrainsMail },
+};
+
+/** Does nothing unless the obstacle needs a decision. Sends one mail until the hypervisor has booted again. */
+export async function requestDecision(
+  ctx: Context<OwnerSettings>,
+  name: string,
+  { why, code, bootId }: Obstacle & { readonly bootId: string },
+): Promise<void> {
+  const request = code && REQUESTS[code];
+  if (request === undefined) return;
+  const options = { effect: 'idempotent', added: true } as const;
+  await tryStep(() =>
+    ctx.step(`tell operators about ${request.about} ${name}`, options, async (scope) => {
+      const told = scope.table(DECISION_REQUESTS);
+      if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
+      if ((await told.get(name)) === bootId) return scope.skipped('they have already been told');
+      told.set(name, bootId);
+      const facts = { hypervisor: name, why, run: ctx.runId, asksOwners: ctx.options.owners?.ask === true };
+      scope.mail(`decision about ${name}`, { to: ctx.operators, ...request.mailOf(facts) });
+    }),
+  );
+}

@@ -1,0 +1,62 @@
+/** Placement's `GET /allocation_candidates`, for the unnumbered request group. */
+import { PCPU } from '../../../modules/openstack/fleet/resources.ts';
+import { childrenOf } from '../child-providers.ts';
+import { capacityOf } from '../scheduler.ts';
+import type { ChildProvider, SimulatedHypervisor } from '../state.ts';
+import type { World } from '../world.ts';
+
+interface Provider {
+  readonly id: string;
+  readonly traits: readonly string[];
+  /** The largest allocation that it would accept now, by resource class. */
+  readonly most: Readonly<Record<string, number | undefined>>;
+}
+
+const FIELDS = { VCPU: 'vcpus', [PCPU]: 'pcpus', MEMORY_MB: 'ramMb', DISK_GB: 'diskGb' } as const;
+
+/**
+ * The body of the response; undefined if the query is invalid. It has one candidate for each hypervisor, where Placement
+ * lists every combination of providers, and no summaries.
+ */
+export function allocationCandidates(world: World, query: URLSearchParams): object | undefined {
+  const parts = (query.get('resources') ?? '').split(',').map((part) => part.split(':'));
+  const amounts = parts.map(([name = '', amount]) => [name, Number(amount)] as const);
+  const traits = query.get('required')?.split(',') ?? [];
+  if (!amounts.every(([, amount]) => amount > 0) || traits.includes('')) return undefined;
+  const required = traits.filter((trait) => !trait.startsWith('!'));
+
+  const requests = Object.values(world.state.hypervisors).flatMap((hypervisor) => {
+    const tree = [asRoot(world, hypervisor), ...childrenOf(world, hypervisor).map(asChild)];
+    const allowed = tree.filter((one) => !one.traits.some((trait) => traits.includes(`!${trait}`)));
+    const chosen = amounts.map(([name, amount]) => allowed.find(({ most }) => amount <= (most[name] ?? 0)));
+    if (!chosen.every((one) => one !== undefined)) return [];
+    // Only the traits of providers that supply resources count.
+    if (!required.every((trait) => chosen.some((one) => one.traits.includes(trait)))) return [];
+    const shares = [...Map.groupBy(amounts, (_, index) => chosen[index]!.id)];
+    const allocations = shares.map(([id, share]) => [id, { resources: Object.fromEntries(share) }] as const);
+    return [{ allocations: Object.fromEntries(allocations) }];
+  });
+  return { allocation_requests: requests, provider_summaries: {} };
+}
+
+function asRoot(world: World, hypervisor: SimulatedHypervisor): Provider {
+  const { id, host, stock, traits, disabled } = hypervisor;
+  const [capacity, used] = [capacityOf(hypervisor), world.used(host)];
+  const most = Object.entries(FIELDS).map(
+    ([name, field]) =>
+      [name, Math.min(stock[field] ?? 0, (capacity[field] ?? 0) - (used[field] ?? 0))] as const,
+  );
+  return {
+    id,
+    traits: disabled ? [...traits, 'COMPUTE_STATUS_DISABLED'] : traits,
+    most: Object.fromEntries(most),
+  };
+}
+
+function asChild({ id, traits, inventories, allocations }: ChildProvider): Provider {
+  const most = Object.entries(inventories).map(([name, { total, reserved, allocation_ratio: ratio }]) => {
+    const used = Object.values(allocations).reduce((sum, resources) => sum + (resources[name] ?? 0), 0);
+    return [name, Math.floor((total - reserved) * ratio) - used] as const;
+  });
+  return { id, traits, most: Object.fromEntries(most) };
+}

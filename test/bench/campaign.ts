@@ -3,7 +3,7 @@
  * time, of whole patch rounds and their rehearsal, and of the start time of a large simulated cloud.
  *
  *   node test/bench/campaign.ts [--json] [--only simulator | sequential | parallel | rounds | rehearsal]
- *     [--hypervisors 200] [--servers 2000] [--large] [--rounds 10] [--seed 1001] [--settings JSON]
+ *     [--hypervisors 200] [--servers 2000] [--large] [--rounds 10] [--seed 2001] [--settings JSON]
  *
  * `--large` adds a cloud of 10,000 hypervisors. Rounds use the seeds from `--seed` on, and the recommended options unless
  * `--settings` gives others. Exit codes: 0 all targets are met, 1 one is missed.
@@ -21,7 +21,7 @@ const { values } = parseArgs({
     only: { type: 'string' },
     large: { type: 'boolean', default: false },
     rounds: { type: 'string', default: sized({ full: '10', tiny: '1' }) },
-    seed: { type: 'string', default: '1001' },
+    seed: { type: 'string', default: '2001' },
     settings: { type: 'string' },
     hypervisors: { type: 'string', default: sized({ full: '200', tiny: '6' }) },
     servers: { type: 'string', default: sized({ full: '2000', tiny: '12' }) },

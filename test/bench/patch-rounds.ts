@@ -3,7 +3,7 @@ import { DAY_MS, HOUR_MS } from '../../src/common/time/duration.ts';
 import type { Json } from '../../src/core/engine/job.ts';
 import { ParallelSchema } from '../../src/modules/hypervisors/drain/parallel-limits.ts';
 import { faultRules } from '../../src/simulation/rehearse/faults.ts';
-import { recommend } from '../../src/simulation/rehearse/recommend.ts';
+import { candidatesFor, recommend } from '../../src/simulation/rehearse/recommend.ts';
 import { type RehearsalOptions, rehearse } from '../../src/simulation/rehearse/rehearse.ts';
 import { simulateOperator } from '../../src/simulation/rehearse/simulated-operator.ts';
 import { readSite, withCampaignOptions } from '../../src/simulation/rehearse/site.ts';
@@ -37,6 +37,7 @@ export async function measureRounds(
     maxWaiting: size,
     owners: { ask: true },
   };
+  console.error(JSON.stringify(settings));
   const rounds: Awaited<ReturnType<typeof playRound>>[] = [];
   for (const seed of seeds) {
     rounds.push(await playRound({ size, seed, settings }));
@@ -159,13 +160,17 @@ async function measureSilentOwners(seed: number, settings: Options): Promise<Fig
   }
 }
 
-/** The CPU time of this process for one rehearsal with the usual faults. That of its Redis is not included. */
+/**
+ * The CPU time of this process for one rehearsal with the usual faults, and with the boldest settings that
+ * `rehearse --recommend` tries. That of its Redis is not included.
+ */
 export async function measureRehearsedRound(
   size: number,
   seed: number,
   mostSeconds: number,
 ): Promise<Figure> {
-  const options = await rehearsalOf(size, seed, { limit: size });
+  const boldest = candidatesFor(fullFleet({ seed, size }), {}).at(-1);
+  const options = await rehearsalOf(size, seed, { ...boldest, maxWaiting: 0 });
   const before = process.cpuUsage();
   const { nights, left } = await rehearse({ ...options, faults: faultRules('usual') });
   const { user, system } = process.cpuUsage(before);

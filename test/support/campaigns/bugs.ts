@@ -7,9 +7,9 @@ import type { nextDrain } from '../../../src/modules/hypervisors/campaign/parall
 type Edit = readonly [file: string, correct: string, wrong: string];
 
 const ROOT = join(import.meta.dirname, '../../..');
-const SCHEDULER = 'reboot/parallel-scheduler.ts';
-const PLANNER = 'reboot/parallel-assignment.ts';
-const ROOM = 'fleet/find-room.ts';
+const SCHEDULER = 'hypervisors/campaign/parallel/parallel-scheduler.ts';
+const PLANNER = 'hypervisors/campaign/parallel/parallel-assignment.ts';
+const ROOM = 'openstack/fleet/find-room.ts';
 
 export const WITHOUT_CHECKER: Edit = [SCHEDULER, 'objections.length === 0', 'true'];
 
@@ -39,7 +39,7 @@ export const BUGS: readonly (readonly [bug: string, rule: string, edit: Edit])[]
   [
     'the uplink of the target is ignored',
     'uplink',
-    ['drain/parallel-limits.ts', 'symmetricDifference', 'difference'],
+    ['hypervisors/drain/parallel-limits.ts', 'symmetricDifference', 'difference'],
   ],
   [
     'anti-affinity allows one more',

@@ -83,7 +83,8 @@ export class ProjectedLoad {
         const emptier = free.ramMb - (best?.free.ramMb ?? 0);
         const winsTie = rank === Infinity ? emptier > 0 : emptier < 0;
         const isBetter = best === undefined || rank < best.rank || (rank === best.rank && winsTie);
-        if (isBetter && missingTraits(guest, { from, to: host.hypervisor }).length === 0) best = other;
+        if (!isBetter || guest.rejectedBy?.includes(host.hypervisor.name)) continue;
+        if (missingTraits(guest, { from, to: host.hypervisor }).length === 0) best = other;
       }
       if (best === undefined) continue;
       best.free = minus(best.free, guest.size);

@@ -40,6 +40,11 @@ export function canMigrateTo(
   );
 }
 
+/** Whether `host` has a CPU feature that `other` lacks, so that its guests cannot be live-migrated there. */
+export function hasNewerCpu(host: HostTraits, other: HostTraits, { cpuDirection }: MigrationRules): boolean {
+  return cpuDirection && lackedBy(host, other).length > 0;
+}
+
 /** Why guests of `from` cannot move to these hypervisors although they have room. Completes "…, but". */
 export function whyIncompatible(
   from: HostTraits,

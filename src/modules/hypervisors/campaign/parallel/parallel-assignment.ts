@@ -3,6 +3,7 @@ import { serverName } from '../../../../common/names.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
+import { canMigrateTo, cpuOf, hasNewerCpu } from '../../../openstack/fleet/migration-compatibility.ts';
 import { plus } from '../../../openstack/fleet/resources.ts';
 import { decideDrain, needsDeviceElsewhere } from '../../drain/drain-policy.ts';
 import { linksBetween } from '../../drain/parallel-limits.ts';
@@ -20,16 +21,17 @@ interface Commitments {
   readonly load: ReadonlyMap<string, number>;
 }
 
-type Planning = Commitments & ParallelRules & Pick<ParallelState, 'pending' | 'lastResorts' | 'underWay'>;
+type Planning = Commitments & ParallelRules & Pick<ParallelState, 'pending' | 'lastResorts' | 'underWay'> & { readonly queue: readonly string[] };
 
-/** Returns a function that proposes the drain of a hypervisor, or says why it cannot start now. */
+/** Returns a function that proposes the drain of a hypervisor in `queue`, or says why it cannot start now. */
 export function drainPlanner(
+  queue: readonly string[],
   state: ParallelState,
   rules: ParallelRules,
 ): (name: string) => AssignedDrain | string {
   let planning: Planning | undefined;
   return (name) => {
-    planning ??= { ...commitmentsOf(state, rules), ...rules, ...state };
+    planning ??= { ...commitmentsOf(state, rules), ...rules, ...state, queue };
     return propose(name, planning);
   };
 }
@@ -50,17 +52,24 @@ function commitmentsOf({ fleet, underWay }: ParallelState, rules: ParallelRules)
     arriving.push(moved);
     return moved;
   });
-  const byTarget = Map.groupBy(arriving, ({ hypervisor }) => hypervisor);
-  const hypervisors = fleet.hypervisors.map((host) => {
-    if (drains.has(host.name)) return { ...host, disabled: 'under way' };
-    // Placement may already count a running migration. Counting it twice errs on the safe side.
-    const sizes = byTarget.get(host.name)?.map(({ size }) => size);
-    return sizes === undefined ? host : { ...host, used: sizes.reduce(plus, host.used) };
-  });
+  // Placement may already count a running migration. Counting it twice errs on the safe side.
+  const hypervisors = withArrivals(fleet.hypervisors, arriving).map((host) =>
+    drains.has(host.name) ? { ...host, disabled: 'under way' } : host,
+  );
+  const targets = new Set(arriving.map(({ hypervisor }) => hypervisor));
   const load = new Map<string, number>();
   for (const { links, atOnce } of moving)
     for (const link of links) load.set(link, (load.get(link) ?? 0) + atOnce);
-  return { after: { ...fleet, hypervisors, servers }, targets: new Set(byTarget.keys()), disturbed, load };
+  return { after: { ...fleet, hypervisors, servers }, targets, disturbed, load };
+}
+
+/** `arriving`: servers whose `hypervisor` is their target. */
+function withArrivals(hypervisors: readonly Hypervisor[], arriving: readonly Server[]): Hypervisor[] {
+  const byTarget = Map.groupBy(arriving, ({ hypervisor }) => hypervisor);
+  return hypervisors.map((host) => {
+    const sizes = byTarget.get(host.name)?.map(({ size }) => size);
+    return sizes === undefined ? host : { ...host, used: sizes.reduce(plus, host.used) };
+  });
 }
 
 function membershipsOf(server: Server, { groups }: Fleet, { clusterOf }: ParallelRules): string[] {
@@ -87,7 +96,7 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
     after.hypervisors.flatMap((to) => (targets.has(to.name) ? spareBetween(from, to, planning) : [])),
   );
   return (
-    whyNoHeadroom(after, from, { headroom, places }) ?? {
+    whyNoHeadroom(after, from, { headroom, places }) ?? whyRoomIsNeeded(from, { servers, places }, planning) ?? {
       name,
       moves: Object.fromEntries(places),
       stops: stop.map(({ id }) => id),
@@ -95,6 +104,38 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
       links: [...spare.keys()],
     }
   );
+}
+
+function mustMoveOnce({ limits, underWay }: Planning): boolean {
+  return limits.moveOnce === true && underWay.length > 0;
+}
+
+/**
+ * With `moveOnce`, a drain must leave enough rebooted room for the next hypervisor of each newer CPU generation. The
+ * room that it frees itself is of no use to that hypervisor, whose servers would then have to move twice.
+ */
+function whyRoomIsNeeded(
+  from: Hypervisor,
+  { servers, places }: { readonly servers: readonly Server[]; readonly places: ReadonlyMap<string, string> },
+  planning: Planning,
+): string | undefined {
+  if (!mustMoveOnce(planning)) return undefined;
+  const { after, queue, pending, policy, reach } = planning;
+  const hosts = new Map(after.hypervisors.map((host) => [host.name, host]));
+  const arriving = servers.map((server) => ({ ...server, hypervisor: places.get(server.id) ?? from.name }));
+  const rebooted = withArrivals(after.hypervisors, arriving).filter(({ name }) => !pending.has(name));
+  const targets = rebooted.filter(({ name }) => places.values().some((to) => to === name));
+  const rivals = queue
+    .flatMap((name) => hosts.get(name) ?? [])
+    .filter((host) => hasNewerCpu(host, from, reach) && targets.some((to) => canMigrateTo(host, to, reach)));
+  const nextOfEach = [...Map.groupBy(rivals, cpuOf).values()].map(([next]) => next!);
+  const needy = nextOfEach.find((host) => {
+    const guests = after.servers.filter(
+      (server) => server.hypervisor === host.name && decideDrain(server, policy).does === 'live',
+    );
+    return !findRoom({ ...after, hypervisors: rebooted }, host, guests, reach).found;
+  });
+  return needy && `it would use room that ${needy.name} needs, which has a newer CPU (parallel.moveOnce)`;
 }
 
 function whyNotNow(server: Server, planning: Planning): string | undefined {
@@ -114,15 +155,16 @@ function spareBetween(from: Hypervisor, to: Hypervisor, { limits, load }: Planni
 }
 
 /**
- * Prefers, in this order: hypervisors that are no last resort; those of the same kind, which Nova's filters are likely to accept; those that need no
- * reboot; those with enough bandwidth for all migrations at once; those behind the same uplinks.
+ * Prefers, in this order: hypervisors that are no last resort; those of the same kind, which Nova's filters are likely
+ * to accept; those that need no reboot, which `moveOnce` puts before the kind; those without a newer CPU, whose room
+ * fewer servers depend on; those with enough bandwidth for all migrations at once; those behind the same uplinks.
  */
 function chooseTargets(
   from: Hypervisor,
   { live, cold }: Record<'live' | 'cold', readonly Server[]>,
   planning: Planning,
 ): Room {
-  const { after, pending, lastResorts = [], reach, limits, underWay } = planning;
+  const { after, pending, lastResorts = [], reach, limits } = planning;
   const guests = [...live, ...cold];
   if (guests.length === 0) return { found: true, places: new Map() };
   const roomOn = (hypervisors: readonly Hypervisor[], ranks?: ReadonlyMap<string, number>): Room =>
@@ -131,8 +173,7 @@ function chooseTargets(
       cold,
       rankOf: (to) => ranks?.get(to) ?? 0,
     });
-  const mustMoveOnce = limits.moveOnce === true && underWay.length > 0;
-  const allowed = mustMoveOnce
+  const allowed = mustMoveOnce(planning)
     ? after.hypervisors.filter(({ name }) => !pending.has(name))
     : after.hypervisors;
   const [kind, localLinks] = [kindOf(from, planning), linksBetween(from, from, limits).size];
@@ -140,8 +181,10 @@ function chooseTargets(
     const spare = spareBetween(from, to, planning).map(([, count]) => count);
     const drawbacks = [
       lastResorts.includes(to.name),
+      limits.moveOnce === true && pending.has(to.name),
       kindOf(to, planning) !== kind,
       pending.has(to.name),
+      hasNewerCpu(to, from, reach),
       spare.some((count) => count < limits.servers),
       spare.length > localLinks,
     ];
@@ -156,7 +199,7 @@ function chooseTargets(
     );
     if (room.found) return room;
   }
-  if (mustMoveOnce && !roomOn(allowed).found)
+  if (mustMoveOnce(planning) && !roomOn(allowed).found)
     return {
       found: false,
       why: 'its servers do not fit on the hypervisors that need no reboot (parallel.moveOnce)',

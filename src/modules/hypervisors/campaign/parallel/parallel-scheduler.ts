@@ -29,7 +29,7 @@ export function nextDrain(
   const out = [...busy, ...state.failed].map(domains);
   const spent = [...new Set([...state.attempted, ...busy])].map((name) => ({ domains: domains(name) }));
   const budget = budgetGate(rules.budgets, spent);
-  const propose = drainPlanner(state, rules);
+  const propose = drainPlanner(queue, state, rules);
   const whys: string[] = [];
   let proposals = 0;
 

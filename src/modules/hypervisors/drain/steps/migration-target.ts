@@ -7,6 +7,7 @@ import type { Context } from '../../../../context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type RoomQuestion } from '../../../openstack/fleet/find-room.ts';
+import { hasNewerCpu } from '../../../openstack/fleet/migration-compatibility.ts';
 import { whyMustWait } from '../cluster-members.ts';
 import { groupsByServer } from '../migration-queues.ts';
 import { type Assignment, mayDivert, migrationsAlone, type ParallelLimits } from '../parallel-limits.ts';
@@ -149,7 +150,10 @@ function placesFor(
   const source = fleet.hypervisors.find(({ name }) => name === from);
   if (source === undefined) return new Map();
   const hypervisors = fleet.hypervisors.filter(({ name }) => !not.includes(name));
-  const room = findRoom({ ...fleet, hypervisors }, source, servers, reach);
+  // Among equals, room on newer CPUs is used last, because it is the only room that their servers can use.
+  const newer = new Set(hypervisors.filter((to) => hasNewerCpu(to, source, reach)).map(({ name }) => name));
+  const rankOf = (name: string): number => 2 * (reach.rankOf?.(name) ?? 0) + Number(newer.has(name));
+  const room = findRoom({ ...fleet, hypervisors }, source, servers, { ...reach, rankOf });
   return room.found ? room.places : new Map();
 }
 

@@ -126,6 +126,45 @@ describe('a second drain', () => {
 
     expect(next).toMatchObject({ drain: { moves: { b: 'rebooted' } } });
   });
+
+  it('prefers a target of another kind to one that needs a reboot with moveOnce, even if it runs alone', () => {
+    const hosts = { hv1: { up: false }, other: { aggregates: ['other'] } };
+    const state = { underWay: [], pending: new Set(['room']) };
+    const next = nextDrain(['hv2'], ...situation({ hosts, state, parallel: { moveOnce: true } }));
+
+    expect(next).toMatchObject({ drain: { moves: { b: 'other' } } });
+  });
+});
+
+describe('room on a newer CPU', () => {
+  const OLD = { traits: ['HW_CPU_X86_AVX2'] };
+  const NEW = { traits: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'] };
+
+  it('is used last', () => {
+    const hosts = { hv2: OLD, room: { ...NEW, used: size(64) }, old: OLD };
+
+    expect(nextDrain(['hv2'], ...situation({ hosts }))).toMatchObject({ drain: { moves: { b: 'old' } } });
+  });
+
+  // hv3 cannot start yet, because its zone is at the limit. `room` has 120 GiB left.
+  it.each([
+    [112, true, 'parallel'],
+    [116, true, 'wait'],
+    [116, false, 'parallel'],
+  ])('is kept for the next such hypervisor: with %i GiB on it and moveOnce=%s, an old one gets "%s"', (gib, moveOnce, is) => {
+    const change = {
+      hosts: { hv1: { ...NEW, zone: 'busy' }, hv2: OLD, hv3: { ...NEW, zone: 'busy' }, room: NEW },
+      servers: [
+        server('a', 'hv1', { size: size(8) }),
+        server('b', 'hv2', { size: size(8) }),
+        server('c', 'hv3', { size: size(gib), zone: null }),
+      ],
+      parallel: { perZone: 1, moveOnce },
+      state: { pending: new Set(['hv1', 'hv2', 'hv3']) },
+    };
+
+    expect(nextDrain(['hv3', 'hv2'], ...situation(change))).toMatchObject({ is });
+  });
 });
 
 it('has a checker that imports only types', () => {

@@ -92,8 +92,13 @@ describe('a cloud from a fleet file', () => {
     },
     {
       what: 'where memory may be booked twice',
-      wish: { hypervisors: { hv1: {}, hv2: { ramMb: 3000, reservedRamMb: 0, ramRatio: 2 } } },
+      wish: { hypervisors: { hv1: {}, hv2: { ramMb: 5000, reservedRamMb: 2000, ramRatio: 2 } } },
       to: 'hv2',
+    },
+    {
+      what: 'to no machine that is smaller than the server, whatever the ratio',
+      wish: { hypervisors: { hv1: {}, hv2: { ramMb: 3000, reservedRamMb: 0, ramRatio: 2 } } },
+      to: undefined,
     },
     {
       what: 'into no isolated aggregate that it does not ask for',

@@ -270,12 +270,12 @@ describe('reboot-hypervisors', () => {
         },
         {
           fault: 'rolled back',
-          why: /^given back: a a… did not leave hv1: its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d; the cause is in the logs of nova-compute and libvirt on hv1 or hv\d; this has happened before/,
+          why: /^given back: a a… did not leave hv1: its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d; the cause is in the logs of nova-compute and libvirt on hv1 or hv\d; this is not the first failed drain of hv1/,
           tries: 2,
         },
         {
           fault: 'stuck',
-          why: /^given back: a a… did not leave hv1: not moved within 1 s; its migration to hv\d was aborted, after an earlier attempt to move it to hv\d; this has happened before/,
+          why: /^given back: a a… did not leave hv1: not moved within 1 s; its migration to hv\d was aborted, after an earlier attempt to move it to hv\d; this is not the first failed drain of hv1/,
           tries: 2,
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },

@@ -21,7 +21,9 @@ interface Commitments {
   readonly load: ReadonlyMap<string, number>;
 }
 
-type Planning = Commitments & ParallelRules & Pick<ParallelState, 'pending' | 'lastResorts' | 'underWay'> & { readonly queue: readonly string[] };
+type Planning = Commitments &
+  ParallelRules &
+  Pick<ParallelState, 'pending' | 'lastResorts' | 'underWay'> & { readonly queue: readonly string[] };
 
 /** Returns a function that proposes the drain of a hypervisor in `queue`, or says why it cannot start now. */
 export function drainPlanner(
@@ -96,7 +98,8 @@ function propose(name: string, planning: Planning): AssignedDrain | string {
     after.hypervisors.flatMap((to) => (targets.has(to.name) ? spareBetween(from, to, planning) : [])),
   );
   return (
-    whyNoHeadroom(after, from, { headroom, places }) ?? whyRoomIsNeeded(from, { servers, places }, planning) ?? {
+    whyNoHeadroom(after, from, { headroom, places }) ??
+    whyRoomIsNeeded(from, { servers, places }, planning) ?? {
       name,
       moves: Object.fromEntries(places),
       stops: stop.map(({ id }) => id),

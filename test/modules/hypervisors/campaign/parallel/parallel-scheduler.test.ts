@@ -151,20 +151,23 @@ describe('room on a newer CPU', () => {
     [112, true, 'parallel'],
     [116, true, 'wait'],
     [116, false, 'parallel'],
-  ])('is kept for the next such hypervisor: with %i GiB on it and moveOnce=%s, an old one gets "%s"', (gib, moveOnce, is) => {
-    const change = {
-      hosts: { hv1: { ...NEW, zone: 'busy' }, hv2: OLD, hv3: { ...NEW, zone: 'busy' }, room: NEW },
-      servers: [
-        server('a', 'hv1', { size: size(8) }),
-        server('b', 'hv2', { size: size(8) }),
-        server('c', 'hv3', { size: size(gib), zone: null }),
-      ],
-      parallel: { perZone: 1, moveOnce },
-      state: { pending: new Set(['hv1', 'hv2', 'hv3']) },
-    };
+  ])(
+    'is kept for the next such hypervisor: with %i GiB on it and moveOnce=%s, an old one gets "%s"',
+    (gib, moveOnce, is) => {
+      const change = {
+        hosts: { hv1: { ...NEW, zone: 'busy' }, hv2: OLD, hv3: { ...NEW, zone: 'busy' }, room: NEW },
+        servers: [
+          server('a', 'hv1', { size: size(8) }),
+          server('b', 'hv2', { size: size(8) }),
+          server('c', 'hv3', { size: size(gib), zone: null }),
+        ],
+        parallel: { perZone: 1, moveOnce },
+        state: { pending: new Set(['hv1', 'hv2', 'hv3']) },
+      };
 
-    expect(nextDrain(['hv3', 'hv2'], ...situation(change))).toMatchObject({ is });
-  });
+      expect(nextDrain(['hv3', 'hv2'], ...situation(change))).toMatchObject({ is });
+    },
+  );
 });
 
 it('has a checker that imports only types', () => {

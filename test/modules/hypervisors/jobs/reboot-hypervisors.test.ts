@@ -293,7 +293,7 @@ describe('reboot-hypervisors', () => {
     )('a migration is $fault', async ({ fault, why, tries = 1, settings }) => {
       cloud.faults.set('a', fault);
 
-      const worked = await night(settings);
+      const worked = await night({ ...settings, maxWaiting: 0 });
 
       expect(worked.outcome).toBe('succeeded');
       expect(whyOf(worked, 'hv1')).toEqual(

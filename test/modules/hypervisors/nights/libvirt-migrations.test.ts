@@ -130,7 +130,6 @@ describe('a target whose libvirt cannot be reached', () => {
     expect(says('hv01')).toMatch(
       /did not leave hv01: its migration \d+ to hv03 ended as failed; the cause is in the logs of nova-compute and libvirt on hv01 or hv03 \(second try\)$/,
     );
-    await again();
     expect([...(await rehearsal.control.rows('failed-arrivals')).keys()]).toEqual(['hv03']);
 
     world.state.faults.rules.length = 0;

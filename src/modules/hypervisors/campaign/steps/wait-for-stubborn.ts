@@ -42,6 +42,9 @@ export async function waitForStubborn(
     { ...night, plan: { ...plan, ...planned.value } },
     { waits: planned.value.waits, turns },
   );
-  for (const [index, outcome] of outcomes.entries())
-    if (turns.get(outcome.name) === null) outcomes[index] = { ...outcome, isWaiting: true };
+  for (const [index, outcome] of outcomes.entries()) {
+    if (turns.get(outcome.name) !== null) continue;
+    outcomes[index] = { ...outcome, isWaiting: true };
+    ctx.note({ subject: `hypervisor ${outcome.name}`, verdict: 'waits', why: outcome.why });
+  }
 }

@@ -146,7 +146,7 @@ describe('a night in which much goes wrong', () => {
     });
     setMigrations({ [servers.stubborn]: 'fail', [servers.refusing]: 'refuse' });
     await cloud.cordon(HV02, THEIRS);
-    site = new Site({ knownHosts: withChangedKey(HV03) });
+    site = new Site({ knownHosts: withChangedKey(HV03), options: { maxWaiting: 0 } });
     night = await watched(site);
   });
   afterAll(() => site.close());

@@ -12,16 +12,16 @@ function share(isOf: (one: FleetHypervisor) => boolean): number {
 }
 
 describe('a generated fleet', () => {
-  it('is the same for the same seed and differs for another', () => {
+  it('generates the same fleet for the same seed, and a different fleet for another seed', () => {
     expect(generateFleet({ seed: 3, hypervisors: 200 })).toEqual(fleet);
     expect(generateFleet({ seed: 4, hypervisors: 200 }).servers).not.toEqual(fleet.servers);
   });
 
-  it('violates no rule', () => {
+  it('generates a fleet that violates no placement rule', () => {
     expect(fleetWarnings(fleet)).toEqual([]);
   });
 
-  it('resembles a cloud that grew and shrank', () => {
+  it('generates a fleet that looks like a cloud in which servers were created and deleted over time', () => {
     const ramMb = fleet.servers.reduce((sum, server) => sum + server.ramMb, 0);
     const capacity = fleet.hypervisors.reduce((sum, one) => sum + (capacityOf(one)[1] ?? 0), 0);
 

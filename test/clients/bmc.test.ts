@@ -8,7 +8,7 @@ it.each([
   [{}, 'ForceRestart'],
   [{ offers: ['On', 'PowerCycle'] }, 'PowerCycle'],
   [{ power: 'Off' }, 'On'],
-])('resets a machine with %j by %s', async (state, type) => {
+])('resets a machine with the settings %j through %s', async (state, type) => {
   const { machine, url } = await startRedfish();
   Object.assign(machine, state);
 
@@ -23,7 +23,7 @@ it.each([
   { why: 'offers neither ForceRestart nor PowerCycle', state: { offers: ['GracefulRestart'] } },
   { why: '401', keys: { password: 'env:WRONG' } },
   { why: 'a dry run changes nothing', acting: false },
-])('resets nothing: $why', async ({ why, state, keys, acting }) => {
+])('does not reset the machine: $why', async ({ why, state, keys, acting }) => {
   const { machine, url } = await startRedfish();
   Object.assign(machine, state);
   const bmc = await openBmc({ redfish: url, ...LOGIN_KEYS, ...keys }, acting);
@@ -39,7 +39,7 @@ it.each([
   [{ ipmi: 'ipmi://bmc.invalid' }, 'host or host:port'],
   [{ ipmi: 'bmc.invalid', redfish: 'https://bmc.invalid' }, 'excludes redfish'],
   [{ ironic: { node: 'hv01' } }, 'give cloud or url'],
-])('rejects the entry %j', async (entry, fault) => {
+])('rejects the BMC entry %j', async (entry, fault) => {
   await expect(openBmc({ ...entry, ...LOGIN_KEYS })).rejects.toThrow(fault);
 });
 
@@ -51,6 +51,6 @@ it.each([
   ['4c4c4544-0035-4210-8052-b4c04f4d4d32', false],
   ['00000000-0000-0000-0000-000000000000', undefined],
   ['', undefined],
-])('takes the UUID %j for the same machine: %s', (uuid, isSame) => {
+])('decides whether the UUID %j belongs to the same machine: %s', (uuid, isSame) => {
   expect(isSameMachine('4c4c4544-0042-3510-8052-b4c04f4d4d32\n', uuid)).toBe(isSame);
 });

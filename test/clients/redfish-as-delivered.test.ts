@@ -12,7 +12,7 @@ const tls = { key: pem, cert: pem };
 const { fingerprint256 } = new X509Certificate(pem);
 const { signal } = new AbortController();
 
-it('resets a machine whose certificate is pinned', async () => {
+it('resets a machine whose BMC certificate is pinned', async () => {
   const { url, machine } = await startRedfish(undefined, tls);
 
   await openRedfish({ url, login, fingerprints: [fingerprint256] }).reset('on', signal);

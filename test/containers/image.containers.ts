@@ -23,7 +23,7 @@ describe.skipIf(engine.missing)('the image', () => {
     });
   });
 
-  it('hands a run from one daemon of compose.yaml to the other, with its log', async () => {
+  it('hands a run and its log over from one daemon in compose.yaml to the other', async () => {
     const deployment = new Deployment();
     const { compose, up, logs, nightshiftOn } = await composeProject(engine, deployment);
     await up(IMAGE, ...DAEMONS);
@@ -48,7 +48,7 @@ describe.skipIf(engine.missing)('the image', () => {
     expect(deployment.effects()).toEqual([`first on ${owner}`, `slow on ${owner}`, `last on ${other}`]);
   });
 
-  it('continues a run after a Sentinel has replaced a primary that hangs, under any user ID', async () => {
+  it('continues a run after Sentinel has replaced a hanging Redis primary, under any user ID', async () => {
     const deployment = new Deployment();
     const network = await new Network().start();
     onTestFinished(async () => void (await network.stop()));

@@ -33,7 +33,7 @@ describe.skipIf(missing).each([
     return { container, url: join(dir, 'redis'), stateDir: dir };
   }
 
-  it('completes a run through a memory shortage and a crash of the server', async () => {
+  it('completes a run although Redis runs out of memory and then crashes', async () => {
     const { container, url } = await startServer('appendonly yes\nappendfsync always');
     const testBed = await openTestBed({ url });
     const redis = testBed.redis.connect();
@@ -84,7 +84,7 @@ describe.skipIf(missing).each([
       args: ['--sentinel'],
       says: 'it is a Sentinel; add the name of the primary to redis.url: ?sentinel=main',
     },
-  ])('is rejected by name with $settings', async ({ settings, args, says }) => {
+  ])('refuses a Redis with $settings, and names the setting', async ({ settings, args, says }) => {
     const { url, stateDir } = await startServer(settings, ...args);
 
     await expect(openRedis({ url, stateDir, onError: () => {} })).rejects.toThrow(says);

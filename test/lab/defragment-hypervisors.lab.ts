@@ -35,7 +35,7 @@ async function emptyOnes(): Promise<string[]> {
   );
 }
 
-describe('five hypervisors, with a server on each', () => {
+describe('five hypervisors with one server each', () => {
   let site: Site;
   let servers: Record<'web-1' | 'web-2' | 'asleep' | 'db-1' | 'db-2' | 'batch' | 'heavy' | 'gpu', string>;
   let night: Said;
@@ -58,7 +58,7 @@ describe('five hypervisors, with a server on each', () => {
   });
   afterAll(() => site.close());
 
-  it('are left as they are by a dry run, which says what it would do', async () => {
+  it('changes nothing in a dry run, and shows what it would do', async () => {
     const before = await standing();
 
     const { exit, out } = await site.nightshift('run', 'defragment-hypervisors', '--option', 'keepEmpty=0');
@@ -70,7 +70,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(await disabled()).toEqual({});
   });
 
-  it('are rehearsed, from an export of the cloud', async () => {
+  it('rehearses the defragmentation on an export of the cloud', async () => {
     const file = join(site.dir, 'fleet.json');
     const { exit } = await site.nightshift('fleet', 'export', '--names', '--out', file);
     expect(exit).toBe(0);
@@ -87,7 +87,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(forecast.out).toContain('5 hypervisors need a reboot');
   });
 
-  it('are emptied but for those that a server holds which cannot move, or does not', async () => {
+  it('empties all hypervisors except those with a server that cannot be migrated or fails to migrate', async () => {
     night = await site.nightshift(...GO);
 
     expect(night).toMatchObject({ exit: 0, err: '' });
@@ -100,7 +100,7 @@ describe('five hypervisors, with a server on each', () => {
     for (const name of empty) expect(domainsOn(name).running).toEqual([]);
   });
 
-  it('went as it was rehearsed: the same ones are empty, after as many moves', async () => {
+  it('empties the same hypervisors as the rehearsal, with the same number of migrations', async () => {
     const ids = Object.values(servers);
     const migrations = await Promise.all(ids.map((id) => cloud.migrations(id)));
     const went = migrations.map((all) => all.filter(({ status }) => status === 'completed').length);
@@ -115,7 +115,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(night.out).toContain(`${moved.length} servers moved (${rehearsed.gib} GiB)`);
   });
 
-  it('have lost no server, and its members of a group never share a hypervisor', async () => {
+  it('loses no server, and never puts two members of an anti-affinity group on one hypervisor', async () => {
     const { asleep, ...others } = await standing();
 
     expect(asleep).toBe(`SHUTOFF on ${HV01}`);
@@ -127,7 +127,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(night.out).toMatch(/^stays +batch \w{4}… did not leave /m);
   });
 
-  it('stay disabled where they are empty, and say for whom and until when', async () => {
+  it('keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {
     const out = await disabled();
 
     expect(Object.keys(out).toSorted()).toEqual((await emptyOnes()).map((name) => name.split('.')[0]));
@@ -135,7 +135,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(site.handback()).toHaveLength(Object.keys(out).length);
   });
 
-  it('are moved no further by another run', async () => {
+  it('migrates no further servers in a second run', async () => {
     const before = await standing();
 
     const { exit } = await site.nightshift(...GO);
@@ -144,7 +144,7 @@ describe('five hypervisors, with a server on each', () => {
     expect(await standing()).toEqual(before);
   });
 
-  it('are rebooted by the campaign, those that stand empty first and without a move', async () => {
+  it('reboots the empty hypervisors first, without any migration', async () => {
     const empty = await emptyOnes();
     const before = await standing();
     const boots = empty.map(bootIdOf);

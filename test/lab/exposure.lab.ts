@@ -51,68 +51,71 @@ async function createNetworks() {
 
 const tcp = (port: number) => ({ protocol: 'tcp', port_range_min: port, port_range_max: port });
 
-it.skipIf(NETWORK_AGENTS.length === 0)('follows each kind of path through a real Neutron', async () => {
-  const { outside, inside } = await createNetworks();
-  const partners = await create('address_group', { addresses: ['198.51.100.0/24'] });
-  const web = await createGroup(
-    tcp(443),
-    { ...tcp(22), remote_ip_prefix: '10.0.0.0/8' },
-    { protocol: 'icmp' },
-  );
-  const port = (device_id: string, fields: object = {}) =>
-    create('port', { network_id: inside, device_id, security_groups: [web], ...fields });
-  const float = (port_id?: string) => create('floatingip', { floating_network_id: outside, port_id });
-
-  // Fixed addresses first, because Neutron picks the others at random.
-  await float(await port('', { fixed_ips: [{ ip_address: '10.9.0.200' }] }));
-  const internal_port_id = await port('forwarded', { fixed_ips: [{ ip_address: '10.9.0.201' }] });
-  await port('private');
-  await float(await port('floating'));
-  await port('unfiltered', { network_id: outside, port_security_enabled: false, security_groups: [] });
-  await port('ipv6', {
-    security_groups: [await createGroup({ ...tcp(22), protocol: '6', ethertype: 'IPv6' })],
-  });
-  await port('partners', {
-    network_id: outside,
-    security_groups: [await createGroup({ ...tcp(22), remote_address_group_id: partners })],
-  });
-  await port('standby', { allowed_address_pairs: [{ ip_address: '10.9.0.200' }] });
-  const subport = {
-    port_id: await port('', { network_id: outside }),
-    segmentation_type: 'vlan',
-    segmentation_id: 7,
-  };
-  await create('trunk', { port_id: await port('trunk'), sub_ports: [subport] });
-  const forwardings = `/floatingips/${await float()}/port_forwardings`;
-  for (const ports of [
-    { external_port: 8443, internal_port: 443 },
-    { external_port_range: '2020:2030', internal_port_range: '20:30' },
-  ])
-    await create(
-      'port_forwarding',
-      { protocol: 'tcp', internal_port_id, internal_ip_address: '10.9.0.201', ...ports },
-      forwardings,
+it.skipIf(NETWORK_AGENTS.length === 0)(
+  'detects each way in which a server can be reachable from outside, on a real Neutron',
+  async () => {
+    const { outside, inside } = await createNetworks();
+    const partners = await create('address_group', { addresses: ['198.51.100.0/24'] });
+    const web = await createGroup(
+      tcp(443),
+      { ...tcp(22), remote_ip_prefix: '10.0.0.0/8' },
+      { protocol: 'icmp' },
     );
+    const port = (device_id: string, fields: object = {}) =>
+      create('port', { network_id: inside, device_id, security_groups: [web], ...fields });
+    const float = (port_id?: string) => create('floatingip', { floating_network_id: outside, port_id });
 
-  const topology = (await cloud.network())!;
-  const exposureOf = computeExposure(topology, ExposureSchema.parse({}));
-  const describe = (id: string) => {
-    const exposure = exposureOf({ id, projectId: 'any', status: 'ACTIVE', addresses: ['any'] });
-    return exposure.state === 'unknown' ? exposure.why : (formatExposure(exposure) ?? exposure.state);
-  };
-  const expected = {
-    private: 'internal',
-    floating: 'reachable from the Internet on port 443',
-    unfiltered: 'reachable from the Internet on all ports',
-    ipv6: 'reachable from the Internet on port 22',
-    partners: 'reachable from parts of the Internet on port 22',
-    standby: 'the server may hold the virtual IP 10.9.0.200',
-    trunk: 'reachable from the Internet on port 443',
-    forwarded: 'reachable from the Internet on port 8443',
-  };
-  expect(Object.fromEntries(Object.keys(expected).map((id) => [id, describe(id)]))).toEqual(expected);
-  expect(topology.networks).toContainEqual({ id: inside, kind: 'virtual' });
-  expect(
-    topology.floatingIps.flatMap(({ targets }) => targets.map(({ forwarding }) => forwarding)),
-  ).toContainEqual({ protocol: 'tcp', external: [2020, 2030], internal: [20, 30] });
-});
+    // Fixed addresses first, because Neutron picks the others at random.
+    await float(await port('', { fixed_ips: [{ ip_address: '10.9.0.200' }] }));
+    const internal_port_id = await port('forwarded', { fixed_ips: [{ ip_address: '10.9.0.201' }] });
+    await port('private');
+    await float(await port('floating'));
+    await port('unfiltered', { network_id: outside, port_security_enabled: false, security_groups: [] });
+    await port('ipv6', {
+      security_groups: [await createGroup({ ...tcp(22), protocol: '6', ethertype: 'IPv6' })],
+    });
+    await port('partners', {
+      network_id: outside,
+      security_groups: [await createGroup({ ...tcp(22), remote_address_group_id: partners })],
+    });
+    await port('standby', { allowed_address_pairs: [{ ip_address: '10.9.0.200' }] });
+    const subport = {
+      port_id: await port('', { network_id: outside }),
+      segmentation_type: 'vlan',
+      segmentation_id: 7,
+    };
+    await create('trunk', { port_id: await port('trunk'), sub_ports: [subport] });
+    const forwardings = `/floatingips/${await float()}/port_forwardings`;
+    for (const ports of [
+      { external_port: 8443, internal_port: 443 },
+      { external_port_range: '2020:2030', internal_port_range: '20:30' },
+    ])
+      await create(
+        'port_forwarding',
+        { protocol: 'tcp', internal_port_id, internal_ip_address: '10.9.0.201', ...ports },
+        forwardings,
+      );
+
+    const topology = (await cloud.network())!;
+    const exposureOf = computeExposure(topology, ExposureSchema.parse({}));
+    const describe = (id: string) => {
+      const exposure = exposureOf({ id, projectId: 'any', status: 'ACTIVE', addresses: ['any'] });
+      return exposure.state === 'unknown' ? exposure.why : (formatExposure(exposure) ?? exposure.state);
+    };
+    const expected = {
+      private: 'internal',
+      floating: 'reachable from the Internet on port 443',
+      unfiltered: 'reachable from the Internet on all ports',
+      ipv6: 'reachable from the Internet on port 22',
+      partners: 'reachable from parts of the Internet on port 22',
+      standby: 'the server may hold the virtual IP 10.9.0.200',
+      trunk: 'reachable from the Internet on port 443',
+      forwarded: 'reachable from the Internet on port 8443',
+    };
+    expect(Object.fromEntries(Object.keys(expected).map((id) => [id, describe(id)]))).toEqual(expected);
+    expect(topology.networks).toContainEqual({ id: inside, kind: 'virtual' });
+    expect(
+      topology.floatingIps.flatMap(({ targets }) => targets.map(({ forwarding }) => forwarding)),
+    ).toContainEqual({ protocol: 'tcp', external: [2020, 2030], internal: [20, 30] });
+  },
+);

@@ -50,7 +50,7 @@ async function hypervisorNames(): Promise<string[]> {
 }
 
 it.each([98, 100])(
-  'finds every hypervisor after %i nodes without a service on a page of 100',
+  'finds every hypervisor although %i nodes on a page of 100 have no compute service',
   async (count) => {
     addNodes(count, { host: 'retired', type: 'QEMU' });
 
@@ -61,7 +61,7 @@ it.each([98, 100])(
   },
 );
 
-it('does not take bare-metal nodes for hypervisors', async () => {
+it('does not mistake bare-metal nodes for hypervisors', async () => {
   addNodes(2, { host: 'ironic', type: 'ironic' });
   change(
     `insert into nova.services (uuid, host, \`binary\`, topic, report_count, disabled, forced_down, deleted, version, created_at)
@@ -74,7 +74,7 @@ it('does not take bare-metal nodes for hypervisors', async () => {
   await expect(cloud.cordon('node1', 'test')).rejects.toThrow('node1 is a bare-metal node');
 });
 
-it('finds a vTPM that only the image requests', async () => {
+it('detects a vTPM that is requested only by the image', async () => {
   const { windows } = await createServers({ windows: { on: HV01, image: 'vtpm' } });
 
   expect(await cloud.server(windows)).toMatchObject({ pinned: 'vTPM' });
@@ -88,7 +88,7 @@ it('finds a vTPM that only the image requests', async () => {
   expect(Object.fromEntries(images)).toEqual({ orphan: {}, [windows]: { hw_tpm_version: '2.0' } });
 });
 
-it('counts dedicated CPUs that only the image requests', async () => {
+it('counts dedicated CPUs that are requested only by the image', async () => {
   const { nfv } = await createServers({ nfv: { on: HV01, image: 'dedicated' } });
 
   const { servers } = await cloud.fleet();
@@ -99,35 +99,38 @@ it('counts dedicated CPUs that only the image requests', async () => {
 it.each([
   { name: 'CUSTOM_MDEV', on: HV04, pinned: 'device of class CUSTOM_MDEV' },
   { name: 'CUSTOM_RESERVATION_1', on: HV05, pinned: undefined },
-])('finds a server with $name from a child provider pinned by: $pinned', async ({ name, on, pinned }) => {
-  const id = randomUUID();
-  const provider = `/resource_providers/${id}`;
-  const { hypervisorId } = await cloud.service(on);
-  await send('placement', 'PUT', `/resource_classes/${name}`);
-  await send('placement', 'POST', '/resource_providers', {
-    uuid: id,
-    name: id,
-    parent_provider_uuid: hypervisorId,
-  });
-  onTestFinished(async () => {
-    resetLab();
-    await send('placement', 'DELETE', provider);
-  });
-  await send('placement', 'PUT', `${provider}/inventories`, {
-    resource_provider_generation: 0,
-    inventories: { [name]: { total: 1 } },
-  });
-  await send('compute', 'POST', '/flavors', { flavor: { id, name: id, vcpus: 1, ram: 512, disk: 1 } });
-  await send('compute', 'POST', `/flavors/${id}/os-extra_specs`, {
-    extra_specs: { [`resources:${name}`]: '1' },
-  });
+])(
+  'decides whether a server with $name from a child provider can migrate (reason: $pinned)',
+  async ({ name, on, pinned }) => {
+    const id = randomUUID();
+    const provider = `/resource_providers/${id}`;
+    const { hypervisorId } = await cloud.service(on);
+    await send('placement', 'PUT', `/resource_classes/${name}`);
+    await send('placement', 'POST', '/resource_providers', {
+      uuid: id,
+      name: id,
+      parent_provider_uuid: hypervisorId,
+    });
+    onTestFinished(async () => {
+      resetLab();
+      await send('placement', 'DELETE', provider);
+    });
+    await send('placement', 'PUT', `${provider}/inventories`, {
+      resource_provider_generation: 0,
+      inventories: { [name]: { total: 1 } },
+    });
+    await send('compute', 'POST', '/flavors', { flavor: { id, name: id, vcpus: 1, ram: 512, disk: 1 } });
+    await send('compute', 'POST', `/flavors/${id}/os-extra_specs`, {
+      extra_specs: { [`resources:${name}`]: '1' },
+    });
 
-  const { guest } = await createServers({ guest: { on, flavor: id } });
+    const { guest } = await createServers({ guest: { on, flavor: id } });
 
-  expect((await cloud.server(guest))?.pinned).toBe(pinned);
-});
+    expect((await cloud.server(guest))?.pinned).toBe(pinned);
+  },
+);
 
-it('finds a server with a share pinned, in the releases that have shares', async () => {
+it('marks a server with a Manila share as unable to migrate, in releases that support shares', async () => {
   const { files } = await createServers({ files: { on: HV02 } });
   const call = {
     service: 'identity',
@@ -155,7 +158,7 @@ it('finds a server with a share pinned, in the releases that have shares', async
   await expect(cloud.coldMigrate(files)).rejects.toMatchObject({ status: 409, retryable: false });
 });
 
-it('names a server that has lost the mapping to its cell', async () => {
+it('reports a server whose cell mapping is missing', async () => {
   const { orphan } = await createServers({ orphan: { on: HV03 } });
   const remap = (from: string, to: string): string =>
     `update nova_api.instance_mappings set instance_uuid = '${to}' where instance_uuid = '${from}';`;

@@ -89,7 +89,7 @@ it('puts hosts into maintenance in Masakari for their reboot, and blocks them wh
 });
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
-  'blocks a host with the only copy of a router, unless routers may move',
+  'blocks the reboot of the only host of a router, unless routers may be moved',
   async () => {
     const agents = new Map((await cloud.routingAgents()).map(({ host, id }) => [host, id]));
     const router = await create(session, { service: 'network', path: '/routers' }, 'router', {

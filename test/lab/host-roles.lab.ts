@@ -23,7 +23,7 @@ function callWith(hostRoles: object): RoleCall {
 }
 
 it.skipIf(NETWORK_AGENTS.length === 0)(
-  'blocks the only agent of a router until the router has moved',
+  "blocks the reboot of a router's only agent until the router has moved",
   async () => {
     const own = (await cloud.routingAgents()).find(({ host }) => host === name)!.id;
     const body = { router: { name: 'lonely' } };
@@ -52,7 +52,7 @@ it.skipIf(NETWORK_AGENTS.length === 0)(
   },
 );
 
-it('makes Masakari ignore a host while it is prepared, and blocks the host while a failure is handled', async () => {
+it('makes Masakari ignore a host during its reboot, and blocks the reboot while Masakari is handling a failure', async () => {
   const api = await startMasakari();
   const post = <T>(path: string, body: object, answer: z.ZodType<T>) =>
     api({ service: 'instance_ha', method: 'POST', path, body }, answer);

@@ -12,7 +12,7 @@ function shell(host: string, command: string): string[] {
 }
 
 describe.each(HYPERVISORS.map(serviceHost))('the lab hypervisor %s', (host) => {
-  it('finds its own commands before the machine’s', () => {
+  it("uses the lab hypervisor's own commands instead of those of the test machine", () => {
     const commands = ['reboot', 'shutdown', 'poweroff', 'systemctl', 'timedatectl', 'uname', 'virsh'];
 
     const found = shell(host, `for name in ${commands.join(' ')}; do command -v $name; done`);
@@ -20,7 +20,7 @@ describe.each(HYPERVISORS.map(serviceHost))('the lab hypervisor %s', (host) => {
     expect(found).toEqual(commands.map((command) => join(labDir, 'hostbin', command)));
   });
 
-  it('has its own name, boot and processes', () => {
+  it('gives the lab hypervisor its own host name, boot ID and processes', () => {
     const machine = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
     const [name, boot, processes] = shell(
@@ -33,7 +33,7 @@ describe.each(HYPERVISORS.map(serviceHost))('the lab hypervisor %s', (host) => {
     expect(Number(processes)).toBeLessThan(20);
   });
 
-  it('has its own kernels and PCI devices', () => {
+  it('gives the lab hypervisor its own kernels and PCI devices', () => {
     const kernels = ['6.1.0-18-amd64', '6.1.0-28-amd64'];
 
     expect(shell(host, 'ls /boot; ls /lib/modules')).toEqual([
@@ -44,7 +44,7 @@ describe.each(HYPERVISORS.map(serviceHost))('the lab hypervisor %s', (host) => {
     expect(shell(host, 'ls /sys/bus/pci/devices | grep -v "^0000:4[12]:00.0$" || true')).toEqual(['']);
   });
 
-  it('cannot reach the machine’s init', () => {
+  it('does not let the lab hypervisor reach the init process of the test machine', () => {
     expect(shell(host, 'ls -A /run/systemd /run/dbus 2>/dev/null | grep -v : | xargs')).toEqual(['']);
   });
 });

@@ -123,7 +123,7 @@ function rightsOf(role: string): Record<'other' | 'own', string[]> {
   return JSON.parse(openstack(`python3 - ${labDir}/etc/nova.conf ${role} < ${script}`));
 }
 
-it('names each missing right', async () => {
+it('names each missing OpenStack permission', async () => {
   const { out } = await siteOf(READER).nightshift('check-config', '--connect');
   install(['placement', 'keystone', 'neutron', 'neutron-drainer']);
 
@@ -140,7 +140,7 @@ it('names each missing right', async () => {
   for (const rule of ['get_agent', 'get_port']) expect(out.includes(rule)).toBe(HAS_NEUTRON);
 });
 
-it('finds the rights of the drainer without touching a server', async () => {
+it('verifies the permissions of the drainer role without changing any server', async () => {
   const before = await cloud.actions(server);
 
   const { out } = await siteOf(DRAINER).nightshift('check-config', '--connect');
@@ -153,7 +153,7 @@ it('finds the rights of the drainer without touching a server', async () => {
 it.each([
   [READER, /^"(os_compute_api:.*)": .*nightshift_reads/gm],
   [DRAINER, /^"(os_compute_api:.*)": /gm],
-])('gives %s no right in Nova that nova.yaml does not name', (role, pattern) => {
+])('gives %s only the Nova permissions that nova.yaml lists', (role, pattern) => {
   const policy = readFileSync(new URL('../../config/policy/nova.yaml', import.meta.url), 'utf8');
   const named = [...policy.matchAll(pattern)].map(([, rule]) => rule!);
   const expected = new Set([...named, ...rightsOf('any-role').other]);
@@ -166,7 +166,7 @@ it.each([
   expect(own.filter((rule) => !expected.has(rule) && !rule.includes(':os-keypairs:'))).toEqual([]);
 });
 
-it('refuses every change to the reader', async () => {
+it('refuses every change that the read-only role attempts', async () => {
   const reader = openStackCloud(settingsOf(READER));
   const changes = [
     () => reader.cordon(HV01, 'a test'),
@@ -186,7 +186,7 @@ it('refuses every change to the reader', async () => {
 });
 
 it.runIf(HAS_NEUTRON)(
-  'lets the drainer see the ports of other projects, but change nothing in Neutron',
+  'lets the drainer role see the ports of other projects, but change nothing in Neutron',
   async () => {
     const drainer = openSession(settingsOf(DRAINER));
     const Ports = z.object({ ports: z.array(WithId.extend({ project_id: z.string() })) });
@@ -216,7 +216,7 @@ it.runIf(HAS_NEUTRON)(
   },
 );
 
-it('lets the reader make a dry run and send patch notices', async () => {
+it('lets the read-only role do a dry run and send patch notices', async () => {
   const list = join(labDir, 'least-privilege.ndjson');
   onTestFinished(() => rmSync(list));
   const findings = [{ id: 'CVE-2026-1234', tags: ['EGI-Critical'], package: 'openssl', fixed: '3.0.15' }];
@@ -239,7 +239,7 @@ it('lets the reader make a dry run and send patch notices', async () => {
   expect(site.mails().filter(({ text }) => text.includes('CVE-2026-1234'))).toHaveLength(1);
 });
 
-it('lets the drainer complete a campaign', async () => {
+it('lets the drainer role complete a campaign', async () => {
   expect(await siteOf(DRAINER).nightshift('run', 'reboot-hypervisors', '--go')).toMatchObject({ exit: 0 });
 
   expect(kernelOf(HV01)).toBe(NEW_KERNEL);
@@ -247,7 +247,7 @@ it('lets the drainer complete a campaign', async () => {
   expect(Object.keys(await disabled())).toEqual([]);
 });
 
-it('lets the drainer stop, start and cold-migrate a server, but not delete it', async () => {
+it('lets the drainer role stop, start and cold-migrate a server, but not delete it', async () => {
   const drainer = openStackCloud(settingsOf(DRAINER));
   const steps = [
     [() => drainer.coldMigrate(server), 'VERIFY_RESIZE'],

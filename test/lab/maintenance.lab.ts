@@ -26,7 +26,7 @@ function openSite(options?: SiteOptions): Site {
   return site;
 }
 
-it('drains on demand, although the daemon is killed during a migration and during the maintenance', async () => {
+it('completes a manual drain although the daemon is killed during a migration and during the maintenance', async () => {
   const { web } = await createServers({ web: { on: HV01 } });
   setMigrations({ [web]: 600 });
   const site = openSite();
@@ -52,7 +52,7 @@ it('drains on demand, although the daemon is killed during a migration and durin
   expect(site.handback()).toEqual([]);
 });
 
-it('resets a hypervisor that does not come back through Redfish', async () => {
+it('uses Redfish to reset a hypervisor that does not come back from its reboot', async () => {
   writeFileSync(fileOf(HV02, NO_RETURN), '');
   const { machine, url } = await startRedfish(() => atMachine(HV02, 'on'));
   vi.stubEnv('BMC_PASSWORD', BMC_LOGIN.password);

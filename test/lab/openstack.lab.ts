@@ -47,7 +47,7 @@ it('passes check-config --connect, unless its Neutron has no agents', async () =
 });
 
 describe('the fleet', () => {
-  it('is what OpenStack’s own command line reads', async () => {
+  it('reads the same fleet as the openstack command line client', async () => {
     const [fleet, nodes, servers, services] = await Promise.all([
       cloud.fleet(),
       openstack('--os-compute-api-version', '2.87', 'hypervisor', 'list', '--long'),
@@ -76,7 +76,7 @@ describe('the fleet', () => {
     expect(fleet.groups).toMatchObject([{ name: 'spread', policy: 'anti-affinity', maxPerHost: 1 }]);
   });
 
-  it('is used as its servers say, wherever they are', async () => {
+  it('reports resource usage that matches the servers on each hypervisor', async () => {
     const { hypervisors, servers } = await cloud.fleet();
 
     for (const { name, used } of hypervisors) {

@@ -43,7 +43,7 @@ beforeEach(() => {
 });
 afterEach(() => site.close());
 
-it('notifies the creator of a server, or the contact of its project, or operators; each only about their own servers', async () => {
+it("notifies the creator of a server, its project's contact or the operators, each only about their own servers", async () => {
   const { servers } = await cloud.fleet();
   const named = servers.toSorted((a, b) => a.name.localeCompare(b.name));
   const idOf = (name: string) => named.find((server) => server.name === name)?.id;

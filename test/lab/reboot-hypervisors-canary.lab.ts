@@ -10,11 +10,11 @@ const SETTINGS = {
   kernels: NEW_KERNEL,
 };
 
-describe('a hypervisor of a real OpenStack that has come back', () => {
+describe('a rebooted hypervisor of a real OpenStack', () => {
   const image = IMAGES.plain;
   beforeAll(() => resetLab());
 
-  describe('on which a canary comes up', () => {
+  describe('on which the test server starts', () => {
     let site: Site;
     beforeAll(() => {
       const canary = { flavor: 'm1.small', image, timeoutSeconds: 120 };
@@ -22,7 +22,7 @@ describe('a hypervisor of a real OpenStack that has come back', () => {
     });
     afterAll(() => site.close());
 
-    it('stays in service, and nothing of the canary is left', async () => {
+    it('keeps the hypervisor in service, and deletes the test server', async () => {
       const { exit, out, err } = await site.nightshift('run', 'reboot-hypervisors', '--go');
 
       expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
@@ -34,7 +34,7 @@ describe('a hypervisor of a real OpenStack that has come back', () => {
     });
   });
 
-  describe('on which none comes up', () => {
+  describe('on which the test server does not start', () => {
     let site: Site;
     beforeAll(() => {
       const canary = { flavor: 'no-such-flavor', image, timeoutSeconds: 120 };
@@ -42,7 +42,7 @@ describe('a hypervisor of a real OpenStack that has come back', () => {
     });
     afterAll(() => site.close());
 
-    it('is disabled again at once, in the words of Nova', async () => {
+    it("disables the hypervisor again immediately, and reports Nova's error", async () => {
       const { out } = await site.nightshift('run', 'reboot-hypervisors', '--go');
 
       expect(out).toContain('Flavor no-such-flavor could not be found.');

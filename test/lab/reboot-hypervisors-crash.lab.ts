@@ -92,7 +92,7 @@ async function takeOver(hypervisor: string, during: string, meanwhile = () => {}
   process.stdout.write(`killed ${during}: taken over after ${seconds} s\n`);
 }
 
-it('joins the migration that was under way when it was killed in a drain', async () => {
+it('continues following a running migration after the daemon was killed during a drain', async () => {
   await site.logged(run(HV01), new RegExp(`^migrate ${servers['web-1']} off ${HV01}`), 'begins');
   const { id } = await migrationOf(servers['web-1']);
 
@@ -103,7 +103,7 @@ it('joins the migration that was under way when it was killed in a drain', async
   expect(watching.seen().rebooted).toEqual([HV01]);
 });
 
-it('asks a person when it was killed in a reboot and the host shows none', async () => {
+it('asks an operator if the daemon was killed during the reboot step and the host has not rebooted', async () => {
   await site.logged(run(HV02), `reboot ${HV02}`, 'begins');
 
   await takeOver(HV02, 'in a reboot, before the request', () => goOn(HV02, BEFORE_LISTING));
@@ -115,7 +115,7 @@ it('asks a person when it was killed in a reboot and the host shows none', async
   expect((await site.nightshift('log', '-f', run(HV02))).exit).toBe(3);
 });
 
-it('continues with the answer of a person who typed the command from the mail', async () => {
+it('continues after an operator runs the command from the mail', async () => {
   const mail = await until(() => {
     const [found] = site.mails().filter(({ subject }) => subject.includes('needs attention: did'));
     expect(found?.text).toContain('old boot');
@@ -131,7 +131,7 @@ it('continues with the answer of a person who typed the command from the mail', 
   expect(requests(HV02)).toBe(1);
 });
 
-it('sees that the reboot happened when it was killed after the request', async () => {
+it('detects that the reboot happened if the daemon was killed just after requesting it', async () => {
   await until(() => expect(requests(HV03)).toBe(1));
 
   await takeOver(HV03, 'in a reboot, after the request', () => goOn(HV03, BEFORE_REBOOT));
@@ -140,7 +140,7 @@ it('sees that the reboot happened when it was killed after the request', async (
   expect(requests(HV03)).toBe(1);
 });
 
-it('verifies again after it was killed during verification', async () => {
+it('repeats the checks if the daemon was killed during verification', async () => {
   const before = bootIdOf(HV04);
   await site.logged(run(HV04), `reboot ${HV04}`, 'done');
   await until(() => expect(bootIdOf(HV04)).not.toBe(before));
@@ -153,7 +153,7 @@ it('verifies again after it was killed during verification', async () => {
   );
 });
 
-it('has rebooted each hypervisor once, one at a time, and cut no server off', async () => {
+it('reboots each hypervisor exactly once, one at a time, without interrupting any server', async () => {
   const { rebooted, cutOff, mostOut } = await watching.stop();
 
   expect(rebooted.toSorted()).toEqual(TARGETS);
@@ -164,7 +164,7 @@ it('has rebooted each hypervisor once, one at a time, and cut no server off', as
   expect(await disabled()).toEqual({});
 });
 
-it('has moved each server off each hypervisor once, and lost none', async () => {
+it('migrates each server off each hypervisor only once, and loses no server', async () => {
   for (const [name, id] of Object.entries(servers)) {
     const moves = (await cloud.migrations(id)).map(({ status, from }) => `${name} off ${from} ${status}`);
     expect(new Set(moves).size).toBe(moves.length);

@@ -47,7 +47,7 @@ beforeAll(async () => {
 afterAll(() => site.close());
 beforeEach(() => setMigrations({}));
 
-it('leaves hypervisors disabled that boot the old kernel or do not come back, and alerts a person', async () => {
+it('keeps hypervisors disabled if they boot the old kernel or do not come back, and alerts operators', async () => {
   writeFileSync(fileOf(HV01, FALLS_BACK), '');
   writeFileSync(fileOf(HV02, NO_RETURN), '');
 
@@ -64,7 +64,7 @@ it('leaves hypervisors disabled that boot the old kernel or do not come back, an
   expect(site.handback()).toHaveLength(2);
 });
 
-it('resumes both where they stopped, once somebody has repaired the machines', async () => {
+it('resumes both failed reboots after an operator has repaired the machines', async () => {
   const text = await mailed('2 need you');
   const commands = commandsAfter('resume once repaired:', text);
   rmSync(fileOf(HV01, FALLS_BACK));
@@ -84,7 +84,7 @@ it('resumes both where they stopped, once somebody has repaired the machines', a
   expect(site.handback()).toEqual([]);
 });
 
-it('neither reboots nor enables what somebody else has taken in the middle of its drain', async () => {
+it('neither reboots nor enables a hypervisor that an operator takes over during its drain', async () => {
   setMigrations({ [servers.minded]: 'stuck' });
   const run = await start([HV03]);
   const migration = await migrationOf(servers.minded);
@@ -104,7 +104,7 @@ it('neither reboots nor enables what somebody else has taken in the middle of it
   await site.nightshift('reset-breaker', 'reboot-hypervisors');
 });
 
-it('moves away a server that was on its way when the cordon came and lands in the middle of the drain', async () => {
+it('migrates a server that was still being scheduled when the hypervisor was disabled, and arrives during the drain', async () => {
   setMigrations({ [servers.lands]: 'stuck', [servers.stays]: 'stuck' });
   const coming = await sendTo(servers.lands, HV04);
   const watching = await watch();

@@ -55,7 +55,7 @@ it('refuses to reboot a hypervisor that a server left through an unconfirmed res
   expect(await standing()).toMatchObject({ resized: `ACTIVE on ${HV01}` });
 });
 
-it('begins nothing in a freeze, aborts its migration in a halt, and ends well when thawed', async () => {
+it('starts nothing during a freeze, aborts the migration in a halt, and finishes after the thaw', async () => {
   setMigrations({ [servers.halted]: 'stuck' });
   await site.daemon();
   await site.nightshift('freeze', '--reason', 'storage is slow');
@@ -88,7 +88,7 @@ it('begins nothing in a freeze, aborts its migration in a halt, and ends well wh
   expect(await disabled()).toEqual({});
 });
 
-it('gives a hypervisor back when it is cancelled in the middle of its drain, and begins no other', async () => {
+it('returns the hypervisor to service and starts no other if the campaign is cancelled during a drain', async () => {
   const both = [servers['web-1'], servers['web-2']];
   setMigrations(Object.fromEntries(both.map((id) => [id, 'stuck'])));
   // The other one was given back earlier, so it goes last.

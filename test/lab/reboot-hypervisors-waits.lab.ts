@@ -33,7 +33,7 @@ describe('a hypervisor whose server cannot be moved', () => {
   });
   afterAll(() => site.close());
 
-  it('does not hold up the others, nor the end of the campaign', async () => {
+  it('reboots the other hypervisors and finishes the campaign without waiting for the blocked one', async () => {
     campaign = await site.start('--option', `hosts=${HV04},${HV05}`);
 
     const { report } = await site.reached(campaign, 'succeeded');
@@ -42,7 +42,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 
-  it('is waited for while it takes no new servers, by a run that says so', async () => {
+  it('keeps the blocked hypervisor disabled while a run waits for it, and says why', async () => {
     await site.reached(runOf(campaign, HV05), 'waiting');
 
     // A run is briefly not waiting while it checks.
@@ -62,7 +62,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     expect(site.handback()).toEqual([expect.stringContaining(`hypervisor show ${HV05}`)]);
   });
 
-  it('is left to that run by the next campaign', async () => {
+  it('skips the blocked hypervisor in the next campaign, because a run is already waiting for it', async () => {
     const next = await site.start('--option', `hosts=${HV05}`);
 
     const { report } = await site.reached(next, 'succeeded');
@@ -72,7 +72,7 @@ describe('a hypervisor whose server cannot be moved', () => {
     ]);
   });
 
-  it('is drained, rebooted, verified and given back once the server is deleted', async () => {
+  it('drains, reboots, verifies and enables the hypervisor once the server is deleted', async () => {
     const watching = await watch();
     openstack(`openstack server delete ${servers.gpu}`);
 
@@ -89,7 +89,7 @@ describe('a hypervisor whose server cannot be moved', () => {
   });
 });
 
-describe('a cloud whose Nightshift is gone, with its Redis, in the middle of a drain', () => {
+describe('a cloud that loses Nightshift and its Redis during a drain', () => {
   let site: Site;
   let servers: Record<'gpu' | 'web', string>;
   let daemon: Daemon;
@@ -102,7 +102,7 @@ describe('a cloud whose Nightshift is gone, with its Redis, in the middle of a d
   });
   afterAll(() => site.close());
 
-  it('is left with disabled hypervisors that no run works on', async () => {
+  it('leaves hypervisors disabled, with no run working on them', async () => {
     await site.reached(await site.start('--option', `hosts=${HV05}`), 'succeeded');
     await until(async () => expect(Object.keys(await disabled())).toEqual(['hv05']));
     await site.start('--option', `hosts=${HV03}`);
@@ -114,7 +114,7 @@ describe('a cloud whose Nightshift is gone, with its Redis, in the middle of a d
     expect(Object.keys(await disabled()).toSorted()).toEqual(['hv03', 'hv05']);
   });
 
-  it('is given back by what lies on the disk, typed into a shell that knows OpenStack alone', async () => {
+  it('restores the cloud with the undo commands on disk, using only the openstack client', async () => {
     openstack(site.handback().join(''));
 
     expect(await disabled()).toEqual({});

@@ -46,7 +46,7 @@ function countsIn(text: string): { all: number; parts: Record<string, number> } 
   return { all: Number(all), parts: Object.fromEntries(parts.map(([n, what]) => [what, Number(n)])) };
 }
 
-describe('five hypervisors that await a kernel', () => {
+describe('five hypervisors that need a new kernel', () => {
   let site: Site;
   let servers: Record<'web-1' | 'web-2' | 'frozen' | 'db-1' | 'batch-1' | 'asleep', string>;
   let night: Said & Seen;
@@ -64,7 +64,7 @@ describe('five hypervisors that await a kernel', () => {
   });
   afterAll(() => site.close());
 
-  it('are left as they are by a dry run, which says what it would do', async () => {
+  it('changes nothing in a dry run, and shows what it would do', async () => {
     const before = await everything();
 
     const { exit, out } = await site.nightshift('run', 'reboot-hypervisors');
@@ -77,7 +77,7 @@ describe('five hypervisors that await a kernel', () => {
     expect(site.mails()).toEqual([]);
   });
 
-  it('are all drained, rebooted, verified and back in service', async () => {
+  it('drains, reboots, verifies and enables all hypervisors', async () => {
     const before = ALL.map(bootIdOf);
 
     night = await watched(site);
@@ -90,11 +90,11 @@ describe('five hypervisors that await a kernel', () => {
     expect(site.handback()).toEqual([]);
   });
 
-  it('were never out of service two at a time', () => {
+  it('never takes two hypervisors out of service at the same time', () => {
     expect(night.mostOut).toBe(1);
   });
 
-  it('lost no server: what ran runs, what was paused is paused, what was stopped is where it was', async () => {
+  it('keeps running servers running and paused servers paused, and does not move stopped servers', async () => {
     const { asleep, frozen, ...others } = await standing();
 
     expect(night.cutOff).toEqual([]);
@@ -109,7 +109,7 @@ describe('five hypervisors that await a kernel', () => {
     expect(new Set(ALL.flatMap((name) => domainsOn(name).running))).toEqual(new Set(Object.values(awake)));
   });
 
-  it('are reported in one mail whose counts add up', () => {
+  it('sends one report whose counts add up', () => {
     const [mail, ...others] = site.mails();
 
     expect(others).toEqual([]);
@@ -119,7 +119,7 @@ describe('five hypervisors that await a kernel', () => {
     expect(night.out).toContain(mail?.text.trim());
   });
 
-  it('are left alone by a second run', async () => {
+  it('reboots nothing in a second run', async () => {
     const before = await everything();
 
     const again = await watched(site);
@@ -131,7 +131,7 @@ describe('five hypervisors that await a kernel', () => {
   });
 });
 
-describe('a night in which much goes wrong', () => {
+describe('a night with many failures', () => {
   const THEIRS = 'disk swap, ask Kim';
   let site: Site;
   let servers: Record<'stubborn' | 'willing' | 'theirs' | 'refusing', string>;
@@ -151,12 +151,12 @@ describe('a night in which much goes wrong', () => {
   });
   afterAll(() => site.close());
 
-  it('ends with the other one rebooted', () => {
+  it('still reboots the hypervisor that has no problem', () => {
     expect(night).toMatchObject({ exit: 0, err: '', mostOut: 1, cutOff: [], rebooted: [HV05] });
     expect(kernelOf(HV05)).toBe(NEW_KERNEL);
   });
 
-  it('gives back a hypervisor whose guest cannot be copied, with its guests whole', async () => {
+  it('returns a hypervisor to service with all its guests running if a migration fails', async () => {
     const { stubborn, willing } = await standing();
 
     expect(kernelOf(HV01)).toBe(OLD_KERNEL);
@@ -168,7 +168,7 @@ describe('a night in which much goes wrong', () => {
     expect(site.handback()).toEqual([]);
   });
 
-  it('gives back a hypervisor whose guest Nova refuses to move', async () => {
+  it('returns a hypervisor to service if Nova refuses to migrate one of its guests', async () => {
     const { refusing } = await standing();
 
     expect(kernelOf(HV04)).toBe(OLD_KERNEL);
@@ -179,7 +179,7 @@ describe('a night in which much goes wrong', () => {
     expect(new Set(ends)).toEqual(new Set(['error']));
   });
 
-  it('leaves somebody else’s cordon alone, with what runs there', async () => {
+  it('does not touch a hypervisor that an operator has disabled, or its servers', async () => {
     const { theirs } = await standing();
 
     expect(await disabled()).toEqual({ [serviceHost(HV02)]: THEIRS });
@@ -192,7 +192,7 @@ describe('a night in which much goes wrong', () => {
     expect(await disabled()).not.toHaveProperty(serviceHost(HV03));
   });
 
-  it('is reported in a mail that lists every hypervisor once, with the reason', () => {
+  it('sends a report that lists every hypervisor once, with the reason for its state', () => {
     const [mail] = site.mails();
 
     expect(mail?.subject).toMatch(/: 1 rebooted, 2 given back$/);
@@ -211,7 +211,7 @@ describe('a night in which much goes wrong', () => {
     [HV02, 'held'],
     [HV03, 'not checked'],
     [HV05, 'done'],
-  ])('answers why %s is %s', async (name, verdict) => {
+  ])('explains why %s is %s', async (name, verdict) => {
     const { exit, out } = await site.nightshift('why', 'hypervisor', name, '--json');
 
     expect(exit).toBe(0);

@@ -31,7 +31,7 @@ afterAll(async () => {
   await site.close();
 });
 
-it('reboots four hypervisors, and asks the owner of the server with a vTPM', async () => {
+it('reboots four hypervisors, and asks the owner of a vTPM server for permission to restart it', async () => {
   campaign = await site.start();
 
   const { report } = await site.reached(campaign, 'succeeded');
@@ -43,7 +43,7 @@ it('reboots four hypervisors, and asks the owner of the server with a vTPM', asy
   expect((await cloud.actions(servers.windows)).map(({ action }) => action)).toEqual(['create']);
 });
 
-it('reboots the fifth once the owner agrees, and loses no server', async () => {
+it('reboots the fifth hypervisor once the owner agrees, and loses no server', async () => {
   await setMetadata(servers.windows, { 'nightshift:drain': 'stop' });
 
   await site.reached(runOf(campaign, HV03), 'succeeded');

@@ -31,7 +31,7 @@ async function serve(args: readonly string[], ready: string): Promise<() => stri
 
 describe.skipIf(lacks('pyghmi'))('IPMI (needs the packages ipmitool and python3-pyghmi)', () => {
   it.for([['44454c4c420010358052b4c04f4d4d32'], []])(
-    'switches on and resets a machine with the GUID %s',
+    'powers on and resets a machine with the GUID %s',
     async (guid) => {
       const port = String(await freePort());
       const output = await serve(
@@ -54,7 +54,7 @@ describe.skipIf(lacks('pyghmi'))('IPMI (needs the packages ipmitool and python3-
 });
 
 it.skipIf(lacks('sushy_tools'))(
-  'Redfish switches on and resets a machine (needs sushy-tools)',
+  'powers on and resets a machine through Redfish (needs sushy-tools)',
   async () => {
     const port = String(await freePort());
     await serve(

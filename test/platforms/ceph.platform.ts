@@ -163,7 +163,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     await eventually('the client to write to every object again', async () => writes.length > written + 64);
   }
 
-  it('are rebooted one at a time, and a flag of the whole cluster stays', async () => {
+  it('reboots Ceph hosts one at a time, and keeps a cluster-wide flag that an operator had set', async () => {
     await ceph.ceph('osd', 'set', 'noout');
 
     await expectHarmless(await campaign([]));
@@ -172,7 +172,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     await ceph.ceph('osd', 'unset', 'noout');
   });
 
-  it('never go down together in a parallel campaign whose daemon is killed at random', async () => {
+  it('never takes two Ceph hosts down together in a parallel campaign whose daemon is killed at random', async () => {
     const kills: number[] = [];
     let killAt = loggedLines() + randomInt(10, 40);
     const run = await campaign(PARALLEL, async (id) => {
@@ -191,7 +191,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
     await expectHarmless(run);
   });
 
-  it('are not rebooted while an OSD is down, and the report says why', async () => {
+  it('does not reboot a Ceph host while an OSD is down, and says why in the report', async () => {
     await ceph.stopOsd('hv02');
 
     const { report } = await campaign([]);

@@ -61,7 +61,7 @@ describe('after real runs', () => {
   });
   afterAll(() => site.close());
 
-  it.each(VARIANTS)('the pages pass the audit in %s', async (name, variant) => {
+  it.each(VARIANTS)('finds no accessibility or layout problem on the pages in %s', async (name, variant) => {
     await audit(await signedIn(site, variant), name, {
       start: '/',
       reboot: `/runs/${site.campaign}~hv1`,
@@ -100,7 +100,7 @@ describe.each([24, 1000])('with the history of %i hypervisors', (size) => {
   });
   afterAll(() => site.close());
 
-  it.each(VARIANTS)('the pages pass the audit in %s', async (name, variant) => {
+  it.each(VARIANTS)('finds no accessibility or layout problem on the pages in %s', async (name, variant) => {
     await audit(await signedIn(site, variant), name, {
       [`night-${size}`]: `/nights/${date}`,
       [`fleet-${size}`]: '/hypervisors',

@@ -44,7 +44,7 @@ describe('scenarios', () => {
     defineLongScenarios(() => ({ site, browser, variant }));
   });
 
-  it('keeps input, focus and unfolded parts through a live update, has shortcuts, and leaves when signed out', async () => {
+  it('keeps input, focus and open sections during a live update, supports shortcuts, and leaves the page after sign-out', async () => {
     const kim = await openUser(browser, DESKTOP, site.url);
     const { page } = kim;
     await page.goto('/jobs/reboot-hypervisors');
@@ -67,16 +67,19 @@ describe('scenarios', () => {
     await page.getByLabel('Token').waitFor();
   });
 
-  it.each([true, false])('has an audit that notices faults (JavaScript: %s)', async (script) => {
-    const user = await openUser(browser, { ...DESKTOP, script }, site.url);
-    await user.page.goto('/sign-in');
-    await user.page.evaluate(
-      `document.querySelector('main').innerHTML += '<input style="color: red"><pre>${'x'.repeat(500)}</pre>'`,
-    );
-    expect((await user.findings()).join()).toMatch(/label: .*too wide.*Content Security Policy/s);
-  });
+  it.each([true, false])(
+    'detects accessibility problems that were added on purpose (JavaScript: %s)',
+    async (script) => {
+      const user = await openUser(browser, { ...DESKTOP, script }, site.url);
+      await user.page.goto('/sign-in');
+      await user.page.evaluate(
+        `document.querySelector('main').innerHTML += '<input style="color: red"><pre>${'x'.repeat(500)}</pre>'`,
+      );
+      expect((await user.findings()).join()).toMatch(/label: .*too wide.*Content Security Policy/s);
+    },
+  );
 
-  it('opens a bookmark with Basic credentials, live and read-only', async () => {
+  it('opens a read-only live page from a bookmark with Basic credentials', async () => {
     const display = await openUser(browser, DESKTOP, site.url);
     await display.page.goto(site.url.replace('//', `//wall:${tokenOf('kim')}@`), { waitUntil: 'commit' });
     await display.sees('may only read');
@@ -95,25 +98,31 @@ describe('every page', () => {
   });
   afterAll(() => site.close());
 
-  it.each(VARIANTS)('passes the audit in %s', { timeout: 900_000 }, async (variantName, variant) => {
-    const kim = await openUser(browser, variant, site.url);
-    const inspect = async (name: string, path: string): Promise<void> => {
-      expect.soft((await kim.page.goto(path))?.status(), path).toBe(name === 'not-found' ? 404 : 200);
-      if (variant.script)
-        await kim.page.screenshot({
-          path: join(SCREENSHOTS, variantName, `${name}.png`),
-          fullPage: true,
-          caret: 'initial',
-        });
-      await kim.page.evaluate(`document.querySelectorAll('details').forEach((one) => { one.open = true; })`);
-      await kim.audit();
-    };
-    await inspect('sign-in', '/sign-in?next=/settings');
-    await kim.signIn('kim');
-    await kim.tap('Check connections');
-    await kim.sees('The check has started');
-    for (const [name, path] of Object.entries(pages)) await inspect(name, path);
-  });
+  it.each(VARIANTS)(
+    'finds no accessibility or layout problem in %s',
+    { timeout: 900_000 },
+    async (variantName, variant) => {
+      const kim = await openUser(browser, variant, site.url);
+      const inspect = async (name: string, path: string): Promise<void> => {
+        expect.soft((await kim.page.goto(path))?.status(), path).toBe(name === 'not-found' ? 404 : 200);
+        if (variant.script)
+          await kim.page.screenshot({
+            path: join(SCREENSHOTS, variantName, `${name}.png`),
+            fullPage: true,
+            caret: 'initial',
+          });
+        await kim.page.evaluate(
+          `document.querySelectorAll('details').forEach((one) => { one.open = true; })`,
+        );
+        await kim.audit();
+      };
+      await inspect('sign-in', '/sign-in?next=/settings');
+      await kim.signIn('kim');
+      await kim.tap('Check connections');
+      await kim.sees('The check has started');
+      for (const [name, path] of Object.entries(pages)) await inspect(name, path);
+    },
+  );
 });
 
 /** A campaign with a failed hypervisor, another in progress, a question, findings and releases. Returns paths by name. */

@@ -77,7 +77,7 @@ function follow(advice: string, settings: NightlySettings): void {
   }
 }
 
-it('is right about nine deadlines in ten, and about the changes that would meet them', {
+it('predicts correctly for nine deadlines in ten whether they will be met, and which changes would help', {
   timeout: HOUR_MS,
 }, async () => {
   const results = {

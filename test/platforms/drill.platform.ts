@@ -24,7 +24,7 @@ const faulty = FAULTY_JOBS.map(
 const sandbox = await openSandbox(new Map([...jobs, ...faulty.map((one) => [one.name, one] as const)]));
 afterAll(() => sandbox.close());
 
-it.each(suites)('drills $job without a fault', async ({ job, tests }) => {
+it.each(suites)('finds no problem when $job is killed at every step', async ({ job, tests }) => {
   for (const test of tests)
     expect(
       verdictOfDrill(await drill(sandbox, job, test), { strict: false, verbose: false }).failures,

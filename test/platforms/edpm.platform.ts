@@ -87,7 +87,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     ]);
   });
 
-  it('waits for the deployments of others, before it sets the target and before it deploys', async () => {
+  it("waits for other people's deployments before it sets the target version and before it deploys", async () => {
     const { held } = cloud.controllers;
     held.add('compute').add('Keystone').add('storage');
     await deployByHand('scale-out', 'compute');
@@ -106,7 +106,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await run.end()).toMatchObject(SUCCEEDED);
   });
 
-  it('keeps the lock after one node set has failed until Ansible has ended on the other', async () => {
+  it('keeps the lock after one node set has failed, until Ansible has finished on the other node set', async () => {
     cloud.controllers.failing.set(SERVICES, 'compute');
     cloud.controllers.held.add('storage');
     const run = await cloud.start();
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await created()).toEqual([OVN, SERVICES, SERVICES.replace('-a1', '-a2')]);
   });
 
-  it('keeps the lock after a cancellation; the next run finishes that update although a newer one is offered', async () => {
+  it('keeps the lock after a cancellation, and finishes that update in the next run although a newer version is available', async () => {
     cloud.controllers.held.add('compute');
     const run = await cloud.start();
     await run.waitsFor(OVN);
@@ -169,7 +169,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
       () => deployByHand('together', 'compute', 'storage'),
       'expect the new OVN image on storage',
     ],
-  ])('stops with commands that help: %s', async (_, arrange, reason) => {
+  ])('stops and suggests commands to investigate: %s', async (_, arrange, reason) => {
     await arrange();
     const { error } = await (await cloud.start(IMPATIENT)).end();
     expect(error).toContain(reason);

@@ -41,7 +41,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
   const installed = () => machines.onAll('cat /usr/share/mariadb-snapshot');
   const guards = () => machines.onAll('systemctl show --value -p RefuseManualStop mariadb');
 
-  it('loses one member at a time if all get their packages at once, and the daemon is killed', async () => {
+  it('takes down only one Galera member at a time if all get their packages at once and the daemon is killed', async () => {
     await publishSnapshot(machines, '20260201');
     await using daemon = await daemonWith(offer('20260201', ...MEMBERS));
 
@@ -59,7 +59,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await machines.onAll('mariadb -NBe "SELECT COUNT(*) FROM nova.writes"')).toEqual(['1', '1', '1']);
   });
 
-  it('moves to a snapshot one member at a time, restarted by its packages', async () => {
+  it('moves one Galera member at a time to a package snapshot whose packages restart the service', async () => {
     await publishSnapshot(machines, '20260301');
     await using daemon = await daemonWith(offer('{{ snapshot }}', '{{ machine }}'));
     const select = ['--option', 'snapshot=20260301'];
@@ -79,7 +79,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await installed()).toEqual(MEMBERS.map(() => '20260301'));
   });
 
-  it('goes on without a member whose mirror is broken, and its late packages restart nothing', async () => {
+  it('skips a Galera member whose mirror is broken, and prevents its delayed packages from restarting it', async () => {
     await publishSnapshot(machines, '20260401');
     await machines.sh('ctl1', `touch ${BROKEN_MIRROR}`);
     const options = {
@@ -102,7 +102,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(await guards()).toEqual(['no', 'no', 'no']);
   });
 
-  it('restarts a member whose next kernel cannot boot', async () => {
+  it('restarts the service instead of rebooting a member whose next kernel cannot boot', async () => {
     await machines.sh(
       'ctl1',
       'echo 99.0-new | tee /run/next-kernel /boot/vmlinuz-99.0-new; touch /lib/systemd/system/mariadb.service',
@@ -123,7 +123,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 
-  it('fails the run if it is down, and the operators get a mail', async () => {
+  it('fails the run and mails the operators if the cluster is down', async () => {
     await machines.onAll('systemctl mask --runtime mariadb; systemctl kill --signal=KILL mariadb');
     await using daemon = await daemonWith({ backWithinMinutes: 0.05 });
 

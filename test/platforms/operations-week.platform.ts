@@ -216,7 +216,7 @@ describe.skipIf(!isAble)(
       for (const name of hosts.keys()) expect(readdirSync(pathOn(name, '/var/log'))).toEqual(['new.gz']);
     });
 
-    it('runs the playbook once for each host', async () => {
+    it('runs the Ansible playbook once for each host', async () => {
       expect(await disturb(await start('apply-baseline'), 2)).toMatchObject({
         state: 'succeeded',
         report: { headline: '2 hosts: 2 done.' },
@@ -225,7 +225,7 @@ describe.skipIf(!isAble)(
       expect(readFileSync(join(dir, 'plays'), 'utf8')).toBe('started\nstarted\n');
     });
 
-    it('grows a volume once, by the amount that the person on call gives', async () => {
+    it('grows a volume once, by the amount that the on-call operator enters', async () => {
       const { id, questions } = await disturb(await start('grow-volume', { host: 'db01' }), 4);
       expect(questions?.[0]?.about[1]).toContain('120.00g free');
       await site.nightshift('approve', id, 'size-db01', '--answer', 'yes', '--value', '25');
@@ -235,7 +235,7 @@ describe.skipIf(!isAble)(
       expect(existsSync(pathOn('db02', '/mnt/calls'))).toBe(false);
     });
 
-    it('ends a script that an unprivileged user runs with sudo at its timeout', async () => {
+    it('stops a script at its timeout, even if an unprivileged user runs it with sudo', async () => {
       const { dir: home, port } = hosts.get('db02')!;
       put('db02', '/etc/passwd', `${readOn('db02', '/etc/passwd')}ops:*:4711:4711::${home}:/bin/sh\n`);
       put('db02', '/etc/sudoers.d/ops', 'ops ALL=(ALL) NOPASSWD: ALL\n');
@@ -255,7 +255,7 @@ describe.skipIf(!isAble)(
       expect(readOn('db02', '/mnt/user')).toBe('root\n');
     });
 
-    it('mails the output of all hosts, and leaves the token nowhere', async () => {
+    it('mails the output of all hosts, and never reveals the secret token', async () => {
       const mails = join(site.dir, 'state/mail');
       await eventually(
         'the mail',

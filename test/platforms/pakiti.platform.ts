@@ -135,7 +135,7 @@ async function beginDay(
 }
 
 it.skipIf(!HAS_PAKITI)(
-  'sends no false statement in 30 days (needs PAKITI_SERVER, PHP and MariaDB)',
+  'sends owners no incorrect statement in 30 simulated days (needs PAKITI_SERVER, PHP and MariaDB)',
   { timeout: 900_000 },
   async () => {
     await using pakiti = await startRealPakiti();

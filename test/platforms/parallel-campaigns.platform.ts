@@ -7,7 +7,7 @@ import { ModelCampaign } from '../support/campaigns/model-campaign.ts';
 const HOUR_MS = 3_600_000;
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-it('violates no rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }, () => {
+it('violates no safety rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }, () => {
   const totals = new Map<string, number>();
   for (const seed of seeds(10_000)) {
     const { audit, counts } = new ModelCampaign(seed).play();
@@ -18,7 +18,7 @@ it('violates no rule in 10,000 campaigns on a model cloud', { timeout: HOUR_MS }
   expect(totals.get('besideOthers')).toBeGreaterThan(20_000);
 });
 
-it('violates no rule in 50 campaigns through the engine', { timeout: HOUR_MS }, async () => {
+it('violates no safety rule in 50 campaigns on the real engine', { timeout: HOUR_MS }, async () => {
   const totals = { parallel: 0, rebooted: 0 };
   for (const seed of seeds(50)) {
     const { violations, atOnce, rebooted } = await seededCampaign(seed);
@@ -30,7 +30,7 @@ it('violates no rule in 50 campaigns through the engine', { timeout: HOUR_MS }, 
   expect(totals.parallel).toBeGreaterThan(40);
 });
 
-it('finds no bug where none was introduced', async () => {
+it('reports no violation if no bug was introduced', async () => {
   const unchecked = await schedulerWith(WITHOUT_CHECKER);
   for (const seed of seeds(500)) {
     const { audit, counts } = new ModelCampaign(seed, unchecked).play();
@@ -38,11 +38,16 @@ it('finds no bug where none was introduced', async () => {
   }
 });
 
-it.each(BUGS)('finds the bug, and the checker prevents its harm: %s', async (_, rule, edit) => {
-  const unchecked = await schedulerWith(edit, WITHOUT_CHECKER);
-  const seed = seeds(500).find((one) => new ModelCampaign(one, unchecked).play().audit.violations.has(rule));
+it.each(BUGS)(
+  'detects a deliberate scheduler bug, and prevents it from doing harm: %s',
+  async (_, rule, edit) => {
+    const unchecked = await schedulerWith(edit, WITHOUT_CHECKER);
+    const seed = seeds(500).find((one) =>
+      new ModelCampaign(one, unchecked).play().audit.violations.has(rule),
+    );
 
-  expect(seed).toBeDefined();
-  expect(new ModelCampaign(seed!, unchecked).play().counts.objections).toBeGreaterThan(0);
-  expect([...new ModelCampaign(seed!, await schedulerWith(edit)).play().audit.violations]).toEqual([]);
-});
+    expect(seed).toBeDefined();
+    expect(new ModelCampaign(seed!, unchecked).play().counts.objections).toBeGreaterThan(0);
+    expect([...new ModelCampaign(seed!, await schedulerWith(edit)).play().audit.violations]).toEqual([]);
+  },
+);

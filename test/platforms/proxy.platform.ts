@@ -77,14 +77,14 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     });
   }
 
-  it('http is forwarded', async () => {
+  it('forwards HTTP requests through the proxy', async () => {
     const { port, requests } = await startWebServer({ body: 'hello' });
 
     expect((await post(`http://service.test:${port}/a?b`)).text).toBe('hello');
     expect(requests[0]?.headers.via).toContain('squid');
   });
 
-  it('https is tunnelled with the client certificate, and without the login of the proxy', async () => {
+  it("tunnels HTTPS requests with the client certificate, and does not send the proxy's password to the server", async () => {
     const { port, requests } = await startWebServer({ tls: { ...tls, requestCert: true }, body: 'hello' });
     const certificate = { cert: tls.cert, key: tls.key };
 
@@ -105,7 +105,7 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     expect(requests).toEqual([]);
   });
 
-  it('a wrong password is a permanent error that does not show it', async () => {
+  it('reports a wrong proxy password as a permanent error, without showing the password', async () => {
     const { port } = await startWebServer({ tls });
     vi.stubEnv('https_proxy', `http://night:hunter2@${proxy}`);
 
@@ -119,7 +119,7 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     expect(inspect(error)).not.toContain('hunter2');
   });
 
-  it('a server or proxy that is down is a temporary error', async () => {
+  it('reports an unreachable server or proxy as a temporary error', async () => {
     const port = await freePort();
     await expect(post(`https://service.test:${port}`)).rejects.toMatchObject({
       retryable: true,
@@ -133,14 +133,14 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     });
   });
 
-  it('a request whose tunnel breaks may have been accepted', async () => {
+  it('reports that a request may have been accepted if its tunnel breaks', async () => {
     const { port, server } = await startWebServer({ tls });
     server.prependListener('request', ({ socket }) => socket.destroy());
 
     await expect(post(`https://service.test:${port}`)).rejects.toMatchObject({ outcome: 'unknown' });
   });
 
-  it('the fleet of a cloud is read', async ({ onTestFinished }) => {
+  it('reads the fleet of a cloud through the proxy', async ({ onTestFinished }) => {
     const cloud = await startFakeOpenStack(tls);
     onTestFinished(() => cloud.stop());
     const named = (url: string) => url.replace('127.0.0.1', 'service.test');
@@ -156,7 +156,7 @@ describe.skipIf(!existsSync(SQUID))('behind Squid (needs the package squid)', ()
     expect(fleet.hypervisors).not.toEqual([]);
   });
 
-  it('a bundle is fetched unless its host has a private address, and mirrors of the site are reached directly', async () => {
+  it("downloads a bundle unless its host has a private address, and bypasses the proxy for the site's mirrors", async () => {
     const { port } = await startWebServer({ tls, body: 'bundle' });
     const url = new URL(`https://service.test:${port}`);
     const get = async (found: string[], addresses = {}) => {

@@ -39,7 +39,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real RabbitMQ cluster', { timeout: PLATFO
       'rabbitmqctl set_disk_free_limit 50MB',
       'alarm',
     ],
-  ])('is left alone while %s', async (_, harm, repair, why) => {
+  ])('restarts no RabbitMQ node while %s', async (_, harm, repair, why) => {
     await machines.sh('ctl2', harm);
 
     const { error } = await daemon.run('--go', '--option', 'backWithinMinutes=0.01');
@@ -49,7 +49,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real RabbitMQ cluster', { timeout: PLATFO
     expect(takeEvents(machines)).toEqual([]);
   });
 
-  it('keeps the nodes that a quorum queue cannot do without', async () => {
+  it('does not stop a node that a quorum queue needs for its quorum', async () => {
     await machines.sh('ctl1', 'rabbitmq-queues delete_member conductor rabbit@ctl3');
 
     const { report } = await daemon.run();
@@ -61,7 +61,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real RabbitMQ cluster', { timeout: PLATFO
     ]);
   });
 
-  it('is restarted one node at a time', async () => {
+  it('restarts the RabbitMQ cluster one node at a time', async () => {
     const { error } = await daemon.run('--go');
 
     expect(error).toBeUndefined();

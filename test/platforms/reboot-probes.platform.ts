@@ -18,20 +18,23 @@ function shell(host: LaidOutHost, script: string): Buffer {
   return execFileSync('sh', ['-ec', script], { cwd: host.root, stdio: 'pipe' });
 }
 
-it.skipIf(!has('lsinitramfs'))('lsinitramfs tells a whole initramfs from a truncated one', async () => {
-  using host = new LaidOutHost(OLD);
-  useReal(host, 'lsinitramfs');
-  host.install(OLD, NEW);
-  host.put('/microcode');
-  host.put('/init', randomBytes(100_000));
-  const initramfs = shell(host, 'echo microcode | cpio -o -H newc; echo init | cpio -o -H newc | gzip');
+it.skipIf(!has('lsinitramfs'))(
+  'distinguishes a complete initramfs from a truncated one with lsinitramfs',
+  async () => {
+    using host = new LaidOutHost(OLD);
+    useReal(host, 'lsinitramfs');
+    host.install(OLD, NEW);
+    host.put('/microcode');
+    host.put('/init', randomBytes(100_000));
+    const initramfs = shell(host, 'echo microcode | cpio -o -H newc; echo init | cpio -o -H newc | gzip');
 
-  host.put(`/boot/initrd.img-${NEW}`, initramfs);
-  expect(await host.need({ bootFiles: true })).toMatchObject({ need: 'yes', next: NEW });
+    host.put(`/boot/initrd.img-${NEW}`, initramfs);
+    expect(await host.need({ bootFiles: true })).toMatchObject({ need: 'yes', next: NEW });
 
-  host.put(`/boot/initrd.img-${NEW}`, initramfs.subarray(0, -1000));
-  expect((await host.need({ bootFiles: true })).why).toContain('its initramfs cannot be unpacked');
-});
+    host.put(`/boot/initrd.img-${NEW}`, initramfs.subarray(0, -1000));
+    expect((await host.need({ bootFiles: true })).why).toContain('its initramfs cannot be unpacked');
+  },
+);
 
 it.skipIf(!has('dnf')).each([
   { what: 'without updates', config: '[main]\n', need: 'no', why: /runs and boots next/ },
@@ -42,7 +45,7 @@ it.skipIf(!has('dnf')).each([
     need: 'unclear',
     why: /^needs-restarting failed \(exit 1\): Config error/,
   },
-])('dnf $what answers $need', async ({ config, need, why }) => {
+])('decides from dnf whether a reboot is needed ($what): $need', async ({ config, need, why }) => {
   using host = new LaidOutHost(OLD);
   host.install(OLD);
   host.put('/dnf.conf', config);
@@ -52,7 +55,7 @@ it.skipIf(!has('dnf')).each([
 });
 
 it.skipIf(!has('ostree') || process.getuid?.() !== 0)(
-  'an ordinary user finds the kernel of the first ostree deployment',
+  'reads the kernel of the first ostree deployment without root permissions',
   async () => {
     using host = new LaidOutHost(OLD);
     shell(host, 'ostree admin init-fs .; ostree admin --sysroot=. os-init default');

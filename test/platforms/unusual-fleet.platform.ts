@@ -19,27 +19,35 @@ steps:
       [ "$1" != h1 ] || sleep 600
       [ "$1" != full ] || echo data >~/.nightshift/file`;
 
-it.runIf(MAY_MOUNT)('finishes on the healthy hosts, reports the others, and retries only those', async () => {
-  const [bash, fish, tcsh] = await Promise.all(['bash', 'fish', 'tcsh'].map(startWithLoginShell));
-  const full = await startWithDisk(64, { isFull: true });
-  const site = await openSshSite([bash!, fish!, tcsh!, full], { jobs: { job: { armed: true } } });
-  onTestFinished(() => site.close());
-  const healthy = Array.from({ length: 199 }, (_, i) => [`h${i + 1}`, [fish, tcsh][i % 20] ?? bash] as const);
-  const hosts = [...healthy, ['full', full] as const].map(([name, sshd]) => [
-    name,
-    { address: '127.0.0.1', port: sshd!.port },
-  ]);
-  site.write('hosts.yaml', JSON.stringify({ hosts: Object.fromEntries(hosts) }));
-  site.write('jobs/job.yaml', JOB);
+it.runIf(MAY_MOUNT)(
+  'finishes a job on the healthy hosts, reports the failed hosts, and retries only the failed hosts',
+  async () => {
+    const [bash, fish, tcsh] = await Promise.all(['bash', 'fish', 'tcsh'].map(startWithLoginShell));
+    const full = await startWithDisk(64, { isFull: true });
+    const site = await openSshSite([bash!, fish!, tcsh!, full], { jobs: { job: { armed: true } } });
+    onTestFinished(() => site.close());
+    const healthy = Array.from(
+      { length: 199 },
+      (_, i) => [`h${i + 1}`, [fish, tcsh][i % 20] ?? bash] as const,
+    );
+    const hosts = [...healthy, ['full', full] as const].map(([name, sshd]) => [
+      name,
+      { address: '127.0.0.1', port: sshd!.port },
+    ]);
+    site.write('hosts.yaml', JSON.stringify({ hosts: Object.fromEntries(hosts) }));
+    site.write('jobs/job.yaml', JOB);
 
-  const { id, report } = await site.json<RunRecord>('run', 'job', '--go', '-o', `dir=${site.dir}`);
-  expect(report?.headline).toBe('200 hosts: 198 done, 1 failed, 1 waiting for a decision.');
+    const { id, report } = await site.json<RunRecord>('run', 'job', '--go', '-o', `dir=${site.dir}`);
+    expect(report?.headline).toBe('200 hosts: 198 done, 1 failed, 1 waiting for a decision.');
 
-  await site.nightshift('decide', id, '--step', 'write h1', '--happened', 'failed');
-  expect((await site.json<RunRecord>('resume', id)).report?.headline).toBe('200 hosts: 198 done, 2 failed.');
+    await site.nightshift('decide', id, '--step', 'write h1', '--happened', 'failed');
+    expect((await site.json<RunRecord>('resume', id)).report?.headline).toBe(
+      '200 hosts: 198 done, 2 failed.',
+    );
 
-  site.write('repaired', '');
-  expect((await site.json<RunRecord>('retry', id, '--go')).state).toBe('succeeded');
-  const visited = readFileSync(join(site.dir, 'visited'), 'utf8').trim().split('\n');
-  expect(visited.slice(200).toSorted()).toEqual(['full', 'h1']);
-});
+    site.write('repaired', '');
+    expect((await site.json<RunRecord>('retry', id, '--go')).state).toBe('succeeded');
+    const visited = readFileSync(join(site.dir, 'visited'), 'utf8').trim().split('\n');
+    expect(visited.slice(200).toSorted()).toEqual(['full', 'h1']);
+  },
+);

@@ -7,7 +7,7 @@ import { formatsWith, load } from './next-release.ts';
 
 const ROTATED = 'rotate-keys~20261123T120000Z';
 
-it.each(formatsWith('cloud'))('shows runs, their steps and breakers of %s', async (format) => {
+it.each(formatsWith('cloud'))('shows the runs, steps and breakers that were stored in %s', async (format) => {
   const site = await openSite();
   onTestFinished(() => site.close());
   const place = { redis: { connect: () => site.redis.duplicate() }, stateDir: join(site.dir, 'state') };

@@ -86,7 +86,7 @@ it('keeps the commands, flags, exit codes, JSON fields, routes, metrics, setting
   expect(missing).toEqual([]);
 });
 
-it('lists a successful output of every released command, with known exceptions', () => {
+it('has a recorded successful output for every released command, apart from listed exceptions', () => {
   const released = readdirSync(FOLDER)
     .map((file) => readFileSync(join(FOLDER, file), 'utf8'))
     .join('');
@@ -99,7 +99,7 @@ it('lists a successful output of every released command, with known exceptions',
   expect(new Set(unlisted)).toEqual(new Set(WITHOUT_OUTPUT));
 });
 
-it('reports what has disappeared, and accepts additions', () => {
+it('reports an interface that has disappeared, and accepts new ones', () => {
   const released = formatListing(
     new Map([
       ['run', ['--go', '--follow']],

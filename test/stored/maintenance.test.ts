@@ -47,7 +47,7 @@ describe.each(formatsWith('maintenance'))('maintenance that was under way when %
     await site?.close();
   });
 
-  it('comes to its end; only the campaign in which a hypervisor hung stays failed', async () => {
+  it('completes all stored runs, except the campaign in which a hypervisor hung', async () => {
     expect(await unfinished(installation, before)).toEqual([expect.stringMatching(`^${HUNG} failed`)]);
   });
 
@@ -57,7 +57,7 @@ describe.each(formatsWith('maintenance'))('maintenance that was under way when %
       expect((await cloud.service(name)).disabled, name).toBeUndefined();
   });
 
-  it('does nothing again that was done', () => {
+  it('repeats no finished step', () => {
     expect(site.resets).toEqual(['hv02']);
     const booted = site.cloud.log.flatMap((each) => (each.what === 'booted' ? [each.hypervisor] : []));
     expect(booted).toEqual(['hv02', 'hv03']);

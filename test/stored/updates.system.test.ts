@@ -38,11 +38,11 @@ describe.each(formatsWith('updates'))('updates that were half-way when %s was st
     site?.close();
   });
 
-  it('come to their ends', async () => {
+  it('completes all stored update runs', async () => {
     expect(await unfinished(installation, before)).toEqual([]);
   });
 
-  it('do nothing again that was done', () => {
+  it('repeats no finished step', () => {
     const { machines, manager, operators, bastion, cluster, releases } = site;
     const done = {
       machines: machines.actions,
@@ -90,5 +90,5 @@ describe.each(formatsWith('updates'))('updates that were half-way when %s was st
     });
   });
 
-  it('send each mail once', () => expectMailsOnce(installation, before));
+  it('sends each mail exactly once', () => expectMailsOnce(installation, before));
 });

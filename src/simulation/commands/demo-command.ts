@@ -30,13 +30,13 @@ export function defineDemo(command: Command): void {
 
 function withOptions(command: Command): Command {
   return command
-    .description('A night of maintenance on a simulated cloud, in about a minute.')
+    .description('Plays a night of maintenance on a simulated cloud. This takes about a minute.')
     .option('--seed <n>', 'random seed; the same seed gives the same cloud', integerFrom(0), 7)
     .option('--hypervisors <n>', 'number of hypervisors', integerFrom(MIN_HYPERVISORS, 99), 24)
     .option('--servers <n>', 'number of servers (default: 13 per hypervisor)', integerFrom(0))
     .option(
       '--pace <n>',
-      'how many times faster than real ones the simulated machines are',
+      'speed of the simulated machines, as a multiple of real time',
       integerFrom(1, 3600),
       DEFAULT_PACE,
     )

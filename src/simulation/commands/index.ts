@@ -17,7 +17,7 @@ const commands: CommandList = {
     },
     {
       usage: 'drill [job...]',
-      summary: 'kill simulated runs of jobs at every journal boundary',
+      summary: 'test that jobs recover from a crash at every step',
       load: async () => (await import('./job-test-commands.ts')).defineDrill,
     },
   ],

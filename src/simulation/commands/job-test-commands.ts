@@ -5,7 +5,10 @@ import { describeArgument } from '../../core/cli/describe-argument.ts';
 import { parseOptions } from '../../core/cli/option-flag.ts';
 
 function withSharedOptions(command: Command, name: 'test' | 'drill'): Command {
-  describeArgument(command, 'default: your own jobs, or the shipped ones without a jobsDir');
+  describeArgument(
+    command,
+    'the jobs to test (default: your own jobs, or the built-in jobs if jobsDir is not set)',
+  );
   return command
     .option('--jobs <folder>', 'folder of jobs (default: jobsDir)')
     .option('--junit <file>', 'write a JUnit report')
@@ -18,21 +21,18 @@ function withSharedOptions(command: Command, name: 'test' | 'drill'): Command {
 export function defineTest(command: Command): void {
   withSharedOptions(command, 'test')
     .description(
-      "Runs the tests in tests/JOB.yaml beside the job's file, on a simulated cloud and simulated hosts, and compares " +
-        'effects and mails with those expected. Exits with 1 if a test fails.',
+      "Runs the tests in tests/JOB.yaml next to the job's file, on a simulated cloud and simulated hosts. It compares the job's actions and mails with the expected ones, and exits with 1 if a test fails.",
     )
-    .option('--verbose', 'list effects, mails, and calls without a stub');
+    .option('--verbose', "list the job's actions, its mails, and the calls that have no stub");
 }
 
 export function defineDrill(command: Command): void {
   withSharedOptions(command, 'drill')
     .description(
-      'Runs each test of a job, kills it at every journal boundary and after every effect, and reports steps that ran ' +
-        'twice, were lost or cannot be verified. A job without tests runs with every question answered yes. Cloud and ' +
-        'hosts are simulated. Exits with 1 if it finds a fault.',
+      'Runs each test of a job on a simulated cloud, and kills the run before and after every step and action. It reports steps that ran twice, were lost or cannot be verified, and exits with 1 if it finds a problem. A job without tests is run with every question answered yes.',
     )
-    .option('-o, --option <name=value>', 'option of a job without tests; repeatable', parseOptions)
+    .option('-o, --option <name=value>', 'set an option of a job that has no tests; repeatable', parseOptions)
     .option('--strict', 'also fail if a step cannot be verified, or the job returns a different result')
-    .option('--thorough', 'kill each run only once; slower')
-    .option('--verbose', 'list calls without a stub');
+    .option('--thorough', 'use a separate run for each kill, which is slower but finds the exact place')
+    .option('--verbose', 'list the calls that have no stub');
 }

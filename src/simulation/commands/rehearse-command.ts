@@ -43,10 +43,7 @@ const LOG_PROGRESS_MS = 60_000;
 export function defineRehearse(command: Command): void {
   command
     .description(
-      'Runs the real jobs on a simulated cloud built from a fleet file (see fleet export), in simulated time, night after ' +
-        'night with their schedules and windows, until no hypervisor needs a reboot or only blocked ones remain. Jobs ' +
-        'use the options of the configuration, or of the example configuration, and run as if armed. Never contacts a ' +
-        'cloud or host, and sends no mail.',
+      'Predicts how a reboot campaign would go. It runs the real jobs on a simulated copy of your cloud (see fleet export), night after night with their schedules and windows, until every hypervisor is rebooted or blocked. The jobs use the options in your configuration, or in the example configuration, and run as if they were armed. It never contacts a cloud or host, and sends no mail.',
     )
     .requiredOption('--fleet <file>', 'fleet file written by fleet export; may be gzipped')
     .option('--jobs <names>', 'jobs to rehearse, separated by commas', listOf)
@@ -68,7 +65,7 @@ export function defineRehearse(command: Command): void {
     .addOption(
       new Option(
         '--faults <level>',
-        'rate of simulated faults; usual: 1 in 55 migrations fails or stalls and 1 in 170 hypervisors fails to reboot; harsh: five times as many',
+        'how often simulated faults occur. With usual, 1 in 55 migrations fails or stalls, and 1 in 170 hypervisors fails to reboot. With harsh, faults are five times as frequent',
       )
         .choices(FAULT_LEVELS)
         .default('usual'),
@@ -129,7 +126,7 @@ async function forecast(options: RehearseOptions, common: GlobalOptions): Promis
     throw error instanceof RefusedError ? new RedisAway(messageOf(error), { cause: error }) : error;
   });
   if (found === undefined) {
-    terminal.warn('Interrupted; no forecast.');
+    terminal.warn('The rehearsal was interrupted, so there is no forecast.');
     return EXIT.tryAgain;
   }
   terminal.json({ fleet: fleet.name, faults, ...found });
@@ -190,6 +187,6 @@ function integerFrom(least: number) {
   return (typed: string): number => {
     const n = /^\d{1,6}$/.test(typed) ? Number(typed) : Number.NaN;
     if (n >= least) return n;
-    throw new InvalidArgumentError(`Must be an integer >= ${least}.`);
+    throw new InvalidArgumentError(`Must be a whole number of at least ${least}.`);
   };
 }

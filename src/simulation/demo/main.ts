@@ -71,7 +71,7 @@ async function main(): Promise<number> {
     const ending = await watch.night(stop.signal);
     if (ending.how === 'interrupted') {
       screen.show([]);
-      printLines([`Stopped. ${demoCommand} continues this night.`]);
+      printLines([`The demo has stopped. To continue this night, run: ${demoCommand}`]);
       return exitCodeAfter(stop);
     }
 

@@ -90,7 +90,7 @@ function startLine(root: RunRecord, steps: number): KeyedLine {
   const head = `${nameOf(root)}  `;
   const isResumed = progress !== undefined && !isOver(state);
   const text = isResumed
-    ? `continues after ${formatCount(steps, 'step')}; completed steps are not repeated`
+    ? `is continuing after ${formatCount(steps, 'step')}; completed steps are not repeated`
     : (report?.headline ?? '');
   return {
     key: `begins ${id}`,

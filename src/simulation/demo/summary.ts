@@ -31,7 +31,7 @@ export function formatIntroduction(introduction: Introduction): string[] {
     `  cloud    ${cloudUrl}  Keystone, Nova, Placement and SSH`,
     `  mail     kept in ${folder}/mail; nothing leaves this machine`,
     '',
-    `Where this cloud stands, it is ${formatInstant(now, zone)}, and the maintenance window is open.`,
+    `The local time in this cloud is ${formatInstant(now, zone)}, and the maintenance window is open.`,
     `Its machines are ${pace} times faster than real ones. A new kernel arrived two weeks ago.`,
     ...(startOver === undefined ? [] : [`The interrupted night continues. To start a new one: ${startOver}`]),
     '',
@@ -124,7 +124,7 @@ export function suggestionsFor({
   const names = unfinished.map(({ subject }) => subject.split(' ').at(-1)).slice(0, 2);
   const suggestions: (readonly [string, string] | false | undefined)[] = [
     apiUrl !== undefined && ['the web console', `${apiUrl}/`],
-    ['what needs you', `${nightshift} status`],
+    ['what needs attention', `${nightshift} status`],
     ['what happened', `${nightshift} runs`],
     campaign && ['step by step', `${nightshift} show ${campaign.id}`],
     ...names.map((name) => [`why not ${name}`, `${nightshift} why ${name}`] as const),

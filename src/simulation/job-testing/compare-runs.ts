@@ -35,7 +35,7 @@ export function compareRuns(undisturbed: SimulatedRun, killed: SimulatedRun): Ru
         kind: 'cannot be verified',
         run,
         step,
-        what: 'the run waits until a person says whether the step happened',
+        what: 'the run waits until an operator decides whether the step took effect',
       }),
     ),
   ];

@@ -62,14 +62,14 @@ export function verdictOfDrill(
   const assumed = assumptions(result.assumed, verbose);
   if (unmet.length > 0)
     return {
-      summary: 'not drilled, because it fails without a kill',
+      summary: 'the drill was skipped, because the job fails even without a kill',
       failures: unmet,
       notes: assumed,
       details: result,
     };
   const isFault = ({ kind }: DrillFinding): boolean =>
     SEVERITY[kind] === 'fault' || (strict && SEVERITY[kind] === 'warning');
-  const missed = `${formatCount(boundaries - killed, 'boundary', 'boundaries')} did not occur again: does the job use the real time or random values?`;
+  const missed = `${formatCount(boundaries - killed, 'kill point')} did not occur when the run was repeated. Does the job use the real time or random values?`;
   return {
     summary: `${formatCounts(result)}; killed at ${killed} of ${boundaries} boundaries in ${formatCount(runs, 'run')}`,
     failures: [...findings.filter(isFault).map(formatFinding), ...(killed < boundaries ? [missed] : [])],
@@ -92,7 +92,8 @@ function formatFinding({ kind, step, what, killedAt }: DrillFinding): string {
   const finding = `${kind}: ${step === undefined ? '' : `step "${step}": `}${kind.startsWith('different') ? what : shorten(what)}`;
   const [kill, ...others] = killedAt;
   if (kill === undefined || SEVERITY[kind] === 'note') return finding;
-  if (others.length > 0) return `${finding} (after ${killedAt.length} kills; --thorough finds the one)`;
+  if (others.length > 0)
+    return `${finding} (after ${killedAt.length} kills; use --thorough to find out which kill caused it)`;
   const elsewhere = kill.step === undefined || kill.step === step ? '' : `in "${kill.step}", `;
   return `${finding} (killed ${elsewhere}${kill.moment === `after ${what}` ? 'right after it' : shorten(kill.moment)})`;
 }

@@ -34,7 +34,7 @@ function changeTo(chosen: Trial, current: Trial): string[] {
   const gain = more > 0 ? `, and reboots ${formatCount(more, 'more hypervisor')}` : '';
   const costs = [
     'limit' in chosen.changes &&
-      'A bad update reaches more hypervisors in one night. The option rings guards against that.',
+      'A faulty update reaches more hypervisors in one night. To limit that risk, set the option rings.',
     chosen.atOnce > current.atOnce &&
       `Up to ${chosen.atOnce} hypervisors are out of service at once instead of ${current.atOnce}, and the network carries their migrations together.`,
     then.moves.p50 > now.moves.p50 &&

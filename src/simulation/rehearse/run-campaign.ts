@@ -102,7 +102,7 @@ async function unfinishedOn({ engine, simulator }: Environment): Promise<Unfinis
     ({ disabled, boots, power }) => boots > 0 && (disabled || power === 'off'),
   );
   const names = new Set([...inNeed(simulator.world), ...notBack].map(({ name }) => name));
-  const noTurn = `its turn had not come${await whyNoTurn(engine)}`;
+  const noTurn = `the campaign had not reached it yet${await whyNoTurn(engine)}`;
   const found = [...names].toSorted(byName).map(async (hypervisor): Promise<Unfinished> => {
     const latest = await engine.runs.why(`hypervisor ${hypervisor}`);
     const isExplained = latest?.run.split('~')[0] === REBOOTS;

@@ -11,7 +11,7 @@ export function agentContract(open: () => CloudBench): void {
     bench = open();
   });
 
-  it('are listed and alive on a healthy cloud', async () => {
+  it('lists all network agents as alive on a healthy cloud', async () => {
     const { cloud, side, hv } = bench;
 
     for (const name of hv) {
@@ -23,7 +23,7 @@ export function agentContract(open: () => CloudBench): void {
     expect((await cloud.health()).down).toEqual([]);
   });
 
-  it('throw for a hypervisor that does not exist', async () => {
+  it('throws an error when asked for the network agents of an unknown hypervisor', async () => {
     await expect(bench.cloud.agents('hv99.nowhere')).rejects.toMatchObject({
       name: 'OpenStackError',
       retryable: false,
@@ -59,7 +59,7 @@ export function lostAgentContract(open: () => Bench): void {
   const downIs = (down: string[]) =>
     bench.until(async () => expect((await bench.cloud.health()).down).toEqual(down));
 
-  it('counts as alive for a while after it stops, then as down, and is alive again after its start', async () => {
+  it('reports a stopped network agent as alive for a while, then as down, and as alive after it restarts', async () => {
     await systemctl('stop');
 
     const atFirst = await look();
@@ -73,7 +73,7 @@ export function lostAgentContract(open: () => Bench): void {
     await downIs([]);
   });
 
-  it('is not reported on a disabled hypervisor', async () => {
+  it('does not report a dead network agent on a disabled hypervisor', async () => {
     await systemctl('stop');
     await downIs([`${binary} on ${bench.hostOf(name)}`]);
 
@@ -85,7 +85,7 @@ export function lostAgentContract(open: () => Bench): void {
     await downIs([]);
   });
 
-  it('is alive again after a reboot of its hypervisor', async () => {
+  it('reports a dead network agent as alive again after its hypervisor reboots', async () => {
     const boot = async () => parseBoot(await run('sh', '-c', BOOT_PROBE)) as Required<HostBoot>;
     const { bootId } = await boot();
 

@@ -21,7 +21,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     return server;
   }
 
-  it('still occupies its source, although Nova lists no server there', async () => {
+  it('keeps the allocation on the source after an unconfirmed cold migration, although Nova lists no server there', async () => {
     const server = await resized('left-behind');
 
     const left = await bench.cloud.occupancy(hv[1]);
@@ -38,7 +38,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     });
   });
 
-  it('no longer occupies the source after confirmation', async () => {
+  it('frees the source after a cold migration is confirmed', async () => {
     const server = await resized('confirmed');
 
     await bench.cloud.confirmResize(server);
@@ -53,7 +53,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     await bench.cloud.confirmResize(server);
   });
 
-  it('goes to another host chosen by the scheduler if no target is given', async () => {
+  it('lets the scheduler choose the target of a cold migration if none is given', async () => {
     const server = await bench.create('anywhere', { on: hv[1] });
 
     await bench.cloud.coldMigrate(server);
@@ -68,7 +68,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(newest).toMatchObject({ action: 'migrate', ours: true });
   });
 
-  it('works for a stopped server, which stays stopped', async () => {
+  it('cold-migrates a stopped server, which stays stopped', async () => {
     const server = await bench.create('asleep', { on: hv[1] });
     await bench.stop(server);
     await bench.cloud.coldMigrate(server, hv[2]);
@@ -83,7 +83,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     );
   });
 
-  it('prevents live migration until it is confirmed', async () => {
+  it('refuses a live migration until the cold migration is confirmed', async () => {
     const server = await resized('waiting');
 
     await expect(bench.cloud.liveMigrate(server)).rejects.toMatchObject({ status: 409, retryable: false });
@@ -91,7 +91,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it('can be reverted, which returns the server to its source', async () => {
+  it('returns the server to its source when a cold migration is reverted', async () => {
     const server = await resized('reverted');
 
     expect((await api().act(server, { revertResize: null })).status).toBe(202);
@@ -106,7 +106,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
   it.each([
     ['its own host', () => bench.hostOf(hv[1]), 'Cannot migrate to the host where the server exists.'],
     ['a host that there is not', () => 'nope', 'Compute host nope could not be found.'],
-  ])('is rejected to %s', async (_, hostOf, message) => {
+  ])('rejects a cold migration to %s', async (_, hostOf, message) => {
     const server = await bench.create('refused', { on: hv[1] });
 
     const { status, body } = await api().act(server, { migrate: { host: hostOf() } });
@@ -114,7 +114,7 @@ export function coldMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect([status, body.badRequest.message]).toEqual([400, message]);
   });
 
-  it('cannot be confirmed if there is none', async () => {
+  it('refuses to confirm a cold migration that does not exist', async () => {
     const server = await bench.create('unmoved', { on: hv[1] });
 
     const { status, body } = await api().act(server, { confirmResize: null });

@@ -31,7 +31,7 @@ type Part<Fixture> = (open: () => Fixture, api?: () => Bench) => void;
 /** The parts that apply to every implementation of `Cloud`. */
 export const CLOUD_PARTS: Readonly<Record<string, Part<CloudBench>>> = {
   'the fleet': fleetContract,
-  'a cordon': cordonContract,
+  'disabling a hypervisor': cordonContract,
   'a live migration': liveMigrationContract,
   'a live migration that goes wrong': migrationFaultContract,
   'a special server': specialServerContract,
@@ -40,16 +40,16 @@ export const CLOUD_PARTS: Readonly<Record<string, Part<CloudBench>>> = {
   'a compute service': serviceContract,
   'the health report': healthContract,
   'the network agents of a hypervisor': agentContract,
-  'a server of our own': ownServerContract,
-  'who owns a server': ownersContract,
+  'a test server': ownServerContract,
+  'the owner of a server': ownersContract,
 };
 
 const ALL_PARTS: Readonly<Record<string, Part<Bench>>> = {
   ...CLOUD_PARTS,
-  'its allocation candidates': candidatesContract,
-  'its devices': devicesContract,
+  'allocation candidates': candidatesContract,
+  devices: devicesContract,
   'a hypervisor that is rebooted': rebootContract,
-  'a cell that is lost': lostCellContract,
+  'an unreachable cell': lostCellContract,
   'signing in': signInContract,
   // Last, because the hypervisor that it reboots may still be down when it ends.
   'a network agent that dies': lostAgentContract,

@@ -16,7 +16,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
 
   const seen = async () => (await bench.cloud.fleet()).hypervisors.find((each) => each.name === name);
 
-  it('keeps its exact reason, however often it is repeated', async () => {
+  it('keeps the exact reason when a hypervisor is disabled repeatedly', async () => {
     const before = await bench.cloud.service(name);
 
     await bench.cloud.cordon(name, REASON);
@@ -25,14 +25,14 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.service(name)).toMatchObject({ id: before.id, up: true, disabled: REASON });
   });
 
-  it('has the latest reason', async () => {
+  it('stores the latest reason when a hypervisor is disabled twice', async () => {
     await bench.cloud.cordon(name, 'disk swap, ask Kim');
     await bench.cloud.cordon(name, REASON);
 
     expect(await bench.cloud.service(name)).toMatchObject({ disabled: REASON });
   });
 
-  it('leaves nothing behind when it ends, however often that is repeated', async () => {
+  it('clears the reason when a hypervisor is enabled, even if it is enabled repeatedly', async () => {
     await bench.cloud.cordon(name, REASON);
 
     await bench.cloud.uncordon(name);
@@ -41,7 +41,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.service(name)).not.toHaveProperty('disabled');
   });
 
-  it('is a trait in Placement', async () => {
+  it('shows a disabled hypervisor with a trait in Placement', async () => {
     await bench.cloud.cordon(name, REASON);
     await bench.until(async () => expect((await seen())?.traits).toContain('COMPUTE_STATUS_DISABLED'));
 
@@ -50,7 +50,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     await bench.until(async () => expect((await seen())?.traits).not.toContain('COMPUTE_STATUS_DISABLED'));
   });
 
-  it('accepts a reason of 255 characters, but not of 256', async () => {
+  it('accepts a disable reason of 255 characters, but not one of 256', async () => {
     const longest = 'ä'.repeat(255);
     await bench.cloud.cordon(name, longest);
     const disabled = await bench.cloud.service(name);
@@ -87,19 +87,19 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
       { status: 'away' },
       "Invalid input for field/attribute status. Value: away. 'away' is not one of ['enabled', 'disabled']",
     ],
-  ])('rejects the request %j', async (body, message) => {
+  ])('rejects the service update %j', async (body, message) => {
     const refused = await put(body);
 
     expect([refused.status, refused.body]).toEqual([400, { badRequest: { code: 400, message } }]);
   });
 
-  it('has no reason when none is given', async () => {
+  it('stores no reason if a hypervisor is disabled without one', async () => {
     await put({ status: 'disabled' });
 
     expect(await bench.cloud.service(name)).toMatchObject({ disabled: '' });
   });
 
-  it('fails for an unknown service', async () => {
+  it('fails to disable an unknown compute service', async () => {
     const unknown = await api().nova('PUT', '/os-services/00000000-0000-4000-8000-000000000000', {
       body: { status: 'enabled' },
     });
@@ -110,7 +110,7 @@ export function cordonContract(open: () => CloudBench, api?: () => Bench): void 
     );
   });
 
-  it('requires an administrator', async () => {
+  it('lets only an administrator disable a hypervisor', async () => {
     const { id } = await bench.cloud.service(name);
     const token = await api().signIn(api().side.tenant);
 

@@ -62,7 +62,7 @@ export function devicesContract(open: () => Bench): void {
   const toys = async () =>
     (await bench.cloud.devices()).filter(({ resourceClass }) => resourceClass === CLASS);
 
-  it('are listed by provider with hypervisor, consumers and traits', async () => {
+  it('lists devices by resource provider, with their hypervisor, consumers and traits', async () => {
     const [hv01, hv02] = bench.hv;
     const one = await provide(hv01, { total: 4, reserved: 1 }, [TRAIT]);
     const other = await provide(hv02, { total: 2, reserved: 0 });
@@ -81,7 +81,7 @@ export function devicesContract(open: () => Bench): void {
     ]);
   });
 
-  it('are free again after their allocation is deleted', async () => {
+  it('reports a device as free after its allocation is deleted', async () => {
     const provider = await provide(bench.hv[0], { total: 1, reserved: 0 });
     const consumer = await book(provider, 1);
     expect((await toys()).map(({ bookedBy }) => bookedBy)).toEqual([{ [consumer]: 1 }]);
@@ -91,7 +91,7 @@ export function devicesContract(open: () => Bench): void {
     expect((await toys()).map(({ bookedBy }) => bookedBy)).toEqual([{}]);
   });
 
-  it('count as occupancy of their hypervisor', async () => {
+  it('does not treat a hypervisor with an allocated device as empty', async () => {
     const provider = await provide(bench.hv[1], { total: 1, reserved: 0 });
     const consumer = await book(provider, 1);
 
@@ -101,7 +101,7 @@ export function devicesContract(open: () => Bench): void {
     expect(await bench.cloud.allocatedOn(consumer)).toEqual([bench.hv[1]]);
   });
 
-  it('make their hypervisor an allocation candidate while one is free', async () => {
+  it('offers a hypervisor as an allocation candidate only while it has a free device', async () => {
     const [hv01, hv02, hv03] = bench.hv;
     await provide(hv01, { total: 1, reserved: 0 }, [TRAIT]);
     await provide(hv02, { total: 1, reserved: 0 });
@@ -117,7 +117,7 @@ export function devicesContract(open: () => Bench): void {
     expect(answers.map((names) => names?.toSorted())).toEqual([[hv01, hv02], [hv01]]);
   });
 
-  it('are absent if Placement tracks only vCPUs, memory and disk', async () => {
+  it('lists no devices if Placement tracks only vCPUs, memory and disk', async () => {
     expect(await toys()).toEqual([]);
   });
 }

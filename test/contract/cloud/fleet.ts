@@ -28,18 +28,18 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     fleet = await bench.cloud.fleet();
   });
 
-  it('has every hypervisor by its hypervisor hostname, up', () => {
+  it('lists every hypervisor as up, under its hypervisor hostname', () => {
     expect(fleet.hypervisors.map(({ name, up }) => [name, up])).toEqual(bench.hv.map((name) => [name, true]));
   });
 
-  it('has the capacity according to Placement: (total - reserved) × ratio', () => {
+  it('calculates capacity as Placement does: (total - reserved) × ratio', () => {
     const shared = { vcpus: 128, ramMb: 126_976, diskGb: 2000 };
     const both = { ...shared, pcpus: 8 };
 
     expect(fleet.hypervisors.map(({ capacity }) => capacity)).toEqual([both, both, shared, shared, shared]);
   });
 
-  it('has the usage of all servers, including stopped ones', () => {
+  it('counts the resource usage of all servers, including stopped ones', () => {
     for (const { name, used } of fleet.hypervisors) {
       const here = fleet.servers.filter(({ hypervisor }) => hypervisor === name);
       const sum = (what: 'vcpus' | 'ramMb' | 'diskGb') => here.reduce((all, { size }) => all + size[what], 0);
@@ -48,7 +48,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect(fleet.hypervisors[2]?.used).toEqual({ vcpus: 1, ramMb: 2048, diskGb: 10 });
   });
 
-  it('has allocations only for servers on their own hypervisors', async () => {
+  it("finds each server's allocation on the hypervisor where that server runs", async () => {
     const { servers, hypervisors } = fleet;
     const mine = new Set(hypervisors.map(({ name }) => name));
 
@@ -61,7 +61,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect(web?.toSorted()).toEqual(['1 VCPU', '10 DISK_GB', '2048 MEMORY_MB']);
   });
 
-  it('has the zones and aggregates of hypervisors', () => {
+  it('reads the zones and aggregates of hypervisors', () => {
     expect(fleet.hypervisors.map(({ zone, aggregates }) => [zone, ...aggregates.toSorted()])).toEqual([
       ['az1', 'rack-a'],
       ['az1', 'rack-a'],
@@ -71,14 +71,14 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     ]);
   });
 
-  it('has the traits of hypervisors', () => {
+  it('reads the traits of hypervisors', () => {
     const traits = fleet.hypervisors.map((hypervisor) => hypervisor.traits);
 
     expect(traits[0]).toEqual(expect.arrayContaining(['COMPUTE_NODE', 'CUSTOM_GENERAL']));
     expect(traits[4]).toEqual(expect.arrayContaining(['COMPUTE_NODE', 'CUSTOM_GPU_A100']));
   });
 
-  it('has the reason of disabled hypervisors', () => {
+  it('reads the reason why a hypervisor is disabled', () => {
     expect(fleet.hypervisors.map(({ disabled }) => disabled)).toEqual([
       undefined,
       undefined,
@@ -88,7 +88,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     ]);
   });
 
-  it('marks only servers with a GPU as pinned', () => {
+  it('marks only servers with a GPU as unable to migrate', () => {
     const pinned = fleet.servers.flatMap((each) =>
       each.pinned === undefined ? [] : [[each.id, each.pinned]],
     );
@@ -96,14 +96,14 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect(pinned).toEqual([[ids.gpu, 'PCI device of class gpu']]);
   });
 
-  it('has every project’s server groups with their members', () => {
+  it('reads the server groups of every project, with their members', () => {
     const group = fleet.groups.find(({ id }) => id === groupId);
 
     expect(group).toMatchObject({ name: 'spread-out', policy: 'anti-affinity', maxPerHost: 1 });
     expect(group?.members.toSorted()).toEqual([ids.a, ids.b].toSorted());
   });
 
-  it('contains neither deleted servers nor their migrations', async () => {
+  it('leaves out deleted servers and their migrations', async () => {
     const doomed = await bench.create('doomed', { on: bench.hv[0] });
     await bench.cloud.liveMigrate(doomed, bench.hv[1]);
     await bench.ended(doomed);
@@ -116,7 +116,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect((await bench.cloud.fleet()).servers.map(({ id }) => id)).not.toContain(doomed);
   });
 
-  it('contains no other hypervisor', async () => {
+  it('lists only the servers of the requested hypervisor', async () => {
     await expect(bench.cloud.service('hv99.example')).rejects.toMatchObject({
       retryable: false,
       message: expect.stringContaining('Nova has no hypervisor hv99.example'),
@@ -125,7 +125,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
 
   if (api === undefined) return;
 
-  it('has each server with its state and hypervisor', () => {
+  it('lists each server with its state and hypervisor', () => {
     const row = (id: string) => fleet.servers.find((server) => server.id === id);
 
     expect(fleet.servers).toHaveLength(6);
@@ -150,7 +150,7 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     });
   });
 
-  it('is paged completely by the links', async () => {
+  it('reads all pages of a list by following the links', async () => {
     const seen: string[] = [];
     let path = '/servers/detail?all_tenants=1&limit=4';
     while (path !== '') {
@@ -164,13 +164,13 @@ export function fleetContract(open: () => CloudBench, api?: () => Bench): void {
     expect(new Set(seen)).toEqual(new Set(Object.values(ids)));
   });
 
-  it('rejects an unknown marker', async () => {
+  it('rejects an unknown pagination marker', async () => {
     const { status, body } = await api().nova('GET', '/servers/detail?all_tenants=1&marker=nope');
 
     expect([status, body.badRequest.message]).toEqual([400, 'marker [nope] not found']);
   });
 
-  it('requires an administrator', async () => {
+  it('lets only an administrator list the servers of all projects', async () => {
     const token = await api().signIn(api().side.tenant);
 
     const { status, body } = await api().nova('GET', '/servers/detail?all_tenants=1', { token });

@@ -19,13 +19,13 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
 
   const down = () => [`nova-compute on ${bench.hostOf(name)}`];
 
-  it('has no findings on a healthy cloud', async () => {
+  it('reports no problems on a healthy cloud', async () => {
     await bench.create('well', { on: name });
 
     expect(await bench.cloud.health()).toEqual({ errors: [], down: [] });
   });
 
-  it('includes a service that is down, unless it is disabled', async () => {
+  it('reports a compute service that is down, unless it is disabled', async () => {
     await bench.side.crash(name);
     await bench.side.backdateHeartbeat?.(name);
     await bench.until(async () => expect((await bench.cloud.health()).down).toEqual(down()));
@@ -37,7 +37,7 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
 
   if (api === undefined) return;
 
-  it('includes a server in ERROR, with its hypervisor, until it is repaired', async () => {
+  it('reports a server in ERROR with its hypervisor, until the server is repaired', async () => {
     const id = await bench.create('broken', { on: name });
 
     const { status } = await api().act(id, { 'os-resetState': { state: 'error' } });
@@ -49,7 +49,7 @@ export function healthContract(open: () => CloudBench, api?: () => Bench): void 
     expect((await bench.cloud.health()).errors).toEqual([]);
   });
 
-  it('is unknown while a cell does not respond, because its servers are in no list', async () => {
+  it("reports the cloud's health as unknown while a cell is unreachable, because its servers cannot be listed", async () => {
     const impatient = openStackCloud(
       { ...api().side.settings, timing: { retryForMs: 0 } },
       api().side.inProcess?.exchange,

@@ -11,7 +11,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     hv = bench.hv;
   });
 
-  it('goes where the scheduler chooses, and Placement agrees', async () => {
+  it('live-migrates a server to the host that the scheduler chooses, and moves its allocation in Placement', async () => {
     const server = await bench.create('free', { on: hv[0] });
 
     await bench.cloud.liveMigrate(server);
@@ -24,7 +24,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.cloud.allocatedOn(migration.uuid)).toEqual([]);
   });
 
-  it('goes to the hypervisor that is named', async () => {
+  it('live-migrates a server to the requested hypervisor', async () => {
     const server = await bench.create('sent', { on: hv[0] });
 
     await bench.cloud.liveMigrate(server, hv[3]);
@@ -33,7 +33,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.serverOf(server)).toMatchObject({ hypervisor: hv[3] });
   });
 
-  it('occupies both hosts while it runs, and is visible on both', async () => {
+  it('shows a running live migration on both hosts, and allocates resources on both', async () => {
     const server = await bench.create('both-ends', { on: hv[0], migrates: 'stuck' });
 
     await bench.cloud.liveMigrate(server, hv[1]);
@@ -55,7 +55,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     await bench.ended(server);
   });
 
-  it('reports its progress', async () => {
+  it('reports the progress of a live migration', async () => {
     const server = await bench.create('far', { on: hv[0], migrates: '600' });
     await bench.cloud.liveMigrate(server, hv[1]);
     const { id } = await bench.migrating(server, 'running');
@@ -73,7 +73,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.cloud.progress(server, id)).toBeUndefined();
   });
 
-  it('can be aborted without side effects, and aborting it again is not an error', async () => {
+  it('aborts a live migration without side effects, and accepts a second abort', async () => {
     const server = await bench.create('aborted', { on: hv[0], migrates: 'stuck' });
     await bench.cloud.liveMigrate(server, hv[1]);
     const { id, uuid } = await bench.migrating(server, 'running');
@@ -93,7 +93,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     ]);
   });
 
-  it('can be forced to complete, and forcing it again is not an error', async () => {
+  it('forces a live migration to complete, and accepts a second request to do so', async () => {
     const server = await bench.create('forced', { on: hv[0], migrates: 'stuck' });
     await bench.cloud.liveMigrate(server, hv[1]);
     const { id } = await bench.migrating(server, 'running');
@@ -104,7 +104,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     await bench.cloud.forceComplete(server, id);
   });
 
-  it('waits while another leaves the same hypervisor, and can be aborted while it waits', async () => {
+  it('queues a live migration behind another one from the same hypervisor, and can abort it in the queue', async () => {
     const first = await bench.create('first', { on: hv[0], migrates: 'stuck' });
     const second = await bench.create('second', { on: hv[0] });
     const third = await bench.create('third', { on: hv[0] });
@@ -124,7 +124,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.ended(third)).toMatchObject({ status: 'completed', to: hv[1] });
   });
 
-  it('is listed before those that came earlier', async () => {
+  it('lists the newest migration first', async () => {
     const server = await bench.create('wanderer', { on: hv[0] });
     for (const target of [hv[1], hv[2], hv[0]]) {
       await bench.cloud.liveMigrate(server, target);
@@ -145,7 +145,7 @@ export function liveMigrationContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it('works for a locked server, because the user is an administrator', async () => {
+  it('lets an administrator live-migrate a locked server', async () => {
     const server = await bench.create('locked', { on: hv[0] });
     await api().act(server, { lock: null });
     expect(await bench.serverOf(server)).toMatchObject({ locked: true });

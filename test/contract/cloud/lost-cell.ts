@@ -28,7 +28,7 @@ export function lostCellContract(open: () => Bench): void {
     bench.hv.map((name) => ({ binary: 'nova-compute', host: bench.hostOf(name), status: 'UNKNOWN' }));
   const sorted = (rows: { host: string }[]) => rows.toSorted((a, b) => a.host.localeCompare(b.host));
 
-  it('that does not respond never makes a hypervisor look empty', () =>
+  it('never reports a hypervisor as empty while its cell is not responding', () =>
     bench.side.newestMinor > 100 ? expectHangingLists() : expectUnknownRows());
 
   /** In 2026.1, lists of servers wait for the cell without a timeout. */
@@ -96,7 +96,7 @@ export function lostCellContract(open: () => Bench): void {
     );
   }
 
-  it('that refuses connections makes most calls fail at once', async () => {
+  it('fails most calls immediately while a cell refuses connections', async () => {
     const { id: service } = await bench.cloud.service(hv[1]);
     const impatient = openStackCloud(
       { ...bench.side.settings, timing: { retryForMs: 0 } },

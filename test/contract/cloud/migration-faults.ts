@@ -38,7 +38,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await bench.until(async () => expect(await bench.cloud.whyMigrationFailed(server)).toBe(why));
   });
 
-  it('is accepted to the server’s own hypervisor, but has no effect', async () => {
+  it('accepts a live migration to the server’s current hypervisor, but does not move the server', async () => {
     const server = await bench.create('self', { on: hv[0] });
 
     await bench.cloud.liveMigrate(server, hv[0]);
@@ -50,7 +50,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await bench.until(async () => expect(await bench.cloud.whyMigrationFailed(server)).toBe(NO_HOST));
   });
 
-  it('is accepted to a disabled hypervisor, but has no effect', async () => {
+  it('accepts a live migration to a disabled hypervisor, but does not move the server', async () => {
     const server = await bench.create('barred', { on: hv[0] });
     await bench.cloud.cordon(hv[2], 'out of service');
 
@@ -61,7 +61,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await bench.cloud.uncordon(hv[2]);
   });
 
-  it('is accepted to the host of a member of the same anti-affinity group, but has no effect', async () => {
+  it('accepts a live migration that would violate an anti-affinity group, but does not move the server', async () => {
     const group = await bench.group('apart');
     const [here] = await Promise.all([
       bench.create('apart-1', { on: hv[0], group }),
@@ -74,7 +74,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await expectWhole(here, hv[0]);
   });
 
-  it('is accepted for a server with a GPU, but has no effect', async () => {
+  it('accepts a live migration of a server with a GPU, but does not move the server', async () => {
     const server = await bench.create('gpu', { on: hv[4], flavor: 'g1.gpu' });
 
     await bench.cloud.liveMigrate(server);
@@ -83,7 +83,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await expectWhole(server, hv[4]);
   });
 
-  it('is rejected as retryable while the server is already migrating', async () => {
+  it('rejects a second live migration of the same server with a retryable error', async () => {
     const server = await bench.create('busy', { on: hv[0], migrates: 'stuck' });
     await bench.cloud.liveMigrate(server, hv[1]);
     const { id } = await bench.migrating(server, 'running');
@@ -101,7 +101,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     await bench.ended(server);
   });
 
-  it('is rejected permanently for a stopped server', async () => {
+  it('rejects the live migration of a stopped server with a permanent error', async () => {
     const server = await bench.create('stopped', { on: hv[0] });
     await bench.stop(server);
 
@@ -114,14 +114,14 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     });
   });
 
-  it('is rejected for an unknown server', async () => {
+  it('rejects the live migration of an unknown server', async () => {
     await expect(bench.cloud.liveMigrate('00000000-0000-4000-8000-000000000000')).rejects.toMatchObject({
       status: 404,
       retryable: false,
     });
   });
 
-  it('leaves its allocation on the source if the server is deleted meanwhile', async () => {
+  it('leaves an allocation on the source if the server is deleted during its migration', async () => {
     const server = await bench.create('doomed', { on: hv[3], migrates: '120' });
     await bench.cloud.liveMigrate(server, hv[4]);
     const { uuid } = await bench.migrating(server, 'running');
@@ -147,7 +147,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
   const live = (server: string, host: string | null) =>
     api().act(server, { 'os-migrateLive': { host, block_migration: 'auto' } });
 
-  it('is recorded by Nova with the first error', async () => {
+  it('reads the first error that Nova recorded for a failed migration', async () => {
     const server = await bench.create('told', { on: hv[0], migrates: 'refuse' });
     await bench.cloud.liveMigrate(server, hv[1]);
     await bench.ended(server);
@@ -177,7 +177,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
   it.each([
     ['a host that there is not', () => 'nope'],
     ['a hypervisor hostname, where Nova wants the service’s host', () => hv[1]],
-  ])('is rejected to %s', async (_, hostOf) => {
+  ])('rejects a live migration to %s', async (_, hostOf) => {
     const server = await bench.create('lost', { on: hv[0] });
     const host = hostOf();
 
@@ -190,7 +190,7 @@ export function migrationFaultContract(open: () => CloudBench, api?: () => Bench
     expect(await bench.cloud.migrations(server)).toEqual([]);
   });
 
-  it('is accepted, but does not start while Nova’s conductor hangs', async () => {
+  it('accepts a live migration but does not start it while Nova’s conductor hangs', async () => {
     const server = await bench.create('unheard', { on: hv[0] });
     const release = await api().side.hangConductor();
     try {

@@ -22,7 +22,7 @@ export function ownServerContract(open: () => CloudBench): void {
     await bench.until(async () => expect(await bench.cloud.serversNamed(NAME)).toEqual([]));
   };
 
-  it('starts on the given hypervisor', async () => {
+  it('starts a test server on the requested hypervisor', async () => {
     const id = await make();
 
     await bench.until(async () =>
@@ -31,7 +31,7 @@ export function ownServerContract(open: () => CloudBench): void {
     await clear();
   });
 
-  it('is created only once, however often it is requested', async () => {
+  it('creates a test server only once, even if it is requested repeatedly', async () => {
     const id = await make();
 
     expect(await make()).toBe(id);
@@ -39,7 +39,7 @@ export function ownServerContract(open: () => CloudBench): void {
     await clear();
   });
 
-  it('is found only by its full name', async () => {
+  it('finds a test server only by its full name', async () => {
     await make();
 
     expect(await bench.cloud.serversNamed(NAME.slice(0, -1))).toEqual([]);
@@ -47,7 +47,7 @@ export function ownServerContract(open: () => CloudBench): void {
     await clear();
   });
 
-  it('is gone after deletion, which can be repeated', async () => {
+  it('deletes a test server, and accepts a second deletion', async () => {
     const id = await make();
     await bench.until(async () => expect(await bench.cloud.server(id)).toMatchObject({ status: 'ACTIVE' }));
 
@@ -58,7 +58,7 @@ export function ownServerContract(open: () => CloudBench): void {
     expect(await bench.cloud.allocatedOn(id)).toEqual([]);
   });
 
-  it('ends in ERROR on a disabled hypervisor, with "no valid host" as the reason', async () => {
+  it('puts a test server in ERROR with "no valid host" if its hypervisor is disabled', async () => {
     await bench.cloud.cordon(name, 'disk swap, ask Kim');
     await bench.until(async () => {
       const { hypervisors } = await bench.cloud.fleet();

@@ -12,7 +12,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     bench = open();
   });
 
-  it('has no owner for a server whose user and project were deleted', async () => {
+  it('finds no owner for a server whose user and project were deleted', async () => {
     expect(await bench.cloud.owners([NOBODY])).toEqual({});
     expect(await bench.cloud.projectContacts([NOBODY.projectId])).toEqual({});
   });
@@ -27,7 +27,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
 
   if (api === undefined) return;
 
-  it('has no contacts for a project without any', async () => {
+  it('returns no contacts for a project that has none', async () => {
     const { projectId } = await userNamed(api(), api().side.tenant.name);
 
     expect(await bench.cloud.projectContacts([projectId])).toEqual({});
@@ -41,7 +41,7 @@ export function ownersContract(open: () => CloudBench, api?: () => Bench): void 
     expect(await bench.cloud.projectNames([projectId, NOBODY.projectId])).toEqual({ [projectId]: project });
   });
 
-  it('falls back to the address of the user who created it, from Keystone', async () => {
+  it('falls back to the Keystone address of the user who created the server', async () => {
     const { name } = api().side.tenant;
     const { id, email } = await userNamed(api(), name);
 

@@ -20,7 +20,7 @@ export function powerContract(open: () => CloudBench): void {
     return server;
   };
 
-  it('stops and starts on the same hypervisor', async () => {
+  it('stops and starts a server on the same hypervisor', async () => {
     const server = await asleep('napping');
 
     await bench.cloud.start(server);
@@ -30,7 +30,7 @@ export function powerContract(open: () => CloudBench): void {
     );
   });
 
-  it('accepts requests that change nothing', async () => {
+  it('accepts a request to start a running server or to stop a stopped one', async () => {
     const server = await asleep('stopped-twice');
 
     await bench.cloud.stop(server);
@@ -41,7 +41,7 @@ export function powerContract(open: () => CloudBench): void {
     expect(await bench.serverOf(server)).toMatchObject({ status: 'ACTIVE' });
   });
 
-  it('is recorded with each request, the newest first, including who made it', async () => {
+  it("lists a server's stop and start requests with their users, newest first", async () => {
     const server = await asleep('noted');
     await bench.cloud.start(server);
     await bench.until(async () => expect(await bench.serverOf(server)).toMatchObject({ status: 'ACTIVE' }));
@@ -55,7 +55,7 @@ export function powerContract(open: () => CloudBench): void {
     expect(new Set(actions.map(({ id }) => id)).size).toBe(actions.length);
   });
 
-  it('has no records for an unknown server', async () => {
+  it('returns no action records for an unknown server', async () => {
     expect(await bench.cloud.actions('3f121bb3-473f-47bb-bf44-d10b0ed07100')).toEqual([]);
   });
 }

@@ -29,7 +29,7 @@ export function rebootContract(open: () => Bench): void {
   const boot = async () => parseBoot(await run('sh', '-c', BOOT_PROBE)) as HostBoot;
   const guests = async () => parseHostGuests(await run(...guestsProbe()));
 
-  it('reports its running kernel and the next one', async () => {
+  it("reads a hypervisor's running kernel and the kernel that boots next", async () => {
     const { kernels } = bench.side;
     const found = parseNeed(await run(...needProbe('auto')));
     const need = parseNeed(await run(...needProbe(`echo ${kernels.next}`)));
@@ -56,7 +56,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await run('no-such-program')).toMatchObject({ exit: 127, stdout: '' });
   });
 
-  it('ignores a reboot request that was meant for another boot', async () => {
+  it('ignores a reboot request if the host has rebooted since the request was made', async () => {
     const before = await boot();
 
     const { exit } = await run(...rebootRequest('00000000-0000-4000-8000-000000000000', REBOOT));
@@ -65,7 +65,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await boot()).toEqual(before);
   });
 
-  it('breaks the connection, refuses new ones, and comes back in a new boot with the next kernel', async () => {
+  it('drops SSH connections during a reboot, and comes back with a new boot ID and the next kernel', async () => {
     const before = await boot();
     const service = await bench.cloud.service(name);
 
@@ -92,7 +92,7 @@ export function rebootContract(open: () => Bench): void {
     expect(back).toMatchObject({ id: service.id, hypervisorId: service.hypervisorId });
   });
 
-  it('stops its guests, which Nova notices later', async () => {
+  it("stops a hypervisor's guests when it reboots, which Nova notices only later", async () => {
     expect(await guests()).toMatchObject({ known: true, domains: [] });
     await bench.until(async () =>
       expect(await bench.serverOf(ids.runs)).toMatchObject({ status: 'SHUTOFF' }),
@@ -102,7 +102,7 @@ export function rebootContract(open: () => Bench): void {
     expect(await bench.cloud.allocatedOn(ids.runs)).toEqual([name]);
   });
 
-  it('starts them again on request', async () => {
+  it('starts the stopped guests again on request', async () => {
     await bench.until(async () => expect((await bench.act(ids.runs, { 'os-start': null })).status).toBe(202));
 
     await bench.until(async () => expect(await bench.serverOf(ids.runs)).toMatchObject({ status: 'ACTIVE' }));

@@ -22,13 +22,13 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
       return service;
     });
 
-  it('sends regular heartbeats', async () => {
+  it('receives regular heartbeats from a compute service', async () => {
     const { heardAt } = await bench.cloud.service(name);
 
     await bench.until(async () => expect((await bench.cloud.service(name)).heardAt > heardAt).toBe(true));
   });
 
-  it('counts as up for a while after it has stopped, then as down, and keeps its id when it is back', async () => {
+  it('reports a stopped compute service as up for a while, then as down, and keeps its ID after a restart', async () => {
     const guest = await bench.create('guest', { on: name });
     const { id } = await bench.cloud.service(name);
     await bench.side.crash(name);
@@ -47,7 +47,7 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
     expect(await bench.serverOf(guest)).toMatchObject({ status: 'ACTIVE', hypervisor: name });
   });
 
-  it('seems to send a heartbeat when its record is changed, even if it is dead', async () => {
+  it('updates the heartbeat time of a dead compute service when its record is changed', async () => {
     await bench.side.crash(name);
     await bench.side.backdateHeartbeat?.(name);
     const down = await becomes({ up: false });
@@ -62,7 +62,7 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
 
   if (api === undefined) return;
 
-  it('makes the list of hypervisors fail from 2.88 on while it is dead but counts as up', async () => {
+  it('fails to list hypervisors from microversion 2.88 on while a dead compute service still counts as up', async () => {
     await bench.side.crash(name);
 
     const [newer, older, fleet] = await Promise.all([
@@ -78,7 +78,7 @@ export function serviceContract(open: () => CloudBench, api?: () => Bench): void
     expect(fleet.hypervisors).toHaveLength(5);
   });
 
-  it('can be stopped and started from its host', async () => {
+  it('stops and starts the compute service through SSH', async () => {
     const host = api().hosts.host(name);
     const ask = async (...words: string[]) => {
       const asRoot = 'if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi';

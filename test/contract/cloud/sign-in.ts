@@ -13,7 +13,7 @@ export function signInContract(open: () => Bench): void {
     bench = open();
   });
 
-  it('is repeated when a token is rejected', async () => {
+  it('signs in again when a token is rejected', async () => {
     const front = await openFront(bench.side.settings.authUrl);
     try {
       const cloud = openStackCloud({ ...bench.side.settings, authUrl: front.url });
@@ -27,7 +27,7 @@ export function signInContract(open: () => Bench): void {
     }
   });
 
-  it('fails permanently with a wrong password', async () => {
+  it('fails with a permanent error if the password is wrong', async () => {
     const { settings } = bench.side;
     if (settings.credential.kind !== 'password') throw new Error('the contract signs in with a password');
     const cloud = openStackCloud({ ...settings, credential: { ...settings.credential, password: 'wrong' } });
@@ -39,7 +39,7 @@ export function signInContract(open: () => Bench): void {
     });
   });
 
-  it('is required for every call', async () => {
+  it('requires a token for every call', async () => {
     const { status, body } = await bench.nova('GET', '/servers/detail', { token: 'nobody' });
 
     expect([status, body.error.message]).toEqual([401, 'The request you have made requires authentication.']);
@@ -48,12 +48,15 @@ export function signInContract(open: () => Bench): void {
   it.each([
     ['2.999', 406, 'Version 2.999 is not supported by the API. Minimum is 2.1 and maximum is 2.NEWEST.'],
     ['x', 400, 'API Version String x is of invalid format. Must be of format MajorNum.MinorNum.'],
-  ])('is checked before microversion %s is rejected with %i', async (microversion, expected, message) => {
-    const { status, body } = await bench.nova('GET', '/servers/detail', { microversion });
+  ])(
+    'checks the token before it rejects microversion %s with status %i',
+    async (microversion, expected, message) => {
+      const { status, body } = await bench.nova('GET', '/servers/detail', { microversion });
 
-    expect(status).toBe(expected);
-    expect(JSON.stringify(body)).toContain(message.replace('NEWEST', String(bench.side.newestMinor)));
-  });
+      expect(status).toBe(expected);
+      expect(JSON.stringify(body)).toContain(message.replace('NEWEST', String(bench.side.newestMinor)));
+    },
+  );
 }
 
 /** Keystone behind a proxy that corrupts the first token. */

@@ -21,15 +21,18 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
   it.each([
     ['dedicated', { vcpus: 0, pcpus: 4 }],
     ['mixed', { vcpus: 2, pcpus: 3 }],
-  ] as const)('with the CPU policy %s has the size that Placement allocates', async (policy, cpus) => {
-    const { size, hypervisor } = await bench.serverOf(ids[policy]);
-    const { hypervisors } = await bench.cloud.fleet();
+  ] as const)(
+    'gives a server with the CPU policy %s the size that Placement allocates',
+    async (policy, cpus) => {
+      const { size, hypervisor } = await bench.serverOf(ids[policy]);
+      const { hypervisors } = await bench.cloud.fleet();
 
-    expect(size).toEqual({ ...cpus, ramMb: 2048, diskGb: 10 });
-    expect(hypervisors.find(({ name }) => name === hypervisor)?.used).toEqual(size);
-  });
+      expect(size).toEqual({ ...cpus, ramMb: 2048, diskGb: 10 });
+      expect(hypervisors.find(({ name }) => name === hypervisor)?.used).toEqual(size);
+    },
+  );
 
-  it('with dedicated CPUs is live-migrated only to a hypervisor that has some', async () => {
+  it('live-migrates a server with dedicated CPUs only to a hypervisor that offers dedicated CPUs', async () => {
     await bench.cloud.liveMigrate(ids.dedicated, bench.hv[2]);
     expect(await bench.ended(ids.dedicated)).toMatchObject({ status: 'error' });
 
@@ -37,7 +40,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
     expect(await bench.migrating(ids.dedicated, 'completed')).toMatchObject({ to: bench.hv[1] });
   });
 
-  it('with a vTPM is pinned, and its live migration is refused for good', async () => {
+  it('marks a server with a vTPM as unable to migrate, and refuses its live migration permanently', async () => {
     expect(await bench.serverOf(ids.vtpm)).toMatchObject({ pinned: 'vTPM' });
     await expect(bench.cloud.liveMigrate(ids.vtpm)).rejects.toMatchObject({
       retryable: false,
@@ -47,7 +50,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
 
   if (api === undefined) return;
 
-  it('has a list of shares from microversion 2.97 on', async () => {
+  it("lists a server's shares from microversion 2.97 on", async () => {
     const minor = Math.min(bench.side.newestMinor, 97);
 
     const answer = await api().nova('GET', `/servers/${ids.vtpm}/shares`, { microversion: `2.${minor}` });
@@ -55,7 +58,7 @@ export function specialServerContract(open: () => CloudBench, api?: () => Bench)
     expect(answer).toMatchObject(minor < 97 ? { status: 404 } : { status: 200, body: { shares: [] } });
   });
 
-  it('that is soft-deleted is not in the fleet, but still occupies its hypervisor', async () => {
+  it('leaves a soft-deleted server out of the fleet, but still counts it on its hypervisor', async () => {
     const id = ids.deleted;
     await api().nova('POST', `/servers/${id}/metadata`, { body: { metadata: { 'lab:delete': 'soft' } } });
 

@@ -43,13 +43,13 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
         doubtful: false,
       });
 
-    it('has the name of the feed and the time of the poll', () => {
+    it('returns the name of the feed and the time of the poll', () => {
       expect(poll).toMatchObject({ feed: side.feed.name, complete: true, warnings: side.warnings ?? [] });
       expect(poll.takenAt).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/);
       expect(Date.parse(poll.takenAt)).toBeLessThanOrEqual(Date.now());
     });
 
-    it('lists a machine with findings, each once', () => {
+    it('lists each finding of a machine once', () => {
       const [host] = listed(VULNERABLE);
       const { subjects, heard } = evidence(VULNERABLE);
 
@@ -59,14 +59,14 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(ids?.toSorted()).toEqual(['CVE-2024-1086', 'CVE-2024-6387']);
     });
 
-    it('has the worst tag of a finding first', () => {
+    it('puts the most severe tag of a finding first', () => {
       const tags = listed(VULNERABLE).flatMap(({ findings }) => findings.map((each) => each.tags));
 
       for (const each of tags.filter((given) => given.length > 1))
         expect(each).toEqual(['Critical', 'EGI-High']);
     });
 
-    it('reports a clean machine as neither vulnerable nor silent', () => {
+    it('reports a fully patched machine as neither vulnerable nor missing', () => {
       const { subjects, heard, silentFrom = NOW.getTime() } = evidence(WELL);
 
       expect(subjects).toEqual([]);
@@ -74,7 +74,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(NOW.getTime() - silentFrom).toBeLessThan(86_400_000);
     });
 
-    it('reports a silent machine as silent, never as clean', () => {
+    it('reports a machine that has stopped reporting as such, and never as patched', () => {
       const { subjects, heard, silentFrom } = evidence(SILENT);
 
       expect(subjects.length > 0 || heard === 'no').toBe(true);
@@ -90,11 +90,11 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       if (side.namesFindings) expect(host?.findings.map(({ id }) => id)).toEqual(expected);
     });
 
-    it('keeps a malicious name unchanged, because it is data', () => {
+    it('passes a malicious host name through unchanged, as plain data', () => {
       expect(listed(HOSTILE).map(({ hostname }) => hostname)).toEqual([HOSTILE.name]);
     });
 
-    it('lists no other machines', () => {
+    it('lists no machines other than those in the feed', () => {
       const known = new Set<string | undefined>(MACHINES.flatMap(({ name, id }) => [name, id]));
 
       expect(
@@ -102,7 +102,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       ).toEqual([]);
     });
 
-    it('has times in UTC', () => {
+    it('returns times in UTC', () => {
       const times = poll.hosts.flatMap(({ lastReport, findings }) => [
         lastReport,
         ...findings.map(({ advisedAt }) => advisedAt),
@@ -125,13 +125,13 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(timeless(again.hosts)).toEqual(timeless(poll.hosts));
     });
 
-    it('is not polled after the run was aborted', async () => {
+    it('does not poll the feed after the run was aborted', async () => {
       await expect(side.feed.poll(AbortSignal.abort(new Error('the run is over')))).rejects.toThrow(
         'the run is over',
       );
     });
 
-    it('is marked as incomplete if something is missing, with the reason', async () => {
+    it('marks a poll as incomplete if data is missing, and gives the reason', async () => {
       await side.spoil();
 
       const spoilt = await side.feed.poll(never);
@@ -140,7 +140,7 @@ export function describeFeed(name: string, open: () => Promise<Side>): void {
       expect(spoilt.warnings.join()).not.toBe('');
     });
 
-    it('that fails throws an error that says whether it can be retried', async () => {
+    it('throws an error that says whether a retry can help if the feed fails', async () => {
       await side.breakDown();
 
       await expect(side.feed.poll(never)).rejects.toMatchObject({

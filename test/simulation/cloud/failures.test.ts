@@ -1,7 +1,4 @@
-/**
- * Nights with failures known from practice, on the simulated cloud in virtual time. Numbered by operators' complaints
- * about such tools, and by failure modes of real clouds.
- */
+/** Nights with failures that are known from practice, on the simulated cloud in virtual time. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { RunRecord } from '../../../src/core/engine/runs/runs.ts';
 import { networkAgents, stopNetworkAgent } from '../../../src/simulation/cloud/api/network-agents.ts';
@@ -99,15 +96,15 @@ function once(world: World, what: LoggedEvent['what'], then: () => void): void {
   });
 }
 
-describe('complaints of operators', () => {
-  it('complaint 1: a migration that is "completed" although the server has not moved ends the drain, with its name', async () => {
+describe('a night in which the cloud reports something misleading or changes', () => {
+  it('ends the drain and names the server if Nova reports a migration as completed but the server has not moved', async () => {
     const { says, all } = await night({ rules: [{ what: 'completed, not moved' }] });
 
     expect(says('hv01')).toMatch(/^given back: .* is completed, and Nova still has it on hv01/);
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('complaint 4: a guest that Nova does not list is found on the hypervisor, and nothing is rebooted', async () => {
+  it('a guest that Nova does not list is found on the hypervisor, and nothing is rebooted', async () => {
     const { says, all } = await night({
       prepare: (world) =>
         once(world, 'migration began', () => {
@@ -120,7 +117,7 @@ describe('complaints of operators', () => {
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('complaint 4: if it is found before the drain, no server is moved', async () => {
+  it('migrates no server if a guest that Nova does not know is found before the drain', async () => {
     const { says, all } = await night({
       prepare: (world) => {
         const [stray] = guestsOn(world, 'hv02');
@@ -132,7 +129,7 @@ describe('complaints of operators', () => {
     expect(all('moved')).toEqual([]);
   });
 
-  it('complaint 5: a host that comes back without its GPUs stays disabled', async () => {
+  it('a host that comes back without its GPUs stays disabled', async () => {
     const rules = [{ what: 'no devices' }] as const;
     const { says, world } = await night({ hypervisors: 4, needs: ['hv04'], rules });
 
@@ -140,7 +137,7 @@ describe('complaints of operators', () => {
     expect(hv(world, 'hv04').disabled).toBe(true);
   });
 
-  it('complaint 7: one server that cannot be migrated prevents the reboot', async () => {
+  it('one server that cannot be migrated prevents the reboot', async () => {
     const { says, all, log } = await night({
       prepare: (world) =>
         void world.state.faults.rules.push({
@@ -154,27 +151,27 @@ describe('complaints of operators', () => {
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('complaint 8: failed reboots do not take out one hypervisor after the other', async () => {
+  it('stops after failed reboots instead of taking more hypervisors out of service', async () => {
     const { all, run } = await night({ needs: ['hv01', 'hv02', 'hv03'], rules: [{ what: 'old kernel' }] });
 
     expect(all('reboot asked')).toHaveLength(1);
     expect(run.state).toBe('failed');
   });
 
-  it('complaint 9: a host that accepts the reboot but does not go down is not reported as done', async () => {
+  it('a host that accepts the reboot but does not go down is not reported as done', async () => {
     const { says, all } = await night({ rules: [{ what: 'ignored' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*has not rebooted/);
     expect(all('went down')).toEqual([]);
   });
 
-  it('complaint 10: a server that has moved counts as moved, whatever the status of its migration', async () => {
+  it('a server that has moved counts as moved, whatever the status of its migration', async () => {
     const { says } = await night({ rules: [{ what: 'failed, but moved' }] });
 
     expect(says('hv01')).toMatch(/^done: rebooted/);
   });
 
-  it('complaint 11, 12: hypervisors that need no reboot are not touched', async () => {
+  it('hypervisors that need no reboot are not touched', async () => {
     const { all, says } = await night({});
 
     expect(all('cordoned')).toEqual(['hv01']);
@@ -182,7 +179,7 @@ describe('complaints of operators', () => {
     expect(says('hv02')).toBe('nothing');
   });
 
-  it('complaint 17: capacity is checked before each hypervisor, not only before the first', async () => {
+  it('capacity is checked before each hypervisor, not only before the first', async () => {
     const { says, all } = await night({
       needs: ['hv01', 'hv02'],
       prepare: (world) =>
@@ -197,14 +194,14 @@ describe('complaints of operators', () => {
     expect(all('cordoned')).toEqual(['hv01']);
   });
 
-  it('complaint 18: a hypervisor that somebody enables during the drain is not rebooted', async () => {
+  it('a hypervisor that somebody enables during the drain is not rebooted', async () => {
     const { says, all } = await night({ rules: [{ what: 'enabled', seconds: 5 }] });
 
     expect(says('hv01')).toMatch(/enabled in the meantime/);
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('complaint 18: a hypervisor that somebody else takes over during the drain is left to them', async () => {
+  it('does not touch a hypervisor that an operator takes over during the drain', async () => {
     const { says, all, world } = await night({ rules: [{ what: 'taken over', seconds: 5 }] });
 
     expect(says('hv01')).toContain('memory errors, ask Kim');
@@ -212,7 +209,7 @@ describe('complaints of operators', () => {
     expect(hv(world, 'hv01').disabledReason).toBe('memory errors, ask Kim');
   });
 
-  it('complaint 20: a hypervisor that cannot be drained is skipped for the next one', async () => {
+  it('skips a hypervisor that cannot be drained, and continues with the next one', async () => {
     const { says } = await night({
       needs: ['hv01', 'hv02'],
       rules: [{ when: { hypervisor: 'hv01' }, what: 'stuck' }],
@@ -222,7 +219,7 @@ describe('complaints of operators', () => {
     expect(says('hv02')).toMatch(/^done/);
   });
 
-  it('complaint 22: a failed drain re-enables the hypervisor immediately', async () => {
+  it('a failed drain re-enables the hypervisor immediately', async () => {
     const { log } = await night({ rules: [{ what: 'refuse' }] });
     const failedAt = log.findLast(({ what }) => what === 'migration ended')?.at ?? 0;
     const backAt = log.findLast(({ what }) => what === 'uncordoned')?.at ?? Infinity;
@@ -230,14 +227,14 @@ describe('complaints of operators', () => {
     expect(backAt - failedAt).toBeLessThan(60_000);
   });
 
-  it('complaint 25: a second campaign on the same fleet does nothing', async () => {
+  it('a second campaign on the same fleet does nothing', async () => {
     const { again } = await night({});
     const second = await again();
 
     expect(second.log).toEqual([]);
   });
 
-  it('complaint 30: a server that was in ERROR before is not held against the drain', async () => {
+  it('does not blame the drain for a server that was already in ERROR', async () => {
     const { says } = await night({
       prepare: (world) => {
         const [old] = guestsOn(world, 'hv02');
@@ -250,8 +247,8 @@ describe('complaints of operators', () => {
   });
 });
 
-describe('failure modes of clouds', () => {
-  it('failure mode 1: the migration of a guest that dirties memory too fast is aborted without harm', async () => {
+describe('a night with failing migrations, reboots or APIs', () => {
+  it('the migration of a guest that dirties memory too fast is aborted without harm', async () => {
     const { says, world, all } = await night({ rules: [{ what: 'never converges' }] });
 
     expect(says('hv01')).toMatch(/^given back/);
@@ -259,28 +256,28 @@ describe('failure modes of clouds', () => {
     expect(guestsOn(world, 'hv01').every(({ task, domain }) => task === null && domain?.running)).toBe(true);
   });
 
-  it('failure mode 2: a slow migration that makes progress is not aborted', async () => {
+  it('a slow migration that makes progress is not aborted', async () => {
     const { says, log } = await night({ rules: [{ what: 'slow', seconds: 200 }] });
 
     expect(says('hv01')).toMatch(/^done/);
     expect(log.filter((each) => each.what === 'migration ended' && each.status === 'cancelled')).toEqual([]);
   });
 
-  it('failure mode 3: the remaining memory may rise temporarily', async () => {
+  it('does not abort a migration whose remaining memory rises temporarily', async () => {
     const { says, log } = await night({ rules: [{ what: 'saw-tooth' }] });
 
     expect(says('hv01')).toMatch(/^done/);
     expect(log.filter((each) => each.what === 'migration ended' && each.status === 'cancelled')).toEqual([]);
   });
 
-  it('failure mode 4: completion is not forced unless the site allows it', async () => {
+  it('completion is not forced unless the site allows it', async () => {
     const { says, all } = await night({ rules: [{ what: 'dies when forced' }] });
 
     expect(all('guest died')).toEqual([]);
     expect(says('hv01')).toMatch(/^given back/);
   });
 
-  it('failure mode 6: a guest with an incompatible CPU on one target goes to another', async () => {
+  it('a guest with an incompatible CPU on one target goes to another', async () => {
     const { says, log } = await night({
       hypervisors: 6,
       servers: 12,
@@ -293,7 +290,7 @@ describe('failure modes of clouds', () => {
     );
   });
 
-  it('failure mode 7: guests that cannot return to an old hypervisor do not block the fleet', async () => {
+  it('finishes the campaign although guests cannot migrate back to hypervisors that are not yet updated', async () => {
     const needs = ['hv01', 'hv02', 'hv03'];
     const { says, world } = await night({ needs, rules: [{ what: 'one-way door' }] });
 
@@ -301,19 +298,19 @@ describe('failure modes of clouds', () => {
     for (const name of needs) expect(says(name)).toMatch(/^done/);
   });
 
-  it('failure mode 9: a guest without a free NUMA node is reported with Nova’s error', async () => {
+  it('a guest without a free NUMA node is reported with Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'does not fit' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*NUMA topology/);
   });
 
-  it('failure mode 11: a guest that the host cannot migrate is reported with Nova’s error', async () => {
+  it('a guest that the host cannot migrate is reported with Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'unsupported' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*vtpm/);
   });
 
-  it('failure mode 12: no migration is requested for guests with a GPU', async () => {
+  it('no migration is requested for guests with a GPU', async () => {
     const { says, log, world } = await night({ hypervisors: 8, servers: 40, needs: ['hv07'] });
     const withGpu = Object.values(world.state.servers).filter(({ flavor }) => flavor === 'g1.gpu');
     const asked = log.flatMap((each) => (each.what === 'migration asked' ? [each.server] : []));
@@ -322,7 +319,7 @@ describe('failure modes of clouds', () => {
     expect(withGpu.filter(({ id }) => asked.includes(id))).toEqual([]);
   });
 
-  it('failure mode 17: a member of a hard group without a legal target is not moved', async () => {
+  it('does not migrate a member of a strict server group if the group allows no target', async () => {
     const { says, all } = await night({
       prepare: (world) => {
         const id = 'a0000000-0000-4000-8000-000000000001';
@@ -338,13 +335,13 @@ describe('failure modes of clouds', () => {
     expect(all('cordoned')).toEqual([]);
   });
 
-  it('failure mode 18: "no valid host" is reported with Nova’s error', async () => {
+  it('"no valid host" is reported with Nova’s error', async () => {
     const { says } = await night({ rules: [{ what: 'no valid host' }] });
 
     expect(says('hv01')).toMatch(/^given back: .*No valid host was found/);
   });
 
-  it('failure mode 19: a remaining allocation in Placement prevents the reboot and is reported', async () => {
+  it('a remaining allocation in Placement prevents the reboot and is reported', async () => {
     const { says, all } = await night({ rules: [{ when: { nth: 1 }, what: 'allocation left' }] });
 
     expect(all('allocation left')).toEqual(['hv01']);
@@ -352,7 +349,7 @@ describe('failure modes of clouds', () => {
     expect(all('reboot asked')).toEqual([]);
   });
 
-  it('failure mode 20: a destination that fails to prepare costs one hypervisor, but no guest', async () => {
+  it('skips the source hypervisor and harms no guest if the destination fails to prepare for a migration', async () => {
     const { says, all } = await night({ rules: [{ what: 'prefail' }] });
 
     expect(says('hv01')).toMatch(/^given back/);
@@ -380,7 +377,7 @@ describe('failure modes of clouds', () => {
     expect((await rehearsal?.control.rows('failed-arrivals'))?.size).toBe(0);
   });
 
-  it('a migration in post-copy is not taken for stalled, although it reports no progress', async () => {
+  it('does not treat a post-copy migration as stalled, although it reports no progress', async () => {
     const { says } = await night({
       rules: [{ when: { nth: 1 }, what: 'post-copy' }],
       pace: { mbPerSecond: 2 },
@@ -390,14 +387,14 @@ describe('failure modes of clouds', () => {
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('failure mode 22: a guest left in ERROR by a migration keeps its hypervisor disabled for a person', async () => {
+  it('keeps a hypervisor disabled for an operator if a migration leaves one of its guests in ERROR', async () => {
     const { says, world } = await night({ rules: [{ when: { nth: 1 }, what: 'left in ERROR' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*ERROR/);
     expect(hv(world, 'hv01').disabled).toBe(true);
   });
 
-  it('failure mode 23: paused guests move, stopped and suspended ones stay', async () => {
+  it('paused guests move, stopped and suspended ones stay', async () => {
     let ids: Record<'paused' | 'suspended', string> = { paused: '', suspended: '' };
     const { says, server } = await night({
       prepare: (world) => {
@@ -415,7 +412,7 @@ describe('failure modes of clouds', () => {
     expect([server(ids.suspended).host, server(ids.suspended).vmState]).toEqual(['hv01', 'suspended']);
   });
 
-  it('failure mode 24: a lock is its owner’s veto', async () => {
+  it('does not migrate a server that its owner has locked', async () => {
     const { says, log } = await night({
       prepare: (world) => {
         guestsOn(world, 'hv01')[0].locked = true;
@@ -426,7 +423,7 @@ describe('failure modes of clouds', () => {
     expect(log).toEqual([]);
   });
 
-  it('failure mode 25: a server that arrives after the cordon is moved away before the reboot', async () => {
+  it('migrates a server that arrives after the hypervisor was disabled, before rebooting', async () => {
     const { says, world } = await night({ rules: [{ what: 'server lands', seconds: 8 }] });
     const late = Object.values(world.state.servers).find(({ name }) => name === 'late-on-hv01');
 
@@ -435,21 +432,21 @@ describe('failure modes of clouds', () => {
     expect(late?.domain?.running).toBe(true);
   });
 
-  it('failure mode 27: a host that refuses to reboot is reported', async () => {
+  it('a host that refuses to reboot is reported', async () => {
     const { says, all } = await night({ rules: [{ what: 'denied' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*refuses to reboot/);
     expect(all('went down')).toEqual([]);
   });
 
-  it('failure mode 28: a host that boots the old kernel is not reported as done', async () => {
+  it('a host that boots the old kernel is not reported as done', async () => {
     const { says, world } = await night({ rules: [{ what: 'old kernel' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*6\.1\.0-18-amd64/);
     expect(hv(world, 'hv01').disabled).toBe(true);
   });
 
-  it('failure mode 29: a host without its compute service is not reported as done', async () => {
+  it('a host without its compute service is not reported as done', async () => {
     const { says } = await night({ rules: [{ what: 'no service' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*compute service/);
@@ -458,20 +455,17 @@ describe('failure modes of clouds', () => {
   it.each([
     ['hv01', 'ovn-controller'],
     ['hv04', 'neutron-openvswitch-agent'],
-  ])(
-    'failure mode 29: a host whose network agent is missing is not reported as done: %s',
-    async (name, binary) => {
-      const rules = [{ what: 'no network agent' }] as const;
-      const { says, world } = await night({ hypervisors: 4, needs: [name], rules });
+  ])('a host whose network agent is missing is not reported as done: %s', async (name, binary) => {
+    const rules = [{ what: 'no network agent' }] as const;
+    const { says, world } = await night({ hypervisors: 4, needs: [name], rules });
 
-      expect(says(name)).toBe(
-        `needs you: it failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
-      );
-      expect(hv(world, name).disabled).toBe(true);
-    },
-  );
+    expect(says(name)).toBe(
+      `needs you: it failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
+    );
+    expect(hv(world, name).disabled).toBe(true);
+  });
 
-  it('failure mode 29: a network agent that was down before the drain is not required after it', async () => {
+  it('a network agent that was down before the drain is not required after it', async () => {
     const { says, run } = await night({
       prepare: (world) => {
         const [agent] = networkAgents(hv(world, 'hv01'));
@@ -485,7 +479,7 @@ describe('failure modes of clouds', () => {
     expect(run.state).toBe('succeeded');
   });
 
-  it('failure mode 29: a network agent that dies elsewhere stops the night, with its name', async () => {
+  it('stops the campaign and names the agent if a network agent on another host dies', async () => {
     const { says, all, run } = await night({
       needs: ['hv01', 'hv02'],
       options: { gate: { patienceMinutes: 5 } },
@@ -500,13 +494,13 @@ describe('failure modes of clouds', () => {
     );
   });
 
-  it('failure mode 29: a host whose compute service has a new id is not reported as done', async () => {
+  it('a host whose compute service has a new id is not reported as done', async () => {
     const { says } = await night({ rules: [{ what: 'second service' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*compute service is/);
   });
 
-  it('failure mode 29: a host with a failed unit is not reported as done', async () => {
+  it('a host with a failed unit is not reported as done', async () => {
     const { says } = await night({ rules: [{ what: 'failed unit' }] });
 
     expect(says('hv01')).toMatch(/^needs you: .*failed/);
@@ -534,13 +528,13 @@ describe('failure modes of clouds', () => {
     },
   );
 
-  it('failure mode 32: a token that expires during the night is renewed', async () => {
+  it('a token that expires during the night is renewed', async () => {
     const { says } = await night({ pace: { tokenMs: 45_000 } });
 
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('failure mode 33: a hypervisor that never comes back is reported, and nothing more is started', async () => {
+  it('a hypervisor that never comes back is reported, and nothing more is started', async () => {
     const { says, all } = await night({
       needs: ['hv01', 'hv02', 'hv03'],
       rules: [{ when: { nth: 1 }, what: 'never back' }],
@@ -551,7 +545,7 @@ describe('failure modes of clouds', () => {
     expect(all('went down')).toHaveLength(1);
   });
 
-  it('failure mode 34: temporary 503 responses of the control plane are retried', async () => {
+  it('temporary 503 responses of the control plane are retried', async () => {
     const { says } = await night({
       prepare: (world) =>
         once(world, 'migration began', () => {
@@ -562,7 +556,7 @@ describe('failure modes of clouds', () => {
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('failure mode 34: a migration that is accepted but never starts times out', async () => {
+  it('a migration that is accepted but never starts times out', async () => {
     const { says, all } = await night({ rules: [{ what: 'vanish' }] });
 
     expect(says('hv01')).toMatch(/^(given back|needs you)/);

@@ -15,15 +15,15 @@ function open(fleet: FleetFile, seed = 1): World {
   return worldOf(fleet, { seed, at: AT }, HANDLERS);
 }
 
-describe('a cloud from a fleet file', () => {
-  it('is the same for the same seed and differs for another', () => {
+describe('a simulated cloud built from a fleet file', () => {
+  it('builds the same cloud for the same seed, and a different cloud for another seed', () => {
     const fleet = fleetFile({ hypervisors: { hv1: {}, hv2: {} }, servers: { a: {}, b: { pinned: 'gpu' } } });
 
     expect(open(fleet, 3).state).toEqual(open(fleet, 3).state);
     expect(open(fleet, 4).state).not.toEqual(open(fleet, 3).state);
   });
 
-  it('has the kernels of the file, or else a pending one', () => {
+  it('uses the kernels in the fleet file, or adds a pending kernel if the file has none', () => {
     const world = open(
       fleetFile({
         hypervisors: {
@@ -41,7 +41,7 @@ describe('a cloud from a fleet file', () => {
     expect(world.named('old').boot.kernel).toBe('6.0');
   });
 
-  it('has disabled hypervisors with their reason, and powers off those that are down', () => {
+  it('keeps the reason of disabled hypervisors, and powers off the hypervisors that are down', () => {
     const world = open(
       fleetFile({
         hypervisors: { hv1: { enabled: false, disabledReason: 'disk swap' }, hv2: { up: false } },
@@ -57,7 +57,7 @@ describe('a cloud from a fleet file', () => {
     { status: 'SHUTOFF', vmState: 'stopped', running: false },
     { status: 'PAUSED', vmState: 'paused', running: true },
     { status: 'ERROR', vmState: 'error', running: false },
-  ])('has a server that is $status', ({ status, vmState, running }) => {
+  ])('simulates a server with the status $status', ({ status, vmState, running }) => {
     const world = open(fleetFile({ hypervisors: { hv1: {} }, servers: { a: { status } } }));
 
     expect(world.server('a')).toMatchObject({ vmState, domain: { host: 'hv1', running } });
@@ -73,7 +73,7 @@ describe('a cloud from a fleet file', () => {
     { what: 'no reason', wish: { movable: false }, has: 'wish' },
     { what: 'nothing', wish: {}, has: 'neither' },
     { what: 'a lock', wish: { movable: false, locked: true }, has: 'neither' },
-  ])('has a server that is held by $what', ({ wish, has }) => {
+  ])('simulates a server that cannot migrate because of $what', ({ wish, has }) => {
     const world = open(fleetFile({ hypervisors: { hv1: {} }, servers: { a: wish } }));
 
     const server = world.server('a')!;
@@ -150,7 +150,7 @@ describe('a cloud from a fleet file', () => {
       wish: { hypervisors: { hv1: { cell: 'c1' }, hv2: { cell: 'c2' } } },
       to: undefined,
     },
-  ])('lets a server go $what', ({ wish, to }) => {
+  ])('lets a server migrate $what', ({ wish, to }) => {
     const world = open(fleetFile({ servers: { a: {} }, ...wish }));
 
     expect(chooseHost(world, world.server('a')!, { wanted: null })).toBe(to);
@@ -158,7 +158,7 @@ describe('a cloud from a fleet file', () => {
 });
 
 describe('servers with devices', () => {
-  it('end by themselves and are replaced unless the hypervisor is disabled', () => {
+  it('deletes servers with devices after a while, and replaces them unless the hypervisor is disabled', () => {
     const servers = Object.fromEntries(
       ['hv1', 'hv2'].flatMap((hypervisor) =>
         Array.from({ length: 20 }, (_, i) => [
@@ -183,7 +183,7 @@ describe('servers with devices', () => {
   it.each([
     { what: 'their ages', ages: [1, 2, 4, 8, 16], medianDays: 4 },
     { what: 'what is usual, where few ages are known', ages: [100, 100], medianDays: 3 },
-  ])('live by $what', ({ ages, medianDays }) => {
+  ])('takes the lifetime of servers with devices from $what', ({ ages, medianDays }) => {
     const found = lifetimesOf(ages);
 
     expect(found.medianDays).toBeCloseTo(medianDays);

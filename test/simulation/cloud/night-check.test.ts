@@ -33,7 +33,7 @@ const begin = (server: string): NewLogEvent => ({
   kind: 'live-migration',
 });
 
-it('accepts a harmless night', () => {
+it('finds no violation in a night without problems', () => {
   expect(judge(boot('hv01'))).toEqual([]);
 });
 
@@ -64,7 +64,7 @@ it.each<[string, readonly NewLogEvent[], string]>([
   expect(judge(news)).toContain(fault);
 });
 
-it('finds a hard group that a move has broken', () => {
+it('detects a migration that violates a strict server group', () => {
   const state = structuredClone(world.state);
   for (const [id, host] of [
     [a, 'hv02'],
@@ -76,7 +76,7 @@ it('finds a hard group that a move has broken', () => {
   expect(judge([...boot('hv01'), moved], { state })).toEqual(['two members of group quorum on hv02']);
 });
 
-it('finds a hypervisor that is left disabled without a report or handback instructions', () => {
+it('detects a hypervisor that is left disabled without a report or undo instructions', () => {
   const state = structuredClone(world.state);
   Object.assign(state.hypervisors['hv02']!, { disabled: true, disabledReason: 'nightshift x: y' });
 
@@ -86,7 +86,7 @@ it('finds a hypervisor that is left disabled without a report or handback instru
   ]);
 });
 
-it('finds inconsistent counts', () => {
+it('detects counts in a report that do not add up', () => {
   const report = { headline: '2 needed a reboot: 2 done.' };
 
   expect(judge(boot('hv01'), { report })).toEqual(['the report counts 2 done, the notes 1']);

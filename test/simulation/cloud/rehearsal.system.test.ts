@@ -18,7 +18,7 @@ async function night(seed: number, options: object = {}) {
 }
 
 describe('a night in virtual time', () => {
-  it('is harmless', async () => {
+  it('simulates a night without any safety violation', async () => {
     const { run, log, state, handback } = await night(7);
 
     expect(run.state).toBe('succeeded');
@@ -27,7 +27,7 @@ describe('a night in virtual time', () => {
     expect(whatWentWrong(seen)).toEqual([]);
   });
 
-  it('is the same to the millisecond for the same seed, and differs for another', async () => {
+  it('simulates exactly the same night for the same seed, and a different night for another seed', async () => {
     // Runs that work side by side, such as a wait and a drain, may act in either order within one millisecond.
     const alone = { maxWaiting: 0 };
     const [first, again, other] = [await night(11, alone), await night(11, alone), await night(12, alone)];

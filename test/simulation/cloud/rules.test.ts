@@ -16,15 +16,15 @@ function unmoved(rules: readonly FaultRule[], seed = 7): readonly string[] {
   return guests.filter(({ host }) => host === 'hv01').map(({ name }) => name);
 }
 
-describe('a rule', () => {
+describe('a fault injection rule', () => {
   const all = unmoved([{ what: 'refuse' }]);
 
-  it('applies to everything without conditions', () => {
+  it('applies a rule without conditions to every server and hypervisor', () => {
     expect(all.length).toBeGreaterThan(4);
     expect(unmoved([])).toEqual([]);
   });
 
-  it('applies to matching servers or hypervisors', () => {
+  it('applies a rule only to matching servers or hypervisors', () => {
     const [one = ''] = all;
 
     expect(unmoved([{ when: { server: one }, what: 'refuse' }])).toEqual([one]);
@@ -33,11 +33,11 @@ describe('a rule', () => {
     expect(unmoved([{ when: { hypervisor: 'hv?1' }, what: 'refuse' }])).toEqual(all);
   });
 
-  it('applies only to the nth match', () => {
+  it('applies a rule only to its nth match', () => {
     expect(unmoved([{ when: { nth: 3 }, what: 'refuse' }])).toEqual([all[2]]);
   });
 
-  it('applies at random, but to the same ones for the same seed', () => {
+  it('applies a rule at random, but to the same servers for the same seed', () => {
     const by = (probability: number) => unmoved([{ when: { probability }, what: 'refuse' }]);
 
     expect(by(0.5)).toEqual(by(0.5));
@@ -46,7 +46,7 @@ describe('a rule', () => {
     expect([by(0), by(1)]).toEqual([[], all]);
   });
 
-  it('has priority over later rules', () => {
+  it('gives an earlier rule priority over later rules', () => {
     const rules: FaultRule[] = [{ when: { nth: 1 }, what: 'slow', seconds: 1 }, { what: 'refuse' }];
 
     expect(unmoved(rules)).toEqual(all.slice(1));

@@ -44,14 +44,14 @@ function someServer({ servers }: SimulatorState): string {
 }
 
 describe('a simulated cloud from a seed', () => {
-  it('is reproducible, including ids, and differs for another seed', () => {
+  it('builds the same cloud with the same IDs for the same seed, and a different cloud for another seed', () => {
     const [one, again, other] = [7, 7, 8].map((seed) => seedWorld({ ...DEMO, seed }, HANDLERS).state);
 
     expect(again).toEqual(one);
     expect(Object.keys(other?.servers ?? {})[0]).not.toBe(Object.keys(one?.servers ?? {})[0]);
   });
 
-  it('has the same events for the same requests at the same times', () => {
+  it('produces the same events for the same requests at the same times', () => {
     const night = (steps: number[]) => {
       const world = seedWorld(DEMO, HANDLERS);
       const { state } = world;
@@ -67,7 +67,7 @@ describe('a simulated cloud from a seed', () => {
     expect(night([600_000]).migrations).toMatchObject([{ status: 'completed' }]);
   });
 
-  it('has the variety of a real cloud', () => {
+  it('builds a cloud with as much variety as a real one', () => {
     const { state } = seedWorld(DEMO, HANDLERS);
     const hypervisors = Object.values(state.hypervisors);
     const servers = Object.values(state.servers);
@@ -88,7 +88,7 @@ describe('a simulated cloud from a seed', () => {
     }
   });
 
-  it('has no duplicate allocations and no overcommitted host', () => {
+  it('builds a cloud without duplicate allocations or overcommitted hosts', () => {
     const world = seedWorld(DEMO, HANDLERS);
 
     for (const { host, stock } of Object.values(world.state.hypervisors)) {
@@ -118,7 +118,7 @@ describe('a simulated cloud over HTTP', () => {
     expect([fleet.hypervisors.length, fleet.servers.length]).toEqual([24, 310]);
   });
 
-  it('is read completely in pages of seven rows', async () => {
+  it('lets the client read the whole cloud in pages of seven rows', async () => {
     const { cloud } = await open({ hypervisors: 9, servers: 60, rowsPerPage: 7 });
 
     const { hypervisors, servers } = await cloud.fleet();
@@ -140,7 +140,7 @@ describe('a simulated cloud over HTTP', () => {
     [429, 1],
     ['reset', 2],
   ] as const)(
-    'answers with %s as often as it is told to, which the client outlasts',
+    'responds with %s the configured number of times, and the client retries until it succeeds',
     async (answer, times) => {
       const { cloud, simulator } = await open();
       const fault = {
@@ -157,7 +157,7 @@ describe('a simulated cloud over HTTP', () => {
     },
   );
 
-  it('does not respond if that fault is injected', async () => {
+  it('stops responding if that fault is injected', async () => {
     const { settings, simulator } = await open();
     simulator.faults.api.push({ service: 'placement', answer: 'silence' });
     const cloud = openStackCloud({ ...settings, timing: { answerMs: 200, retryForMs: 0 } });
@@ -207,7 +207,7 @@ describe('fault injection in a simulated cloud', () => {
     ['prefail', 'failed'],
     [3, 'completed'],
   ] as const)(
-    'ends a live migration that is to %s as %s, whatever the metadata say',
+    'applies the injected fault "%s" and ends the live migration as %s, regardless of the server\'s metadata',
     async (fault, status) => {
       const { cloud, simulator } = await open();
       const id = someServer(simulator.world.state);
@@ -231,7 +231,7 @@ describe('fault injection in a simulated cloud', () => {
     return { before, asked, after: await boot };
   }
 
-  it('denies a reboot', async () => {
+  it('simulates a host that refuses a reboot', async () => {
     const world = await open();
     world.simulator.faults.reboots[NAME] = 'denied';
 
@@ -241,7 +241,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(after).toMatchObject({ bootId: before.id });
   });
 
-  it('accepts a reboot and does nothing', async () => {
+  it('simulates a host that accepts a reboot request but keeps running', async () => {
     const world = await open();
     world.simulator.faults.reboots[NAME] = 'ignored';
 
@@ -251,7 +251,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(after).toMatchObject({ bootId: before.id });
   });
 
-  it('never comes back from a reboot', async () => {
+  it('simulates a host that never comes back from a reboot', async () => {
     const world = await open();
     world.simulator.faults.reboots[NAME] = 'never back';
 
@@ -261,7 +261,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await world.cloud.service(NAME)).toMatchObject({ up: false });
   });
 
-  it('comes back on its old kernel', async () => {
+  it('simulates a host that comes back with its old kernel', async () => {
     const world = await open();
     world.simulator.faults.reboots[NAME] = 'old kernel';
 
@@ -270,7 +270,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(after).toMatchObject({ running: before.kernel, bootId: expect.not.stringContaining(before.id) });
   });
 
-  it('comes back without its compute service', async () => {
+  it('simulates a host that comes back without its compute service', async () => {
     const world = await open();
     world.simulator.faults.reboots[NAME] = 'no service';
 
@@ -294,7 +294,7 @@ describe('fault injection in a simulated cloud', () => {
     expect(await cloud.allocatedOn(id)).toEqual(['hv01.site.example']);
   });
 
-  it('has valid SSH keys despite the bug in ssh2', () => {
+  it('generates valid SSH keys although ssh2 sometimes generates invalid ones', () => {
     const keys = Array.from({ length: 1000 }, makeSshKeys).flatMap(({ host, user }) => [host, user]);
 
     expect(keys.filter((key) => ssh2.utils.parseKey(key) instanceof Error)).toEqual([]);
@@ -324,7 +324,7 @@ describe('fault injection in a simulated cloud', () => {
 });
 
 describe('a simulated cloud that is saved to a file', () => {
-  it('continues after a restart, with its keys and running operations', async () => {
+  it('restores the simulated cloud after a restart, with its keys and running operations', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'ns-kept-'));
     const keepIn = join(dir, 'cloud.json');
     const clock = fastClock();

@@ -41,7 +41,7 @@ afterAll(async () => {
 const WISH = ['--jobs', 'reboot-hypervisors', '--from', '2026-11-23', '--faults', 'none'] as const;
 
 describe('nightshift rehearse', () => {
-  it('shows when everything is done, what it costs, and what cannot finish and why', async () => {
+  it('shows when the campaign finishes, what it costs, and which hypervisors are blocked and why', async () => {
     const { exit, out, err } = await site.nightshift('rehearse', '--fleet', 'fleet.json', ...WISH);
 
     // On a slow machine it reports its progress.
@@ -56,7 +56,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(0);
   });
 
-  it('shows median and 90th percentile of several seeds', async () => {
+  it('shows the median and the 90th percentile of rehearsals with several seeds', async () => {
     const wish = ['--fleet', 'fleet.json.gz', '--seeds', '2', '--nights', '1', ...WISH];
     const { exit, out } = await site.nightshift('rehearse', ...wish);
 
@@ -66,7 +66,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(0);
   });
 
-  it('prints every rehearsal with --json, the same for the same seed', async () => {
+  it('prints every rehearsal with --json, with the same result for the same seed', async () => {
     const wish = ['rehearse', '--fleet', 'fleet.json', '--seed', '7', '--nights', '1', ...WISH];
     const found = await site.json<Forecast>(...wish);
 
@@ -110,7 +110,7 @@ describe('nightshift rehearse', () => {
     expect(exit).toBe(2);
   });
 
-  it('stops its Redis when it is killed', async () => {
+  it('stops its private Redis when the command is killed', async () => {
     const wish = ['rehearse', '--fleet', 'fleet.json', '--seeds', '200', ...WISH];
     const { child, ended } = site.start(...wish);
     const server = await eventually('its Redis', async () => {

@@ -18,7 +18,7 @@ function write(file: string, text: string): void {
   site.write(file, text);
 }
 
-it('imports jobs with valid settings, drills and tests them, and does not overwrite them', async () => {
+it('imports Rundeck jobs with valid settings, runs their drills and tests, and does not overwrite existing files', async () => {
   const importing = ['import', 'rundeck', join(SAMPLES, 'export.xml'), '--out', 'new'];
   expect(await nightshift(...importing)).toMatchObject({ exit: 0 });
   expect(await nightshift(...importing)).toMatchObject({ exit: 2, err: expect.stringContaining('--force') });
@@ -52,7 +52,7 @@ it('imports jobs with valid settings, drills and tests them, and does not overwr
 it.each([
   ['yaml', 78],
   ['xml', 0],
-])('points to the import when jobsDir has an export in %s', async (format, exit) => {
+])('suggests the import command if jobsDir contains a Rundeck export in %s', async (format, exit) => {
   cpSync(join(SAMPLES, `export.${format}`), join(site.dir, format, `My Jobs.${format}`));
   write('nightshift.yaml', `jobsDir: ${format}`);
   const ended = await nightshift('check-config');
@@ -61,7 +61,7 @@ it.each([
 });
 
 describe('notifications', () => {
-  it('reach each destination once for each cause, with a link to the run', async () => {
+  it('sends each notification once to each destination, with a link to the run', async () => {
     const { server, url, requests } = await startWebServer();
     const bodies = new Map<unknown, string>();
     server.on('request', (request) =>
@@ -143,7 +143,7 @@ notifications:
     ['{ mail: [a@example.org], text: "{% if url %}{{ subjct }}{% endif %}" }', 'did you mean `subject`'],
     ['{ mail: [a@example.org], text: "{% if %" }', 'not a valid Liquid template'],
     ['{ mail: [a@example.org], body: x }', 'requires webhook'],
-  ])('are refused as %s', async (entry, why) => {
+  ])('rejects the notification settings %s', async (entry, why) => {
     write('nightshift.yaml', `notifications: { a: ${entry} }`);
     expect(await nightshift('check-config')).toMatchObject({ exit: 78, err: expect.stringContaining(why) });
   });

@@ -7,7 +7,7 @@ import { type Demo, demos, SMALL } from './demos.ts';
 const { home, demo } = demos();
 
 describe('the demo', () => {
-  it('stops on SIGTERM, and continues later', async () => {
+  it('stops the demo on SIGTERM, and continues it on the next start', async () => {
     const first = demo(...SMALL);
     await first.says(/^2\d:\d\d {2}reboot-hypervisors/m);
     first.child.kill('SIGTERM');
@@ -15,12 +15,12 @@ describe('the demo', () => {
     const second = await demo(...SMALL).ended;
 
     expect(stopped.exit).toBe(143);
-    expect(stopped.out).toContain('Stopped. npm run demo continues this night.');
+    expect(stopped.out).toContain('The demo has stopped. To continue this night, run: npm run demo');
     expect({ exit: second.exit, err: second.err }).toEqual({ exit: 0, err: '' });
     expect(second.out).toContain('The interrupted night continues');
   });
 
-  it('begins a new night after a finished one; a concurrent demo has its own ports and folder', async () => {
+  it('starts a new night after a finished one, and gives a second demo its own ports and folder', async () => {
     const first = demo(...SMALL);
     const portsOf = async ({ says }: Demo) => {
       const [, cloud] = await says(/cloud +http:\/\/127\.0\.0\.1:(\d+)/);

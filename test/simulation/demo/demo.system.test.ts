@@ -48,7 +48,7 @@ describe('the demo', () => {
     expect(out).not.toContain('\u001b');
   });
 
-  it('leaves an installation that commands can query', async () => {
+  it("leaves a configuration with which commands can query the demo's runs", async () => {
     const runs = JSON.parse(await nightshift('demo', 'runs')) as { id: string; state: string }[];
     const why = JSON.parse(await nightshift('demo', 'why', 'hypervisor hv08')) as { note: object };
 

@@ -7,12 +7,12 @@ const AT = Date.UTC(2026, 10, 24, 22, 29);
 const defaultFleet = () => seedFleet({ seed: 7, hypervisors: 24, servers: 310, at: AT });
 
 describe('the cloud of the demo', () => {
-  it('is the same for the same seed', () => {
+  it('builds the same demo cloud for the same seed', () => {
     expect(defaultFleet()).toEqual(defaultFleet());
   });
 
   it.each([7, 8, 9])(
-    'with seed %i has 23 hypervisors to reboot: most to drain, one pinned, one disabled',
+    'builds a demo cloud with seed %i that has 23 hypervisors to reboot, of which one is blocked and one is disabled',
     (seed) => {
       const state = seedFleet({ seed, hypervisors: 24, servers: 310, at: AT });
       const hosts = Object.values(state.hypervisors);
@@ -30,7 +30,7 @@ describe('the cloud of the demo', () => {
   );
 });
 
-it('has empty hypervisors that need a reboot', () => {
+it('includes empty hypervisors that need a reboot', () => {
   const { hypervisors, servers } = defaultFleet();
   const toReboot = Object.values(hypervisors).filter(({ boot, kernels }) => boot.kernel !== kernels.at(-1));
   const used = new Set(Object.values(servers).map(({ host }) => host));
@@ -73,7 +73,7 @@ describe('the changes of a night', () => {
       ],
       awayAtOnce: 2,
     },
-  ])('count how many hypervisors were down at once: $what', ({ reboots, awayAtOnce }) => {
+  ])('counts how many hypervisors were down at the same time: $what', ({ reboots, awayAtOnce }) => {
     expect(countChanges(defaultFleet(), after(...reboots))).toEqual({
       rebooted: reboots.length,
       awayAtOnce,
@@ -82,7 +82,7 @@ describe('the changes of a night', () => {
     });
   });
 
-  it('counts a server once that was moved twice, and those that run no more', () => {
+  it('counts a server that was migrated twice only once, and counts the servers that are no longer running', () => {
     const before = defaultFleet();
     const state = defaultFleet();
     const running = Object.values(state.servers).filter(({ domain }) => domain?.running);

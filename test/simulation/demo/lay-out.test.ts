@@ -9,14 +9,14 @@ const SIGHTS = [
 ] as const;
 
 describe('the suggestions', () => {
-  it('are next to their labels if there is room', () => {
+  it('prints suggested commands next to their labels if there is room', () => {
     expect(layOutSuggestions(SIGHTS, 100)).toEqual([
       '  what happened  npx nightshift --config var/demo/nightshift.yaml runs',
       "  the api        curl -H 'Authorization: Bearer demo' http://127.0.0.1:7460/api/v1/runs",
     ]);
   });
 
-  it.each([40, 60, 80])('means the same to a shell on %i columns', (width) => {
+  it.each([40, 60, 80])('wraps a command for %i columns without changing its meaning to a shell', (width) => {
     const commands = layOutSuggestions(SIGHTS, width)
       .filter((line) => line.startsWith('    '))
       .join('\n');

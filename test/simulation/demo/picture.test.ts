@@ -42,7 +42,7 @@ function printed(...runs: RunRecord[]): string[] {
   return newLines(NOTHING_PRINTED, runs).lines.flatMap((line) => wrapLine(line, Number.POSITIVE_INFINITY));
 }
 
-describe('the permanent lines', () => {
+describe("the demo's log lines", () => {
   it.each<{ what: string; runs: RunRecord[]; lines: string[] }>([
     { what: 'nothing for a run without output', runs: [run({ steps: [] })], lines: [] },
     {
@@ -122,11 +122,11 @@ describe('the permanent lines', () => {
         '22:36  reboot-hypervisors  succeeded',
       ],
     },
-  ])('show $what', ({ runs, lines }) => {
+  ])('shows $what', ({ runs, lines }) => {
     expect(printed(...runs)).toEqual(lines);
   });
 
-  it('are printed once, in the order of events', () => {
+  it('prints each line once, in the order of events', () => {
     const first = newLines(NOTHING_PRINTED, [run({ report, notes: [held] })]);
     const again = newLines(first.told, [run({ report, notes: [held] })]);
     const later = newLines(again.told, [run({ report: { headline: 'other' }, notes: [held, done] })]);
@@ -135,7 +135,7 @@ describe('the permanent lines', () => {
     expect(later.lines.map(({ text }) => text.trim())).toEqual(['hv3   done      rebooted in 2 min']);
   });
 
-  it('repeat the name of the run after lines of another run', () => {
+  it('repeats the name of a run after lines from another run', () => {
     const other = run({ id: 'defragment~20261124T220000Z', job: 'defragment', report });
     const first = newLines(NOTHING_PRINTED, [other, run({ report })]);
     const more = newLines(first.told, [{ ...other, notes: [done] }, run({ report, notes: [held] })]);
@@ -148,7 +148,7 @@ describe('the permanent lines', () => {
     ]);
   });
 
-  it('contain no control characters', () => {
+  it('removes control characters from its output', () => {
     const evil = { subject: 'server \u001b[2J', verdict: 'held', why: 'a\u001b[31m\nb' };
 
     const said = printed(run({ report, notes: [evil] })).join('');
@@ -181,11 +181,11 @@ describe('the status lines', () => {
       lines: ['       reboot-hypervisors  1 step', '       waiting for the lease fleet'],
     },
     { what: 'nothing for a finished run', about: { state: 'failed' }, lines: [] },
-  ])('show $what', ({ about, lines }) => {
+  ])('shows $what', ({ about, lines }) => {
     expect(statusLines([run(about)], 30)).toEqual(lines);
   });
 
-  it('show the current steps of child runs while their parent waits', () => {
+  it('shows the current steps of child runs while their parent is waiting', () => {
     const reboot = step('reboot hv3', '22:31');
     const runs = [
       run({ state: 'waiting', waiting: { for: 'the end of hv3', since: '' } }),
@@ -204,14 +204,14 @@ describe('a line', () => {
     hang: 15,
   };
 
-  it.each([40, 60, 80, 200])('fits on a terminal of %i columns without losing text', (width) => {
+  it.each([40, 60, 80, 200])('wraps a line for a terminal of %i columns without losing text', (width) => {
     const rows = wrapLine(line, width);
 
     expect(rows.filter((row) => widthOf(row) > width)).toEqual([]);
     expect(rows.map((row) => row.trim()).join(' ')).toBe(`22:30  ${line.text}`);
   });
 
-  it('continues below its text', () => {
+  it('indents the continuation of a wrapped line', () => {
     expect(wrapLine(line, 52)).toEqual([
       '22:30    hv11  held   two servers cannot leave now:',
       '                      they cannot be moved',

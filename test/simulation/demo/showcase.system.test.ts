@@ -29,7 +29,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     return () => demo.interrupt();
   });
 
-  it('has a failure, a question, a reply of an owner, a host with Ceph and a release', async () => {
+  it('includes a failure, a question, a reply from an owner, a Ceph host and a release announcement', async () => {
     const { out } = await nightshift('status');
 
     expect(out).toMatch(/^Window +Open\./m);
@@ -41,7 +41,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect((await nightshift('releases')).out).toContain('Node OS');
   });
 
-  it('has two weeks of history, by the same clock as the commands', async () => {
+  it('starts with two weeks of history, on the same clock that commands use', async () => {
     const { out } = await nightshift('--json', 'hypervisors');
 
     const ages = (JSON.parse(out) as { bootedAt?: string }[]).map(
@@ -80,7 +80,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))('the demo on a terminal', () => 
     expect(commands).toHaveLength(9);
   });
 
-  it('continues the run that has asked, once it has an answer', async () => {
+  it('continues a run after an operator answers its question', async () => {
     const [{ id, questions }] = JSON.parse(
       (await nightshift('--json', 'runs', '--state', 'needs-attention')).out,
     ) as [{ id: string; questions: [{ key: string }] }];

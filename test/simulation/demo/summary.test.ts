@@ -101,9 +101,9 @@ describe('the suggestions', () => {
   };
   const NIGHTSHIFT = 'npx nightshift --config var/demo/nightshift.yaml';
 
-  it('need no daemon once it has ended, and explain the hypervisors that are left', () => {
+  it('suggests only commands that work without a daemon after the demo has ended, including `why` for unfinished hypervisors', () => {
     expect(suggestionsFor(options)).toEqual([
-      ['what needs you', `${NIGHTSHIFT} status`],
+      ['what needs attention', `${NIGHTSHIFT} status`],
       ['what happened', `${NIGHTSHIFT} runs`],
       ['step by step', `${NIGHTSHIFT} show ${ID}`],
       ['why not hv23', `${NIGHTSHIFT} why hv23`],
@@ -111,7 +111,7 @@ describe('the suggestions', () => {
     ]);
   });
 
-  it('unset REDIS_URL if it points to another Redis', () => {
+  it('unsets REDIS_URL in suggested commands if it points to another Redis', () => {
     const [first] = suggestionsFor({ ...options, otherRedis: true });
 
     expect(first?.[1]).toBe(`env -u REDIS_URL ${NIGHTSHIFT} status`);

@@ -37,7 +37,7 @@ describe('a drill', () => {
     );
   });
 
-  it('finds nothing in a correct job, and counts what it exercised', async () => {
+  it('finds no problem in a correct job, and reports how many kills it tried', async () => {
     const [test] = suites.find(({ job }) => job === 'grow-volume')!.tests;
     const { steps, ...result } = await drill(sandbox, 'grow-volume', test!);
     // Three for each step, and one each for the effect, the wait and the end.
@@ -52,14 +52,14 @@ describe('a drill', () => {
     });
   });
 
-  it('does not let a killed run handle its own death', async () => {
+  it('does not let a job catch the simulated kill as if it were an error', async () => {
     body = (ctx) =>
       ctx.step('touch', { effect: 'idempotent' }, () => ssh(ctx, 'touch', 'x').catch(() => post(ctx)));
     const { findings } = await drill(sandbox, 'own', defaultTest({}));
     expect(findings).toMatchObject([{ kind: 'repeated, but idempotent', what: 'hv01: touch x' }]);
   });
 
-  it('does not pass a job that fails before it has done anything', async () => {
+  it('fails the drill of a job that fails before it has done anything', async () => {
     body = () => Promise.reject(new Error('no licence'));
     expect(await drill(sandbox, 'own', defaultTest({}))).toMatchObject({
       killed: 0,
@@ -69,7 +69,7 @@ describe('a drill', () => {
 });
 
 describe('a test', () => {
-  it.each(suites)('comes with $job, and passes', async ({ job, tests }) => {
+  it.each(suites)('passes the tests that come with $job', async ({ job, tests }) => {
     expect(tests).not.toEqual([]);
     for (const test of tests)
       expect(unmetExpectations(test.expect, await sandbox.run(job, test))).toEqual([]);
@@ -85,7 +85,7 @@ describe('a test', () => {
       ['missing mail to kim@*: *', 'unexpected mail to operators@example.org: Done'],
     ],
     [{ error: '*' }, ['error: expected "*", got none']],
-  ])('that expects %j reports %j', async (expected, unmet) => {
+  ])('reports for a test that expects %j the difference %j', async (expected, unmet) => {
     body = async (ctx) => {
       await post(ctx, 'a');
       await post(ctx, 'b');
@@ -95,7 +95,7 @@ describe('a test', () => {
     expect(unmetExpectations(test.expect, await sandbox.run('own', test))).toEqual(unmet);
   });
 
-  it('lists the stubs and answers that nothing matched', async () => {
+  it('lists the stubs and answers that were never used', async () => {
     const test = JobTestSchema.parse({
       name: 'has typing errors',
       commands: [{ command: '* lvs *' }, { command: '* lvxetend *', exit: 1 }],

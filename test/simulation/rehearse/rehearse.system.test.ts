@@ -30,7 +30,7 @@ function fleetOf(guests: readonly number[], more: Partial<Parameters<typeof flee
 }
 
 describe('a rehearsal', () => {
-  it('reboots what needs it on schedule, and predicts the end', async () => {
+  it('reboots hypervisors on the configured schedule, and predicts when the campaign ends', async () => {
     const { courses, finished } = await play(fleetOf([2, 0, 3]));
 
     const [course] = courses;
@@ -42,7 +42,7 @@ describe('a rehearsal', () => {
     expect(course?.headroom?.share).toBeLessThan(1);
   });
 
-  it('is deterministic for any fleet', async () => {
+  it('gives the same result twice for any fleet', async () => {
     const fleets = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 2, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(fleets, fc.integer({ min: 1, max: 1000 }), async (guests, seed) => {
@@ -55,7 +55,7 @@ describe('a rehearsal', () => {
     );
   });
 
-  it('finishes after servers with devices have ended', async () => {
+  it('finishes the campaign after the servers with devices have been deleted', async () => {
     const createdAt = new Date(FROM - 3 * 86_400_000).toISOString();
     const young = Object.fromEntries(
       Array.from({ length: 6 }, (_, i) => [`young-${i}`, { hypervisor: 'hv2', pinned: 'gpu', createdAt }]),
@@ -73,7 +73,7 @@ describe('a rehearsal', () => {
     expect(courses[0]?.lastBackAt).toMatch(/^2026-11-26T/);
   });
 
-  it('ends when nothing changes any more, with the reason for each unfinished hypervisor', async () => {
+  it('stops when no further progress is possible, and gives the reason for each unfinished hypervisor', async () => {
     const fleet = fleetFile({
       hypervisors: { hv1: {}, hv2: {}, hv3: { enabled: false, disabledReason: 'disk swap, ask Kim' } },
       servers: { a: { hypervisor: 'hv1', movable: false } },
@@ -110,7 +110,7 @@ describe('a rehearsal', () => {
     ]);
   });
 
-  it('finishes everything possible, even if the cheapest hypervisors cannot be emptied', async () => {
+  it('reboots every hypervisor that can be drained, even if the least loaded ones cannot be', async () => {
     const stuck = ['hv1', 'hv2', 'hv3', 'hv4', 'hv5', 'hv6', 'hv7'];
     const fleet = fleetFile({
       isolatedAggregates: stuck,
@@ -136,16 +136,16 @@ describe('a rehearsal', () => {
     expect(unfinished).toEqual(stuck.map((hypervisor) => ({ hypervisor, courses: 1, why })));
   });
 
-  it('quotes the last campaign on hypervisors that had no turn', async () => {
+  it("quotes the last campaign's reason for hypervisors that were never started", async () => {
     const schedules = usual.schedules.map((one) => ({ ...one, options: { limit: 1 } }));
 
     const { unfinished } = await play(fleetOf([0, 0, 0]), { site: { ...usual, schedules }, nights: 1 });
 
-    const why = 'its turn had not come (the last campaign: limit=1)';
+    const why = 'the campaign had not reached it yet (the last campaign: limit=1)';
     expect(unfinished).toEqual(['hv2', 'hv3'].map((hypervisor) => ({ hypervisor, courses: 1, why })));
   });
 
-  it('can be aborted', async () => {
+  it('stops a rehearsal when it is aborted', async () => {
     const signal = AbortSignal.abort(new Error('enough'));
     const wish = { fleet: fleetOf([1, 1]), site: usual, from: FROM, nights: 1, faults: [], seeds: [1] };
 

@@ -17,7 +17,7 @@ function write(text: string): string {
   return file;
 }
 
-it('has the jobs of the example if nothing is configured', async () => {
+it('uses the jobs of the example configuration if nothing is configured', async () => {
   const { schedules, clientsOf } = await readSite(write(''), ['reboot-hypervisors']);
 
   expect(schedules).toMatchObject([
@@ -29,7 +29,7 @@ it('has the jobs of the example if nothing is configured', async () => {
   });
 });
 
-it('has the configured jobs, without reading secrets', async () => {
+it('uses the configured jobs without reading any secrets', async () => {
   const file = write(`
 timezone: Europe/Paris
 redis: { url: env:NOT_THERE }

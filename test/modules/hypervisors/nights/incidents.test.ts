@@ -1,6 +1,6 @@
 /**
  * Incidents during nights: interference by people and machines while a hypervisor is drained and rebooted, on the
- * simulated cloud in virtual time. See also `failures.test.ts` and `complaints.test.ts`.
+ * simulated cloud in virtual time. See also `failures.test.ts` and `safeguards.test.ts`.
  */
 import { afterEach, expect, it } from 'vitest';
 import { type SiteWindow, WEEKDAYS } from '../../../../src/common/time/window.ts';

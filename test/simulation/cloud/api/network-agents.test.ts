@@ -28,7 +28,7 @@ const alive = async (name: string) =>
   (await cloud.agents(name)).map((agent) => `${agent.binary} ${agent.alive ? 'alive' : 'down'}`);
 
 describe('network agents', () => {
-  it('are those of OVN, and on one in four hypervisors those of Open vSwitch', async () => {
+  it('simulates OVN agents, and Open vSwitch agents on every fourth hypervisor', async () => {
     expect(await alive('hv01')).toEqual(['neutron-ovn-metadata-agent alive', 'ovn-controller alive']);
     expect(await alive('hv04')).toEqual([
       'neutron-dhcp-agent alive',
@@ -37,7 +37,7 @@ describe('network agents', () => {
     ]);
   });
 
-  it('go down with their hypervisor, and come back with the next boot', async () => {
+  it('stops network agents with their hypervisor, and starts them at the next boot', async () => {
     machine('hv01').reboot();
     pass(2);
     const [before] = await cloud.agents('hv01');
@@ -51,7 +51,7 @@ describe('network agents', () => {
       expect(heardAt).toBe(new Date(START + 43 * SECOND).toISOString());
   });
 
-  it('count as down after their hypervisor has been off for some time', async () => {
+  it('reports network agents as down after their hypervisor has been off for some time', async () => {
     simulator.faults.reboots['hv01'] = 'never back';
     machine('hv01').reboot();
     pass(100);
@@ -64,7 +64,7 @@ describe('network agents', () => {
     ]);
   });
 
-  it('miss one after a reboot if a rule says so, until it is started', async () => {
+  it('leaves a network agent stopped after a reboot if that fault is injected, until the agent is started', async () => {
     simulator.faults.rules.push({ what: 'no network agent', when: { hypervisor: 'hv04' } });
     machine('hv04').reboot();
     pass(200);
@@ -79,7 +79,7 @@ describe('network agents', () => {
     expect(await alive('hv04')).not.toContain('neutron-openvswitch-agent down');
   });
 
-  it('are systemd units of their hypervisor', () => {
+  it('simulates network agents as systemd units of their hypervisor', () => {
     const host = machine('hv01');
     host.stop('ovn-controller');
 
@@ -88,7 +88,7 @@ describe('network agents', () => {
     ).toEqual(['inactive', 'active', undefined]);
   });
 
-  it('are silently hidden from users who are not administrators', async () => {
+  it('returns no network agents, and no error, to users who are not administrators', async () => {
     const { authUrl } = simulator.inProcess;
     const request = (path: string, token = '') =>
       simulator.inProcess.exchange({
@@ -108,7 +108,7 @@ describe('network agents', () => {
     expect(await request(agents, 'of nobody')).toMatchObject({ status: 401 });
   });
 
-  it('are absent in state files of older versions', async () => {
+  it('simulates no network agents for state files of older versions', async () => {
     const { hypervisors } = simulator.world.state;
     Object.assign(hypervisors['hv01']!, { networkAgents: undefined });
 

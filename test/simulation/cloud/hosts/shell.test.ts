@@ -157,7 +157,7 @@ describe('the simulated shell', () => {
     expect(stderr).toMatch(/^sh: syntax error: ./);
   });
 
-  it('has only the programs of its machine', async () => {
+  it('offers only the programs that are installed on the simulated machine', async () => {
     expect(await work('node --version')).toEqual({ exit: 127, stdout: '', stderr: 'sh: node: not found\n' });
     expect(await work('cat /etc/passwd')).toMatchObject({ exit: 1, stdout: '' });
     expect(await work('cat /etc/hostname')).toMatchObject({ exit: 0, stdout: 'hv01\n' });
@@ -175,17 +175,17 @@ describe('the simulated shell', () => {
 });
 
 describe('the product’s commands on a simulated hypervisor', () => {
-  it('return the boot id', async () => {
+  it('returns the boot ID', async () => {
     expect(parseBoot(await work(BOOT_PROBE))).toEqual({ bootId: 'boot-1', running: '6.1.0-9-amd64' });
   });
 
-  it('return the next kernel, the newest installed one', async () => {
+  it('returns the newest installed kernel as the next kernel', async () => {
     const answer = await work(NEED_PROBE, { args: ['auto', ''] });
 
     expect(parseNeed(answer)).toMatchObject({ need: 'yes', next: '6.1.0-28-amd64' });
   });
 
-  it.each([0, 1000])('return the running guests, also for user %i', async (uid) => {
+  it.each([0, 1000])('lists the running guests, also for user %i', async (uid) => {
     const answer = await work(GUESTS_PROBE, { args: [''], uid });
 
     expect(parseHostGuests(answer)).toMatchObject({
@@ -195,7 +195,7 @@ describe('the product’s commands on a simulated hypervisor', () => {
     });
   });
 
-  it('show libvirt’s guests only to root', async () => {
+  it('shows libvirt’s guests only to root', async () => {
     expect(await work('virsh list --name', { uid: 1000 })).toMatchObject({ exit: 0, stdout: '\n' });
   });
 
@@ -203,16 +203,21 @@ describe('the product’s commands on a simulated hypervisor', () => {
     ['boot-1', 'nothing', 0, 1],
     ['another', 'nothing', 75, 0],
     ['boot-1', 'qemu-system-x86', 76, 0],
-  ])('reboot from boot %s while %s runs: exit %i', async (bootId, runs, exit, reboots) => {
-    const on = machine({ files: () => new Map(Object.entries({ ...FILES, '/proc/412/comm': `${runs}\n` })) });
-    const [, , script = '', , ...args] = rebootRequest(bootId, REBOOT);
+  ])(
+    'handles a reboot request for boot %s while boot %s is running with exit code %i',
+    async (bootId, runs, exit, reboots) => {
+      const on = machine({
+        files: () => new Map(Object.entries({ ...FILES, '/proc/412/comm': `${runs}\n` })),
+      });
+      const [, , script = '', , ...args] = rebootRequest(bootId, REBOOT);
 
-    const done = await work(script, { args, on, uid: 1000 });
+      const done = await work(script, { args, on, uid: 1000 });
 
-    expect([done.exit, on.reboots]).toEqual([exit, reboots]);
-  });
+      expect([done.exit, on.reboots]).toEqual([exit, reboots]);
+    },
+  );
 
-  it('do not reboot it unless run as root', async () => {
+  it('refuses a reboot by a user other than root', async () => {
     const on = machine();
 
     expect(await work('/sbin/reboot', { on, uid: 1000 })).toMatchObject({

@@ -1,29 +1,4 @@
-/**
- * Nights with the complaints and failure modes that `failures.test.ts` does not cover, on the simulated cloud in virtual
- * time. Those covered elsewhere, or not at all:
- *
- * complaint
- *  3  in which order      jobs/reboot-hold-off: after the drain, and released before it ends
- *  7  to pause            jobs/reboot-hypervisors: migrations are aborted on a halt and requested again
- * 15  killed anywhere     jobs/reboot-hypervisors-crash: same result wherever the daemon is killed
- *                         simulator/hold-off-killed: another daemon verifies the hypervisor
- * 24  until it is reset   jobs/reboot-holds: the breaker stays open until a person resets it
- * 26  of many fleets      features/fleet/find-room: never overcommits a hypervisor or breaks a hard group
- * 29  owners agree        jobs/reboot-owners: servers are stopped and started again after consent
- *
- * failure mode
- *  5  none: guests are not probed; the result of a migration is what Nova reports
- *  8  local disks         failures.test.ts, complaint 7; clients/openstack/cloud: root disks on volumes do not count
- * 10  none before the reboot: Neutron’s ports are not checked; a rejection by Nova is failure mode 11. After the
- *     reboot              simulator/verification-night: a hypervisor without its virtual functions stays disabled
- * 13  held like any device, because Nova does not report which are live_migratable
- * 14  held like any device  clients/openstack/flavor: pinned by a virtual GPU
- * 15  host lost devices   failures.test.ts, complaint 5; features/hosts/host-state: finds every missing device
- * 16  like 15 for the host; devices inside guests are not checked
- * 21  none: volumes are not checked, and the simulated cloud has no Cinder
- * 31  none: hosts of control services are not hypervisors and are not rebooted; if they share a host, a gate
- *     command can check them, as for storage below
- */
+/** Safeguards of a campaign that operators expect, such as budgets, breakers and notices, on the simulated cloud. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { FaultRule } from '../../../src/simulation/cloud/failures.ts';
 import type { LoggedEvent } from '../../../src/simulation/cloud/log.ts';
@@ -64,8 +39,8 @@ function group(world: World, policy: Group['policy'], members: readonly Simulate
   for (const member of members) world.join(member, { id, name: 'quorum', policy, projectId, userId });
 }
 
-describe('complaints of operators', () => {
-  it('complaint 2: a rebooted hypervisor that accepts no server is disabled again, and the next is not started', async () => {
+describe('a campaign with safeguards', () => {
+  it('disables a rebooted hypervisor again if it accepts no server, and does not start the next hypervisor', async () => {
     const { says, all, world } = await night({
       needs: ['hv01', 'hv02'],
       options: ({ state }) => ({ canary: { flavor: 'm1.small', image: state.image } }),
@@ -81,7 +56,7 @@ describe('complaints of operators', () => {
     expect(all('booted')).toEqual(['hv01']);
   });
 
-  it('complaint 3: a failed step before the reboot prevents it', async () => {
+  it('a failed step before the reboot prevents it', async () => {
     const balancer = { name: 'balancer', on: 'hv03', before: ['sudo', 'systemctl', 'stop', 'haproxy'] };
     const { says, all, world } = await night({
       options: { holdOff: [{ ...balancer, after: ['true'] }] },
@@ -94,7 +69,7 @@ describe('complaints of operators', () => {
     expect(hv(world, 'hv01').disabled).toBe(false);
   });
 
-  it('complaint 6: a drain moves only the servers of its own hypervisor, each of them once', async () => {
+  it('a drain moves only the servers of its own hypervisor, each of them once', async () => {
     let its: string[] = [];
     const { log } = await night({
       prepare: (world) => {
@@ -106,7 +81,7 @@ describe('complaints of operators', () => {
     expect(asked.toSorted()).toEqual(its.toSorted());
   });
 
-  it('complaint 13: servers with a passed-through device are reported first, and none is stopped', async () => {
+  it('servers with a passed-through device are reported first, and none is stopped', async () => {
     const { run, world, log } = await night({ ...GPU_NIGHT, options: { maxWaiting: 0 } });
     const said = run.report?.lines?.join('\n');
     const running = withGpu(world).filter(({ vmState }) => vmState === 'active');
@@ -116,7 +91,7 @@ describe('complaints of operators', () => {
     expect(log).toEqual([]);
   });
 
-  it('complaint 14: a server that is stopped for the reboot is down only during its own hypervisor’s turn', async () => {
+  it('a server that is stopped for the reboot is down only during its own hypervisor’s turn', async () => {
     const { says, log, world } = await night({
       ...GPU_NIGHT,
       options: { allow: { stop: true } },
@@ -143,7 +118,7 @@ describe('complaints of operators', () => {
   });
 
   it.each(['hv01', 'hv02'])(
-    'complaint 16: the hypervisor that we run on goes last, and its own server moves (%s)',
+    "reboots the hypervisor that hosts Nightshift last, and migrates Nightshift's own server first (%s)",
     async (own) => {
       let self = '';
       const { all, says, world } = await night({
@@ -161,7 +136,7 @@ describe('complaints of operators', () => {
     },
   );
 
-  it('complaint 19: operators get the outcome of the night in one mail', async () => {
+  it('operators get the outcome of the night in one mail', async () => {
     const { run, mails } = await night({});
     const [mail, ...more] = await mails();
 
@@ -171,7 +146,7 @@ describe('complaints of operators', () => {
     expect(mail?.text).toContain(run.report?.headline);
   });
 
-  it('complaint 19, 29: owners are notified a day before their server is stopped, and it runs until then', async () => {
+  it('owners are notified a day before their server is stopped, and it runs until then', async () => {
     const { says, run, log, world, mails } = await night({
       options: { allow: { stop: true }, owners: { noticeHours: 24 } },
       prepare: (w) => {
@@ -189,7 +164,7 @@ describe('complaints of operators', () => {
     expect(log).toEqual([]);
   });
 
-  it('complaint 21: slow, waiting for an end, waiting for an owner and impossible are distinguished', async () => {
+  it('distinguishes hypervisors that are slow, waiting for a deletion, waiting for an owner, or impossible to drain', async () => {
     const { says } = await night({
       hypervisors: 8,
       servers: 40,
@@ -208,7 +183,7 @@ describe('complaints of operators', () => {
     expect(says('hv07')).toMatch(/^held: 1 server cannot move: .*PCI device/);
   });
 
-  it('complaint 23: a budget is per window, whatever the number of campaigns', async () => {
+  it('applies a budget to the whole maintenance window, however many campaigns run in it', async () => {
     const { all, says, again } = await night({
       needs: ['hv01', 'hv02'],
       options: { budgets: [{ per: 'window', atMost: 1 }] },
@@ -222,7 +197,7 @@ describe('complaints of operators', () => {
     expect(second.says(other)).toMatch(/^held: the budget of 1 per window is used up: 1 already attempted/);
   });
 
-  it('complaint 24: a failed reboot stops every campaign until a person resets the breaker', async () => {
+  it('a failed reboot stops every campaign until a person resets the breaker', async () => {
     const { again } = await night({
       hypervisors: 6,
       servers: 12,
@@ -235,7 +210,7 @@ describe('complaints of operators', () => {
     expect(second.run.report?.lines?.join('\n')).toMatch(/reset-breaker/);
   });
 
-  it('complaint 26: a hard group that loses its last legal place between plan and turn holds its hypervisor', async () => {
+  it('skips a hypervisor if a server in a strict group has lost its last allowed target since the plan was made', async () => {
     const { says, all } = await night({
       hypervisors: 6,
       servers: 12,
@@ -252,7 +227,7 @@ describe('complaints of operators', () => {
     expect(all('cordoned')).toEqual(['hv02']);
   });
 
-  it('complaint 27: resources allocated in Placement are not free, even if Nova lists no server there', async () => {
+  it('resources allocated in Placement are not free, even if Nova lists no server there', async () => {
     const { says, log } = await night({
       prepare: (world) => {
         for (const [index, host] of ['hv02', 'hv03'].entries()) {
@@ -272,7 +247,7 @@ describe('complaints of operators', () => {
     expect(log).toEqual([]);
   });
 
-  it('complaint 27: the status of a night is its worst outcome', async () => {
+  it('gives a night the status of its worst outcome', async () => {
     const { run, says } = await night({
       needs: ['hv01', 'hv02'],
       rules: [{ when: { nth: 2 }, what: 'failed unit' }],
@@ -284,7 +259,7 @@ describe('complaints of operators', () => {
     expect(run.report?.headline).toMatch(/1 done, 1 needs you/);
   });
 
-  it('complaint 28: a hypervisor that becomes unhealthy after the reboot is disabled again, and the next is not started', async () => {
+  it('disables a hypervisor again if it becomes unhealthy after its reboot, and does not start the next hypervisor', async () => {
     const { says, all, world } = await night({
       needs: ['hv01', 'hv02'],
       options: { soakMinutes: 10 },
@@ -298,7 +273,7 @@ describe('complaints of operators', () => {
     expect(all('cordoned').filter((name) => name === 'hv02')).toEqual([]);
   });
 
-  it('complaint 28: the next is not started before the previous one has been healthy for some time', async () => {
+  it('starts the next hypervisor only after the previous one has been healthy for some time', async () => {
     const { log } = await night({ needs: ['hv01', 'hv02'], options: { soakMinutes: 4 } });
     const back = log.find(({ what }) => what === 'uncordoned')?.at ?? Infinity;
     const next = log.findLast(({ what }) => what === 'cordoned')?.at ?? 0;
@@ -307,12 +282,12 @@ describe('complaints of operators', () => {
   });
 });
 
-describe('failure modes of clouds', () => {
+describe('a campaign in a cloud with other services', () => {
   it.each<{ rules: FaultRule[]; verdict: RegExp }>([
     { rules: [], verdict: /^done/ },
     { rules: [{ what: 'old kernel' }], verdict: /^needs you/ },
   ])(
-    'failure mode 26: who would act on a dead host is held off until it is back, whatever came of it ($verdict)',
+    'pauses automatic evacuation and alerts while a host is down, and restores them for any outcome ($verdict)',
     async ({ rules, verdict }) => {
       const agent = { name: 'HA agent', on: 'hv03', before: ['sudo', 'systemctl', 'stop', 'nova-compute'] };
       let wasOff: boolean | undefined;
@@ -332,7 +307,7 @@ describe('failure modes of clouds', () => {
     },
   );
 
-  it('failure mode 30: nothing is started while storage is unhealthy', async () => {
+  it('nothing is started while storage is unhealthy', async () => {
     const storage = { name: 'storage', run: ['systemctl', 'is-active', 'nova-compute'], on: 'hv03' };
     const { says, all, run } = await night({
       needs: ['hv01', 'hv02'],

@@ -23,7 +23,7 @@ interface Picture {
 }
 
 const PICTURES: Readonly<Record<string, Picture>> = {
-  night: { links: ['View the night'], lastCard: 'Campaign' },
+  night: { links: ['View the night'], lastCard: 'Not rebooted' },
   reboot: { links: ['View the night', /^hv\d+$/], lastCard: 'Migrations' },
   hypervisors: { links: ['Hypervisors'], lastCard: 'Zone az2' },
   hosts: { links: ['Runs', 'Check services'], lastCard: 'Hosts' },

@@ -62,7 +62,7 @@ describe('signing in', () => {
       expect((await server.ask(path, { token: null })).status, path).toBe(401);
   });
 
-  it('refuses an unknown token without repeating it, and then leads to the page that was asked for', async () => {
+  it('rejects an unknown token without echoing it, and redirects to the requested page after a valid one', async () => {
     const refused = await (await new ConsoleClient(server.url).open('/runs?job=mine')).press('Sign in', {
       token: 'mistyped',
     });
@@ -100,7 +100,7 @@ describe('signing in', () => {
       'publicUrl: "https://a.example", oidc: { issuer: "http://id.example", clientId: a, groups: {} }',
       /not encrypted.*nobody could/s,
     ],
-  ])('is checked with the configuration (%#)', async (http, fault) => {
+  ])('rejects invalid sign-in settings in the configuration (%#)', async (http, fault) => {
     const path = join(server.testBed.stateDir, 'faulty.yaml');
     writeFileSync(path, `http: { ${http} }`);
     await expect(readConfig({ path, env: {}, cwd: server.testBed.stateDir, jobs })).rejects.toThrow(fault);
@@ -131,7 +131,7 @@ describe('a session', () => {
     expect(await isSignedIn(cookie)).toBe(false);
   });
 
-  it('holds on every daemon until its token is replaced', async () => {
+  it('is valid on every daemon until its token is replaced', async () => {
     const [kim, lee] = [await signedIn(OPERATE), await signedIn(READ)];
     const url = await withSettings({
       tokens: server.config.http.tokens.map((one) =>
@@ -153,7 +153,7 @@ describe('a session', () => {
     expect(session !== undefined).toBe(isValid);
   });
 
-  it('must be recent for what cannot be undone', async () => {
+  it('must be recent for actions that cannot be undone', async () => {
     const client = await signedIn(OPERATE);
     const fields = {
       name: 'kim',
@@ -170,7 +170,7 @@ describe('a session', () => {
     expect((await page.press('Sign in', { token: OPERATE })).text).toContain('Type mine to confirm');
   });
 
-  it('is not accepted by the API, which lists neither its secret nor its token', async () => {
+  it('cannot be used for the API, and the API reveals neither its secret nor its token', async () => {
     const client = await signedIn(OPERATE);
     expect((await client.open('/api/v1/runs')).status).toBe(401);
     const { text } = await server.ask('/api/v1/sessions');
@@ -214,7 +214,7 @@ describe('a change', () => {
     }
   });
 
-  it('with a permission for single jobs cannot set the commands of a built-in job', async () => {
+  it('cannot set the commands of a built-in job if the user may only operate single jobs', async () => {
     const start = (job: string, options: object, token = LIMITED) =>
       server.ask(`/api/v1/jobs/${job}/runs`, { method: 'POST', token, body: { options } });
     const command = { nextKernel: 'uname -r' };

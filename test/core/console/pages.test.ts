@@ -109,7 +109,7 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 describe('the pages', () => {
-  it('have no broken link, and show names from outside only as text', async () => {
+  it('have no broken links, and escape names that come from other systems', async () => {
     const paths = new Set(['/', '/needs', '/search?q=a']);
     for (const path of paths) {
       const { status, html, headers } = await kim.open(path);
@@ -130,7 +130,7 @@ describe('the pages', () => {
     expect(paths.size).toBeGreaterThan(50);
   });
 
-  it.each(['', '-1', 'constructor'])('cope with "%s" in every parameter', async (value) => {
+  it.each(['', '-1', 'constructor'])('do not crash when every parameter is "%s"', async (value) => {
     const names =
       'from cursor state job period sort q subject owner preview run key id name address version hypervisor server';
     const query = names
@@ -150,7 +150,7 @@ describe('the pages', () => {
     expect(await kim.open(path)).toMatchObject({ status: 404, text: expect.stringContaining(hint) });
   });
 
-  it('show a reader what needs a person, and who may act instead of buttons', async () => {
+  it('show a read-only user what needs attention, and who can act instead of buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
     expect(text).toMatch(
       /2 items need attention.*May db-1 stop\?.*If nobody acts by .*with the answer "no".*Only kim can make changes.*Nova is down/,
@@ -163,7 +163,7 @@ describe('the pages', () => {
     ['/jobs/campaign', true],
     ['/hypervisors/hv07', true],
     ['/jobs/plans', false],
-  ])('put a question first on %s: %s', async (path, isShown) => {
+  ])('show an open question on %s: %s', async (path, isShown) => {
     expect((await kim.open(path)).text.includes('If nobody acts by')).toBe(isShown);
   });
 
@@ -202,7 +202,7 @@ describe('starting a job', () => {
     expect(html).toMatch(/aria-invalid="true" type="text" value="many".*value="\[a\]"/s);
   });
 
-  it('happens once for a preview, however many press the button', async () => {
+  it('starts one run per preview, however often the button is pressed', async () => {
     const before = await realRuns();
     const page = await preview({ 'options.hosts': '[9.10, b]' });
     const forms = [await page.follow('Start…'), await page.follow('Start…')];
@@ -214,7 +214,7 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before + 1);
   });
 
-  it('does not happen if the repeated dry run differs', async () => {
+  it('starts nothing if the repeated dry run differs from the preview', async () => {
     const before = await realRuns();
     const form = await (await preview()).follow('Start…');
     servers = 11;
@@ -224,7 +224,7 @@ describe('starting a job', () => {
     expect(await realRuns()).toBe(before);
   });
 
-  it('above the configured limit needs the name typed', async () => {
+  it("requires typing the job's name if the limit is above the configured one", async () => {
     const refused = await (await (await preview({ 'options.limit': '6' })).follow('Start…')).press(
       'Plan the night',
       { typed: 'yes' },
@@ -241,7 +241,7 @@ describe('starting a job', () => {
     expect((await preview({}, 'fails')).text).toContain('jobs.fails.armed');
   });
 
-  it('takes a second press if the repeated dry run outlasts the request', async () => {
+  it('requires a second press if the repeated dry run takes longer than the request', async () => {
     const impatient = await openServer({
       ...server,
       log: { info() {}, warn() {}, error() {} },
@@ -263,7 +263,7 @@ describe('starting a job', () => {
 });
 
 describe('the forms', () => {
-  it('come again with the difference if the facts have changed, and a freeze does not weaken a halt', async () => {
+  it('show what has changed since they were opened, and never downgrade a halt to a freeze', async () => {
     const freeze = await kim.open('/do/freeze');
     await server.engine.control.setMode('freeze', KIM);
     const thaw = await kim.open('/do/thaw');
@@ -277,7 +277,7 @@ describe('the forms', () => {
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 
-  it('tell the second of two people whose answer counts', async () => {
+  it('tell a person who answers too late whose answer was recorded', async () => {
     const id = await run('asks', 'waiting');
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
     await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
@@ -286,7 +286,7 @@ describe('the forms', () => {
     );
   });
 
-  it('answer a question that the first release asked', async () => {
+  it('answer a question that was stored by the first release', async () => {
     const id = await run('asks', 'waiting');
     const redis = server.testBed.redis.connect();
     await redis.hdel(`{nightshift}:run:${id}`, 'questions').finally(() => redis.disconnect());
@@ -294,7 +294,7 @@ describe('the forms', () => {
     await reaches(id, 'succeeded');
   });
 
-  it('ask for the value of a question, and not the person who started the run', async () => {
+  it('validate the value of an answer, and require a second person to approve', async () => {
     expect(
       (await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text,
     ).toContain('somebody else has to answer');
@@ -318,11 +318,14 @@ describe('the forms', () => {
     ['asks', 'waiting', 'Stop…', 'Stop this run', {}, 'cancelled'],
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
     ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
-  ])('act on a run of %s that is %s with %s', async (job, before, link, button, fields, after) => {
-    const id = await run(job, before);
-    await confirm(`/runs/${id}`, link, button, fields);
-    await reaches(id, after);
-  });
+  ])(
+    'control a run of %s that is %s with the button %s',
+    async (job, before, link, button, fields, after) => {
+      const id = await run(job, before);
+      await confirm(`/runs/${id}`, link, button, fields);
+      await reaches(id, after);
+    },
+  );
 
   it("stop a campaign after the current hypervisor, and record an owner's answer", async () => {
     // A run of its own, because a stop also answers the question that later tests need.
@@ -342,20 +345,20 @@ describe('the forms', () => {
   it.each([
     ['/hypervisors/hv07', 'Claim…', 'Claim hv07', /Claimedby kim until/],
     ['/jobs/plans', 'Pause the schedule…', 'Pause the schedule', /Pausedby kim/],
-  ])('on %s undo %s with one press', async (path, link, button, shown) => {
+  ])('on %s can undo %s with one press', async (path, link, button, shown) => {
     const done = await confirm(path, link, button);
     expect(done.text).toMatch(shown);
     expect((await done.press('Undo')).text).not.toMatch(shown);
   });
 
-  it('name who has claimed a failed hypervisor on its card', async () => {
+  it('show who has claimed a failed hypervisor on its card', async () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
     expect(text).toMatch(/It did not come back\.\s*Claimed by kim: on my way/);
   });
 
-  it('manage breakers, exemptions, replies, addresses, releases and personal data, all in the audit trail', async () => {
+  it('record changes to breakers, exemptions, replies, addresses, releases and personal data in the audit trail', async () => {
     await put(BREAKERS, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     await put(MAINTENANCES, 'hv07', {
       hypervisor: 'hv07',
@@ -400,7 +403,7 @@ describe('the forms', () => {
     }
   });
 
-  it('send a test mail, and keep the theme', async () => {
+  it('send a test mail, and remember the chosen theme', async () => {
     const page = await confirm('/settings', 'Send a test mail…', 'Send the mail');
     expect(page.text).toContain('was written to the mail folder');
     expect((await page.press('Dark', { theme: 'dark' })).html).toContain('data-theme="dark"');

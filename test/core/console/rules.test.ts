@@ -12,7 +12,7 @@ import { changesBetween } from '../../../src/core/console/preview.ts';
 import { jobOfRoute, permissionOfGroups } from '../../../src/core/http/permissions.ts';
 import { campaignProgress } from '../../../src/modules/hypervisors/pages/campaign-progress.ts';
 
-it('shows any text as text, in elements and in attributes', () => {
+it('escapes any text, in elements and in attributes', () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
       const elements = DomUtils.findAll(
@@ -26,7 +26,7 @@ it('shows any text as text, in elements and in attributes', () => {
   );
 });
 
-it('never leads back to another site', () => {
+it('never redirects to another site', () => {
   const unit = fc.constantFrom('/', '\\', '\t', '\n', '.', '@', 'https:', 'other.example');
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 5 }), (rest) => {
@@ -71,18 +71,18 @@ describe('runs', () => {
     ['hv07: given back, db-1 did not move.', 'held', 'returned to service'],
     ['hv07: held, it is claimed.', 'skipped', 'skipped'],
     ['3 needed a reboot: 1 held, 2 done.', 'done', 'succeeded'],
-  ])('of an earlier release with the headline "%s" look %s', (headline, tone, word) => {
+  ])('from an earlier release with the headline "%s" get the badge %s', (headline, tone, word) => {
     expect(runBadge({ ...run, headline })).toEqual({ tone, word });
   });
 
   it.each([
     ['given back', 'Returned to service without a reboot.', 'held'],
     ['done', 'hv07: held, but only for a moment.', 'done'],
-  ])('with the outcome "%s" keep their look whatever the headline says', (outcome, headline, tone) => {
+  ])('with the outcome "%s" get the same badge regardless of their headline', (outcome, headline, tone) => {
     expect(runBadge({ ...run, outcome, headline }).tone).toBe(tone);
   });
 
-  it('can be resumed if they were killed, whatever the error says', () => {
+  it('can be resumed if they were killed, regardless of their error message', () => {
     expect(canResume({ ...run, state: 'cancelled', killed: true, error: 'kim ended it' })).toBe(true);
     expect(canResume({ ...run, state: 'cancelled', error: 'killed by nobody' })).toBe(false);
   });
@@ -117,11 +117,11 @@ describe('reports', () => {
     [`details: nightshift show ${id}`, `details: <code class="copy">nightshift show ${id}</code>`],
     [`in /var/handback/${id}`, `in /var/handback/${id}`],
     ['disabled by nightshift today', 'disabled by nightshift today'],
-  ])('mark up "%s"', (text, markup) => {
+  ])('add links and code formatting to "%s"', (text, markup) => {
     expect(html`${richText(text)}`.markup).toBe(markup);
   });
 
-  it('fold the commands under an item, and nothing else', () => {
+  it('collapse only the commands that are listed under an item', () => {
     const { markup } = reportLines([
       '  hv05  it failed',
       '    details: nightshift show x',
@@ -204,7 +204,7 @@ describe('two previews', () => {
     ['planned in 412 ms at 22:01 UTC', 'planned in 1.2 s at 22:02 UTC'],
     ['done in ~59 min', 'done in ~1 h 2 min'],
     ['as of 2026-11-24T22:00:00.000Z, see job~1', 'as of 2026-11-24T22:00:09.123Z, see job~2'],
-  ])('agree on "%s" and "%s"', (before, after) => {
+  ])('treat "%s" and "%s" as equal', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toBeUndefined();
   });
 
@@ -213,7 +213,7 @@ describe('two previews', () => {
     ['2 hypervisors', '3 hypervisors'],
     ['to fd00::10:11', 'to fd00::10:12'],
     ['to 10.0.0.11:22', 'to 10.0.0.12:22'],
-  ])('differ on "%s" and "%s"', (before, after) => {
+  ])('treat "%s" and "%s" as different', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toEqual({
       added: [after],
       removed: [before],

@@ -34,7 +34,7 @@ describe.skipIf(!existsSync('/usr/bin/script'))("in the demo's console, a new op
   it('sees why hv23 was not rebooted in one click, and what its owners have answered in two', async () => {
     const night = await start.follow('View the night');
 
-    expect(night.text).toMatch(/Not rebooted.*hv23 ?Blocked.*gpu-308.*Nightshift will wait for the servers/);
+    expect(night.text).toMatch(/Not rebooted.*hv23 ?Blocked.*gpu-308.*Nightshift will wait/);
     expect((await night.follow('hv23')).text).toMatch(/Owners asked.*gpu-308.*@.*gpu-309.*@.*agree/);
   });
 

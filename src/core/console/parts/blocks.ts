@@ -21,7 +21,7 @@ export function capitalised(text: string): string {
 
 /** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
 const FIRST_WORD =
-  /^(?:all|an?|claimed|disabled|drained|in|its?|kernel|left|no|none|not|nothing|rebooted|somebody|the|there|this|update) /;
+  /^(?:all|an?|claimed|disabled|drained|failed:?|in|its?|kernel|left|no|none|not|nothing|rebooted|somebody|the|there|this|update) /;
 
 /** Turns a reason into a sentence. A suggested command at its end gets no full stop, which would be copied with it. */
 export function asSentence(text: string): string {
@@ -124,8 +124,8 @@ export function table(allTitles: readonly string[], allRows: readonly (readonly 
   const titles = allTitles.filter((_, i) => isShown[i]);
   const rows = allRows.map((row) => row.filter((_, i) => isShown[i]));
   const cell = (content: HtmlContent, i: number): Html => {
-    if (i === 0) return html`<th scope="row">${content}</th>`;
     const isShort = typeof content === 'string' && content.length <= UNBROKEN_LENGTH;
+    if (i === 0) return html`<th scope="row"${isShort && html` class="short"`}>${content}</th>`;
     return titles[i] === 'Actions'
       ? html`<td class="act">${content}</td>`
       : html`<td data-is="${titles[i]}"${isShort && html` class="short"`}>${content}</td>`;

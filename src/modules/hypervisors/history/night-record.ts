@@ -108,7 +108,7 @@ export function notRebootedIn({ plan, outcomes, limit, stopped }: CampaignResult
       'postponed',
       plan.later.map((name) => ({
         name,
-        why: `The campaign reached its limit of ${formatCount(limit, 'hypervisor')} per run`,
+        why: `The limit is ${formatCount(limit, 'hypervisor')} per run`,
       })),
     ],
   ];

@@ -1,4 +1,5 @@
 /** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
+import { byName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
@@ -60,7 +61,6 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
       `No job has seen a hypervisor named ${name}${meant ? `. Did you mean ${meant}?` : ''}`,
     );
   }
-  const note = await engine.runs.why(`hypervisor ${name}`);
   const story = await whyHypervisor(engine, `hypervisor ${name}`, visit);
   const seen = await control.row<SeenHypervisor>(LAST_SEEN, name);
   const load = await control.row<HypervisorLoad>(LOADS, name);
@@ -102,10 +102,10 @@ export async function hypervisorPage(visit: Visit): Promise<ConsolePage> {
   });
   const owners = run && (await ownersCard(visit, run.id, { servers, story }));
   // Notes of other runs may be out of date, so they are only part of the history.
-  const isNoteShown = !owners && note && note.run === tile.run && addsTo(note.note, tile.why);
+  const isNoteShown = !owners && story && story.run === tile.run && addsTo(story.note, tile.why);
   const main = [
     await nextStepCard(visit, tile),
-    isNoteShown && (await noteCard(visit, note)),
+    isNoteShown && (await noteCard(visit, story)),
     load && serverCards(visit, name, servers),
     await historyCard(visit, name, story),
   ];
@@ -148,8 +148,10 @@ async function ownersCard(
     ([, request]) => request.run === run,
   );
   if (requests.length === 0) return undefined;
-  const answers = requests.map(async ([server]) => {
-    const name = servers.find(({ id }) => id === server)?.name || server;
+  const asked = requests
+    .map(([server]) => ({ server, name: servers.find(({ id }) => id === server)?.name || server }))
+    .toSorted((a, b) => byName(a.name, b.name));
+  const answers = asked.map(async ({ server, name }) => {
     const noted = await visit.control.answerTo(run, `stop ${server}`);
     return noted
       ? html`<p>${noted.by} recorded the answer "${noted.answer}" for ${serverLink({ id: server, name })}.</p>`

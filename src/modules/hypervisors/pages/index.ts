@@ -88,8 +88,11 @@ export default {
 
 function fleetSection(tiles: readonly FleetTile[]): HtmlContent {
   if (tiles.length === 0) return undefined;
+  const counts = countBadges(tiles).map((one) =>
+    one.tone === 'next' && one.count > 1 ? { ...one, word: 'need a reboot' } : one,
+  );
   return html`<section class="section">
     <h2><a class="plain" href="/hypervisors">Hypervisors</a> <small>${tiles.length}</small></h2>
-    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(countBadges(tiles))}
+    ${tiles.length <= MAX_TILES && tileGrid(tiles)}${shareBar(counts)}
   </section>`;
 }

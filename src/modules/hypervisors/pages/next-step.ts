@@ -35,8 +35,8 @@ export async function readNextSteps(visit: Visit): Promise<(status: HypervisorSt
       case 'in-maintenance':
         return html`${endMaintenance('End the maintenance')} when the work is done.`;
       case 'blocked':
-        return run?.waiting?.until
-          ? `Nightshift will wait for the servers or their owners until ${when(run.waiting.until, visit)}.`
+        return run
+          ? 'Nightshift will wait until these servers are gone or their owners allow a shutdown.'
           : html`Ask the owners to shut down or delete the servers that cannot be migrated. ${nextCampaign}`;
       case 'disabled':
         return 'Enable it in Nova when it is ready for service.';

@@ -84,20 +84,21 @@ function barsOf(entry: RebootEntry | DefragmentEntry, now: number): Bar[] {
   return [...phase('looking', drain), ...moves, ...phase('reboot', reboot), ...phase('check', checks)];
 }
 
-/** Round times that enclose the work. The axis shows the whole window only if that leaves the bars readable. */
-export function timeTicks(
+/** The ends of the axis, and round times between them. It shows the whole window only if that leaves the bars readable. */
+export function timeAxis(
   work: { readonly from: number; readonly to: number },
   window: CampaignEntry['window'],
   zone: string,
-): number[] {
+): { from: number; to: number; step: number; ticks: number[] } {
   const [opens, closes] = window
     ? [Date.parse(window.opensAt), Date.parse(window.backBy)]
     : [work.from, work.to];
   const isWide = 2 * (work.to - work.from) >= closes - opens;
   const [from, to] = isWide ? [Math.min(opens, work.from), Math.max(closes, work.to)] : [work.from, work.to];
   const step = TICK_STEPS_MS.find((ms) => ms * MAX_TICKS >= to - from) ?? Math.ceil((to - from) / MAX_TICKS);
-  const first = from - (wallClockAt(from, zone) % step);
-  return Array.from({ length: Math.max(1, Math.ceil((to - first) / step)) + 1 }, (_, i) => first + i * step);
+  const first = from + ((step - (wallClockAt(from, zone) % step)) % step);
+  const ticks = Array.from({ length: Math.floor((to - first) / step) + 1 }, (_, i) => first + i * step);
+  return { from, to, step, ticks };
 }
 
 /** `rows` must not be empty. If they need several pages, failures come first. */
@@ -107,8 +108,8 @@ export function nightTimeline(
   window: CampaignEntry['window'],
 ): HtmlContent {
   const work = { from: rows[0]!.from, to: Math.max(...rows.map(({ to }) => to)) };
-  const ticks = timeTicks(work, window, visit.zone);
-  const [start, span] = [ticks[0]!, ticks.at(-1)! - ticks[0]!];
+  const { ticks, ...axis } = timeAxis(work, window, visit.zone);
+  const [start, span] = [axis.from, axis.to - axis.from];
   const x = (at: number): string => percent(at - start, span);
   const lateFrom = window ? Date.parse(window.startBy) : Number.POSITIVE_INFINITY;
   const isLateShown = lateFrom < start + span;
@@ -117,11 +118,14 @@ export function nightTimeline(
       html`<rect class="closed" x="${x(lateFrom)}" width="${percent(start + span - lateFrom, span)}" height="100%"/>`,
     ticks.map((at) => html`<line class="grid" x1="${x(at)}" x2="${x(at)}" y2="100%"/>`),
   ];
-  const timeOf = ticks[1]! - start < MINUTE_MS ? clockTime : hourAndMinute;
+  const hasSeconds = axis.step < MINUTE_MS;
+  const timeOf = hasSeconds ? clockTime : hourAndMinute;
   const labels = ticks.map((at, i) => {
-    const edge = i === 0 ? 'start' : i === ticks.length - 1 && 'end';
-    const isMiddle = i === Math.floor(ticks.length / 2);
-    return html`<text${!edge && !isMiddle && html` class="minor"`} x="${x(at)}" y="20" text-anchor="${edge || 'middle'}">${timeOf(new Date(at), visit.zone)}</text>`;
+    // Times with seconds are too wide for a label at every tick.
+    if (hasSeconds && i % 2 === 1) return undefined;
+    const isMinor = i % (ticks.length > 5 ? 4 : 2) !== 0;
+    const anchor = at - start > 0.96 * span ? 'end' : 'middle';
+    return html`<text class="${isMinor && 'minor'}${i % 2 === 1 && ' odd'}" x="${x(at)}" y="20" text-anchor="${anchor}">${timeOf(new Date(at), visit.zone)}</text>`;
   });
   const item = (row: TimelineRow): Html => {
     const { name, href, entry, from, to, bars } = row;

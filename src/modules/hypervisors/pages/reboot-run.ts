@@ -15,7 +15,7 @@ import {
 } from '../../../core/console/parts/blocks.ts';
 import { type Html, type HtmlContent, html } from '../../../core/console/parts/html.ts';
 import { icon, type Tone } from '../../../core/console/parts/icons.ts';
-import { clockTime, hourAndMinute, timeBetween } from '../../../core/console/parts/times.ts';
+import { clockTime, timeBetween } from '../../../core/console/parts/times.ts';
 import type { Visit } from '../../../core/console/visit.ts';
 import type { JournalEntry } from '../../../core/engine/job.ts';
 import { isOver, type RunDetails } from '../../../core/engine/runs/runs.ts';
@@ -141,8 +141,8 @@ function precautionsCard({ zone }: Visit, precautions: readonly Precaution[]): H
   const items = precautions.map(({ title, state, from, to, why = '' }) => {
     const { tone, word } = PRECAUTION_BADGES[state];
     const times = to
-      ? `It was in place from ${hourAndMinute(from, zone)} to ${hourAndMinute(to, zone)}.`
-      : `This started at ${hourAndMinute(from, zone)}.`;
+      ? `It was in place from ${clockTime(from, zone)} to ${clockTime(to, zone)}.`
+      : `This started at ${clockTime(from, zone)}.`;
     return { name: title, tone, aside: word, detail: asSentence(shortened(why)) || times };
   });
   return items.length > 0 && card('Also handled', itemList(items));

@@ -12,7 +12,14 @@ steps:
     ssh: [systemctl, is-active, nova-compute]
     effect: read
   - name: network
-    ssh: [sh, -c, systemctl is-active ovn-controller || systemctl is-active neutron-openvswitch-agent]
+    ssh:
+      - sh
+      - -c
+      - |
+        systemctl is-active ovn-controller >/dev/null && exit 0
+        systemctl is-active neutron-openvswitch-agent >/dev/null && exit 0
+        echo "No network agent is running" >&2
+        exit 1
     effect: read
   - name: libvirt
     ssh: [systemctl, is-active, libvirtd]

@@ -19,7 +19,7 @@ async function signedInAt(setting: Setting, address: string, name = 'kim'): Prom
 }
 
 export function defineShortScenarios(setting: Setting): void {
-  it('leads from a mail to an answered question in four taps, signing in included', async () => {
+  it('lets an operator answer a question from a mail in four taps, including the sign-in', async () => {
     const { site, variant } = setting();
     const id = await site.run('restart-switch', 'waiting');
     const kim = await signedInAt(setting, await site.linkInMail(id));

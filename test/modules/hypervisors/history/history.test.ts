@@ -15,7 +15,7 @@ import { rebootStory } from '../../../../src/modules/hypervisors/history/reboot-
 import { whereIs } from '../../../../src/modules/hypervisors/history/server-records.ts';
 import stepLabels from '../../../../src/modules/hypervisors/history/step-labels.ts';
 import { burnDownCard, nightsOfCampaign } from '../../../../src/modules/hypervisors/pages/burn-down.ts';
-import { timeTicks } from '../../../../src/modules/hypervisors/pages/night-timeline.ts';
+import { timeAxis } from '../../../../src/modules/hypervisors/pages/night-timeline.ts';
 
 type Step = Pick<JournalEntry, 'key'> & Partial<JournalEntry>;
 
@@ -37,7 +37,7 @@ const MOVED = { key: 'migrate a off hv1', value: { how: 'moved', to: 'hv2' } };
 const REBOOTING = [CORDON, look(1), look(2), { key: 'state of hv1' }, { key: 'reboot hv1' }];
 const CHECK = { name: 'kernel', ok: true, saw: '6.1' };
 
-describe('the story of a reboot', () => {
+describe('the summary of a reboot', () => {
   it.each<[string, Step[], boolean, string]>([
     ['waits for owners', [CORDON], false, 'done pending pending pending pending'],
     [
@@ -91,7 +91,7 @@ describe('the story of a reboot', () => {
     ).toBe(states);
   });
 
-  it('has the checks of an earlier release, but does not guess when they began', () => {
+  it('lists the checks of a run from an earlier release, without guessing when they started', () => {
     const { phases, checks } = rebootStory(
       journalOf(...REBOOTING, { key: 'prove hv1', value: [CHECK] }),
       true,
@@ -167,7 +167,7 @@ describe('the precautions of a reboot', () => {
       ],
       ['Routers moved to other hosts: kept'],
     ],
-  ])('show %s', (_, steps, shown) => {
+  ])('include %s', (_, steps, shown) => {
     expect(precautionsIn(journalOf(...steps)).map(({ title, state }) => `${title}: ${state}`)).toEqual(shown);
   });
 });
@@ -213,16 +213,16 @@ describe('a night', () => {
   });
 
   it.each([
-    ['22:05', '22:40', ['22:05', '22:40']],
+    ['22:03', '22:41', ['22:05', '22:40']],
     ['22:05', '22:06', ['22:05', '22:06']],
     ['20:20', '23:10', ['20:00', '23:30']],
-  ])('with work from %s to %s has an axis over %j', (from, to, ends) => {
+  ])('with work from %s to %s has its first and last tick at %j', (from, to, ends) => {
     const window = { opensAt: at('20:00'), startBy: at('23:00'), backBy: at('23:30') };
-    const ticks = timeTicks({ from: Date.parse(at(from)), to: Date.parse(at(to)) }, window, 'UTC');
+    const { ticks } = timeAxis({ from: Date.parse(at(from)), to: Date.parse(at(to)) }, window, 'UTC');
     expect([ticks[0], ticks.at(-1)]).toEqual(ends.map((time) => Date.parse(at(time))));
   });
 
-  it('has a burn-down that begins after the last night that left nothing to do', () => {
+  it('has a burn-down chart that starts after the previous campaign was completed', () => {
     const left = { '2026-11-01': 2, '2026-11-02': 0, '2026-11-20': 9, '2026-11-22': 0, '2026-11-23': 5 };
     const nights = new Map(Object.entries(left).map(([date, count]) => [date, { left: count }]));
     expect(nightsOfCampaign(nights, '2026-11-22').map(({ date }) => date)).toEqual([

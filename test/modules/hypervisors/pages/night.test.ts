@@ -31,7 +31,7 @@ describe('the night, after a later dry run', () => {
     expect(night.text).toContain('2 of 4 hypervisors still need a reboot.');
   });
 
-  it('leads to the phases, the named moves and the checks of a reboot', async () => {
+  it('links to the phases, the migrations and the checks of a reboot', async () => {
     const { text } = await (await kim.open(nightPath)).follow('hv1');
 
     expect(text).toMatch(/Disable: done.*Drain: done.*Reboot: done.*Checks: done.*Enable: done/);
@@ -82,7 +82,7 @@ describe('the night, after a later dry run', () => {
     expect(report?.html).toContain(`nightshift resume ${campaign}~hv2`);
   });
 
-  it('has no broken link, and shows the names of servers only as text', async () => {
+  it('has no broken links, and escapes the names of servers', async () => {
     const paths = new Set(['/nights', nightPath]);
     for (const path of paths) {
       const { status, html } = await kim.open(path);
@@ -115,7 +115,7 @@ describe('a server', () => {
     expect((await results.follow('web-298')).text).toContain('This server was on hv3');
   });
 
-  it('is listed on its hypervisor, with its obstacle', async () => {
+  it('is listed on its hypervisor, with the reason why it cannot be migrated', async () => {
     expect((await kim.open('/hypervisors/hv4')).text).toMatch(
       /cannot be live-migrated.*gpu-308.*PCI passthrough/,
     );
@@ -126,7 +126,7 @@ describe('a server', () => {
     ['server a', 'Nightshift live-migrated it from hv1 to hv3.'],
     ['gpu-308', 'Nightshift has no record of moving or stopping it.'],
     ['twin', '2 servers are called twin'],
-  ])('is explained by why %s', async (words, answer) => {
+  ])('is explained by the command "why %s"', async (words, answer) => {
     expect(await why(words)).toContain(answer);
   });
 });

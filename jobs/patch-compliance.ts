@@ -1,4 +1,4 @@
-/** Notifies the owners of unpatched servers, once each, at the time that the patching terms set. */
+/** Notifies the owners of unpatched servers according to the patch policy. Never sends the same notice twice. */
 import { defineJob } from '../src/context.ts';
 import { createPollCache, evaluateServers } from '../src/modules/patching/steps/evaluate-servers.ts';
 import { notifyOwners } from '../src/modules/patching/steps/notify-owners.ts';
@@ -18,6 +18,6 @@ export default defineJob({
     const notified = await notifyOwners(ctx, polls, evaluated);
     await reportCompliance(ctx, evaluated, notified);
     const { servers, open } = evaluated;
-    return { servers, open, sent: notified.sent.length, held: notified.outlook.held };
+    return { servers, open, sent: notified.sent.length, held: notified.decisionSummary.held };
   },
 });

@@ -1,4 +1,4 @@
-/** Marks undeliverable mail addresses, from what the relay refused and what bounced. Does so armed or not. */
+/** Marks mail addresses as undeliverable after bounces and rejections by the relay. Works even if the job is not armed. */
 import { z } from 'zod';
 import { PermanentError } from '../src/common/errors.ts';
 import { type Context, defineJob } from '../src/context.ts';
@@ -32,17 +32,17 @@ export default defineJob({
 
   async run(ctx) {
     const bounces = bouncesOf(ctx);
-    const lessons: MarkingResult[] = [await processRefusals(ctx)];
-    const learnt = (lesson: MarkingResult) => void lessons.push(lesson);
-    // What was learnt before the mailbox failed is still reported.
-    const read = await tryStep(async () => bounces && readBounces(ctx, bounces, learnt));
-    const lesson = mergeMarkingResults(lessons);
-    await notifyOperators(ctx, lesson);
-    for (const { address, state, why, since } of lesson.marked)
+    const results: MarkingResult[] = [await processRefusals(ctx)];
+    const addResult = (result: MarkingResult) => void results.push(result);
+    // Addresses that were marked before the mailbox failed are still reported.
+    const read = await tryStep(async () => bounces && readBounces(ctx, bounces, addResult));
+    const result = mergeMarkingResults(results);
+    await notifyOperators(ctx, result);
+    for (const { address, state, why, since } of result.marked)
       ctx.note({ subject: `address ${address}`, verdict: state, why, since });
-    ctx.report(describeMarkingResult(lesson));
+    ctx.report(describeMarkingResult(result));
     if (!read.ok) throw read.error;
-    return { mails: lesson.mails, marked: lesson.marked.length };
+    return { mails: result.mails, marked: result.marked.length };
   },
 });
 

@@ -1,4 +1,4 @@
-/** Daily reports on whether the reboot campaign will meet a deadline. Started by a campaign with `by`, or by hand. */
+/** Reports daily whether the reboot campaign will meet a deadline. Started by a campaign with `by`, or manually. */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
 import { campaignSettings } from '../src/modules/hypervisors/campaign/steps/campaign-options.ts';

@@ -14,7 +14,7 @@ export const PATCH_OWNERS = 'patch-owners';
 export const PATCH_TRENDS = 'patch-trends';
 /** Day → number of mails sent to owners and contacts. */
 export const PATCH_MAILED = 'patch-mailed';
-/** Feed → `ReportedPoll`: what operators were last told, so that it is not repeated daily. */
+/** Feed → `ReportedPoll`: the last report to operators, so that it is not repeated daily. */
 export const PATCH_REPORTS = 'patch-reports';
 /** `exemptionKey` → `ExemptionRow`. */
 export const EXEMPTIONS = 'exemptions';

@@ -1,4 +1,4 @@
-/** Lookups of what Nova's rows of servers do not show: image properties, Manila shares, and devices of custom resource classes. */
+/** Looks up details that Nova's server list omits: image properties, Manila shares, and devices of custom resource classes. */
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';
 import { OpenStackError } from './error.ts';

@@ -1,4 +1,4 @@
-/** Neutron's networks, ports, routers, floating IPs and security groups, read whole or not at all. */
+/** Reads Neutron's networks, ports, routers, floating IPs and security groups. Fails rather than returning a partial result. */
 
 import { z } from 'zod';
 import { mapWithLimit } from '../../../common/concurrency-limit.ts';

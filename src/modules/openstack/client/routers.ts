@@ -1,4 +1,4 @@
-/** Neutron's routers and the agents that carry them. */
+/** Neutron's routers and the agents that host them. */
 
 import { z } from 'zod';
 import type { Router, RoutingAgent } from '../fleet/host-services.ts';

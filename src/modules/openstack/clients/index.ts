@@ -1,4 +1,4 @@
-/** What OpenStack adds to the `ctx` of runs: the cloud, and links in mails to owners. */
+/** Adds the cloud client and the links for mails to owners to the `ctx` of runs. */
 
 import { onDemand } from '../../../common/on-demand.ts';
 import { once } from '../../../common/once.ts';

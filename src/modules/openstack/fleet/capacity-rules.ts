@@ -1,4 +1,4 @@
-/** What must stay free, and where a server may go: the rules by which room for it is looked for. */
+/** Rules for placing servers: how much capacity must stay free, and which hypervisors a server may move to. */
 import { type Headroom, NO_HEADROOM } from './headroom.ts';
 import { ANYWHERE, type MigrationRules } from './migration-compatibility.ts';
 

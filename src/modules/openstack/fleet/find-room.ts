@@ -140,8 +140,8 @@ function search(
   const places = new Map<string, string>();
   const seek = { free, zones, places, from: from.name, rankOf, triesLeft: TRIES };
 
-  const homeless = candidates.find((guest) => !hasPlace(guest, seek));
-  if (homeless) return { found: false, why: whyNowhere(homeless, seek) };
+  const unplaceable = candidates.find((guest) => !hasPlace(guest, seek));
+  if (unplaceable) return { found: false, why: whyNowhere(unplaceable, seek) };
   if (placeAll(candidates, seek)) return { found: true, places };
   return { found: false, why: whyNotTogether(candidates, free) };
 }

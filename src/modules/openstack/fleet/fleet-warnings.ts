@@ -1,4 +1,4 @@
-/** Warnings about placement rules that a fleet already violates. People and other tools can do what plans must not. */
+/** Warns about placement rules that a fleet already violates, for example after manual migrations. */
 import { formatCount, formatList } from '../../../common/format.ts';
 import type { FleetFile } from './fleet-file.ts';
 import { excessOf, type HostUsage, usageByHost } from './host-usage.ts';

@@ -63,7 +63,7 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
   if (able.length === 0) return { why: whyNoDevice(question.devices, left, { needs, inService }) };
 
   const soon = able.filter(({ name }) => avoid.includes(name));
-  let cramped = '';
+  let whyNoRoom = '';
   for (const hypervisors of [able.filter((one) => !soon.includes(one)), able]) {
     const room = findRoom({ ...left.fleet, hypervisors }, from, [server], reach);
     if (room.found) {
@@ -71,13 +71,13 @@ function placeFor(question: ColdQuestion, left: Remaining, server: Server): Cold
       take(question.devices, left, { server, needs, to });
       return { to };
     }
-    cramped = room.why;
+    whyNoRoom = room.why;
   }
   const names = formatList(
     able.map(({ name }) => name),
     3,
   );
-  return { why: `a matching device is free on ${names}, but ${cramped}` };
+  return { why: `a matching device is free on ${names}, but ${whyNoRoom}` };
 }
 
 function needsOf(devices: readonly DeviceStock[], { id }: Server): Need[] {

@@ -1,4 +1,4 @@
-/** What Neutron and Masakari know about hosts: the routers that they carry, and whether their failure is watched. */
+/** Host data from Neutron and Masakari: which routers run on a host, and whether it is monitored for failures. */
 
 /** A Neutron agent through which the traffic of other hosts passes. */
 export interface RoutingAgent {

@@ -1,4 +1,4 @@
-/** A mail to an owner as it is stored for its links: what proves it genuine, and what may be answered. */
+/** The stored record of a mail with links: the details for its verification page, and the question that it asks. */
 
 import type { MailLinks } from '../../../core/mail/owner-mail.ts';
 

@@ -1,4 +1,4 @@
-/** How changes to the tables of this module read in the list of activity. */
+/** Wording for changes to this module's tables in the activity list. */
 import type { AuditPhrases } from '../../../core/actions/activity.ts';
 import { EXEMPTIONS } from '../tables.ts';
 

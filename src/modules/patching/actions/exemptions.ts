@@ -144,7 +144,7 @@ export const LIST_EXEMPTIONS = defineAction({
 });
 
 /**
- * Exemptions made by people that are valid at `now`, the next one to end first. Does not include those in the
+ * Exemptions created by operators that are valid at `now`, the next one to end first. Does not include those in the
  * configuration.
  */
 export async function listExemptions(control: RunControl, now: Date): Promise<readonly ShownExemption[]> {

@@ -1,4 +1,4 @@
-/** Open findings as the latest poll stored them, with today's exemptions. Asks neither the feed nor the cloud. */
+/** Reads the open findings of the latest poll and applies the current exemptions. Contacts neither the feed nor the cloud. */
 
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
 import { type ActionContext, InvalidField } from '../../../core/actions/action.ts';

@@ -1,4 +1,4 @@
-/** Reads what is stored about owners and the findings on their servers, for people who ask. */
+/** Reads the stored data about owners and their findings, for `why` and for mail previews. */
 
 import { BREAKERS, type Breaker, whyBroken } from '../../../core/breakers/breakers.ts';
 import type { JobConfig } from '../../../core/config/schema.ts';

@@ -1,4 +1,4 @@
-/** Reads what owners have been told, for lists and explanations. */
+/** Reads which notices owners have received, for lists and explanations. */
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import type { RunControl } from '../../../core/engine/runs/run-control.ts';
 import { afterDelivery, type DeliveredLog } from '../notices/notice-delivery.ts';

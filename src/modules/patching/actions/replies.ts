@@ -178,7 +178,7 @@ function refusal(id: string, why: string): RefusedError {
   return new RefusedError(`reply ${id} ${why}; nothing was changed`);
 }
 
-/** Exempts only the findings that the owner was told about, and shortens no exemption. */
+/** Exempts only the findings that the owner was notified of, and shortens no exemption. */
 async function grantTime(replies: Replies, { control, by, now }: ActionContext): Promise<void> {
   const until = new Date(replies[0].time ?? '');
   const exemptions = await listExemptions(control, now);

@@ -5,9 +5,9 @@ import { type Options, parse } from 'csv-parse';
 import { inSlices } from './in-slices.ts';
 
 /** Far larger than any real list. */
-const MOST_BYTES = 2 * 1024 ** 3;
+const MAX_BYTES = 2 * 1024 ** 3;
 /** Limits what an unclosed quote can take in. A row of a scanner includes the output of its check. */
-const MOST_ROW_BYTES = 4 * 1024 ** 2;
+const MAX_ROW_BYTES = 4 * 1024 ** 2;
 
 const LINE_ENDS = new Set([0x0a, 0x0d]);
 
@@ -23,7 +23,7 @@ interface Dialect {
 export function csvOptions({ delimiter = ',', byHand = false, strictQuotes = false }: Dialect) {
   return {
     bom: true,
-    max_record_size: MOST_ROW_BYTES,
+    max_record_size: MAX_ROW_BYTES,
     // Without a list, the first line end applies to all rows, which is faster.
     ...(byHand && { record_delimiter: ['\n', '\r\n', '\r'] }),
     delimiter,
@@ -48,7 +48,7 @@ export async function readRows(
   async function* watched(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of inSlices(chunks)) {
       bytes += chunk.length;
-      if (bytes > MOST_BYTES) throw new Error(`the file is larger than ${MOST_BYTES} bytes`);
+      if (bytes > MAX_BYTES) throw new Error(`the file is larger than ${MAX_BYTES} bytes`);
       last = chunk.at(-1) ?? last;
       yield chunk;
     }

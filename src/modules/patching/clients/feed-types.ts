@@ -1,4 +1,4 @@
-/** The list of feed types. The configuration key `feeds` and the opening of a feed follow from it. */
+/** The list of feed types. It defines the configuration key `feeds`, and selects the client for each feed. */
 import { z } from 'zod';
 import { chosenType, typeKeys } from '../../../core/config/one-of-types.ts';
 import { exactlyOne } from '../../../core/config/schema-parts.ts';

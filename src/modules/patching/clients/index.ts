@@ -1,4 +1,4 @@
-/** What patch compliance adds to the `ctx` of runs: feeds, facts about vulnerabilities, and bounces. */
+/** Adds patch feeds, vulnerability data and the bounce mailbox to the `ctx` of runs. */
 
 import { PermanentError } from '../../../common/errors.ts';
 import { didYouMeanMessage } from '../../../common/validation-messages.ts';

@@ -1,25 +1,25 @@
-/** Parsers for texts, links and times in patch feeds. Limits the length of foreign texts. */
+/** Parsers for text, links and times in patch feeds. Limits the length of untrusted text. */
 import { compareText } from '../../../common/text/compare-text.ts';
 import { MINUTE_MS } from '../../../common/time/duration.ts';
 import { instantOf } from '../../../common/time/local-time.ts';
 
 /** For names; the limit of DNS. */
-const MOST_CHARACTERS = 255;
-const MOST_ADDRESS = 2048;
+const MAX_CHARACTERS = 255;
+const MAX_ADDRESS = 2048;
 
 /** Default order of tags, worst first. */
 export const USUAL_TAGS = ['EGI-Critical', 'Critical', 'EGI-High', 'High', 'Moderate', 'Medium', 'Low'];
 
 /** Trims a text and cuts it to the maximum length. Undefined if it is empty. */
-export function bounded(text: string | undefined, most = MOST_CHARACTERS): string | undefined {
+export function bounded(text: string | undefined, most = MAX_CHARACTERS): string | undefined {
   const trimmed = text?.trim() ?? '';
   return trimmed === '' ? undefined : trimmed.slice(0, most);
 }
 
 /** Undefined if it is not an http or https URL. */
 export function webLink(text: string | undefined): string | undefined {
-  const link = bounded(text, MOST_ADDRESS + 1);
-  if (link === undefined || link.length > MOST_ADDRESS) return undefined;
+  const link = bounded(text, MAX_ADDRESS + 1);
+  if (link === undefined || link.length > MAX_ADDRESS) return undefined;
   const url = URL.parse(link);
   return url !== null && ['http:', 'https:'].includes(url.protocol) ? url.href : undefined;
 }

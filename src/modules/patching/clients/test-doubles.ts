@@ -1,4 +1,4 @@
-/** The patch feeds of a job test, which answer from the key `feeds`. */
+/** Fake patch feeds for job tests. They return the hosts listed under `feeds` in the test. */
 import { z } from 'zod';
 import { PermanentError } from '../../../common/errors.ts';
 import { defineTestDoubles } from '../../../simulation/job-testing/test-doubles.ts';

@@ -6,7 +6,7 @@ import type { AmbiguousHost, Histories } from '../findings/finding-history.ts';
 import { addressesIn, canonicalAddress } from '../notices/addresses.ts';
 import type { Poll, ReportedHost } from './patch-feed.ts';
 
-/** A host that matches several servers belongs to none of them until a person has assigned it. */
+/** A host that matches several servers belongs to none of them until an operator has assigned it. */
 export type Match =
   | { readonly is: 'server'; readonly id: string }
   | { readonly is: 'ambiguous'; readonly candidates: readonly string[]; readonly why: string }
@@ -124,7 +124,7 @@ function checkedByAddress(host: ReportedHost, server: MatchableServer): Match {
 
 /**
  * The hosts of a server that share a short name but differ in domain are different machines. One that is tied to the
- * server by more than its short name is the server; without such a host, a person has to decide.
+ * server by more than its short name is the server; without such a host, an operator has to decide.
  */
 function withoutNamesakes(
   hosts: readonly ReportedHost[],

@@ -1,4 +1,4 @@
-/** Detects an outage of a patch feed: too many servers silent at once. */
+/** Detects an outage of a patch feed, in which too many servers stop reporting at once. */
 
 import { DAY_MS, durationMs } from '../../../common/time/duration.ts';
 import { AT_REST } from '../../openstack/fleet/cloud.ts';
@@ -26,13 +26,13 @@ export interface FeedOutage {
  */
 export function detectOutage(
   previous: Histories,
-  look: EvaluationInput,
+  input: EvaluationInput,
   { hosts, doubts }: MatchedHosts,
 ): FeedOutage | undefined {
-  const { poll, servers, policy, doubt, now } = look;
+  const { poll, servers, policy, doubt, now } = input;
   const longest = longestSilence(policy);
   if (doubt === undefined || longest === undefined) return undefined;
-  const habits = feedTraitsOf(poll);
+  const traits = feedTraitsOf(poll);
   const takenAt = Date.parse(poll.takenAt);
   const matureSince = now.getTime() - durationMs(policy.minServerAge);
   const unheard: string[] = [];
@@ -41,7 +41,7 @@ export function detectOutage(
     const row = previous.get(id);
     if (Date.parse(createdAt) > matureSince || AT_REST.has(status) || isKnownSilent(row)) continue;
     const known = { silentSince: row?.silentSince?.[poll.feed], doubtful: doubts.has(id) };
-    const { heard, silentFrom = takenAt } = reportingOf(hosts.get(id) ?? [], habits, known);
+    const { heard, silentFrom = takenAt } = reportingOf(hosts.get(id) ?? [], traits, known);
     if (heard === 'unknown') continue;
     before += 1;
     if (takenAt - silentFrom > longest - DAY_MS) unheard.push(id);

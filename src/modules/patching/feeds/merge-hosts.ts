@@ -1,4 +1,4 @@
-/** Merges what several lines or entries of a feed say about one machine. The worst of them counts. */
+/** Merges several entries about the same host in a feed. The most severe value wins. */
 import { severityOf } from '../policy/policy-rules.ts';
 import type { Severity } from '../policy/rule-schema.ts';
 import { latestTime } from '../reports/report-times.ts';
@@ -7,17 +7,17 @@ import type { Finding, ReportedHost } from './patch-feed.ts';
 /** Worst first. A rating that is not understood may be a high one. */
 const RANKS: readonly Severity[] = ['critical', 'high', 'unknown', 'medium', 'low'];
 
-/** Where no value is worse than another, the first counts. `byBadness` sorts tags. */
+/** Where no value is worse than another, the first counts. `bySeverity` sorts tags. */
 export function mergeHosts(
   hosts: readonly ReportedHost[],
-  byBadness: (a: string, b: string) => number = () => 0,
+  bySeverity: (a: string, b: string) => number = () => 0,
 ): ReportedHost {
   const findings = new Map<string, Finding>();
   for (const host of hosts)
     for (const finding of host.findings) {
       const key = finding.id.toUpperCase();
       const other = findings.get(key);
-      findings.set(key, other === undefined ? finding : mergeFindings(other, finding, byBadness));
+      findings.set(key, other === undefined ? finding : mergeFindings(other, finding, bySeverity));
     }
   const lastReport = latestTime(hosts.map((host) => host.lastReport));
   return {
@@ -37,7 +37,7 @@ function mergeFacts(first: ReportedHost, next: ReportedHost): ReportedHost {
   };
 }
 
-function mergeFindings(first: Finding, next: Finding, byBadness: (a: string, b: string) => number): Finding {
+function mergeFindings(first: Finding, next: Finding, bySeverity: (a: string, b: string) => number): Finding {
   if (first === next) return first;
   const both = [first, next].toSorted((a, b) => rankOf(a) - rankOf(b) || (b.score ?? 0) - (a.score ?? 0));
   const worst = both[0]!;
@@ -57,7 +57,7 @@ function mergeFindings(first: Finding, next: Finding, byBadness: (a: string, b: 
       needsReboot: needsReboot && other.needsReboot,
     }),
     id: first.id,
-    tags: [...new Set(both.flatMap(({ tags }) => tags))].toSorted(byBadness),
+    tags: [...new Set(both.flatMap(({ tags }) => tags))].toSorted(bySeverity),
     ...(packages.size > 1 && { packages: [...packages] }),
   };
   // The tags of the other line must not stand in for a rating that is not understood.

@@ -1,4 +1,4 @@
-/** Port to patch feeds, and the types of what a poll returns. */
+/** The interface of a patch feed, and the types that a poll returns. */
 
 import type { Severity } from '../policy/rule-schema.ts';
 

@@ -66,19 +66,19 @@ export function reportingOf(
  */
 export function evidenceOf(
   hosts: readonly ReportedHost[],
-  habits: FeedTraits,
+  traits: FeedTraits,
   about: SilenceContext & Pick<PatchEvidence, 'superseded'> & { readonly known: readonly { id: string }[] },
 ): PatchEvidence {
-  const { allCurrent } = habits.poll;
+  const { allCurrent } = traits.poll;
   const current = hosts.filter(
     ({ lastReport }) => allCurrent || lastReport === undefined || lastReport > (about.superseded ?? ''),
   );
-  const reporting = reportingOf(current, habits, about);
+  const reporting = reportingOf(current, traits, about);
   const { host } = reporting;
   const replaced = hosts
     .flatMap(({ lastReport, supersedes }) => [lastReport, supersedes])
     .filter((time) => time !== undefined && (host === undefined || isEarlierReport(time, host.lastReport)));
-  const isDeleted = current.length === hosts.length && habits.poll.complete && !about.doubtful;
+  const isDeleted = current.length === hosts.length && traits.poll.complete && !about.doubtful;
   return {
     ...reporting,
     subjects: host === undefined ? [] : subjectsOf(host, about.known),

@@ -115,7 +115,7 @@ export function isSuspicious(
   return before >= servers && (before - still) * 100 > before * vanishedPercent;
 }
 
-/** The breaker to open while the list is suspicious. A person closes it to confirm the list. */
+/** The breaker to open while the list is suspicious. An operator closes it to confirm the list. */
 export function breakerFor(feed: string, shorter: FeedShrinkage, now: Date): Breaker {
   return { state: 'open', since: now.toISOString(), why: formatShorter(feed, shorter) };
 }

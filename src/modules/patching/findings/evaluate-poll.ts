@@ -41,7 +41,7 @@ import { createPollContext, type MatchedFinding, type PollContext } from './find
 import { outcomeOf } from './finding-outcome.ts';
 import { nextHistory } from './update-history.ts';
 
-/** Servers evaluated before control is given back. */
+/** Servers evaluated before yielding to the event loop. */
 const BATCH_SIZE = 500;
 const UNRATED = 'the server has a finding whose rating is missing or not recognized';
 
@@ -49,20 +49,20 @@ const UNRATED = 'the server has a finding whose rating is missing or not recogni
  * Evaluates every server with one more poll of one feed. `next` holds only the rows that the poll changes; evaluating
  * the same poll again changes nothing. An incomplete poll adds findings and resolves none.
  */
-export function evaluatePoll(previous: Histories, look: EvaluationInput): PollEvaluation {
-  return runToEnd(evaluatePollCooperatively(previous, look));
+export function evaluatePoll(previous: Histories, evaluationInput: EvaluationInput): PollEvaluation {
+  return runToEnd(evaluatePollCooperatively(previous, evaluationInput));
 }
 
 /** As `evaluatePoll`, but yields every few milliseconds once hosts are matched to servers. */
 export function* evaluatePollCooperatively(
   previous: Histories,
-  look: EvaluationInput,
+  evaluationInput: EvaluationInput,
 ): Cooperative<PollEvaluation> {
-  const context = yield* contextOf(previous, look);
+  const context = yield* contextOf(previous, evaluationInput);
   const { matched, ambiguous, nobody, doubted, baseline, exemptNames } = context;
   const next = new Map<string, ServerHistory | null>();
   const servers = new Map<string, EvaluatedServer>();
-  for (const [n, server] of look.servers.entries()) {
+  for (const [n, server] of evaluationInput.servers.entries()) {
     if (n % BATCH_SIZE === 0) yield;
     const before = previous.get(server.id);
     const { row, evaluated } = evaluateServer(server, before, context);
@@ -74,7 +74,7 @@ export function* evaluatePollCooperatively(
   return {
     next,
     servers,
-    counts: { ...tally(servers.values(), look.now, look.reportedAt), hosts },
+    counts: { ...tally(servers.values(), evaluationInput.now, evaluationInput.reportedAt), hosts },
     ...(doubted && { doubted }),
     ...(baseline && { baseline }),
     warnings: [...exemptNames.warnings, ...unaskedIn([...servers.values()])],
@@ -84,13 +84,13 @@ export function* evaluatePollCooperatively(
 }
 
 interface EvaluationContext extends MatchedHosts {
-  readonly look: EvaluationInput;
+  readonly evaluationInput: EvaluationInput;
   readonly doubted: FeedShrinkage | undefined;
   readonly baseline: FeedBaseline | undefined;
   readonly exemptNames: ReturnType<typeof resolveExemptNames>;
-  readonly turn: PollContext;
-  readonly terms: readonly CompiledRule[];
-  readonly habits: FeedTraits;
+  readonly pollContext: PollContext;
+  readonly compiledRules: readonly CompiledRule[];
+  readonly traits: FeedTraits;
   readonly evaluated: ReturnType<typeof cachedEvaluation>;
   readonly grantsOf: ReturnType<typeof grantsBy>;
 }
@@ -106,25 +106,25 @@ function* contextOf(previous: Histories, input: EvaluationInput): Cooperative<Ev
   yield;
   const doubted = outage?.shorter ?? detectShrinkage(previous, input, listed);
   const poll = { ...input.poll, complete: input.poll.complete && doubted === undefined };
-  const look = { ...input, poll };
+  const evaluationInput = { ...input, poll };
   const time = workingTimeOf(policy, zone);
-  const terms = compileRules(policy, input.risk);
+  const compiledRules = compileRules(policy, input.risk);
   return {
-    look,
+    evaluationInput,
     doubted,
     baseline: poll.complete ? baselineOf(poll, matched, renamed) : undefined,
     exemptNames: resolveExemptNames(input),
-    turn: createPollContext(look, time),
-    terms,
-    evaluated: cachedEvaluation(terms),
-    habits: feedTraitsOf(poll),
+    pollContext: createPollContext(evaluationInput, time),
+    compiledRules,
+    evaluated: cachedEvaluation(compiledRules),
+    traits: feedTraitsOf(poll),
     grantsOf: grantsBy([...policy.exemptions, ...exemptions], { now, zone: time.zone }),
     ...placed,
   };
 }
 
 function evaluateServer(server: Server, before: ServerHistory | undefined, context: EvaluationContext) {
-  const { look, hosts, habits, turn } = context;
+  const { evaluationInput, hosts, traits, pollContext } = context;
   const leftAlone = whyNotEvaluated(server, context);
   if (leftAlone !== undefined) {
     const evaluated: EvaluatedServer = { id: server.id, state: 'unknown', leftAlone, findings: [] };
@@ -132,30 +132,30 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
   }
   const own = hosts.get(server.id) ?? [];
   const doubt = whyDoubted(server, own, context);
-  const silentSince = before?.silentSince?.[turn.feed];
-  const superseded = before?.superseded?.[turn.feed];
+  const silentSince = before?.silentSince?.[pollContext.feed];
+  const superseded = before?.superseded?.[pollContext.feed];
   const known = before?.cases ?? [];
-  const evidence = evidenceOf(own, habits, { silentSince, superseded, known, doubtful: doubt !== undefined });
+  const evidence = evidenceOf(own, traits, { silentSince, superseded, known, doubtful: doubt !== undefined });
   const { shown, awaitingFix, unrated } = shownBy(server, evidence, context);
   const exemptAs = context.exemptNames.byServer.get(server.id);
-  const about = { ...habits, rules: context.terms, isSilent: shown.has(NOT_REPORTING) };
+  const about = { ...traits, rules: context.compiledRules, isSilent: shown.has(NOT_REPORTING) };
   const row = nextHistory(
     before,
     { server, evidence, shown, exemptAs, outcomeOf: (one) => outcomeOf(one, evidence, about) },
-    turn,
+    pollContext,
   );
 
   const grantOf = context.grantsOf(server, exemptAs);
   const findings = (row?.cases ?? []).map((one) =>
     context.evaluated(one, { shown: shown.get(one.id), grantOf }),
   );
-  const unknown = doubt ?? (unrated > 0 ? UNRATED : whyUnknown(evidence, findings, look.poll));
+  const unknown = doubt ?? (unrated > 0 ? UNRATED : whyUnknown(evidence, findings, evaluationInput.poll));
   const byFindings = stateOf(findings, unknown);
   const state = awaitingFix > 0 && byFindings !== 'not-reporting' ? 'vulnerable' : byFindings;
   const evaluated: EvaluatedServer = {
     id: server.id,
     state,
-    ...(look.risk?.exposureOf && { exposure: look.risk.exposureOf(server) }),
+    ...(evaluationInput.risk?.exposureOf && { exposure: evaluationInput.risk.exposureOf(server) }),
     ...(evidence.host && { report: reportOf(evidence.host) }),
     ...(state === 'unknown' && unknown !== undefined && { unknown }),
     findings,
@@ -168,19 +168,19 @@ function evaluateServer(server: Server, before: ServerHistory | undefined, conte
 function shownBy(
   server: Server,
   evidence: PatchEvidence,
-  { terms, look }: EvaluationContext,
+  { compiledRules, evaluationInput }: EvaluationContext,
 ): { shown: ReadonlyMap<string, MatchedFinding>; awaitingFix: number; unrated: number } {
   const shown = new Map<string, MatchedFinding>();
   let [awaitingFix, unrated] = [0, 0];
-  const risk = { exposure: look.risk?.exposureOf?.(server), kev: look.risk?.kev };
-  const silence = AT_REST.has(server.status) ? undefined : silenceOf(evidence, look.poll);
+  const risk = { exposure: evaluationInput.risk?.exposureOf?.(server), kev: evaluationInput.risk?.kev };
+  const silence = AT_REST.has(server.status) ? undefined : silenceOf(evidence, evaluationInput.poll);
   for (const subject of silence === undefined ? evidence.subjects : [...evidence.subjects, silence]) {
     const { finding, kind, counted } = subject;
     if (shown.has(finding.id)) continue;
-    const term = ruleFor(subject, terms, risk);
-    if (term !== undefined) shown.set(finding.id, { finding, kind, counted, term });
-    else if (finding.noFix && ruleFor(withFix(subject), terms, risk) !== undefined) awaitingFix += 1;
-    else if (isUnrated(subject, terms)) unrated += 1;
+    const compiledRule = ruleFor(subject, compiledRules, risk);
+    if (compiledRule !== undefined) shown.set(finding.id, { finding, kind, counted, compiledRule });
+    else if (finding.noFix && ruleFor(withFix(subject), compiledRules, risk) !== undefined) awaitingFix += 1;
+    else if (isUnrated(subject, compiledRules)) unrated += 1;
   }
   return { shown, awaitingFix, unrated };
 }
@@ -226,7 +226,7 @@ function reportOf({
 
 function whyNotEvaluated(
   { createdAt }: Server,
-  { look: { now, policy }, turn: { minAgeMs } }: EvaluationContext,
+  { evaluationInput: { now, policy }, pollContext: { minAgeMs } }: EvaluationContext,
 ): string | undefined {
   const ageMs = now.getTime() - Date.parse(createdAt);
   return ageMs < minAgeMs ? `the server is younger than ${policy.minServerAge}` : undefined;

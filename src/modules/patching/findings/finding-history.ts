@@ -118,7 +118,7 @@ export interface EvaluationInput {
   readonly policy: Policy;
   /** In addition to those of the policy. Includes ended ones: the time that they granted still counts. */
   readonly exemptions?: readonly Exemption[];
-  /** When a shrunken list is suspicious. Left out: never, or a person has confirmed the list. */
+  /** When a shrunken list is suspicious. Left out: never, or an operator has confirmed the list. */
   readonly doubt?: ShrinkageRule;
   readonly baseline?: FeedBaseline | undefined;
   /** By project id; needed for exemptions that name a project. */

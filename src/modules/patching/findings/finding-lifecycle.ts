@@ -11,7 +11,7 @@ const MAX_SHARED = 16;
 
 /** A finding in a poll, with the rule that matches it. */
 export interface MatchedFinding extends Pick<RuleSubject, 'finding' | 'kind'> {
-  readonly term: CompiledRule;
+  readonly compiledRule: CompiledRule;
   /** See `TrackedFinding.counted`. */
   readonly counted: boolean;
 }
@@ -25,7 +25,7 @@ export interface PollContext {
   readonly takenAt: string;
   readonly complete: boolean;
   readonly now: Date;
-  /** Younger servers are left alone. */
+  /** Younger servers are skipped. */
   readonly minAgeMs: number;
   /** The policy has a rule about servers that do not report. */
   readonly mindsSilence: boolean;
@@ -33,7 +33,7 @@ export interface PollContext {
   /** A resolved finding that returns within this time keeps its due date. */
   readonly reopenMs: number;
   /** The due date for a start and a rule; cached. */
-  readonly dueOf: (start: string, term: CompiledRule) => string;
+  readonly dueOf: (start: string, compiledRule: CompiledRule) => string;
   /** The findings that this poll has opened, by id, so that equal ones share one object. */
   readonly opened: Map<string, OpenedFinding[]>;
 }
@@ -59,9 +59,9 @@ export function createPollContext(
     mindsSilence: longestSilence(policy) !== undefined,
     resolveAfter: policy.resolve.afterCompletePolls,
     reopenMs: durationMs(policy.reopenKeepsClock),
-    dueOf: (start, term) => {
-      const key = `${term.key} ${term.lastDay} ${start}`;
-      const due = known.get(key) ?? toIsoSeconds(dueDateOf(new Date(start), term, time));
+    dueOf: (start, compiledRule) => {
+      const key = `${compiledRule.key} ${compiledRule.lastDay} ${start}`;
+      const due = known.get(key) ?? toIsoSeconds(dueDateOf(new Date(start), compiledRule, time));
       known.set(key, due);
       return due;
     },
@@ -75,17 +75,19 @@ export function createPollContext(
 export function onSeen(
   before: TrackedFinding | undefined,
   shown: MatchedFinding,
-  turn: PollContext,
+  pollContext: PollContext,
   earliest: number,
 ): TrackedFinding {
-  if (before === undefined || isOver(before, turn)) return opened(shown, turn, earliest);
-  const updated = withRule(confirmed(before), shown, turn);
+  if (before === undefined || isOver(before, pollContext)) return opened(shown, pollContext, earliest);
+  const updated = withRule(confirmed(before), shown, pollContext);
   if (updated.resolvedAt !== undefined) {
     const { resolvedAt: _, outcome: _outcome, ...open } = updated;
-    return { ...open, reopenedAt: turn.takenAt, seenBy: turn.seenBy };
+    return { ...open, reopenedAt: pollContext.takenAt, seenBy: pollContext.seenBy };
   }
-  const seen = withoutMissed(updated, turn);
-  return seen.seenBy.includes(turn.feed) ? seen : { ...seen, seenBy: [...seen.seenBy, turn.feed] };
+  const seen = withoutMissed(updated, pollContext);
+  return seen.seenBy.includes(pollContext.feed)
+    ? seen
+    : { ...seen, seenBy: [...seen.seenBy, pollContext.feed] };
 }
 
 /**
@@ -95,9 +97,9 @@ export function onSeen(
 export function onMissing(
   before: TrackedFinding,
   outcome: FindingOutcome,
-  turn: PollContext,
+  pollContext: PollContext,
 ): TrackedFinding {
-  const { feed, takenAt, resolveAfter } = turn;
+  const { feed, takenAt, resolveAfter } = pollContext;
   const missed = before.missed?.[feed];
   const last = missed?.at ?? before.reopenedAt ?? before.since;
   if (!before.seenBy.includes(feed) || takenAt <= last) return before;
@@ -105,7 +107,7 @@ export function onMissing(
   if (polls < resolveAfter)
     return { ...before, missed: { ...before.missed, [feed]: { polls, at: takenAt } } };
   const others = before.seenBy.filter((each) => each !== feed);
-  const over = withoutMissed(before, turn);
+  const over = withoutMissed(before, pollContext);
   return { ...over, seenBy: others, ...(others.length === 0 && { resolvedAt: takenAt, outcome }) };
 }
 
@@ -127,20 +129,20 @@ function isOver({ resolvedAt, outcome }: TrackedFinding, { takenAt, reopenMs }: 
 }
 
 function opened(
-  { finding, kind, term, counted }: MatchedFinding,
-  turn: PollContext,
+  { finding, kind, compiledRule, counted }: MatchedFinding,
+  pollContext: PollContext,
   earliest: number,
 ): TrackedFinding {
-  const since = turn.takenAt;
-  const start = startOf(finding, term, since, earliest);
-  const alike = turn.opened.get(finding.id) ?? [];
+  const since = pollContext.takenAt;
+  const start = startOf(finding, compiledRule, since, earliest);
+  const alike = pollContext.opened.get(finding.id) ?? [];
   const same = alike.find(
     ({ tracked, lastDay }) =>
-      tracked.rule === term.key &&
+      tracked.rule === compiledRule.key &&
       tracked.kind === kind &&
       (tracked.start ?? since) === start &&
       (tracked.counted ?? false) === counted &&
-      lastDay === term.lastDay,
+      lastDay === compiledRule.lastDay,
   );
   if (same !== undefined) return same.tracked;
   const tracked: TrackedFinding = {
@@ -148,12 +150,13 @@ function opened(
     kind,
     since,
     ...(start !== since && { start }),
-    rule: term.key,
-    due: turn.dueOf(start, term),
-    seenBy: turn.seenBy,
+    rule: compiledRule.key,
+    due: pollContext.dueOf(start, compiledRule),
+    seenBy: pollContext.seenBy,
     ...(counted && { counted }),
   };
-  if (alike.length < MAX_SHARED) turn.opened.set(finding.id, [...alike, { tracked, lastDay: term.lastDay }]);
+  if (alike.length < MAX_SHARED)
+    pollContext.opened.set(finding.id, [...alike, { tracked, lastDay: compiledRule.lastDay }]);
   return tracked;
 }
 
@@ -174,15 +177,19 @@ function startOf(
  * Applies a changed rule. A longer grace period counts from the start that the rule sets. A shorter one counts from
  * now, so that nothing becomes due in the past: the poll of a file may be days older than the change of risk.
  */
-function withRule(before: TrackedFinding, { kind, term }: MatchedFinding, turn: PollContext): TrackedFinding {
-  if (before.rule === term.key) return before.kind === kind ? before : { ...before, kind };
-  const start = term.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
-  const more = turn.dueOf(start, term);
-  if (more >= before.due) return { ...before, kind, rule: term.key, due: more };
-  const now = toIsoSeconds(turn.now);
-  const less = turn.dueOf(now, term);
-  if (less >= before.due) return { ...before, kind, rule: term.key };
-  return { ...before, kind, rule: term.key, due: less, worseAt: now };
+function withRule(
+  before: TrackedFinding,
+  { kind, compiledRule }: MatchedFinding,
+  pollContext: PollContext,
+): TrackedFinding {
+  if (before.rule === compiledRule.key) return before.kind === kind ? before : { ...before, kind };
+  const start = compiledRule.clockStart === 'advisory' ? (before.start ?? before.since) : before.since;
+  const more = pollContext.dueOf(start, compiledRule);
+  if (more >= before.due) return { ...before, kind, rule: compiledRule.key, due: more };
+  const now = toIsoSeconds(pollContext.now);
+  const less = pollContext.dueOf(now, compiledRule);
+  if (less >= before.due) return { ...before, kind, rule: compiledRule.key };
+  return { ...before, kind, rule: compiledRule.key, due: less, worseAt: now };
 }
 
 /** Returns the finding itself if the feed has not missed it. */

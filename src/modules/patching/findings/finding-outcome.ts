@@ -1,4 +1,4 @@
-/** The evidence that closes a finding: what it means that a poll does not show it. */
+/** Decides whether a finding that is missing from a poll can be closed, and with which outcome. */
 
 import type { ReportedHost } from '../feeds/patch-feed.ts';
 import type { FeedTraits, PatchEvidence } from '../feeds/read-poll.ts';

@@ -1,4 +1,4 @@
-/** Test for kernel packages, whose updates take effect only after a reboot. */
+/** Recognizes kernel packages, whose updates take effect only after a reboot. */
 
 const KERNEL = /^(?:kernel|linux)(?:$|[-_\d])/i;
 /** Named like the kernel, but programs, headers or documents. */

@@ -21,8 +21,8 @@ interface Problem {
 }
 
 /**
- * The first match applies. No command names a package: package names come from the machine, and a stranger must not
- * write commands for our readers.
+ * The first match applies. No command names a package: package names come from the machine, and untrusted text must
+ * never end up in a command.
  */
 const UPDATE_COMMANDS: readonly (readonly [os: RegExp, command: string])[] = [
   [/debian|ubuntu|raspbian|linux ?mint|devuan|kali/i, 'sudo apt update && sudo apt upgrade'],

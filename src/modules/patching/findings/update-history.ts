@@ -9,7 +9,7 @@ import type { ExemptNames } from '../policy/exemptions.ts';
 import type { FindingOutcome, ServerHistory, TrackedFinding } from './finding-history.ts';
 import { type MatchedFinding, onMissing, onSeen, type PollContext } from './finding-lifecycle.ts';
 
-/** How long resolved findings are kept, so that their owners can be told. */
+/** How long resolved findings are kept, so that their owners can be notified. */
 const KEPT_MS = 7 * DAY_MS;
 
 /** What a poll says about one server. */
@@ -27,16 +27,16 @@ interface PolledServer {
 export function nextHistory(
   before: ServerHistory | undefined,
   seen: PolledServer,
-  turn: PollContext,
+  pollContext: PollContext,
 ): ServerHistory | undefined {
   const { cases: old = [], ...oldFacts } = before ?? {};
-  const cases = findingsAfter(withCanonicalIds(old), seen, turn);
+  const cases = findingsAfter(withCanonicalIds(old), seen, pollContext);
   const { evidence, exemptAs } = seen;
   const isOpen = cases.some(({ resolvedAt }) => resolvedAt === undefined);
-  const name = evidence.host?.hostname?.toLowerCase() ?? before?.listedAs?.[turn.feed];
-  const silentSince = silenceAfter(before?.silentSince, evidence, turn);
-  const listedAs = isOpen ? withFeed(before?.listedAs, turn.feed, name) : undefined;
-  const superseded = withFeed(before?.superseded, turn.feed, evidence.superseded);
+  const name = evidence.host?.hostname?.toLowerCase() ?? before?.listedAs?.[pollContext.feed];
+  const silentSince = silenceAfter(before?.silentSince, evidence, pollContext);
+  const listedAs = isOpen ? withFeed(before?.listedAs, pollContext.feed, name) : undefined;
+  const superseded = withFeed(before?.superseded, pollContext.feed, evidence.superseded);
   if (cases.length === 0 && silentSince === undefined && superseded === undefined) return undefined;
   const facts = {
     ...(silentSince && { silentSince }),
@@ -58,22 +58,23 @@ function withCanonicalIds(cases: readonly TrackedFinding[]): readonly TrackedFin
 function findingsAfter(
   old: readonly TrackedFinding[],
   { server, shown, outcomeOf }: PolledServer,
-  turn: PollContext,
+  pollContext: PollContext,
 ): TrackedFinding[] {
   const bornAt = Date.parse(server.createdAt);
-  const earliest = Number.isNaN(bornAt) ? 0 : bornAt + turn.minAgeMs;
+  const earliest = Number.isNaN(bornAt) ? 0 : bornAt + pollContext.minAgeMs;
   const kept = old.map((known) => {
     const again = shown.get(known.id);
-    if (again !== undefined) return onSeen(known, again, turn, earliest);
+    if (again !== undefined) return onSeen(known, again, pollContext, earliest);
     if (known.resolvedAt !== undefined) return known;
     const outcome = outcomeOf(known);
-    return outcome === undefined ? known : onMissing(known, outcome, turn);
+    return outcome === undefined ? known : onMissing(known, outcome, pollContext);
   });
   const fresh: TrackedFinding[] = [];
   for (const each of shown.values())
-    if (!old.some(({ id }) => id === each.finding.id)) fresh.push(onSeen(undefined, each, turn, earliest));
+    if (!old.some(({ id }) => id === each.finding.id))
+      fresh.push(onSeen(undefined, each, pollContext, earliest));
   const all = fresh.length === 0 ? kept : [...kept, ...fresh].toSorted((a, b) => compareText(a.id, b.id));
-  return all.filter((each) => !isForgotten(each, turn));
+  return all.filter((each) => !isForgotten(each, pollContext));
 }
 
 function isForgotten({ resolvedAt }: TrackedFinding, { now, reopenMs }: PollContext): boolean {

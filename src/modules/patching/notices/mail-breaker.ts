@@ -39,7 +39,7 @@ export function openMailBreaker(
 ): Breaker | undefined {
   if (breaker?.state === 'open') return breaker;
   const begun = new Date(now.getTime() - days * DAY_MS).toISOString();
-  // Bounces from before a person closed the breaker no longer count.
+  // Bounces from before an operator closed the breaker no longer count.
   const from = breaker !== undefined && breaker.since > begun ? breaker.since : begun;
   const isOurs = ({ mail = '', at }: { mail?: string | undefined; at: string }) =>
     mail.startsWith(MESSAGE_ID_PREFIX) && at > from;

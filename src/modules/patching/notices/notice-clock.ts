@@ -23,13 +23,13 @@ export interface NoticeClock {
   /** `20261127`: the current day in the policy's time zone. Nobody gets two notices of one kind in a day. */
   readonly period: string;
   readonly zone: string;
-  /** The record of a finding that is told now; `first`: when it was first told, if earlier; `since`: see `askedSince`. */
+  /** The record of a finding that is notified now; `first`: its first notification, if earlier; `since`: see `askedSince`. */
   readonly notifiedNow: (first?: string, since?: string) => ToldTimes;
   /**
-   * The deadline for an owner who was told then: the due date, or the end of the next working day if that had passed.
+   * The deadline for an owner who was notified at that time: the due date, or the end of the next working day if that had passed.
    */
   readonly askedBy: (due: string, told: string) => string;
-  /** When an escalation step takes effect for a finding that was first told then. */
+  /** When an escalation step takes effect for a finding whose first notice was sent at that time. */
   readonly stepAt: (at: string, due: string, told: string) => number;
   /** When the next reminder is due; undefined for never. */
   readonly remindAt: (remind: string, told: string) => number | undefined;

@@ -22,12 +22,12 @@ import type { Hold, NoticeDecision, PatchNotice } from './notice-types.ts';
 type HoldDecision = { readonly hold: Hold; readonly why: string; readonly until?: Date };
 
 /** The most urgent first. Owners who already had a mail today do not count towards the daily limit. */
-export function decideOn(drafts: readonly Draft[], turn: DraftContext): NoticeDecision[] {
-  const { log, clock, maxOwnersPerDay } = turn;
+export function decideOn(drafts: readonly Draft[], context: DraftContext): NoticeDecision[] {
+  const { log, clock, maxOwnersPerDay } = context;
   let left = maxOwnersPerDay - writtenToday(log.entries(), clock);
   return drafts.toSorted(byUrgency).map((draft) => {
     const { key, to, next } = draft;
-    const decided = kindFor(draft, turn);
+    const decided = kindFor(draft, context);
     const countsToday = !isContactRow(key) && sentToday(draft, clock).length === 0;
     const rest = { key, to, ...(next && { next }) };
     // The stored row is needed again once the relay accepts the notice.
@@ -39,16 +39,21 @@ export function decideOn(drafts: readonly Draft[], turn: DraftContext): NoticeDe
     }
     if (countsToday) left -= 1;
     const send = noticeOf(draft, decided.kind, clock);
-    return { ...rest, send, why: decided.why, ...rowOf(draft, afterwards(draft.row, send, clock), clock) };
+    return {
+      ...rest,
+      send,
+      why: decided.why,
+      ...rowOf(draft, rowAfterNotice(draft.row, send, clock), clock),
+    };
   });
 }
 
 function kindFor(
   draft: Draft,
-  turn: DraftContext,
+  context: DraftContext,
 ): HoldDecision | { readonly kind: NoticeKind; readonly why: string } {
-  const { clock, broken, unreachable } = turn;
-  const latest = turn.undelivered?.get(draft.key);
+  const { clock, broken, unreachable } = context;
+  const latest = context.undelivered?.get(draft.key);
   // A second notice on the same day would have the same id, and the outbox would drop it.
   if (latest?.isWaiting || latest?.period === clock.period) return { hold: 'undelivered', why: latest.why };
   if (draft.news.length === 0) return draft.idle;
@@ -58,7 +63,7 @@ function kindFor(
   if (broken !== undefined) return { hold: 'broken', why: broken };
   const critical = draft.news.filter((one) => one.critical);
   const sent = sentToday(draft, clock);
-  const kind = sent.length === 0 ? heaviest(draft.news) : extraKind(critical, sent, turn);
+  const kind = sent.length === 0 ? mostImportantKind(draft.news) : extraKind(critical, sent, context);
   if (kind === undefined) return { hold: 'sent', why: 'a notice was already sent today' };
   const closed = clock.closed(critical.length > 0 ? 'critical' : 'usual');
   return closed ?? { kind, why: formatNews(draft.news) };
@@ -71,11 +76,11 @@ function extraKind(
   { policy }: DraftContext,
 ): NoticeKind | undefined {
   if (critical.length === 0 || !policy.digest.criticalImmediately) return undefined;
-  const own = heaviest(critical);
+  const own = mostImportantKind(critical);
   return own === 'contact' ? undefined : [own, 'worse' as const].find((kind) => !sent.includes(kind));
 }
 
-function heaviest(news: readonly NoticeReason[]): NoticeKind {
+function mostImportantKind(news: readonly NoticeReason[]): NoticeKind {
   return NOTICE_KINDS.find((kind) => news.some((one) => one.kind === kind))!;
 }
 
@@ -87,9 +92,9 @@ function writtenToday(rows: Iterable<readonly [string, NoticeRow]>, clock: Notic
   return [...rows].filter(([key, row]) => !isContactRow(key) && sentToday({ row }, clock).length > 0).length;
 }
 
-/** `CVE-2026-1234 on web-1 was not told before, and 2 more findings` */
+/** `CVE-2026-1234 on web-1 is new, and 2 more findings` */
 function formatNews(news: readonly NoticeReason[]): string {
-  const kind = heaviest(news);
+  const kind = mostImportantKind(news);
   const { finding, server, why } = news.find((one) => one.kind === kind)!;
   const first = `${plainName(finding)} on ${plainName(server)} ${why}`;
   return news.length === 1
@@ -102,8 +107,8 @@ function noticeOf({ to, row, servers }: Draft, kind: NoticeKind, { period }: Not
   return { id: noticeId(to, kind, period), thread, kind, period, to, servers };
 }
 
-/** The row after the notice: open findings count as told now, resolved ones are dropped. */
-function afterwards(
+/** The row after the notice: open findings count as notified now, resolved ones are dropped. */
+function rowAfterNotice(
   row: NoticeRow,
   { id, kind, servers }: PatchNotice,
   { period, notifiedNow }: NoticeClock,

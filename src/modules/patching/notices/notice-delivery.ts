@@ -1,4 +1,4 @@
-/** Corrects the log of notices by what became of the mails: a reader counts as told once the relay has accepted the mail. */
+/** Applies delivery results to the notice log. A recipient counts as notified once the relay has accepted the mail. */
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { MailReceipt } from '../../../core/engine/job.ts';
 import { toIsoSeconds } from '../findings/finding-lifecycle.ts';
@@ -24,7 +24,7 @@ const LONGEST_WAIT_MS = 7 * DAY_MS;
 /** A mail that is accepted within this time counts from when it was written, as the dates in it do. */
 const USUAL_DELAY_MS = HOUR_MS;
 
-/** Applying it to its own result changes nothing. Notices of earlier releases have no receipt, and count as told. */
+/** Applying it to its own result changes nothing. Notices of earlier releases have no receipt, and count as notified. */
 export function afterDelivery(
   stored: NoticeLog,
   receipts: ReadonlyMap<string, MailReceipt>,
@@ -62,7 +62,7 @@ function acceptedLate(row: NoticeRow, postedAt: string, acceptedAt: string): Not
   }));
 }
 
-/** Findings that only this notice named were never told. Of the others, only the first notice is certain. */
+/** Findings that only this notice named count as never notified. Of the others, only the first notice is certain. */
 function withoutNotice(row: NoticeRow, postedAt: string): NoticeRow {
   const earlier = keptOf(row, (server, finding) => toldTimesOf(row, server, finding)?.first !== postedAt);
   return withTimes(earlier, (told) => {

@@ -1,4 +1,4 @@
-/** Drafts the notice to an owner: the servers and findings it lists, and which of them are news. */
+/** Drafts the notice to an owner: which servers and findings it lists, and what has changed since the last notice. */
 
 import { formatCount } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
@@ -50,14 +50,14 @@ export interface Draft {
 }
 
 /** `owned`: all servers of one owner. */
-export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn: DraftContext): Draft {
-  const before = turn.log.get(key);
-  const row = keptOf(before ?? NO_ROW, stillThere(owned, turn));
-  const within = owned.filter(({ server }) => turn.pilot?.has(server.projectId) ?? true);
+export function ownerDraft(key: string, owned: readonly ServerWithOwner[], context: DraftContext): Draft {
+  const before = context.log.get(key);
+  const row = keptOf(before ?? NO_ROW, isStillTracked(owned, context));
+  const within = owned.filter(({ server }) => context.pilot?.has(server.projectId) ?? true);
   const isOpen = owned.some(({ evaluated }) =>
     evaluated.findings.some(({ standing }) => standing === 'open'),
   );
-  const { clock, policy } = turn;
+  const { clock, policy } = context;
   const triggers: NoticeTrigger[] = [];
   const news: NoticeReason[] = [];
   const servers = within.map((one): NoticeServer => {
@@ -70,12 +70,12 @@ export function ownerDraft(key: string, owned: readonly ServerWithOwner[], turn:
       triggers.push(trigger);
       if ('quiet' in trigger) {
         if (isNotifiable(finding) && trigger.quiet !== 'answered')
-          open.push(turn.claim(finding, told, undefined));
+          open.push(context.claim(finding, told, undefined));
         continue;
       }
       const { news: kind, why } = trigger;
       if (kind === 'resolved') resolved.push(finding);
-      else open.push(turn.claim(finding, told, kind));
+      else open.push(context.claim(finding, told, kind));
       // While anything is open, resolved findings do not cause a mail; the next one lists them.
       if (kind === 'resolved' && isOpen) continue;
       const critical = finding.rule?.critical === true && kind !== 'resolved';
@@ -113,7 +113,7 @@ export function dueOf({ open: [first] }: NoticeServer): string {
 }
 
 /** Tells whether a row entry is still needed: the owner has the server, and the finding is stored. */
-function stillThere(owned: readonly ServerWithOwner[], { partial }: NoticeRound) {
+function isStillTracked(owned: readonly ServerWithOwner[], { partial }: NoticeRound) {
   const known = new Map(owned.map(({ evaluated }) => [evaluated.id, evaluated]));
   return (server: string, id: string): boolean => {
     const evaluated = known.get(server);
@@ -122,7 +122,7 @@ function stillThere(owned: readonly ServerWithOwner[], { partial }: NoticeRound)
   };
 }
 
-/** Returns `claimed` with a cache, so that equal findings of many servers share one object. */
+/** Returns `noticeFindingFor` with a cache, so that equal findings of many servers share one object. */
 export function cachedNoticeFinding(clock: NoticeClock) {
   const known = new Map<EvaluatedFinding, NoticeFinding[]>();
   return (
@@ -140,7 +140,7 @@ export function cachedNoticeFinding(clock: NoticeClock) {
   };
 }
 
-/** `told`: when its owner was told; undefined: told now. */
+/** `told`: when its owner was notified; undefined means now. */
 export function noticeFindingFor(
   finding: EvaluatedFinding,
   told: ToldTimes | undefined,

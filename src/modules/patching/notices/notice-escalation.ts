@@ -1,4 +1,4 @@
-/** Escalates findings whose owners were told to project contacts and operators. */
+/** Escalates findings to project contacts and operators after their owners have been notified. */
 
 import type { Owner } from '../../openstack/fleet/cloud.ts';
 import { mailKey } from '../../openstack/fleet/owners.ts';
@@ -36,18 +36,18 @@ interface EscalatedFinding extends NoticeFinding {
 }
 
 /** Notices to project contacts that contain something new. */
-export function contactDrafts(rowOf: RowOf, turn: DraftContext): Draft[] {
-  const steps = turn.policy.escalation.filter(({ to }) => to.includes('projectContacts'));
+export function contactDrafts(rowOf: RowOf, context: DraftContext): Draft[] {
+  const steps = context.policy.escalation.filter(({ to }) => to.includes('projectContacts'));
   const readers = new Map<
     string,
     { to: Owner; reached: (readonly [ServerWithOwner, EscalatedFinding[]])[] }
   >();
-  for (const owned of turn.owned) {
-    const to = turn.contacts[owned.server.projectId];
+  for (const owned of context.owned) {
+    const to = context.contacts[owned.server.projectId];
     if (to === undefined || mailKey(to.email) === mailKey(owned.owner.email)) continue;
     // A reply pauses the escalation to contacts, but never that to operators.
-    const reached = reachedOf(owned, steps, { rowOf, turn }).filter(
-      ({ finding }) => answeredUntil(finding, owned) <= turn.now.getTime(),
+    const reached = reachedOf(owned, steps, { rowOf, context }).filter(
+      ({ finding }) => answeredUntil(finding, owned) <= context.now.getTime(),
     );
     if (reached.length === 0) continue;
     const reader = readers.get(contactRow(to)) ?? { to, reached: [] };
@@ -55,7 +55,7 @@ export function contactDrafts(rowOf: RowOf, turn: DraftContext): Draft[] {
     reader.reached.push([owned, reached]);
   }
   return [...readers]
-    .map(([key, { to, reached }]) => contactDraft(key, to, reached, turn))
+    .map(([key, { to, reached }]) => contactDraft(key, to, reached, context))
     .filter(({ news }) => news.length > 0);
 }
 
@@ -63,10 +63,10 @@ function contactDraft(
   key: string,
   to: Owner,
   reached: readonly (readonly [ServerWithOwner, EscalatedFinding[]])[],
-  turn: DraftContext,
+  context: DraftContext,
 ): Draft {
-  const before = turn.log.get(key);
-  const row = contactRowNow(before ?? NO_ROW, turn);
+  const before = context.log.get(key);
+  const row = contactRowNow(before ?? NO_ROW, context);
   const news = reached.flatMap(([{ server }, findings]) =>
     findings.flatMap(({ finding, last }): NoticeReason[] => {
       const told = toldTimesOf(row, server.id, finding.id);
@@ -86,10 +86,10 @@ function contactDraft(
 export function escalatedTo(
   operators: readonly EscalationStep[],
   rowOf: RowOf,
-  turn: DraftContext,
+  context: DraftContext,
 ): Escalated[] {
-  return turn.owned.flatMap((owned): Escalated[] => {
-    const findings = reachedOf(owned, operators, { rowOf, turn });
+  return context.owned.flatMap((owned): Escalated[] => {
+    const findings = reachedOf(owned, operators, { rowOf, context });
     if (findings.length === 0) return [];
     const since = Math.min(...findings.map((one) => one.since));
     const propose = [
@@ -99,15 +99,15 @@ export function escalatedTo(
   });
 }
 
-/** Findings that the owner was told about and that have reached one of the steps. */
+/** Findings that the owner was notified of and that have reached one of the steps. */
 function reachedOf(
   { server, evaluated, owner }: ServerWithOwner,
   steps: readonly EscalationStep[],
-  { rowOf, turn }: { rowOf: RowOf; turn: DraftContext },
+  { rowOf, context }: { rowOf: RowOf; context: DraftContext },
 ): EscalatedFinding[] {
-  if (steps.length === 0 || turn.pilot?.has(server.projectId) === false) return [];
+  if (steps.length === 0 || context.pilot?.has(server.projectId) === false) return [];
   const row = rowOf(ownerRow(owner));
-  const { clock } = turn;
+  const { clock } = context;
   const found: EscalatedFinding[] = [];
   for (const finding of evaluated.findings) {
     const told = toldTimesOf(row, server.id, finding.id);

@@ -1,4 +1,4 @@
-/** The stored log of notices per reader, which prevents sending one twice. */
+/** The stored log of notices for each recipient. It prevents a notice from being sent twice. */
 
 import { interner } from '../../../common/intern.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
@@ -9,11 +9,11 @@ import type { EvaluatedFinding } from '../findings/finding-history.ts';
 export const NOTICE_KINDS = ['escalated', 'worse', 'first', 'reminder', 'resolved', 'contact'] as const;
 export type NoticeKind = (typeof NOTICE_KINDS)[number];
 
-/** When a finding was first and last told to a reader, ISO 8601 in UTC. */
+/** When a recipient was first and last notified of a finding, ISO 8601 in UTC. */
 export type ToldTimes = {
   readonly first: string;
   readonly at: string;
-  /** When its owner was told of a shortened due date, if that had already passed. */
+  /** When its owner was notified of a shortened due date, if that had already passed. */
   readonly again?: string;
 };
 
@@ -88,7 +88,7 @@ export function isSpent({ sent, told }: NoticeRow, period: string): boolean {
 
 /**
  * The notice that an owner's deadline and its escalation count from: the first, unless the due date was shortened and
- * passed before the owner was told. `now` if that notice is still to be sent.
+ * passed before the owner was notified. `now` if that notice is still to be sent.
  */
 export function askedSince(
   told: ToldTimes | undefined,

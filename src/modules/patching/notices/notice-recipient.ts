@@ -1,4 +1,4 @@
-/** Finds who is notified about a server, or why nobody can be. */
+/** Finds the recipient of notices about a server, or the reason why there is no recipient. */
 
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 import { isAddress, mailKey } from '../../openstack/fleet/owners.ts';
@@ -7,7 +7,7 @@ import type { Policy } from '../policy/policy.ts';
 
 export type Recipient =
   | { readonly owner: Owner }
-  /** Why not; completes "operators are told, because …". */
+  /** Why not; completes "operators are notified, because …". */
   | { readonly nobody: string };
 
 export interface RecipientData {

@@ -1,4 +1,4 @@
-/** Decides whether a finding gives reason for a notice now, why not, and when it will. */
+/** Decides whether a finding triggers a notice now and, if not, when it will. */
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import type { EscalationStep } from '../policy/policy.ts';
 import type { NoticeClock } from './notice-clock.ts';
@@ -21,7 +21,7 @@ export function isNotifiable({ standing, shown, rule }: EvaluatedFinding): boole
   return standing === 'open' && shown !== undefined && rule !== undefined;
 }
 
-/** `told`: when its owner was told; undefined for never. `answeredUntil`: the end of a pause after a reply. */
+/** `told`: when its owner was notified; undefined for never. `answeredUntil`: the end of a pause after a reply. */
 export function triggerOf(
   finding: EvaluatedFinding,
   told: ToldTimes | undefined,
@@ -75,7 +75,7 @@ function quiet(why: 'grace' | 'answered', now: number, moments: readonly NextEve
   return next ? { quiet: why, next } : { quiet: why };
 }
 
-/** The step took effect after the owner was last told. */
+/** The step took effect after the owner was last notified. */
 function isNew(
   { at }: EscalationStep,
   finding: EvaluatedFinding,

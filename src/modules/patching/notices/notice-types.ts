@@ -44,13 +44,13 @@ export interface NoticeRound {
 export interface NoticeServer extends ServerWithOwner {
   /** Open findings, the earliest due date first. */
   readonly open: readonly NoticeFinding[];
-  /** Findings that were told and are resolved. */
+  /** Resolved findings that the owner had been notified of. */
   readonly resolved: readonly EvaluatedFinding[];
 }
 
 export interface NoticeFinding {
   readonly finding: EvaluatedFinding;
-  /** The deadline for its owner: the due date, or later if that had passed when the owner was first told. */
+  /** The deadline for its owner: the due date, or later if that had passed when the owner was first notified. */
   readonly askedBy: string;
   /** See `askedSince`. */
   readonly toldAt: string;
@@ -74,7 +74,7 @@ export interface PatchNotice {
 }
 
 /**
- * `nothing`: nothing is open · `grace`: told, and no reminder is due yet · `exempt` · `not shown`: the latest poll
+ * `nothing`: nothing is open · `grace`: notified, and no reminder is due yet · `exempt` · `not shown`: the latest poll
  * does not show the findings · `pilot`: outside the projects that get mail · `sent`: there was a mail today ·
  * `digest`, `quiet hours`: not at this hour · `bounced`: mail does not arrive · `too many`: the daily limit is
  * reached, and others are more urgent · `broken`: no mails are sent at all · `answered`: the owner has replied ·
@@ -110,7 +110,7 @@ export type NoticeDecision = {
   readonly row?: NoticeRow | null;
 } & ({ readonly send: PatchNotice } | { readonly hold: Hold; readonly until?: Date });
 
-/** A server for operators to look at: its owner was told, and the findings are still open. */
+/** A server for operators to look at: its owner was notified, and the findings are still open. */
 export interface Escalated {
   readonly owned: ServerWithOwner;
   readonly findings: readonly NoticeFinding[];

@@ -7,7 +7,7 @@ import { contactDrafts, contactRowNow, escalatedTo } from './notice-escalation.t
 import { isContactRow, isSpent, keptOf, NO_ROW, type NoticeRow, ownerRow } from './notice-log.ts';
 import type { NoticeRound, PatchNotices } from './notice-types.ts';
 
-/** Owners drafted before control is given back. */
+/** Owners drafted before yielding to the event loop. */
 const BATCH_SIZE = 100;
 
 /**
@@ -22,7 +22,7 @@ export function decideNotices(round: NoticeRound): PatchNotices {
 export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<PatchNotices> {
   const { log, owned, policy } = round;
   const clock = noticeClock(policy, round.zone, round.now);
-  const turn: DraftContext = {
+  const context: DraftContext = {
     ...round,
     clock,
     claim: cachedNoticeFinding(clock),
@@ -32,32 +32,37 @@ export function* decideNoticesCooperatively(round: NoticeRound): Cooperative<Pat
   const drafts: Draft[] = [];
   for (const [key, servers] of byOwner) {
     if (drafts.length % BATCH_SIZE === 0) yield;
-    drafts.push(ownerDraft(key, servers, turn));
+    drafts.push(ownerDraft(key, servers, context));
   }
-  const owners = decideOn(drafts, turn);
+  const owners = decideOn(drafts, context);
   yield;
   const rows = new Map(owners.map(({ key, row }) => [key, row]));
   const rowOf = (key: string): NoticeRow => {
     const row = rows.get(key);
     return (row === undefined ? log.get(key) : row) ?? NO_ROW;
   };
-  const contacts = decideOn(contactDrafts(rowOf, turn), turn);
+  const contacts = decideOn(contactDrafts(rowOf, context), context);
   yield;
   const operators = policy.escalation.filter(({ to, propose }) => to.includes('operators') || propose);
   return {
     owners,
     contacts,
-    operators: escalatedTo(operators, rowOf, turn),
-    spent: spentRows(turn, new Set([...owners, ...contacts].map(({ key }) => key))),
+    operators: escalatedTo(operators, rowOf, context),
+    spent: spentRows(context, new Set([...owners, ...contacts].map(({ key }) => key))),
   };
 }
 
-function spentRows(turn: DraftContext, decided: ReadonlySet<string>): ReadonlyMap<string, NoticeRow | null> {
+function spentRows(
+  context: DraftContext,
+  decided: ReadonlySet<string>,
+): ReadonlyMap<string, NoticeRow | null> {
   const spent = new Map<string, NoticeRow | null>();
-  for (const [key, row] of turn.log) {
+  for (const [key, row] of context.log) {
     if (decided.has(key)) continue;
-    const kept = isContactRow(key) ? contactRowNow(row, turn) : keptOf(row, () => turn.partial === true);
-    if (isSpent(kept, turn.clock.period)) spent.set(key, null);
+    const kept = isContactRow(key)
+      ? contactRowNow(row, context)
+      : keptOf(row, () => context.partial === true);
+    if (isSpent(kept, context.clock.period)) spent.set(key, null);
     else if (kept !== row) spent.set(key, kept);
   }
   return spent;

@@ -22,7 +22,7 @@ const FindingFacts = z.strictObject({
   since: Instant,
   due: Instant,
   overdue: z.boolean(),
-  /** The deadline for its owner: later than `due` if that had passed when the owner was first told. */
+  /** The deadline for its owner: later than `due` if that had passed when the owner was first notified. */
   askedBy: Instant,
   news: z.enum(['first', 'worse', 'escalated', 'reminder', 'resolved', '']),
   /** It is in the list of known exploited vulnerabilities. */
@@ -88,7 +88,7 @@ const NoticeFacts = z.strictObject({
   grouped: z
     .strictObject({ groups: z.array(GroupFacts), others: z.array(z.string()), unnamed: z.int() })
     .optional(),
-  /** Findings that were told and are closed: one entry for each server and outcome. */
+  /** Closed findings that the owner had been notified of: one entry for each server and outcome. */
   resolved: z.array(
     z.strictObject({
       id: z.string(),

@@ -1,4 +1,4 @@
-/** Converts a notice to template data. Names that strangers chose are reduced to one line, and lists are limited. */
+/** Converts a notice to template data. Untrusted names are reduced to one line, and long lists are truncated. */
 
 import { memoize } from '../../../common/memoize.ts';
 import { plainName } from '../../../common/names.ts';

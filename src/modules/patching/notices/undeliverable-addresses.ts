@@ -1,4 +1,4 @@
-/** Marks of mail addresses with delivery problems, derived from refusals, bounces and complaints. */
+/** The delivery state of mail addresses, derived from rejections, bounces and spam complaints. */
 
 import { z } from 'zod';
 import { type RecordOf, Timestamp } from '../../../common/record-type.ts';
@@ -10,7 +10,7 @@ export const ADDRESSES = 'addresses';
 export const DeliveryProblemSchema = z.object({
   /**
    * `doubtful`: a mail was rejected, but not because of the address. `complained`: a reader reported a mail as
-   * unwanted. `clear`: a person has cleared the address.
+   * unwanted. `clear`: an operator has cleared the address.
    */
   state: z
     .enum(['bounced', 'complained', 'doubtful', 'clear'])
@@ -49,10 +49,10 @@ export function addressKey(address: string): string {
 
 /** The new row after a problem; undefined if it changes nothing. */
 export function markAfter(
-  sighting: AddressProblem,
+  problem: AddressProblem,
   known: DeliveryProblem | undefined,
 ): DeliveryProblem | undefined {
-  const { address: _, at, ...seen } = sighting;
+  const { address: _, at, ...seen } = problem;
   if (known !== undefined && WORSE[seen.state] <= WORSE[known.state]) return undefined;
   if (known?.state === 'clear' && at <= known.since) return undefined;
   return { ...seen, since: at };

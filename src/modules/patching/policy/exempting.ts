@@ -1,4 +1,4 @@
-/** Parses what a person names to exempt it from the patch policy, and the rows of such exemptions. */
+/** Parses the arguments of `nightshift exempt`, and defines how these exemptions are stored. */
 
 import { formatList } from '../../../common/format.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
@@ -7,14 +7,14 @@ import type { Exemption } from './exemptions.ts';
 /** Everything given has to match. */
 export type ExemptSubject = Pick<Exemption, 'server' | 'project' | 'image' | 'cve'>;
 
-/** A server with findings, which a person may refer to by name. */
+/** A server with findings, which an operator may refer to by name. */
 export interface Nameable {
   readonly id: string;
   readonly name: string;
   readonly projectId: string;
 }
 
-/** An exemption that a person made, and how it was ended early. */
+/** An exemption that an operator created, and how it was ended early. */
 export type ExemptionRow = {
   readonly exemption: Exemption;
   /** ISO 8601 in UTC. */

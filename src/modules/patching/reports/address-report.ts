@@ -1,4 +1,4 @@
-/** Marks mail addresses as undeliverable from refusals and bounces, and formats what operators read about it. */
+/** Marks mail addresses as undeliverable after rejections and bounces, and formats the report for operators. */
 
 import { formatCount, formatDay, formatInstant } from '../../../common/format.ts';
 import { classifyStatus } from '../../../core/mail/smtp-status.ts';
@@ -42,13 +42,13 @@ export function problemsFromRefusals(refusals: Iterable<RefusedAddress>): readon
 
 /** Changed rows by `addressKey`, in order of appearance; `known` holds the existing ones. */
 export function newMarks(
-  sightings: readonly AddressProblem[],
+  problems: readonly AddressProblem[],
   known: ReadonlyMap<string, DeliveryProblem>,
 ): readonly MarkedAddress[] {
   const marked = new Map<string, MarkedAddress>();
-  for (const sighting of sightings) {
-    const address = addressKey(sighting.address);
-    const mark = markAfter(sighting, marked.get(address) ?? known.get(address));
+  for (const problem of problems) {
+    const address = addressKey(problem.address);
+    const mark = markAfter(problem, marked.get(address) ?? known.get(address));
     if (mark !== undefined) marked.set(address, { address, ...mark });
   }
   return [...marked.values()];
@@ -62,14 +62,14 @@ export function countIgnored(readings: readonly BounceReading[]): Readonly<Recor
   );
 }
 
-export function mergeMarkingResults(lessons: readonly MarkingResult[]): MarkingResult {
+export function mergeMarkingResults(results: readonly MarkingResult[]): MarkingResult {
   const ignored: Record<string, number> = {};
-  for (const [why, count] of lessons.flatMap((one) => Object.entries(one.ignored))) {
+  for (const [why, count] of results.flatMap((one) => Object.entries(one.ignored))) {
     ignored[why] = (ignored[why] ?? 0) + count;
   }
   return {
-    marked: lessons.flatMap(({ marked }) => marked),
-    mails: lessons.reduce((sum, { mails }) => sum + mails, 0),
+    marked: results.flatMap(({ marked }) => marked),
+    mails: results.reduce((sum, { mails }) => sum + mails, 0),
     ignored,
   };
 }
@@ -119,7 +119,7 @@ export function addressMail(
   };
 }
 
-/** A stranger may have chosen the address, and people paste commands, so only a plain one is filled in. */
+/** The address is untrusted, and operators paste this command, so only a plain address is filled in. */
 export function clearCommand(address: string): string {
   return /^\w[\w.+-]*@[\w.-]+$/.test(address)
     ? `nightshift address clear ${address} --reason '…'`

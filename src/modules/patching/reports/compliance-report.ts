@@ -22,7 +22,7 @@ export type ComplianceTrend = {
   readonly exempt: number;
 };
 
-/** What operators were last told about a feed. */
+/** The last report to operators about a feed. */
 export type ReportedPoll = {
   /** When the poll was taken, to the second. */
   readonly takenAt: string;
@@ -39,7 +39,7 @@ export interface ComplianceDay {
   /** Why the feed's data is incomplete, and what was left out. */
   readonly warnings: readonly string[];
   readonly riskWarnings?: readonly string[];
-  /** Why nothing counts as resolved although the list is complete, and what a person can do. */
+  /** Why nothing counts as resolved although the list is complete, and what an operator can do. */
   readonly doubted?: string;
   readonly counts: Counts;
   /** The trend of the last report; absent for the first. */
@@ -121,14 +121,14 @@ export type ComplianceReport = {
 export function describeCompliance(day: ComplianceDay): ComplianceReport {
   const { counts, before, zone, notices } = day;
   const { servers, states, overdue } = counts;
-  const stands = STATE_LABELS.flatMap(([state, words]) =>
+  const stateCounts = STATE_LABELS.flatMap(([state, words]) =>
     states[state] > 0 ? [`${states[state]} ${words}`] : [],
   );
   const needs = needsOf(day);
   return {
     day: formatDay(day.at, zone),
     asks: [`${overdue} overdue`, ...formatNeeds(day)].join(', '),
-    headline: `${formatCount(servers, 'server')}${stands.length === 0 ? '' : `: ${stands.join(', ')}`}. ${formatFindingCounts(counts)}`,
+    headline: `${formatCount(servers, 'server')}${stateCounts.length === 0 ? '' : `: ${stateCounts.join(', ')}`}. ${formatFindingCounts(counts)}`,
     lines: [
       ...(needs.length === 0 ? [] : ['Needs attention', ...needs.map((line) => `  ${line}`)]),
       `${before === undefined ? 'first report' : `since ${formatDay(new Date(before.at), zone)}`}  ${formatChange(counts, before)}`,
@@ -203,8 +203,8 @@ function needsOf(day: ComplianceDay): string[] {
       return `No owner can be notified about server ${server}: ${plainName(why, MAX_REASON_LENGTH)}. Set the server property ${OWNER_KEY} to the owner's mail address.`;
     }),
     ...listed(bounced, ({ address, why }) => {
-      const good = `When the address works again, run: ${clearCommand(address)}`;
-      return `Mail to ${plainName(address)} cannot be delivered: ${plainName(why, MAX_REASON_LENGTH)}. ${good}`;
+      const howToResume = `When the address works again, run: ${clearCommand(address)}`;
+      return `Mail to ${plainName(address)} cannot be delivered: ${plainName(why, MAX_REASON_LENGTH)}. ${howToResume}`;
     }),
     ...listed(
       undelivered,
@@ -227,13 +227,13 @@ function formatEscalated({ owned: { server, owner }, findings, propose }: Escala
     3,
   );
   const due = first === undefined ? '' : `, due ${formatInstant(new Date(first.finding.due), zone)}`;
-  const ideas = propose.map((one) => PROPOSAL_LABELS[one]);
-  const could =
-    ideas.length === 0
+  const proposals = propose.map((one) => PROPOSAL_LABELS[one]);
+  const nextStep =
+    proposals.length === 0
       ? `. Contact the owner, or grant more time: nightshift exempt ${asTyped([server.id])} --until 1w --reason '…'`
-      : `. You can ${ideas.join(' or ')}.`;
+      : `. You can ${proposals.join(' or ')}.`;
   const name = serverName({ id: server.id, name: plainName(server.name) });
-  return `Server ${name} (owner ${plainName(owner.email)}) still has ${names}${due}${could}`;
+  return `Server ${name} (owner ${plainName(owner.email)}) still has ${names}${due}${nextStep}`;
 }
 
 function formatChange(

@@ -1,4 +1,4 @@
-/** Explains an owner or a server to people who ask: findings, due dates, notices sent, and the next one. */
+/** Explains the patch status of an owner or a server: findings, due dates, past notices and the next notice. */
 
 import { formatCount, formatInstant } from '../../../common/format.ts';
 import { plainName, serverName } from '../../../common/names.ts';

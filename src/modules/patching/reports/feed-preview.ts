@@ -21,8 +21,8 @@ export interface FeedPreview {
 
 type Sheet = { readonly columns: readonly string[]; readonly rows: readonly (readonly string[])[] };
 
-const MOST_ROWS = 30;
-const MOST_TEXT = 500;
+const MAX_ROWS = 30;
+const MAX_TEXT = 500;
 
 /** The preview with all hosts and findings, for programs. */
 export function previewForPrograms({ layouts, hosts, skipped, faults, notes, matching }: FeedPreview) {
@@ -45,14 +45,14 @@ export function formatPreview(preview: FeedPreview): (string | Sheet)[] {
   const findings = hosts.flatMap((host) => host.findings);
   const noFix = findings.filter((finding) => finding.noFix).length;
   const list = (title: string, lines: readonly string[]) =>
-    lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${plainName(line, MOST_TEXT)}`)];
+    lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${plainName(line, MAX_TEXT)}`)];
   return [
     `Layout: ${layouts.join(', ')}`,
     `The file has ${formatCount(findings.length, 'finding')} on ${formatCount(hosts.length, 'host')}${findings.length === 0 ? '' : `: ${ratingsOf(findings)}`}.`,
     ...(noFix === 0 ? [] : [`No fix is available for ${noFix} of them.`]),
     formatMatching(matching),
     ...(hosts.length === 0 ? [] : ['', sheetOf(preview)]),
-    ...(hosts.length > MOST_ROWS ? [`and ${hosts.length - MOST_ROWS} more; add --json to see all`] : []),
+    ...(hosts.length > MAX_ROWS ? [`and ${hosts.length - MAX_ROWS} more; add --json to see all`] : []),
     ...list(
       'Rows that are not findings',
       [...skipped].map(([why, count]) => `${formatCount(count, 'row')}: ${why}`),
@@ -79,11 +79,11 @@ function sheetOf({ hosts, matching }: FeedPreview): Sheet {
     if ('why' in matching) return [];
     const [id, doubt] = [serverOf.get(host), doubts.get(hostName(host))];
     if (id !== undefined) return [plainName(matching.names.get(id) ?? id)];
-    return [doubt === undefined ? 'none' : `ambiguous: ${plainName(doubt, MOST_TEXT)}`];
+    return [doubt === undefined ? 'none' : `ambiguous: ${plainName(doubt, MAX_TEXT)}`];
   };
   const rows = hosts
     .toSorted((a, b) => Number(serverOf.has(a)) - Number(serverOf.has(b)))
-    .slice(0, MOST_ROWS)
+    .slice(0, MAX_ROWS)
     .map((host) => [
       plainName(hostName(host)),
       formatList(host.addresses ?? [], 2),

@@ -1,4 +1,4 @@
-/** Statistics of findings over a period. They add up: open at the start, plus found, less closed, is open at the end. */
+/** Statistics of findings over a period. Open at the start + found - closed = open at the end. */
 
 import { z } from 'zod';
 import type { RecordOf } from '../../../common/record-type.ts';

@@ -1,4 +1,4 @@
-/** Finds and erases personal data: which tables hold mail addresses, and how rows lose them. */
+/** Finds and erases personal data: which tables contain mail addresses, and how an address is removed from a row. */
 
 import { BREAKERS } from '../../../core/breakers/breakers.ts';
 import { REFUSALS } from '../../../core/mail/refusals.ts';

@@ -1,4 +1,4 @@
-/** The period of a report as people write it, in whole days of the site's time zone. */
+/** Parses the period of a report, such as `2026-Q4`, as whole days in the site's time zone. */
 import { DAY_MS } from '../../../common/time/duration.ts';
 import { instantOf, type WallClock, wallClockAt } from '../../../common/time/local-time.ts';
 import type { LocalNow } from '../../../common/time/parse-deadline.ts';

@@ -23,19 +23,19 @@ const STATE_BY_KIND: readonly (readonly [FindingKind, ComplianceState])[] = [
 export interface FindingContext {
   /** The finding in the current poll, if any. */
   readonly shown?: MatchedFinding | undefined;
-  readonly terms: readonly CompiledRule[];
+  readonly compiledRules: readonly CompiledRule[];
   readonly grantOf: (findingId: string) => Grant | undefined;
 }
 
 /** The due date is never before the end of an exemption, even after it has ended. */
 function evaluatedFinding(
   known: TrackedFinding,
-  { shown, terms, grantOf }: FindingContext,
+  { shown, compiledRules, grantOf }: FindingContext,
 ): EvaluatedFinding {
   const { id, kind, since, worseAt, reopenedAt, resolvedAt, outcome = 'unlisted' } = known;
   const grant = grantOf(id);
   const granted = grant === undefined ? '' : toIsoSeconds(grant.endsAt);
-  const rule = (shown?.term ?? terms.find(({ key }) => key === known.rule))?.rule;
+  const rule = (shown?.compiledRule ?? compiledRules.find(({ key }) => key === known.rule))?.rule;
   return {
     id,
     kind,
@@ -47,18 +47,18 @@ function evaluatedFinding(
     ...(resolvedAt !== undefined && { resolvedAt, outcome }),
     ...(rule && { rule }),
     ...(shown && { shown: shown.finding }),
-    ...(shown?.term.isExploited(id) && { exploited: true }),
+    ...(shown?.compiledRule.isExploited(id) && { exploited: true }),
     ...(grant?.stands && { exempt: grant.exemption, exemptUntil: granted }),
   };
 }
 
 /** Returns an evaluation function that shares one object for equal results, as many servers have the same findings. */
 export function cachedEvaluation(
-  terms: readonly CompiledRule[],
+  compiledRules: readonly CompiledRule[],
 ): (known: TrackedFinding, seen: Omit<FindingContext, 'terms'>) => EvaluatedFinding {
   const evaluated = new Map<TrackedFinding, EvaluatedFinding[]>();
   return (known, { shown, grantOf }) => {
-    const finding = evaluatedFinding(known, { shown, terms, grantOf });
+    const finding = evaluatedFinding(known, { shown, compiledRules, grantOf });
     const alike = evaluated.get(known) ?? [];
     const same = alike.find((each) => isAlike(each, finding));
     if (same !== undefined) return same;
@@ -91,10 +91,10 @@ export function rowEvaluator(about: {
     now,
     zone: policy.timezone ?? about.zone,
   });
-  const terms = compileRules(policy);
+  const compiledRules = compileRules(policy);
   return (row, server) => {
     const grantOf = grantsOf(server, row.exemptAs);
-    return row.cases.map((known) => evaluatedFinding(known, { terms, grantOf }));
+    return row.cases.map((known) => evaluatedFinding(known, { compiledRules, grantOf }));
   };
 }
 
@@ -105,7 +105,7 @@ export function stateOf(findings: readonly EvaluatedFinding[], unknown: string |
   return worst?.[1] ?? (unknown === undefined ? 'compliant' : 'unknown');
 }
 
-/** Counts servers by state, and findings. Changes count from the poll at `reportedAt`; see `Look`. */
+/** Counts servers by state, and findings. Changes count from the poll at `reportedAt`; see `EvaluationInput`. */
 export function tally(servers: Iterable<EvaluatedServer>, now: Date, reportedAt = ''): Omit<Counts, 'hosts'> {
   const states = Object.fromEntries(STATES.map((state) => [state, 0])) as Record<ComplianceState, number>;
   const counts = { servers: 0, leftAlone: 0, open: 0, overdue: 0, exempt: 0, opened: 0, resolved: 0 };

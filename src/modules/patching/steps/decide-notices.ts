@@ -26,8 +26,8 @@ export type NoticeToSend = Extract<NoticeDecision, { send: unknown }>;
 
 /** The decisions, and which of them are still to be carried out. */
 export interface DecidedNotices {
-  readonly observed: PollSnapshot;
-  readonly answering: Recipients;
+  readonly snapshot: PollSnapshot;
+  readonly recipients: Recipients;
   readonly round: NoticeRound;
   readonly notices: PatchNotices;
   /** Notices still to send: owners first, the most urgent of them first. */
@@ -46,11 +46,11 @@ export interface DecisionCache {
   readonly decided: DecidedNotices | undefined;
 }
 
-export function createDecisionCache(ctx: Ctx, polls: PollCache, standing: PollSummary): DecisionCache {
+export function createDecisionCache(ctx: Ctx, polls: PollCache, pollSummary: PollSummary): DecisionCache {
   let decided: DecidedNotices | undefined;
   return {
     async decide(scope) {
-      decided ??= await decide(ctx, scope, await polls.see(scope, standing));
+      decided ??= await decide(ctx, scope, await polls.see(scope, pollSummary));
       return decided;
     },
     get decided() {
@@ -59,10 +59,10 @@ export function createDecisionCache(ctx: Ctx, polls: PollCache, standing: PollSu
   };
 }
 
-async function decide(ctx: Ctx, scope: StepScope, observed: PollSnapshot): Promise<DecidedNotices> {
+async function decide(ctx: Ctx, scope: StepScope, snapshot: PollSnapshot): Promise<DecidedNotices> {
   const { policy, maxOwnersPerDay } = ctx.options;
-  const answering = await findRecipients(ctx, observed, await readReplies(scope));
-  const { owned, partial, contacts, pilot } = answering;
+  const recipients = await findRecipients(ctx, snapshot, await readReplies(scope));
+  const { owned, partial, contacts, pilot } = recipients;
   const broken = await whyNoMails(ctx, scope);
   const round: NoticeRound = {
     owned,
@@ -73,7 +73,7 @@ async function decide(ctx: Ctx, scope: StepScope, observed: PollSnapshot): Promi
       scope.now(),
     ),
     policy,
-    zone: observed.zone,
+    zone: snapshot.zone,
     now: scope.now(),
     contacts,
     unreachable: await unreachableIn(scope),
@@ -87,8 +87,8 @@ async function decide(ctx: Ctx, scope: StepScope, observed: PollSnapshot): Promi
     'hold' in one && one.row !== undefined ? [[one.key, one.row] as const] : [],
   );
   return {
-    observed,
-    answering,
+    snapshot,
+    recipients,
     round,
     notices,
     queue: all.filter((one): one is NoticeToSend => 'send' in one),

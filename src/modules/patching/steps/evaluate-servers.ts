@@ -35,7 +35,7 @@ export interface PollSnapshot {
   readonly evaluation: Omit<PollEvaluation, 'next'>;
   /** What is wrong with the sources that deadlines depend on. */
   readonly riskWarnings: readonly string[];
-  /** See `Standing`. */
+  /** See `PollSummary`. */
   readonly accepted: boolean;
   /** The policy's time zone, else the site's. */
   readonly zone: string;
@@ -51,7 +51,7 @@ export interface PollSnapshot {
 export type PollSummary = {
   readonly takenAt: string;
   readonly complete: boolean;
-  /** A person has confirmed a list that had shrunk. */
+  /** An operator has confirmed a list that had shrunk. */
   readonly accepted?: true;
   readonly warnings: readonly string[];
   readonly servers: number;
@@ -97,23 +97,23 @@ export function createPollCache(ctx: Ctx): PollCache {
  * anything if the feed is broken.
  */
 export async function evaluateServers(ctx: Ctx, polls: PollCache): Promise<PollSummary> {
-  const standing = await ctx.step('look', { effect: 'read' }, async (scope) => {
-    const observed = await polls.see(scope);
-    await settleDoubt(scope, observed);
-    await storeBaseline(scope, observed);
-    return standingOf(observed);
+  const pollSummary = await ctx.step('look', { effect: 'read' }, async (scope) => {
+    const snapshot = await polls.see(scope);
+    await updateFeedBreaker(scope, snapshot);
+    await storeBaseline(scope, snapshot);
+    return summarizePoll(snapshot);
   });
-  let left = standing.rows;
+  let left = pollSummary.rows;
   for (let n = 1; left > 0; n += 1) {
     let written: readonly string[] = [];
     left = await ctx.step(`remember ${n}`, { effect: 'read' }, async (scope) => {
-      const observed = await polls.see(scope, standing);
-      written = writeRows(scope, observed, ROWS_AT_ONCE);
-      return observed.unwritten.size - written.length;
+      const snapshot = await polls.see(scope, pollSummary);
+      written = writeRows(scope, snapshot, ROWS_AT_ONCE);
+      return snapshot.unwritten.size - written.length;
     });
     for (const id of written) polls.seen?.unwritten.delete(id);
   }
-  return standing;
+  return pollSummary;
 }
 
 /** Writes up to `most` rows when the step ends, and returns their server ids. */
@@ -128,7 +128,7 @@ export function writeRows(scope: StepScope, { unwritten, records }: PollSnapshot
   return ids;
 }
 
-/** Exemptions made by people, without those in the policy. */
+/** Exemptions created by operators, without those in the policy. */
 export async function exemptionsIn({ table }: Pick<StepScope, 'table'>): Promise<Exemption[]> {
   const rows = await table(EXEMPTIONS).all<ExemptionRow>();
   return [...rows.values()].map(({ exemption }) => exemption);
@@ -144,8 +144,8 @@ async function pollAndEvaluate(
   const cases = adoptFindings(feed, rows, (name) => hasFeed(ctx, name));
   const baseline = await scope.table(PATCH_FEEDS).get<FeedBaseline>(feed);
   const request = { open: openAdvisories(cases, feed), checkpoint: baseline?.checkpoint };
-  const { hosts, ...told } = await ctx.feed(feed).poll(scope.signal, request);
-  const asked = { ...told, takenAt: first?.takenAt ?? told.takenAt };
+  const { hosts, ...polled } = await ctx.feed(feed).poll(scope.signal, request);
+  const asked = { ...polled, takenAt: first?.takenAt ?? polled.takenAt };
   const { servers } = await ctx.cloud.fleet();
   const { risk, warnings: riskWarnings } = await readRisk(ctx, scope, hosts);
   const exemptions = await exemptionsIn(scope);
@@ -225,7 +225,7 @@ async function breakerOf({ table, now }: StepScope, feed: string, doubted: FeedS
 }
 
 /** Stores the open breaker, and deletes it, open or closed, after the next complete list that is not suspicious. */
-async function settleDoubt({ table }: StepScope, { poll, breaker }: PollSnapshot): Promise<void> {
+async function updateFeedBreaker({ table }: StepScope, { poll, breaker }: PollSnapshot): Promise<void> {
   const name = feedBreaker(poll.feed);
   const known = await table(BREAKERS).get<Breaker>(name);
   if (breaker !== undefined && JSON.stringify(known) !== JSON.stringify(breaker))
@@ -233,7 +233,7 @@ async function settleDoubt({ table }: StepScope, { poll, breaker }: PollSnapshot
   if (breaker === undefined && poll.complete && known !== undefined) table(BREAKERS).delete(name);
 }
 
-function standingOf({ poll, accepted, evaluation: { counts }, unwritten }: PollSnapshot): PollSummary {
+function summarizePoll({ poll, accepted, evaluation: { counts }, unwritten }: PollSnapshot): PollSummary {
   const { matched, ambiguous, nobody } = counts.hosts;
   return {
     takenAt: poll.takenAt,

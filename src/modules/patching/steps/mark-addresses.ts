@@ -53,7 +53,7 @@ export interface BouncesToRead {
 export async function readBounces(
   ctx: Ctx,
   { name, mailbox, ours }: BouncesToRead,
-  onPage: (lesson: MarkingResult) => void,
+  onPage: (result: MarkingResult) => void,
 ): Promise<void> {
   for (let page = 1; page <= MAX_PAGES; page += 1) {
     const read = await ctx.step(`read ${name} ${page}`, { effect: 'read' }, async (scope) => {
@@ -87,11 +87,11 @@ async function recordBounces({ table }: StepScope, returned: readonly ReturnedMa
 
 async function mark(
   scope: StepScope,
-  sightings: readonly AddressProblem[],
+  problems: readonly AddressProblem[],
 ): Promise<readonly MarkedAddress[]> {
-  if (sightings.length === 0) return [];
+  if (problems.length === 0) return [];
   const table = scope.table(ADDRESSES);
-  const marked = newMarks(sightings, await table.all<DeliveryProblem>());
+  const marked = newMarks(problems, await table.all<DeliveryProblem>());
   for (const { address, ...row } of marked) table.set(address, row);
   return marked;
 }

@@ -1,4 +1,4 @@
-/** Sends patch notices to owners and project contacts. Each is sent and recorded in the same step, so only once. */
+/** Sends patch notices to owners and project contacts. A notice is queued and recorded in one step, so it is never repeated. */
 
 import { compareText } from '../../../common/text/compare-text.ts';
 import type { Context, StepScope } from '../../../context.ts';
@@ -69,7 +69,7 @@ type DecisionSummary = {
 };
 
 export interface Notified {
-  readonly outlook: DecisionSummary;
+  readonly decisionSummary: DecisionSummary;
   readonly sent: readonly SentNotice[];
   /** Number of notices held after all, and why. */
   readonly kept?: { readonly count: number; readonly why: string };
@@ -84,14 +84,14 @@ const MAILS_AT_ONCE = 50;
  */
 export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSummary): Promise<Notified> {
   const decisions = createDecisionCache(ctx, polls, standing);
-  const outlook = await ctx.step('decide', { effect: 'read' }, async (scope) => {
+  const decisionSummary = await ctx.step('decide', { effect: 'read' }, async (scope) => {
     const decided = await decisions.decide(scope);
-    await writeStandings(ctx, scope, decided);
-    return outlookOf(ctx, scope, decided);
+    await writeOwnerStatuses(ctx, scope, decided);
+    return summarizeDecisions(ctx, scope, decided);
   });
-  if (outlook.hasReplies) await followUpReplies(ctx);
+  if (decisionSummary.hasReplies) await followUpReplies(ctx);
   const sent: SentNotice[] = [];
-  let left = ctx.acting ? outlook.toSend + outlook.toRemember : 0;
+  let left = ctx.acting ? decisionSummary.toSend + decisionSummary.toRemember : 0;
   for (let n = 1; left > 0; n += 1) {
     const posted: PostResult = await ctx.step(`tell ${n}`, { effect: 'idempotent' }, async (scope) =>
       post(ctx, scope, await decisions.decide(scope), standing),
@@ -99,32 +99,36 @@ export async function notifyOwners(ctx: Ctx, polls: PollCache, standing: PollSum
     removeDone(decisions.decided, posted);
     sent.push(...posted.sent);
     if (posted.stopped !== undefined)
-      return { outlook, sent, kept: { count: posted.left, why: posted.stopped } };
+      return { decisionSummary, sent, kept: { count: posted.left, why: posted.stopped } };
     left = posted.left;
   }
-  return { outlook, sent };
+  return { decisionSummary, sent };
 }
 
-async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): Promise<DecisionSummary> {
-  const { observed, notices, answering, queue, rows, round } = decided;
-  const { counts, ambiguous, nobody } = observed.evaluation;
+async function summarizeDecisions(
+  ctx: Ctx,
+  scope: StepScope,
+  decided: DecidedNotices,
+): Promise<DecisionSummary> {
+  const { snapshot, notices, recipients, queue, rows, round } = decided;
+  const { counts, ambiguous, nobody } = snapshot.evaluation;
   const trends = [...(await scope.table(PATCH_TRENDS).all<ComplianceTrend>())];
   const before = trends.toSorted(([a], [b]) => compareText(a, b)).at(-1)?.[1];
   const exemptions = [...ctx.options.policy.exemptions, ...(await exemptionsIn(scope))];
   const day: ComplianceDay = {
     at: round.now,
-    zone: observed.zone,
+    zone: snapshot.zone,
     acting: ctx.acting,
-    feed: observed.poll.feed,
-    warnings: observed.poll.warnings,
-    riskWarnings: observed.riskWarnings,
-    ...(observed.breaker && { doubted: formatDoubt(observed) }),
+    feed: snapshot.poll.feed,
+    warnings: snapshot.poll.warnings,
+    riskWarnings: snapshot.riskWarnings,
+    ...(snapshot.breaker && { doubted: formatDoubt(snapshot) }),
     counts,
     ...(before && { before }),
     notices,
     ambiguous,
     nobody,
-    unowned: answering.unowned,
+    unowned: recipients.unowned,
     bounced: [...notices.owners, ...notices.contacts].flatMap((one) =>
       'hold' in one && one.hold === 'bounced'
         ? [{ address: one.to.email, why: round.unreachable.get(mailKey(one.to.email)) ?? '' }]
@@ -136,7 +140,7 @@ async function outlookOf(ctx: Ctx, scope: StepScope, decided: DecidedNotices): P
         ? []
         : [{ address: to.email, why }];
     }),
-    ending: endingSoon(exemptions, { now: round.now, zone: observed.zone }),
+    ending: endingSoon(exemptions, { now: round.now, zone: snapshot.zone }),
   };
   const trend = trendOf(day);
   const held: Partial<Record<Hold, number>> = {};
@@ -166,15 +170,15 @@ async function post(
   decided: DecidedNotices,
   { takenAt }: PollSummary,
 ): Promise<PostResult> {
-  const { queue, rows, round, answering, observed } = decided;
-  writeRows(scope, observed, observed.unwritten.size);
+  const { queue, rows, round, recipients, snapshot } = decided;
+  writeRows(scope, snapshot, snapshot.unwritten.size);
   if (ctx.options.to === undefined) for (const [key, row] of rows) writeRow(scope, key, row);
   const stopped = await whyNoMails(ctx, scope);
   if (stopped !== undefined) return { sent: [], left: queue.length, stopped };
   const factsOf = noticeData(round, {
     askedAt: takenAt,
-    projects: answering.projects,
-    reporter: observed.poll.reporter,
+    projects: recipients.projects,
+    reporter: snapshot.poll.reporter,
   });
   const batch = queue.slice(0, MAILS_AT_ONCE);
   for (const decision of batch) {
@@ -201,7 +205,7 @@ async function send(
   writeRow(scope, key, decision.row);
   const mailed = scope.table(PATCH_MAILED);
   mailed.set(period, ((await mailed.get<number>(period)) ?? 0) + 1);
-  if (!isContactRow(key)) scope.table(PATCH_OWNERS).set(key, standingOf(ctx, decision, decided));
+  if (!isContactRow(key)) scope.table(PATCH_OWNERS).set(key, ownerStatusOf(ctx, decision, decided));
 }
 
 /** Sends the notice to another address, without the id of the real one, so that the owner can still get that. */
@@ -214,19 +218,19 @@ function redirect(
 }
 
 /** Stores the status of owners. For those who get mail it is stored together with the mail. */
-async function writeStandings(ctx: Ctx, { table }: StepScope, decided: DecidedNotices): Promise<void> {
+async function writeOwnerStatuses(ctx: Ctx, { table }: StepScope, decided: DecidedNotices): Promise<void> {
   if (ctx.options.to !== undefined) return;
   const known = await table(PATCH_OWNERS).all<OwnerStatus>();
-  const { notices, answering } = decided;
-  const standings = notices.owners.map((decision) => standingOf(ctx, decision, decided));
-  const willBeTold = new Set(ctx.acting ? decided.queue.map(({ key }) => key) : []);
-  for (const [key, standing] of changedOwnerStatuses(known, standings, answering)) {
+  const { notices, recipients } = decided;
+  const statuses = notices.owners.map((decision) => ownerStatusOf(ctx, decision, decided));
+  const queuedKeys = new Set(ctx.acting ? decided.queue.map(({ key }) => key) : []);
+  for (const [key, standing] of changedOwnerStatuses(known, statuses, recipients)) {
     if (standing === null) table(PATCH_OWNERS).delete(key);
-    else if (!willBeTold.has(key)) table(PATCH_OWNERS).set(key, standing);
+    else if (!queuedKeys.has(key)) table(PATCH_OWNERS).set(key, standing);
   }
 }
 
-function standingOf(
+function ownerStatusOf(
   { acting, runId }: Ctx,
   decision: NoticeDecision,
   { ownedBy, round: { now } }: DecidedNotices,
@@ -247,5 +251,5 @@ function sentOf({ send: { to, kind, servers }, why }: NoticeToSend): SentNotice 
 function removeDone(decided: DecidedNotices | undefined, { sent }: PostResult): void {
   decided?.queue.splice(0, sent.length);
   decided?.rows.clear();
-  decided?.observed.unwritten.clear();
+  decided?.snapshot.unwritten.clear();
 }

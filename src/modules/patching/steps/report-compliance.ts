@@ -34,17 +34,22 @@ export async function reportCompliance(
   { takenAt }: PollSummary,
   notified: Notified,
 ): Promise<void> {
-  const { outlook, sent, kept } = notified;
-  const { headline, lines: reportLines } = outlook.report;
-  const lines = [...reportLines, ...(kept ? [formatKept(kept)] : []), ...formatMode(ctx, outlook.toSend)];
+  const { decisionSummary, sent, kept } = notified;
+  const { headline, lines: reportLines } = decisionSummary.report;
+  const lines = [
+    ...reportLines,
+    ...(kept ? [formatKept(kept)] : []),
+    ...formatMode(ctx, decisionSummary.toSend),
+  ];
   await ctx.step('report', { effect: 'read' }, async (scope) => {
     await deleteExpired(ctx, scope);
     if (!ctx.acting && ctx.trigger.kind !== 'cron') return;
     const reported = scope.table(PATCH_REPORTS);
     const lasting = lines.filter((line) => !EVENT_LINE.test(line));
     const before = await reported.get<ReportedPoll>(ctx.options.feed);
-    const isNew = outlook.isNew || JSON.stringify(before?.lines) !== JSON.stringify(lasting);
-    if (outlook.isNew) scope.table(PATCH_TRENDS).set(dayOf(outlook.trend.at), outlook.trend);
+    const isNew = decisionSummary.isNew || JSON.stringify(before?.lines) !== JSON.stringify(lasting);
+    if (decisionSummary.isNew)
+      scope.table(PATCH_TRENDS).set(dayOf(decisionSummary.trend.at), decisionSummary.trend);
     if (isNew) {
       const look: ReportedPoll = { takenAt: toIsoSeconds(new Date(takenAt)), lines: lasting };
       reported.set(ctx.options.feed, look);
@@ -53,7 +58,7 @@ export async function reportCompliance(
       scope.mail('report', { to: ctx.operators, ...mailOf(ctx, notified, lines) });
   });
   const sentNote = sent.length === 0 ? '' : ` ${formatCount(sent.length, 'notice')} queued for owners.`;
-  const listed = ctx.acting ? sent : outlook.unsent;
+  const listed = ctx.acting ? sent : decisionSummary.unsent;
   ctx.report({
     headline: `${headline}${sentNote}`,
     lines,
@@ -66,10 +71,10 @@ export async function reportCompliance(
   });
 }
 
-function mailOf({ acting, runId }: Ctx, { outlook, sent }: Notified, lines: readonly string[]) {
+function mailOf({ acting, runId }: Ctx, { decisionSummary, sent }: Notified, lines: readonly string[]) {
   const whole = [...lines, `For the full report, run: nightshift show ${runId}`];
   const posted = acting ? `${formatCount(sent.length, 'notice')} queued` : 'dry run';
-  return complianceMail({ ...outlook.report, lines: whole }, posted);
+  return complianceMail({ ...decisionSummary.report, lines: whole }, posted);
 }
 
 function formatKept({ count, why }: NonNullable<Notified['kept']>): string {

@@ -41,8 +41,8 @@ function has(...made: Parameters<typeof agent>[]): void {
 
 const asked = () => openStack.log.filter((request) => request === 'GET /agents').length;
 
-describe('the agents of a hypervisor', () => {
-  it('are those of its service host, by binary', async () => {
+describe('the Neutron agents of a hypervisor', () => {
+  it('returns the Neutron agents on the service host of a hypervisor, sorted by binary name', async () => {
     withNeutron();
     has([OVS, 'hv01'], [DHCP, 'hv01', { alive: false, heartbeat_timestamp: null }], [OVS, 'hv02']);
 
@@ -54,7 +54,7 @@ describe('the agents of a hypervisor', () => {
   });
 
   it.each(['/network', '/network/', '/network/v2.0', '/network/v2.0/'])(
-    'are found where the catalog spells the endpoint %s',
+    'finds the Neutron agents when the endpoint in the catalog is %s',
     async (path) => {
       withNeutron({ path });
       has([OVS, 'hv01']);
@@ -64,7 +64,7 @@ describe('the agents of a hypervisor', () => {
     },
   );
 
-  it('count once each: the record that is alive, or else the newest', async () => {
+  it('lists a duplicate agent once, preferring the live record and then the newest', async () => {
     withNeutron();
     has(
       [OVS, 'hv01'],
@@ -79,7 +79,7 @@ describe('the agents of a hypervisor', () => {
     ]);
   });
 
-  it('are an empty list if the catalog has no Neutron in this region', async () => {
+  it('returns no agents if the catalog has no Neutron in this region', async () => {
     has([OVS, 'hv01']);
     const settings = { ...openStack.settings, region: 'RegionOne' };
     const without = await openStackCloud(settings).agents('hv01.lab.example');
@@ -90,7 +90,7 @@ describe('the agents of a hypervisor', () => {
     expect(asked()).toBe(0);
   });
 
-  it('are an empty list with `has_network: false` in clouds.yaml', async () => {
+  it('returns no agents if clouds.yaml sets `has_network: false`', async () => {
     withNeutron();
     has([OVS, 'hv01']);
     const settings = { ...openStack.settings, hasNetwork: false };
@@ -99,14 +99,14 @@ describe('the agents of a hypervisor', () => {
     expect(asked()).toBe(0);
   });
 
-  it('are read from the endpoint override instead of the catalog’s endpoint', async () => {
+  it('reads agents from the endpoint override instead of the endpoint in the catalog', async () => {
     has([OVS, 'hv01']);
     const settings = { ...openStack.settings, endpoints: { network: `${openStack.url}/network` } };
 
     expect(await openStackCloud(settings).agents('hv01.lab.example')).toHaveLength(1);
   });
 
-  it('are an error, not an empty list, if Neutron has only another interface', async () => {
+  it('throws instead of returning no agents if Neutron lacks the configured interface', async () => {
     withNeutron({ face: 'internal' });
 
     await expect(openStackCloud(openStack.settings).agents('hv01.lab.example')).rejects.toThrow(
@@ -127,25 +127,28 @@ describe('the agents of a hypervisor', () => {
       message: 'The resource could not be found.',
       advice: 'if this Neutron has no agents, set `has_network: false` in clouds.yaml (OS_HAS_NETWORK)',
     },
-  ])('that Neutron refuses ($status) are a fault, with what to do', async ({ status, advice, ...said }) => {
-    withNeutron();
-    const refused = { status, body: { NeutronError: { ...said, detail: '' } } };
-    openStack.instead('GET /agents', refused, refused);
-    const cloud = openStackCloud(openStack.settings);
+  ])(
+    'explains what to do when Neutron rejects the request for agents with status $status',
+    async ({ status, advice, ...said }) => {
+      withNeutron();
+      const refused = { status, body: { NeutronError: { ...said, detail: '' } } };
+      openStack.instead('GET /agents', refused, refused);
+      const cloud = openStackCloud(openStack.settings);
 
-    const about = new RegExp(
-      `^Neutron: GET /agents returned ${status}: ${said.message} \\[req-\\d+\\]; ${advice.replaceAll(/[()]/g, '\\$&')}$`,
-    );
-    await expect(cloud.agents('hv01.lab.example')).rejects.toMatchObject({
-      name: 'OpenStackError',
-      status,
-      retryable: false,
-      message: expect.stringMatching(about),
-    });
-    await expect(cloud.health()).rejects.toMatchObject({ message: expect.stringMatching(about) });
-  });
+      const about = new RegExp(
+        `^Neutron: GET /agents returned ${status}: ${said.message} \\[req-\\d+\\]; ${advice.replaceAll(/[()]/g, '\\$&')}$`,
+      );
+      await expect(cloud.agents('hv01.lab.example')).rejects.toMatchObject({
+        name: 'OpenStackError',
+        status,
+        retryable: false,
+        message: expect.stringMatching(about),
+      });
+      await expect(cloud.health()).rejects.toMatchObject({ message: expect.stringMatching(about) });
+    },
+  );
 
-  it('of a hypervisor that does not exist are an error, not an empty list', async () => {
+  it('throws instead of returning no agents for an unknown hypervisor', async () => {
     withNeutron();
 
     await expect(openStackCloud(openStack.settings).agents('hv99')).rejects.toThrow(
@@ -155,7 +158,7 @@ describe('the agents of a hypervisor', () => {
 });
 
 describe('the health of the cloud', () => {
-  it('includes the agents that are down, from all pages', async () => {
+  it('reports Neutron agents that are down, from all result pages', async () => {
     withNeutron();
     openStack.neutron.maxLimit = 1;
     has([DHCP, 'net1', { alive: false }], [OVS, 'hv01'], [OVS, 'hv02', { alive: false }]);
@@ -167,7 +170,7 @@ describe('the health of the cloud', () => {
     expect(asked()).toBe(3);
   });
 
-  it('leaves out agents whose admin state is down, and those on disabled hypervisors', async () => {
+  it('ignores agents that are administratively down or run on disabled hypervisors', async () => {
     withNeutron();
     has([OVS, 'hv01', { alive: false, admin_state_up: false }], [OVS, 'hv02', { alive: false }]);
     const service = openStack.nova.services.find(({ host }) => host === 'hv02')!;

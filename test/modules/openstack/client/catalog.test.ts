@@ -19,17 +19,22 @@ function place(more: Partial<EndpointQuery>): EndpointQuery {
   return { type: 'compute', interface: 'public', ...more };
 }
 
-describe('an endpoint', () => {
+describe('finding an endpoint in the service catalog', () => {
   it.each([
-    ['the public one', oneRegion, place({}), 'https://public.north.example/compute'],
+    ['the public endpoint', oneRegion, place({}), 'https://public.north.example/compute'],
     [
-      'the internal one',
+      'the internal endpoint',
       oneRegion,
       place({ interface: 'internal' }),
       'https://internal.north.example/compute',
     ],
-    ['the one of its region', twoRegions, place({ region: 'south' }), 'https://public.south.example/compute'],
-  ])('is %s', (_, catalog, wanted, url) => {
+    [
+      'the endpoint in the configured region',
+      twoRegions,
+      place({ region: 'south' }),
+      'https://public.south.example/compute',
+    ],
+  ])('selects %s from the service catalog', (_, catalog, wanted, url) => {
     expect(findEndpoint(catalog, wanted)).toBe(url);
   });
 
@@ -42,7 +47,7 @@ describe('an endpoint', () => {
     ],
     ['region', oneRegion, place({ region: 'west' }), 'no compute in region west (available regions: north)'],
     [
-      'choice of region',
+      'ambiguous region',
       twoRegions,
       place({}),
       'compute in several regions; set region_name (available regions: north, south)',
@@ -54,7 +59,7 @@ describe('an endpoint', () => {
       'no admin endpoint of compute (available interfaces: internal, public)',
     ],
     ['anything', [], place({}), 'no service of type compute (available types: none)'],
-  ])('without its %s is an error that says what there is', (_, catalog, wanted, message) => {
+  ])('lists what the catalog offers if no endpoint can be selected (%s)', (_, catalog, wanted, message) => {
     expect(() => findEndpoint(catalog, wanted)).toThrow(`Keystone's catalog has ${message}`);
   });
 });

@@ -51,8 +51,8 @@ function manyServers(count: number): SampleServer[] {
   return Array.from({ length: count }, (_, index) => ({ ...serverOf(VM06), id: `server-${index}` }));
 }
 
-describe('the fleet', () => {
-  it('joins the data of Nova and Placement by host, name and uuid of the hypervisor', async () => {
+describe('reading the hypervisors and servers of a cloud', () => {
+  it('joins Nova and Placement data by the host, name and UUID of each hypervisor', async () => {
     Object.assign(serviceOf('hv01'), {
       status: 'disabled',
       disabled_reason: 'disk swap, ask Kim',
@@ -76,7 +76,7 @@ describe('the fleet', () => {
     expect(hypervisors[3]).not.toHaveProperty('disabled');
   });
 
-  it('has all servers, with their size and what prevents their migration', async () => {
+  it('lists all servers with their size and anything that prevents their migration', async () => {
     const { servers } = await cloud.fleet();
 
     expect(servers).toHaveLength(5);
@@ -96,7 +96,7 @@ describe('the fleet', () => {
     expect(servers.find(({ name }) => name === 'vm02')?.pinned).toBe('PCI device of class gpu');
   });
 
-  it('has the addresses of a server on all networks, including floating IPs', async () => {
+  it('lists the addresses of a server on all networks, including floating IPs', async () => {
     const port = (addr: string, type: string) => ({ addr, version: 4, 'OS-EXT-IPS:type': type });
     serverOf(VM06).addresses = {
       private: [port('172.16.105.23', 'fixed'), port('192.0.2.7', 'floating')],
@@ -112,10 +112,10 @@ describe('the fleet', () => {
   });
 
   it.each([
-    { what: 'the zone that binds it', speaks: '2.96', bound: 'az1', zone: { zone: 'az1' } },
-    { what: 'that none does', speaks: '2.96', bound: null, zone: { zone: null } },
-    { what: 'nothing, of a Nova that does not tell,', speaks: '2.95', bound: 'az1', zone: {} },
-  ])('says $what of a server, in the list and of the one', async ({ speaks, bound, zone }) => {
+    { what: 'the zone that a server is pinned to', speaks: '2.96', bound: 'az1', zone: { zone: 'az1' } },
+    { what: 'that a server is not pinned to a zone', speaks: '2.96', bound: null, zone: { zone: null } },
+    { what: 'no pinned zone if Nova does not provide it', speaks: '2.95', bound: 'az1', zone: {} },
+  ])('reports $what, both in the server list and for a single server', async ({ speaks, bound, zone }) => {
     openstack.nova.maxMicroversion = speaks;
     serverOf(VM06).pinned_availability_zone = bound;
 
@@ -137,7 +137,7 @@ describe('the fleet', () => {
     expect(servers.find(({ id }) => id === VM06)?.size.diskGb).toBe(0);
   });
 
-  it('has the server groups of every project', async () => {
+  it('lists the server groups of every project', async () => {
     openstack.nova.groups.push({
       id: 'g2',
       name: 'three a host',
@@ -155,7 +155,7 @@ describe('the fleet', () => {
     ]);
   });
 
-  it('is read page by page, without additional calls per server', async () => {
+  it('reads the server list page by page, without extra requests per server', async () => {
     openstack.nova.servers.push(...manyServers(95));
     openstack.nova.maxLimit = 50;
 
@@ -166,7 +166,7 @@ describe('the fleet', () => {
     expect(openstack.log.filter((entry) => entry.startsWith('GET /servers/'))).toHaveLength(2);
   });
 
-  it('is an error, not an endless loop, if Nova’s next page is the same again', async () => {
+  it('throws instead of looping forever if Nova returns the same page again', async () => {
     const page = {
       status: 200,
       body: { servers: sample('servers'), servers_links: [{ rel: 'next', href: 'http://nova/?marker=x' }] },
@@ -179,7 +179,7 @@ describe('the fleet', () => {
     expect(asked('GET /servers/detail')).toBe(2);
   });
 
-  it('shows the servers of a silent cell as UNKNOWN, on no hypervisor', async () => {
+  it('shows the servers of an unresponsive cell as UNKNOWN and without a hypervisor', async () => {
     const unknown = { id: VM06, tenant_id: 'a', created: '2026-11-21T10:11:10Z', status: 'UNKNOWN' };
     openstack.instead('GET /servers/detail', { status: 200, body: { servers: [unknown] } });
 
@@ -188,7 +188,7 @@ describe('the fleet', () => {
     expect(servers).toMatchObject([{ id: VM06, status: 'UNKNOWN', hypervisor: '' }]);
   });
 
-  it('cannot be read while a cell is silent, and calls that would hang are not sent', async () => {
+  it('fails to list the hypervisors while a cell is unresponsive, without sending requests that would hang', async () => {
     openstack.nova.isSilent = true;
 
     const error = await errorOf(cloud.fleet());
@@ -200,7 +200,7 @@ describe('the fleet', () => {
     });
   });
 
-  it('is an error if the user may not see the hypervisors of servers, since all would look empty', async () => {
+  it('throws if the user cannot see where servers run, because all hypervisors would look empty', async () => {
     for (const server of openstack.nova.servers) delete server['OS-EXT-SRV-ATTR:hypervisor_hostname'];
 
     const error = await errorOf(cloud.fleet());
@@ -209,7 +209,7 @@ describe('the fleet', () => {
     expect(error.message).toContain('seeing the hypervisors of servers requires the admin role');
   });
 
-  it('has no capacity on a hypervisor that Placement does not know', async () => {
+  it('reports no capacity for a hypervisor that is missing from Placement', async () => {
     const { providers } = openstack.placement;
     providers.splice(
       providers.findIndex(({ name }) => name === HV01),
@@ -223,7 +223,7 @@ describe('the fleet', () => {
 });
 
 describe('capacity', () => {
-  it('is (total - reserved) × ratio, rounded down', () => {
+  it('calculates capacity as (total - reserved) × ratio, rounded down', () => {
     const inventory = fc.record({
       total: fc.integer({ min: 0, max: 1_000_000 }),
       reserved: fc.integer({ min: 0, max: 1000 }),
@@ -244,7 +244,7 @@ describe('capacity', () => {
 });
 
 describe('a compute service', () => {
-  it('is read without a cache, by the hypervisor’s name', async () => {
+  it('reads the compute service by hypervisor name, without caching it', async () => {
     const row = serviceOf('hv01');
 
     expect(await cloud.service(HV01)).toEqual({
@@ -265,14 +265,14 @@ describe('a compute service', () => {
     });
   });
 
-  it.each([0, 256])('is not disabled with a reason of %i characters', async (length) => {
+  it.each([0, 256])('refuses to disable a compute service with a reason of %i characters', async (length) => {
     const error = await errorOf(cloud.cordon(HV01, 'x'.repeat(length)));
 
     expect(error).toMatchObject({ retryable: false });
     expect(openstack.log).toEqual([]);
   });
 
-  it('of a hypervisor that does not exist is a permanent error, even if a name contains it', async () => {
+  it('throws a permanent error for an unknown hypervisor, even if its name is part of another name', async () => {
     const error = await errorOf(cloud.service('hv01'));
 
     expect(error.retryable).toBe(false);
@@ -281,7 +281,7 @@ describe('a compute service', () => {
     );
   });
 
-  it('is unknown while a cell is silent, and calls that would hang are not sent', async () => {
+  it('fails to read a compute service while a cell is unresponsive, without sending requests that would hang', async () => {
     openstack.nova.isSilent = true;
 
     const error = await errorOf(cloud.service(HV01));
@@ -295,11 +295,11 @@ describe('a compute service', () => {
 });
 
 describe('a server', () => {
-  it('that is gone is undefined', async () => {
+  it('returns undefined for a deleted server', async () => {
     expect(await cloud.server('c0ffee')).toBeUndefined();
   });
 
-  it('is not gone because a proxy does not find Nova', async () => {
+  it('does not treat a server as deleted when the 404 comes from a proxy', async () => {
     openstack.instead(`GET /servers/${VM06}`, { status: 404, body: '<h1>Not Found</h1>' });
 
     expect(await errorOf(cloud.server(VM06))).toMatchObject({ status: 404 });
@@ -307,7 +307,7 @@ describe('a server', () => {
 });
 
 describe('a live migration', () => {
-  it('has records, newest first, by hypervisor names', async () => {
+  it('lists migration records newest first, with hypervisor names', async () => {
     const first = { id: 1, created_at: '2026-11-21T10:00:00.000000', updated_at: null, dest_node: null };
     openstack.nova.migrations.splice(
       0,
@@ -341,7 +341,7 @@ describe('a live migration', () => {
     ]);
   });
 
-  it('reports its progress while it runs', async () => {
+  it('reports the progress of a running live migration', async () => {
     const running = migration({ id: 4, instance_uuid: VM06, status: 'running' });
     openstack.nova.migrations.push(running);
 
@@ -353,11 +353,11 @@ describe('a live migration', () => {
     expect(await cloud.progress(VM06, '4')).toBeUndefined();
   });
 
-  it('that does not exist (any more) need not be aborted', async () => {
+  it('succeeds without aborting if the live migration no longer exists', async () => {
     await expect(cloud.abortMigration(VM06, '99')).resolves.toBeUndefined();
   });
 
-  it('that cannot be aborted right now is a retryable error', async () => {
+  it('throws a retryable error if the live migration cannot be aborted right now', async () => {
     openstack.nova.migrations.push(migration({ id: 4, instance_uuid: VM06, status: 'post-migrating' }));
 
     const error = await errorOf(cloud.abortMigration(VM06, '4'));
@@ -368,7 +368,7 @@ describe('a live migration', () => {
 });
 
 describe('the allocations of a consumer', () => {
-  it('have the name of the hypervisor, even if they are on a provider below it', async () => {
+  it('attributes an allocation on a child resource provider to its hypervisor', async () => {
     const root = openstack.placement.providers.find(({ name }) => name === 'hv04.lab.example');
     const gpu = {
       uuid: 'gpu',
@@ -382,13 +382,13 @@ describe('the allocations of a consumer', () => {
     expect(await cloud.allocatedOn(VM06)).toEqual([HV01, 'hv04.lab.example']);
   });
 
-  it('are empty for an unknown consumer', async () => {
+  it('returns no allocations for an unknown consumer', async () => {
     expect(await cloud.allocatedOn('c0ffee')).toEqual([]);
   });
 });
 
 describe('the allocations of the whole cloud', () => {
-  it('have a row per hypervisor and consumer, including providers below it', async () => {
+  it('returns one allocation row per hypervisor and consumer, including child resource providers', async () => {
     const { placement } = openstack;
     const root = placement.providers.find(({ name }) => name === 'hv04.lab.example')?.uuid ?? '';
     const nested = { uuid: 'gpu', name: 'hv04_pci', parent_provider_uuid: root, root_provider_uuid: root };
@@ -405,7 +405,7 @@ describe('the allocations of the whole cloud', () => {
     expect(bookings).toHaveLength(5);
   });
 
-  it('are read once from each provider', async () => {
+  it('reads the allocations of each resource provider once', async () => {
     openstack.log.length = 0;
 
     await cloud.bookings();
@@ -416,7 +416,7 @@ describe('the allocations of the whole cloud', () => {
     expect(asked('GET /resource_providers')).toBe(1);
   });
 
-  it('leave out a provider that disappears in the meantime', async () => {
+  it('skips a resource provider that is deleted while allocations are being read', async () => {
     const [gone] = openstack.placement.providers;
     const body = { errors: [{ status: 404, title: 'Not Found', detail: 'No resource provider found' }] };
     openstack.instead(`GET /resource_providers/${gone?.uuid}/allocations`, { status: 404, body });
@@ -425,8 +425,8 @@ describe('the allocations of the whole cloud', () => {
   });
 });
 
-describe('the occupancy of a hypervisor', () => {
-  it('has its servers and their allocations', async () => {
+describe('checking what is still on a hypervisor', () => {
+  it('lists the servers on a hypervisor and their allocations', async () => {
     const { servers, allocations, migrations, hypervisor, from, to } = await cloud.occupancy(HV01);
 
     expect(hypervisor).toBe(HV01);
@@ -438,7 +438,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(migrations).toEqual([]);
   });
 
-  it('is empty on an empty one', async () => {
+  it('lists nothing for an empty hypervisor', async () => {
     expect(await cloud.occupancy('hv04.lab.example')).toMatchObject({
       servers: [],
       allocations: [],
@@ -461,19 +461,22 @@ describe('the occupancy of a hypervisor', () => {
     ['confirmed', false],
     ['reverted', false],
     ['done', false],
-  ])('has a migration that is %s: %s', async (status, isCounted) => {
-    openstack.nova.migrations.splice(
-      0,
-      Infinity,
-      migration({ status, source_compute: 'hv03', dest_compute: 'hv04' }),
-    );
+  ])(
+    'decides whether a migration with status %s keeps the hypervisor occupied: %s',
+    async (status, isCounted) => {
+      openstack.nova.migrations.splice(
+        0,
+        Infinity,
+        migration({ status, source_compute: 'hv03', dest_compute: 'hv04' }),
+      );
 
-    const { migrations } = await cloud.occupancy('hv04.lab.example');
+      const { migrations } = await cloud.occupancy('hv04.lab.example');
 
-    expect(migrations).toHaveLength(isCounted ? 1 : 0);
-  });
+      expect(migrations).toHaveLength(isCounted ? 1 : 0);
+    },
+  );
 
-  it('has a migration that is on the last of many pages', async () => {
+  it('finds an open migration on the last of many result pages', async () => {
     const old = Array.from({ length: 7 }, (_, id) =>
       migration({ id, uuid: `m${id}`, status: id === 0 ? 'finished' : 'confirmed', dest_compute: 'hv04' }),
     );
@@ -485,7 +488,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(migrations.map(({ uuid }) => uuid)).toEqual(['m0']);
   });
 
-  it('has allocations on a provider below it', async () => {
+  it('finds allocations on a child resource provider of the hypervisor', async () => {
     const root = openstack.placement.providers.find(({ name }) => name === 'hv04.lab.example')?.uuid ?? '';
     openstack.placement.providers.push({
       uuid: 'gpu',
@@ -501,7 +504,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(allocations).toEqual([{ consumer: 'someone', resources: '1 VCPU, 1 VGPU' }]);
   });
 
-  it('has a server that only its own cell reports, if the list of servers has skipped that cell', async () => {
+  it('finds a server through its own cell if the global server list skipped that cell', async () => {
     openstack.instead('GET /servers/detail', { status: 200, body: { servers: [] } });
 
     const { servers } = await cloud.occupancy(HV01);
@@ -515,7 +518,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(servers).toHaveLength(4);
   });
 
-  it('has a server that only its cell knows as ORPHANED', async () => {
+  it('reports a server as ORPHANED if only its cell knows about it', async () => {
     openstack.instead('GET /servers/detail', { status: 200, body: { servers: [] } });
     openstack.instead(`GET /servers/${VM06}`, {
       status: 404,
@@ -527,7 +530,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(servers).toContainEqual({ id: VM06, name: '', status: 'ORPHANED', hypervisor: HV01 });
   });
 
-  it('leaves out servers that moved away in the meantime', async () => {
+  it('omits servers that moved to another hypervisor during the check', async () => {
     const { id } = openstack.nova.hypervisors.find((row) => row.hypervisor_hostname === HV01) ?? { id: '' };
     const body = { hypervisor: { servers: [{ uuid: 'just-left' }] } };
     openstack.instead(`GET /os-hypervisors/${id}`, { status: 200, body });
@@ -537,7 +540,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(servers.map((server) => server.id)).not.toContain('just-left');
   });
 
-  it('is unknown if its own cell does not respond', async () => {
+  it('cannot tell whether a hypervisor is empty if its cell does not respond', async () => {
     const settings = { ...openstack.settings, timing: { retryForMs: 0 } };
     const { id } = openstack.nova.hypervisors.find((row) => row.hypervisor_hostname === HV01) ?? { id: '' };
     openstack.instead(`GET /os-hypervisors/${id}`, { status: 500, body: sample('hypervisors-500') });
@@ -547,7 +550,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(error).toMatchObject({ status: 500, retryable: true });
   });
 
-  it('has only the UNKNOWN servers of a cloud with another, silent cell', async () => {
+  it('lists only UNKNOWN servers on an empty hypervisor while another cell is unresponsive', async () => {
     openstack.nova.isSilent = true;
     const unknown = { id: 'lost', tenant_id: 'a', created: '2026-11-21T10:11:10Z', status: 'UNKNOWN' };
     openstack.instead('GET /servers/detail', { status: 200, body: { servers: [unknown, serverOf(VM06)] } });
@@ -557,7 +560,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(servers.map(({ id }) => id)).toEqual(['lost']);
   });
 
-  it('is unknown while a cell is silent and Nova omits its servers', async () => {
+  it('cannot tell whether a hypervisor is empty while Nova omits the servers of an unresponsive cell', async () => {
     openstack.nova.isSilent = true;
     openstack.nova.servers.length = 0;
 
@@ -567,7 +570,7 @@ describe('the occupancy of a hypervisor', () => {
     expect(error.message).toContain('Nova gets no response from a cell with 5 hosts');
   });
 
-  it('is unknown if Placement has no provider for it', async () => {
+  it('cannot tell whether a hypervisor is empty if it has no resource provider in Placement', async () => {
     const { providers } = openstack.placement;
     providers.splice(
       providers.findIndex(({ name }) => name === HV01),
@@ -581,7 +584,7 @@ describe('the occupancy of a hypervisor', () => {
   });
 });
 
-it('no error contains a token or the password', async () => {
+it('never includes a token or the password in an error', async () => {
   const settings = { ...openstack.settings, timing: { retryForMs: 0 } };
   openstack.instead('GET /servers/detail', { status: 500, body: sample('hypervisors-500') });
 

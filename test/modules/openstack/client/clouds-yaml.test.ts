@@ -5,16 +5,19 @@ import { openSession } from '../../../../src/modules/openstack/client/session.ts
 import { readOpenStackSettings } from '../../../../src/modules/openstack/client/settings/settings.ts';
 import { setUpVariant, USUAL, VARIANTS } from './clouds-yaml-variants.ts';
 
-it.each(VARIANTS)('sends the requests of the openstack client for $title', async (variant) => {
-  const { seen, ...environment } = await setUpVariant(variant);
-  const { service = 'compute' } = variant;
-  const settings = readOpenStackSettings(environment);
+it.each(VARIANTS)(
+  'sends the same requests as the openstack client for this clouds.yaml: $title',
+  async (variant) => {
+    const { seen, ...environment } = await setUpVariant(variant);
+    const { service = 'compute' } = variant;
+    const settings = readOpenStackSettings(environment);
 
-  await openSession(settings)(
-    { service, method: 'GET', path: service === 'compute' ? '/os-aggregates' : '/users' },
-    z.unknown(),
-  );
+    await openSession(settings)(
+      { service, method: 'GET', path: service === 'compute' ? '/os-aggregates' : '/users' },
+      z.unknown(),
+    );
 
-  expect(seen).toEqual({ ...USUAL, ...variant.expected });
-  expect(settings.unused).toBeUndefined();
-});
+    expect(seen).toEqual({ ...USUAL, ...variant.expected });
+    expect(settings.unused).toBeUndefined();
+  },
+);

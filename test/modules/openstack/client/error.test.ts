@@ -9,7 +9,7 @@ import {
 } from '../../../../src/modules/openstack/client/error.ts';
 import { sample } from './samples.ts';
 
-describe('a status', () => {
+describe('HTTP status codes', () => {
   it.each([
     [400, false],
     [401, false],
@@ -25,7 +25,7 @@ describe('a status', () => {
     [503, true],
     [504, true],
     [505, false],
-  ])('%i may go well later: %s', (status, retryable) => {
+  ])('decides whether HTTP status %i is retryable: %s', (status, retryable) => {
     expect(isTemporaryStatus(status)).toBe(retryable);
   });
 
@@ -34,12 +34,12 @@ describe('a status', () => {
     ["Cannot 'os-migrateLive' instance 7e6d while it is in vm_state stopped", false],
     ['Instance 7e6d is locked', false],
     ['Feature not supported with instances that have shares.', false],
-  ])('409 with "%s" may go well later: %s', (said, retryable) => {
+  ])('decides whether a 409 response with "%s" is retryable: %s', (said, retryable) => {
     expect(isTemporaryStatus(409, said)).toBe(retryable);
   });
 });
 
-describe('a refusal', () => {
+describe('error responses', () => {
   const call = 'Nova: GET /servers/detail';
   function messageFor(status: number, body: object | string, headers = {}): string {
     const text = typeof body === 'string' ? body : JSON.stringify(body);
@@ -67,11 +67,11 @@ describe('a refusal', () => {
     ],
     ['a proxy', 503, '<html><body><h1>503 Service Unavailable</h1></body></html>', '503 Service Unavailable'],
     ['nobody', 502, '', 'no details given'],
-  ])('says what %s said', (_, status, body, words) => {
+  ])('includes the error message from %s', (_, status, body, words) => {
     expect(messageFor(status, body)).toBe(`${call} returned ${status}: ${words}`);
   });
 
-  it('names the request id for searching OpenStack’s logs', () => {
+  it('includes the request ID in the error, so that operators can search the OpenStack logs', () => {
     const headers = { 'x-openstack-request-id': 'req-48da' };
 
     expect(messageFor(409, sample('busy-409'), headers)).toMatch(
@@ -80,7 +80,7 @@ describe('a refusal', () => {
   });
 });
 
-describe('a missing response', () => {
+describe('network errors', () => {
   it.each([
     ['ECONNREFUSED', true],
     ['ECONNRESET', true],
@@ -89,7 +89,7 @@ describe('a missing response', () => {
     ['ENOTFOUND', false],
     ['CERT_HAS_EXPIRED', false],
     ['DEPTH_ZERO_SELF_SIGNED_CERT', false],
-  ])('because of %s may go well later: %s', (code, retryable) => {
+  ])('decides whether the network error %s is retryable: %s', (code, retryable) => {
     const error = connectionError('Nova: GET /servers', Object.assign(new Error('it failed'), { code }));
 
     expect(error.retryable).toBe(retryable);
@@ -97,10 +97,10 @@ describe('a missing response', () => {
   });
 });
 
-describe('what is gone', () => {
+describe('deleted resources', () => {
   const fault = { retryable: false, status: 404 };
 
-  it('is what the service itself reports as not found', async () => {
+  it('treats a resource as deleted if the service itself returns 404', async () => {
     const answer = Promise.reject(
       new OpenStackError('no', { ...fault, said: 'Instance 1 could not be found.' }),
     );
@@ -108,7 +108,7 @@ describe('what is gone', () => {
     await expect(unlessGone(answer)).resolves.toBeUndefined();
   });
 
-  it('is not what a proxy reports as not found', async () => {
+  it('does not treat a resource as deleted if a proxy returns 404', async () => {
     await expect(unlessGone(Promise.reject(new OpenStackError('no', fault)))).rejects.toThrow('no');
   });
 });

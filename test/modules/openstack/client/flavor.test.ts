@@ -8,18 +8,18 @@ const small = { vcpus: 1, ram: 2048, disk: 10, ephemeral: 0, swap: 0 };
 
 describe('the size of a server', () => {
   it.each([
-    ['its root disk', small, false, 10],
+    ['a root disk', small, false, 10],
     ['no root disk when it boots from a volume', small, true, 0],
-    ['its ephemeral disk, too', { ...small, ephemeral: 20 }, true, 20],
-    ['its swap, in whole GiB', { ...small, swap: 1500 }, false, 12],
-    ['no swap where Nova writes it as nothing', { ...small, swap: '' }, false, 10],
-    ['what the flavor overrides', { ...small, extra_specs: { 'resources:DISK_GB': '0' } }, false, 0],
-  ])('has %s', (_, flavor, bootsFromVolume, diskGb) => {
+    ['an ephemeral disk', { ...small, ephemeral: 20 }, true, 20],
+    ['swap, rounded up to whole GiB', { ...small, swap: 1500 }, false, 12],
+    ['no swap if Nova returns an empty value', { ...small, swap: '' }, false, 10],
+    ['resource overrides in its flavor', { ...small, extra_specs: { 'resources:DISK_GB': '0' } }, false, 0],
+  ])('calculates the disk size of a server with %s', (_, flavor, bootsFromVolume, diskGb) => {
     expect(sizeOf(Flavor.parse(flavor), bootsFromVolume)).toEqual({ vcpus: 1, ramMb: 2048, diskGb });
   });
 });
 
-describe('a server', () => {
+describe('obstacles to live migration', () => {
   it.each([
     [{}, undefined],
     [{ 'hw:cpu_policy': 'dedicated', 'resources:VCPU': '2' }, undefined],
@@ -36,7 +36,7 @@ describe('a server', () => {
     [{ 'hw:mem_encryption': 'True' }, 'SEV memory encryption'],
     [{ 'hw:mem_encryption': 'false' }, undefined],
     [{ 'resources:VGPU': '1', 'hw:tpm_version': '1.2' }, 'virtual GPU and vTPM'],
-  ])('with %j is pinned by: %s', (extra_specs, reason) => {
+  ])('reports what prevents live migration for the extra specs %j: %s', (extra_specs, reason) => {
     expect(obstaclesOf(Flavor.parse({ ...small, extra_specs }))?.pinned).toBe(reason);
   });
 
@@ -45,12 +45,15 @@ describe('a server', () => {
     [{ hw_mem_encryption: 'yes' }, {}, { pinned: 'SEV memory encryption', coldMigration: 'possible' }],
     [{}, { hasShares: true }, { pinned: 'Manila share', coldMigration: 'refused' }],
     [{}, { deviceClasses: ['CUSTOM_A10'] }, { pinned: 'device of class CUSTOM_A10' }],
-  ])('with the image %j and %j is %j', (image, attachments, obstacles) => {
-    expect(obstaclesOf(Flavor.parse(small), image, attachments)).toEqual(obstacles);
-  });
+  ])(
+    'classifies a server with the image properties %j and the extra specs %j as %j',
+    (image, attachments, obstacles) => {
+      expect(obstaclesOf(Flavor.parse(small), image, attachments)).toEqual(obstacles);
+    },
+  );
 });
 
-describe('the eight CPUs of a server', () => {
+describe('a server with eight CPUs', () => {
   const dedicated = { 'hw:cpu_policy': 'dedicated' };
   const mixed = { 'hw:cpu_policy': 'mixed' };
   const isolate = { 'hw:emulator_threads_policy': 'isolate' };
@@ -68,11 +71,14 @@ describe('the eight CPUs of a server', () => {
     [{ ...mixed, 'hw:cpu_dedicated_mask': '^0-1' }, {}, 2, 6],
     [realTime, {}, 1, 7],
     [realTime, { hw_cpu_realtime_mask: '^0-2' }, 3, 5],
-  ])('with %j and the image %j take %s VCPU and %s PCPU', (extra_specs, image, vcpus, pcpus) => {
-    const size = sizeOf(Flavor.parse({ ...small, vcpus: 8, extra_specs }), false, image);
+  ])(
+    'counts a server with the extra specs %j and the image properties %j as %s VCPU and %s PCPU',
+    (extra_specs, image, vcpus, pcpus) => {
+      const size = sizeOf(Flavor.parse({ ...small, vcpus: 8, extra_specs }), false, image);
 
-    expect(size).toEqual({ vcpus, pcpus, ramMb: 2048, diskGb: 10 });
-  });
+      expect(size).toEqual({ vcpus, pcpus, ramMb: 2048, diskGb: 10 });
+    },
+  );
 });
 
 it.each([

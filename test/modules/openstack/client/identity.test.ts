@@ -7,7 +7,7 @@ describe('a token', () => {
     ['an hour', '2026-11-24T23:00:00.000000Z', 58],
     ['three minutes', '2026-11-24T22:03:00Z', 1.5],
     ['no time', '2026-11-24T22:00:00Z', 0],
-  ])('that lives for %s is renewed in time', (_, expires_at, minutes) => {
+  ])('renews a token with a lifetime of %s before it expires', (_, expires_at, minutes) => {
     expect(usableMs({ issued_at: '2026-11-24T22:00:00Z', expires_at })).toBe(minutes * 60_000);
   });
 });
@@ -15,7 +15,7 @@ describe('a token', () => {
 describe('an authentication request', () => {
   const kim = { name: 'kim', domain: { name: 'Staff' } };
 
-  it('with a password has user, domain and project', () => {
+  it('sends the user, domain and project when logging in with a password', () => {
     const request = authRequest({ kind: 'password', user: kim, password: 'p', project: { id: 'a920' } });
 
     expect(request).toEqual({
@@ -26,7 +26,7 @@ describe('an authentication request', () => {
     });
   });
 
-  it('with an application credential by name has its user, and no project', () => {
+  it('sends the user but no project when logging in with a named application credential', () => {
     const kind = 'application credential';
     const request = authRequest({ kind, credential: { name: 'night', user: kim }, secret: 's' });
 

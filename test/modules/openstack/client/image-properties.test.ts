@@ -35,19 +35,22 @@ it.for([
   { properties: TPM, seen: { pinned: 'vTPM' } },
   { properties: { hw_mem_encryption: 'True' }, seen: { pinned: 'SEV memory encryption' } },
   { properties: { hw_cpu_policy: 'dedicated' }, seen: { size: { vcpus: 0, pcpus: 1 } } },
-])('finds $properties on an image and on a boot volume', async ({ properties, seen }) => {
-  for (const kind of ['image', 'volume'] as const) {
-    const { cloud, calls, id } = bootAll(kind, properties);
+])(
+  'finds the image properties $properties on an image and on a boot volume',
+  async ({ properties, seen }) => {
+    for (const kind of ['image', 'volume'] as const) {
+      const { cloud, calls, id } = bootAll(kind, properties);
 
-    expect(await cloud.server(id)).toMatchObject(seen);
-    expect(calls).toHaveLength(1);
-  }
-});
+      expect(await cloud.server(id)).toMatchObject(seen);
+      expect(calls).toHaveLength(1);
+    }
+  },
+);
 
 it.each([
   ['image', 1],
   ['volume', 2],
-] as const)('reads the %s of 60 servers with %i calls, and only once', async (kind, count) => {
+] as const)('reads the %s of 60 servers with %i requests, and caches the result', async (kind, count) => {
   const { cloud, calls, id } = bootAll(kind, TPM);
 
   const fleet = await cloud.fleet();
@@ -57,7 +60,7 @@ it.each([
   expect(calls).toHaveLength(count);
 });
 
-it('looks again after a rebuild', async () => {
+it('reads the image properties again after a server is rebuilt', async () => {
   const { cloud, id } = bootAll('volume', {});
   expect(await cloud.server(id)).not.toHaveProperty('pinned');
 
@@ -67,12 +70,15 @@ it('looks again after a rebuild', async () => {
   expect(await cloud.server(id)).toMatchObject({ pinned: 'vTPM' });
 });
 
-it.each([404, 501])('still reads a server if Glance answers %i, and does not keep asking', async (answer) => {
-  const { cloud, calls, id } = bootAll('image', TPM);
-  site.simulator.faults.api.push({ service: 'image', answer, times: 1 });
+it.each([404, 501])(
+  'still returns the server if Glance responds with %i, and does not repeat the request',
+  async (answer) => {
+    const { cloud, calls, id } = bootAll('image', TPM);
+    site.simulator.faults.api.push({ service: 'image', answer, times: 1 });
 
-  await cloud.server(id);
+    await cloud.server(id);
 
-  expect(await cloud.server(id)).toMatchObject({ id });
-  expect(calls).toHaveLength(1);
-});
+    expect(await cloud.server(id)).toMatchObject({ id });
+    expect(calls).toHaveLength(1);
+  },
+);

@@ -6,13 +6,13 @@ import {
   WANTED,
 } from '../../../../src/modules/openstack/client/microversion.ts';
 
-describe('the microversion', () => {
+describe('negotiating the microversion', () => {
   it.each([
-    ['ours, below theirs', '2.1', '2.93', '2.87'],
-    ['theirs, below ours', '2.1', '2.79', '2.79'],
-    ['the least that will do', '2.1', '2.69', '2.69'],
-    ['ours, when that is the last they know', '2.87', '2.96', '2.87'],
-  ])('is %s', (_, min, max, chosen) => {
+    ['our maximum if the service supports newer microversions', '2.1', '2.93', '2.87'],
+    ['the maximum of the service if it is older than ours', '2.1', '2.79', '2.79'],
+    ['our minimum if the service supports nothing newer', '2.1', '2.69', '2.69'],
+    ['our maximum if it is at the edge of what the service supports', '2.87', '2.96', '2.87'],
+  ])('selects %s', (_, min, max, chosen) => {
     expect(chooseMicroversion('Nova', WANTED.compute, { id: 'v2.1', min, max })).toBe(chosen);
   });
 
@@ -25,19 +25,19 @@ describe('the microversion', () => {
       '2.99',
       'Nova requires microversion 2.88 or newer, but Nightshift supports microversions only up to 2.87',
     ],
-  ])('is none of those between "%s" and "%s"', (min, max, message) => {
+  ])('fails if the service supports only microversions "%s" to "%s"', (min, max, message) => {
     expect(() => chooseMicroversion('Nova', WANTED.compute, { id: 'v2.1', min, max })).toThrow(message);
   });
 });
 
 describe('the version that a service offers', () => {
-  it('is the only version at its endpoint', () => {
+  it('uses the only API version that an endpoint lists', () => {
     const version = { id: 'v2.1', version: '2.93', min_version: '2.1' };
 
     expect(offerOf({ version })).toEqual({ id: 'v2.1', min: '2.1', max: '2.93' });
   });
 
-  it('is the newest if several are listed', () => {
+  it('uses the newest API version if an endpoint lists several', () => {
     const versions = [
       { id: 'v2.1', version: '2.100', min_version: '2.1' },
       { id: 'v2.0', version: '', min_version: '' },
@@ -46,7 +46,7 @@ describe('the version that a service offers', () => {
     expect(offerOf({ versions })).toEqual({ id: 'v2.1', min: '2.1', max: '2.100' });
   });
 
-  it('has another field name in Placement', () => {
+  it('reads the maximum microversion from the differently named field in Placement', () => {
     const versions = [{ id: 'v1.0', max_version: '1.39', min_version: '1.0' }];
 
     expect(offerOf({ versions })).toEqual({ id: 'v1.0', min: '1.0', max: '1.39' });

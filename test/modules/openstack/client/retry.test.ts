@@ -17,19 +17,19 @@ function failed(status: number | string, more: Partial<FailedCall> = {}, retryAf
   return { error, idempotent: true, tries: 1, elapsedMs: 0, timing: TIMING, random: 1, ...more };
 }
 
-describe('the pause before the next try', () => {
+describe('the delay before a retry', () => {
   it.each([
-    ['500 ms after the first', failed(500), 500],
-    ['half of that at least, by chance', failed(500, { random: 0 }), 250],
-    ['twice as long after the second', failed(500, { tries: 2 }), 1000],
+    ['500 ms after the first attempt', failed(500), 500],
+    ['at least half of the base delay after jitter', failed(500, { random: 0 }), 250],
+    ['twice as long after the second attempt', failed(500, { tries: 2 }), 1000],
     ['at most 20 s', failed(500, { tries: 30 }), 20_000],
-    ['what the service asks for, when that is longer', failed(429, {}, 7000), 7000],
-    ['our own, when the service asks for less', failed(429, {}, 10), 500],
-    ['none when the service asks for more than there is', failed(429, {}, 31_000), undefined],
-    ['none when the time is over', failed(500, { elapsedMs: 29_600 }), undefined],
-    ['none after a conflict, which is the caller’s to wait for', failed(409), undefined],
-    ['none after what will not go well later', failed(403), undefined],
-  ])('is %s', (_, attempt, ms) => {
+    ['Retry-After if it is longer than the backoff', failed(429, {}, 7000), 7000],
+    ['the backoff if Retry-After is shorter', failed(429, {}, 10), 500],
+    ['no retry if Retry-After exceeds the remaining time', failed(429, {}, 31_000), undefined],
+    ['no retry after the time limit', failed(500, { elapsedMs: 29_600 }), undefined],
+    ['no retry after a conflict, which the caller must handle', failed(409), undefined],
+    ['no retry after a permanent error', failed(403), undefined],
+  ])('chooses the retry delay: %s', (_, attempt, ms) => {
     expect(pauseBeforeRetry(attempt)).toBe(ms);
   });
 
@@ -43,11 +43,11 @@ describe('the pause before the next try', () => {
     [502, false],
     [504, false],
     [409, false],
-  ])('after %s comes for what must not happen twice: %s', (status, comes) => {
+  ])('decides whether a non-idempotent request is retried after %s: %s', (status, comes) => {
     expect(pauseBeforeRetry(failed(status, { idempotent: false })) !== undefined).toBe(comes);
   });
 
-  it('never exceeds the time limit, and is never shorter than the service’s Retry-After', () => {
+  it('never delays a retry beyond the time limit, or for less than Retry-After', () => {
     const times = fc.record({
       tries: fc.integer({ min: 1, max: 40 }),
       elapsedMs: fc.integer({ min: 0, max: 45_000 }),

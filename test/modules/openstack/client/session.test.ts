@@ -32,7 +32,7 @@ async function errorOf(call: Promise<unknown>): Promise<OpenStackError> {
 }
 
 describe('a token', () => {
-  it('is requested once by concurrent calls', async () => {
+  it('requests only one token for concurrent calls', async () => {
     const session = openSession(cloud.settings);
 
     await Promise.all([session(list, Anything), session(list, Anything), session(list, Anything)]);
@@ -40,7 +40,7 @@ describe('a token', () => {
     expect(tries('POST /auth/tokens')).toBe(1);
   });
 
-  it('is renewed once after it is rejected, regardless of the number of calls', async () => {
+  it('renews a rejected token once, regardless of the number of calls', async () => {
     const session = openSession(cloud.settings);
     await session(list, Anything);
     cloud.keystone.tokens.clear();
@@ -50,7 +50,7 @@ describe('a token', () => {
     expect(tries('POST /auth/tokens')).toBe(2);
   });
 
-  it('is renewed before it expires by Keystone’s clock', async () => {
+  it('renews a token before it expires according to Keystone’s clock', async () => {
     cloud.keystone.tokenLifeMs = 0;
     const session = openSession(cloud.settings);
 
@@ -61,7 +61,7 @@ describe('a token', () => {
     expect(tries('GET /os-aggregates')).toBe(2);
   });
 
-  it('that is rejected twice is an error, not an endless loop', async () => {
+  it('throws instead of looping forever if the token is rejected twice', async () => {
     cloud.instead('GET /os-aggregates', { status: 401 }, { status: 401 }, { status: 401 });
 
     const error = await errorOf(openSession(cloud.settings)(list, Anything));
@@ -70,7 +70,7 @@ describe('a token', () => {
     expect(tries('GET /os-aggregates')).toBe(2);
   });
 
-  it('that cannot be obtained is an error without the password, and is requested again by the next call', async () => {
+  it('reports a failed login without the password, and logs in again for the next call', async () => {
     const credential = { ...cloud.settings.credential, password: 'hunter2' };
     const session = openSession({ ...cloud.settings, credential });
 
@@ -85,7 +85,7 @@ describe('a token', () => {
     expect(tries('POST /auth/tokens')).toBe(2);
   });
 
-  it('is obtained with an application credential without a project', async () => {
+  it('logs in with an application credential without naming a project', async () => {
     const session = openSession({
       ...cloud.settings,
       credential: { kind: 'application credential', credential: { id: 'c0ffee' }, secret: 's' },
@@ -110,10 +110,10 @@ describe('an idempotent call', () => {
   it.each([
     ['429 with Retry-After', { status: 429, headers: { 'retry-after': '0' } }],
     ['500', { status: 500, body: sample('hypervisors-500') }],
-    ['503 of a proxy', { status: 503, body: '<html><h1>503 Service Unavailable</h1></html>' }],
-    ['a connection that is reset', 'reset'],
-    ['half an answer', 'half'],
-  ] as const)('is sent again after %s', async (_, answer) => {
+    ['a 503 from a proxy', { status: 503, body: '<html><h1>503 Service Unavailable</h1></html>' }],
+    ['a connection reset', 'reset'],
+    ['a truncated response', 'half'],
+  ] as const)('retries an idempotent request after %s', async (_, answer) => {
     cloud.instead('GET /os-aggregates', answer, answer);
 
     const got = await openSession(cloud.settings)(list, z.object({ aggregates: z.array(Anything) }));
@@ -122,7 +122,7 @@ describe('an idempotent call', () => {
     expect(tries('GET /os-aggregates')).toBe(3);
   });
 
-  it('is not retried after the time limit', async () => {
+  it('stops retrying an idempotent request when the time limit is reached', async () => {
     const settings = { ...cloud.settings, timing: { firstPauseMs: 1, longestPauseMs: 1, retryForMs: 0 } };
     cloud.instead('GET /os-aggregates', { status: 500, body: sample('hypervisors-500') });
 
@@ -135,7 +135,7 @@ describe('an idempotent call', () => {
     expect(error.message).toContain(`[${error.requestId}]`);
   });
 
-  it('respects Retry-After', async () => {
+  it('waits for the time in Retry-After before retrying', async () => {
     cloud.instead('GET /os-aggregates', { status: 429, headers: { 'retry-after': '0.2' } });
     const began = performance.now();
 
@@ -144,7 +144,7 @@ describe('an idempotent call', () => {
     expect(performance.now() - began).toBeGreaterThan(195);
   });
 
-  it.each([400, 403, 404, 409])('is not sent again after %i', async (status) => {
+  it.each([400, 403, 404, 409])('does not retry an idempotent request after status %i', async (status) => {
     cloud.instead('GET /os-aggregates', { status, body: sample('forbidden-403') });
 
     const error = await errorOf(openSession(cloud.settings)(list, Anything));
@@ -155,19 +155,22 @@ describe('an idempotent call', () => {
 });
 
 describe('a POST', () => {
-  it.each([429, 503])('is sent again after %i, which did not accept it', async (status) => {
-    cloud.instead('POST /servers/1/action', { status });
+  it.each([429, 503])(
+    'retries a POST after status %i, which shows that it was not processed',
+    async (status) => {
+      cloud.instead('POST /servers/1/action', { status });
 
-    await openSession(cloud.settings)(action, Anything);
+      await openSession(cloud.settings)(action, Anything);
 
-    expect(cloud.nova.actions).toHaveLength(1);
-  });
+      expect(cloud.nova.actions).toHaveLength(1);
+    },
+  );
 
   it.each([
-    ['a connection that is reset', 'reset'],
-    ['half an answer', 'half'],
+    ['a connection reset', 'reset'],
+    ['a truncated response', 'half'],
     ['500', { status: 500, body: sample('hypervisors-500') }],
-  ] as const)('is not sent again after %s, which may have accepted it', async (_, answer) => {
+  ] as const)('does not retry a POST after %s, because it may have been processed', async (_, answer) => {
     cloud.instead('POST /servers/1/action', answer);
 
     const error = await errorOf(openSession(cloud.settings)(action, Anything));
@@ -176,7 +179,7 @@ describe('a POST', () => {
     expect(tries('POST /servers/1/action')).toBe(1);
   });
 
-  it('is sent over a new connection, which the server cannot be about to close', async () => {
+  it('sends a POST over a new connection, because the server may be closing an idle one', async () => {
     const session = openSession(cloud.settings);
 
     await session(list, Anything);
@@ -185,7 +188,7 @@ describe('a POST', () => {
     expect(cloud.asked.slice(-2).map(({ headers }) => headers.connection)).toEqual(['keep-alive', 'close']);
   });
 
-  it('is sent again when its token was refused, which did not accept it', async () => {
+  it('retries a POST whose token was rejected, because it was not processed', async () => {
     const session = openSession(cloud.settings);
     await session(list, Anything);
     cloud.keystone.tokens.clear();
@@ -196,9 +199,9 @@ describe('a POST', () => {
   });
 });
 
-describe('an answer that does not come', () => {
+describe('timeouts', () => {
   it.each(['silence', 'stall'] as const)(
-    'ends the call after its time (%s), as something that may go well later',
+    'aborts a request with a retryable error when it times out (%s)',
     async (answer) => {
       const settings = { ...cloud.settings, timing: { answerMs: 100, listMs: 10_000, retryForMs: 0 } };
       cloud.instead('GET /os-aggregates', answer);
@@ -212,7 +215,7 @@ describe('an answer that does not come', () => {
     },
   );
 
-  it('is waited for longer where Nova itself waits for its cells', async () => {
+  it('uses a longer timeout for requests in which Nova waits for its cells', async () => {
     const settings = { ...cloud.settings, timing: { answerMs: 10_000, listMs: 100, retryForMs: 0 } };
     cloud.instead('GET /servers/detail', 'silence');
     const everyCell: ServiceCall = {
@@ -227,7 +230,7 @@ describe('an answer that does not come', () => {
     expect(error.message).toContain('the request took longer than 0.1 s');
   });
 
-  it('from a port where nobody listens names the address', async () => {
+  it('names the address in the error if the connection is refused', async () => {
     const settings = { ...cloud.settings, authUrl: 'http://127.0.0.1:1/v3', timing: { retryForMs: 0 } };
 
     const error = await errorOf(openSession(settings)(list, Anything));
@@ -239,8 +242,8 @@ describe('an answer that does not come', () => {
   });
 });
 
-describe('the endpoint', () => {
-  it('of a service that the catalog lacks is an error that names what it has', async () => {
+describe('service endpoints', () => {
+  it('lists the available services if the catalog lacks the requested service', async () => {
     cloud.keystone.catalog.splice(
       cloud.keystone.catalog.findIndex(({ type }) => type === 'placement'),
       1,
@@ -254,7 +257,7 @@ describe('the endpoint', () => {
     );
   });
 
-  it('may be set instead of the catalog’s', async () => {
+  it('uses an endpoint override instead of the endpoint in the catalog', async () => {
     cloud.keystone.catalog.length = 0;
     const settings = { ...cloud.settings, endpoints: { compute: `${cloud.url}/compute/v2.1` } };
 
@@ -263,7 +266,7 @@ describe('the endpoint', () => {
     expect(tries('GET /os-aggregates')).toBe(1);
   });
 
-  it('may end with the project’s id, as in old catalogs', async () => {
+  it('accepts an endpoint that ends with the project ID, as in old catalogs', async () => {
     const compute = `${cloud.url}/compute/v2.1/a9200dac3eda4d09b72e6c045663392b`;
 
     await openSession({ ...cloud.settings, endpoints: { compute } })(list, Anything);
@@ -271,7 +274,7 @@ describe('the endpoint', () => {
     expect(tries('GET /os-aggregates')).toBe(1);
   });
 
-  it('may be above the versions of Nova', async () => {
+  it('accepts a Nova endpoint that has no version in its path', async () => {
     const v2 = { id: 'v2.0', version: '', min_version: '' };
     const v21 = { id: 'v2.1', version: '2.93', min_version: '2.1' };
     cloud.instead('GET ', { status: 200, body: { versions: [v2, v21] } });
@@ -285,7 +288,7 @@ describe('the endpoint', () => {
   it.each([
     ['2.93', '2.87'],
     ['2.80', '2.80'],
-  ])('of a Nova that speaks up to %s is spoken to at %s', async (theirs, spoken) => {
+  ])('if Nova supports microversions up to %s, uses %s', async (theirs, spoken) => {
     cloud.nova.maxMicroversion = theirs;
 
     await openSession(cloud.settings)(list, Anything);
@@ -293,7 +296,7 @@ describe('the endpoint', () => {
     expect(cloud.asked.at(-1)?.headers['openstack-api-version']).toBe(`compute ${spoken}`);
   });
 
-  it('with a microversion that is too old is an error', async () => {
+  it('throws if the newest microversion of a service is too old', async () => {
     cloud.nova.maxMicroversion = '2.53';
 
     const error = await errorOf(openSession(cloud.settings)(list, Anything));
@@ -304,7 +307,7 @@ describe('the endpoint', () => {
     );
   });
 
-  it('is discovered again with every token, so that upgrades of the cloud are noticed', async () => {
+  it('discovers the API version again with every new token, so that cloud upgrades are noticed', async () => {
     cloud.nova.maxMicroversion = '2.80';
     const session = openSession(cloud.settings);
     await session(list, Anything);
@@ -316,7 +319,7 @@ describe('the endpoint', () => {
     expect(cloud.asked.at(-1)?.headers['openstack-api-version']).toBe('compute 2.87');
   });
 
-  it('that could not be discovered is tried again by the next call', async () => {
+  it('retries a failed version discovery in the next call', async () => {
     cloud.instead('GET /', { status: 404 });
     const session = openSession(cloud.settings);
     await errorOf(session(list, Anything));
@@ -328,7 +331,7 @@ describe('the endpoint', () => {
 });
 
 describe('an unexpected response', () => {
-  it('names the first fields that differ', async () => {
+  it('names the first invalid fields of an unexpected response', async () => {
     cloud.instead('GET /os-aggregates', { status: 200, body: { aggregates: [{ name: 7 }] } });
     const Names = z.object({ aggregates: z.array(z.object({ name: z.string() })) });
 
@@ -340,7 +343,7 @@ describe('an unexpected response', () => {
     );
   });
 
-  it('without valid JSON is retryable, because it probably comes from a proxy', async () => {
+  it('treats a response without valid JSON as retryable, because it probably comes from a proxy', async () => {
     cloud.instead('GET /os-aggregates', { status: 200, body: '<html>We are moving</html>' });
 
     const error = await errorOf(openSession(cloud.settings)(list, Anything));
@@ -352,20 +355,20 @@ describe('an unexpected response', () => {
   });
 });
 
-describe('over TLS', () => {
+describe('TLS', () => {
   let secure: FakeOpenStack;
   beforeEach(async () => {
     secure = await startFakeOpenStack({ key: pem('server-key'), cert: pem('server') });
   });
   afterEach(() => secure.stop());
 
-  it('a cloud is trusted if the configured CA has signed its certificate', async () => {
+  it('trusts a cloud whose certificate is signed by the configured CA', async () => {
     await openSession({ ...secure.settings, ca: pem('ca') })(list, Anything);
 
     expect(secure.log).toContain('GET /os-aggregates');
   });
 
-  it('a cloud with an unknown CA is refused before any secret is sent', async () => {
+  it('rejects a certificate from an unknown CA before sending any secret', async () => {
     const error = await errorOf(openSession(secure.settings)(list, Anything));
 
     expect(error.retryable).toBe(false);

@@ -52,7 +52,7 @@ clouds:
 `;
 
 describe('clouds.yaml', () => {
-  it('gives a cloud by its name', () => {
+  it('reads a cloud from clouds.yaml by name', () => {
     const path = file('clouds.yaml', prod);
 
     expect(read('prod')).toEqual({
@@ -70,7 +70,7 @@ describe('clouds.yaml', () => {
     });
   });
 
-  it('may set the endpoint of Neutron, or that there is none', () => {
+  it('lets clouds.yaml override the Neutron endpoint or turn Neutron off', () => {
     file(
       'clouds.yaml',
       `${prod}    network_endpoint_override: https://neutron.example/\n    has_network: false\n`,
@@ -82,7 +82,7 @@ describe('clouds.yaml', () => {
     });
   });
 
-  it('is taken from OS_CLIENT_CONFIG_FILE, then the working directory, then the home directory', () => {
+  it('looks for clouds.yaml in OS_CLIENT_CONFIG_FILE, then the working directory, then the home directory', () => {
     file('home/.config/openstack/clouds.yaml', prod.replace('nightshift', 'home'));
     expect(read('prod').credential).toMatchObject({ user: { name: 'home' } });
 
@@ -93,32 +93,32 @@ describe('clouds.yaml', () => {
     expect(read('prod', env).credential).toMatchObject({ user: { name: 'named' } });
   });
 
-  it('keeps to region_name, whatever `regions` and the environment say', () => {
+  it('prefers region_name over `regions` and over the environment', () => {
     file('clouds.yaml', `${prod}    regions: [south, north]\n`);
 
     expect(read('prod', { OS_REGION_NAME: 'south' }).region).toBe('north');
   });
 
-  it('prefers the project inside auth to one beside it', () => {
+  it('prefers the project inside `auth` over a project next to `auth`', () => {
     file('clouds.yaml', `${prod}    project_name: other\n`);
 
     expect(read('prod').credential).toMatchObject({ project: { name: 'admin' } });
   });
 
-  it('has its keys without effect listed', () => {
+  it('lists the keys in clouds.yaml that have no effect', () => {
     file('clouds.yaml', `${prod}    api_timeout: 5\n    regoin: south\n    identity_api_version: 3\n`);
 
     expect(read('prod').unused).toEqual(['api_timeout', 'regoin']);
   });
 
-  it('is merged with secrets from secure.yaml', () => {
+  it('merges secrets from secure.yaml into clouds.yaml', () => {
     file('clouds.yaml', prod.replace('password: 0012', ''));
     file('secure.yaml', 'clouds: { prod: { auth: { password: from-secure } } }');
 
     expect(read('prod').credential).toMatchObject({ user: { name: 'nightshift' }, password: 'from-secure' });
   });
 
-  it('needs no name if it has only one cloud, and takes the name from OS_CLOUD', () => {
+  it('selects the only cloud in clouds.yaml, or the cloud named in OS_CLOUD', () => {
     file('clouds.yaml', prod);
 
     expect(read().authUrl).toBe('https://keystone.example/identity/v3');
@@ -132,14 +132,14 @@ describe('clouds.yaml', () => {
       'application_credential_name: night, username: kim, user_domain_name: Staff',
       { name: 'night', user: { name: 'kim', domain: { name: 'Staff' } } },
     ],
-  ])('may give an application credential %s', (_, keys, credential) => {
+  ])('reads an application credential that is given %s', (_, keys, credential) => {
     const auth = `{ auth_url: "https://k.example/v3", application_credential_secret: s, ${keys} }`;
     file('clouds.yaml', `clouds: { prod: { auth_type: v3applicationcredential, auth: ${auth} } }`);
 
     expect(read('prod').credential).toEqual({ kind: 'application credential', credential, secret: 's' });
   });
 
-  it('may name a CA, also below `~`', () => {
+  it('reads the CA file from clouds.yaml, and expands `~` in its path', () => {
     const ca = pem('ca');
     file('home/ca.pem', ca);
     file('clouds.yaml', `${prod}    cacert: ~/ca.pem\n`);
@@ -148,7 +148,7 @@ describe('clouds.yaml', () => {
   });
 });
 
-describe('the environment', () => {
+describe('OS_* environment variables', () => {
   const env = {
     OS_AUTH_URL: 'http://127.0.0.1:5000/v3',
     OS_USERNAME: 'admin',
@@ -159,20 +159,20 @@ describe('the environment', () => {
     OS_ENDPOINT_TYPE: 'internalURL',
   };
 
-  it('gives a cloud if none is chosen', () => {
+  it('reads the cloud from OS_* variables if no cloud is selected', () => {
     expect(read(undefined, env)).toMatchObject({
       authUrl: 'http://127.0.0.1:5000/v3',
       interface: 'internal',
     });
   });
 
-  it('is ignored if a cloud is chosen', () => {
+  it('ignores OS_* variables if a cloud is selected', () => {
     file('clouds.yaml', prod);
 
     expect(read('prod', env).authUrl).toBe('https://keystone.example/identity/v3');
   });
 
-  it('is named by its variables in errors', () => {
+  it('names the environment variable in errors about settings from the environment', () => {
     expect(
       faultsOf(undefined, { OS_AUTH_URL: 'keystone:5000', OS_INSECURE: '1', OS_USERNAME: 'admin' }),
     ).toBe(
@@ -187,8 +187,8 @@ describe('the environment', () => {
   });
 });
 
-describe('settings with faults', () => {
-  it('name all of them, each with its file and key', () => {
+describe('invalid cloud settings', () => {
+  it('reports all invalid settings together, each with its file and key', () => {
     const path = file(
       'clouds.yaml',
       `clouds:
@@ -224,7 +224,7 @@ describe('settings with faults', () => {
     ['cert: cert.pem', 'is not a file with the unencrypted key'],
     ['cert: cert.pem\n    key: -----BEGIN hunter2', 'key: must be the path of a file'],
     ['password: *hunter2', 'has an invalid alias'],
-  ])('reject %j by name', (line, fault) => {
+  ])('rejects the unsupported setting %j and names it in the error', (line, fault) => {
     file('cert.pem', pem('server'));
     file('clouds.yaml', `${prod}    ${line}\n`);
 
@@ -232,7 +232,7 @@ describe('settings with faults', () => {
     expect(faultsOf('prod')).not.toContain('hunter2');
   });
 
-  it('are a permanent error', () => {
+  it('reports invalid cloud settings as a permanent error', () => {
     expect(() => read('prod')).toThrow(expect.objectContaining({ retryable: false }));
   });
 
@@ -240,25 +240,25 @@ describe('settings with faults', () => {
     ['no file', undefined, 'prod', 'cloud: cannot find prod: there is neither a clouds.yaml nor OS_AUTH_URL'],
     ['another cloud', prod, 'test', '/clouds.yaml: cloud test does not exist; available clouds: prod'],
     [
-      'two clouds, none named',
+      'two clouds and no selection',
       `${prod}  test: {}\n`,
       undefined,
       '/clouds.yaml: no cloud is selected; available clouds: prod, test',
     ],
     ['a list', '- prod\n', 'prod', '/clouds.yaml: must be a map with the key clouds'],
     [
-      'a method we do not know',
+      'an unsupported login method',
       prod.replace('  prod:', '  prod:\n    auth_type: token'),
       'prod',
       'token is not supported; use password or v3applicationcredential',
     ],
-  ])('say so of %s', (_, text, cloud, fault) => {
+  ])('explains the problem with clouds.yaml in this case: %s', (_, text, cloud, fault) => {
     if (text !== undefined) file('clouds.yaml', text);
 
     expect(faultsOf(cloud)).toContain(fault);
   });
 
-  it('name the line that is not valid YAML, without quoting it', () => {
+  it('reports the line number of invalid YAML without quoting the line', () => {
     const path = file('clouds.yaml', 'clouds:\n  prod:\n    password: hunter2: [\n');
 
     const message = faultsOf('prod');
@@ -267,7 +267,7 @@ describe('settings with faults', () => {
     expect(message).not.toContain('hunter2');
   });
 
-  it('name a missing file from OS_CLIENT_CONFIG_FILE', () => {
+  it('reports a missing file that OS_CLIENT_CONFIG_FILE points to', () => {
     file('clouds.yaml', prod);
 
     expect(faultsOf('prod', { OS_CLIENT_CONFIG_FILE: 'gone.yaml' })).toContain(

@@ -18,10 +18,10 @@ it.each([
   { what: 'the firmware, in capitals', files: () => [fileThatSays(`${ID.toUpperCase()}\n`)] },
   { what: 'the next file if one cannot be read', files: () => ['/nowhere/uuid', fileThatSays(ID)] },
   { what: 'the next file if one has no id', files: () => [fileThatSays('i-0000002a'), fileThatSays(ID)] },
-])('reads the id from $what', ({ files }) => {
+])('reads the ID of the server that Nightshift runs on from $what', ({ files }) => {
   expect(ownServer(files())).toBe(ID);
 });
 
-it('is undefined if no file has an id', () => {
+it('returns undefined if no file contains a server ID', () => {
   expect(ownServer(['/nowhere/uuid', fileThatSays('not a server')])).toBeUndefined();
 });

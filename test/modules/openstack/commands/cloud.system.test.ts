@@ -30,7 +30,7 @@ it.each([
   ['hv01.lab.example', ''],
   ['hv01', ''],
   ['hv001', 'This claim has no effect: There is no hypervisor named hv001; did you mean hv01?\n'],
-])('a claim on %s is looked up there', async (hypervisor, warning) => {
+])('looks up the hypervisor %s in the cloud when it is claimed', async (hypervisor, warning) => {
   const { exit, out, err } = await site.nightshift('claim', hypervisor, '--until', '1h', '--reason', 'x');
 
   expect(out).toContain(`${hypervisor} is claimed by kim`);
@@ -64,7 +64,7 @@ it.each<{ what: string; arrange: () => void; error: RegExp }>([
     error: /Nova: GET \/os-hypervisors\/detail .*409/,
   },
 ])(
-  'fails the run with the reason and the command to resume it when $what, and resume works',
+  'shows the reason and a working resume command if a run fails because $what',
   async ({ arrange, error }) => {
     arrange();
 
@@ -88,7 +88,7 @@ it('signs in again when a token was revoked', async () => {
   expect(cloud.keystone.requests).toHaveLength(2);
 });
 
-it('can be interrupted with Ctrl-C while Nova does not respond, and resumed', async () => {
+it('lets Ctrl-C interrupt a run while Nova is not responding, and resumes the run later', async () => {
   cloud.instead('GET /os-hypervisors/detail', 'silence');
   const running = site.start('run', 'count-hypervisors');
   await expect.poll(() => cloud.log).toContain('GET /os-hypervisors/detail');
@@ -110,7 +110,7 @@ it.each<[string, Record<string, string>, RegExp]>([
     { OS_PASSWORD: '', OS_USERNAME: '' },
     /the cloud from the OS_\* environment variables: 2 faults in its settings/,
   ],
-])('fails the run at once when %s, without showing secrets', async (_, env, error) => {
+])('fails the run immediately when %s, without showing secrets', async (_, env, error) => {
   const other = await openSite({ env: { ...environment(), ...env } });
   try {
     const { exit, out, err } = await other.nightshift('run', 'count-hypervisors');

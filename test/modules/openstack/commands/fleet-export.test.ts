@@ -40,7 +40,7 @@ function written(file: string): string {
   return readFileSync(join(site.dir, file), 'utf8');
 }
 
-it('writes the given cloud without names, in a form that can be read again', async () => {
+it('exports an anonymized fleet file that can be read back', async () => {
   const { exit, out, err } = await site.nightshift(
     'fleet',
     'export',
@@ -60,7 +60,7 @@ it('writes the given cloud without names, in a form that can be read again', asy
   expect(written('fleet.json')).not.toContain('lab.example');
 });
 
-it('keeps names on request, and compresses a file that ends in .gz', async () => {
+it('keeps the real names on request, and compresses the export if its name ends in .gz', async () => {
   const { exit } = await site.nightshift('fleet', 'export', '--out', 'fleet.json.gz', '--names');
 
   expect(exit).toBe(0);
@@ -68,7 +68,7 @@ it('keeps names on request, and compresses a file that ends in .gz', async () =>
   expect(text).toContain('"name":"hv01.lab.example"');
 });
 
-it('replaces a file only with --force', async () => {
+it('overwrites an existing export only with --force', async () => {
   writeFileSync(join(site.dir, 'fleet.json'), 'mine');
 
   const refused = await site.nightshift('fleet', 'export', '--out', 'fleet.json');
@@ -83,13 +83,13 @@ it('replaces a file only with --force', async () => {
 it.each([
   ['elsewhere/fleet.json', 'the folder does not exist'],
   ['/dev/full', 'ENOSPC: no space left on device, write'],
-])('explains why %s cannot be written', async (file, why) => {
+])('explains why the export cannot be written to %s', async (file, why) => {
   const { exit, err } = await site.nightshift('fleet', 'export', '--force', '--out', file);
 
   expect({ exit, err }).toEqual({ exit: 2, err: `${file} cannot be written: ${why}\n` });
 });
 
-it('lists the configured clouds if the given one is unknown', async () => {
+it('lists the configured clouds if the requested cloud is unknown', async () => {
   const { exit, err } = await site.nightshift('fleet', 'export', '--cloud', 'prod', '--out', 'fleet.json');
 
   expect({ exit, err }).toEqual({
@@ -98,7 +98,7 @@ it('lists the configured clouds if the given one is unknown', async () => {
   });
 });
 
-it('reports what it wrote as JSON', async () => {
+it('prints a JSON summary of the export', async () => {
   const answer = await site.json('fleet', 'export', '--out', 'fleet.json');
 
   expect(answer).toMatchObject({ file: 'fleet.json', anonymous: true, hypervisors: 5, groups: 1 });

@@ -60,7 +60,7 @@ it.each<[string, Partial<Server>, RegExp]>([
   ['is being built', { status: 'BUILD' }, /buil/],
   ['may only be migrated cold', { metadata: { 'nightshift:drain': 'cold' } }, /prefer/],
   ['may only be stopped', { metadata: { 'nightshift:drain': 'stop' } }, /prefer/],
-])('keeps the reason of a server that %s', (_, traits, reason) => {
+])('keeps the reason in an anonymized file when a server %s', (_, traits, reason) => {
   const { fleet: snapshot } = snapshotOf(
     {
       takenAt: '2026-11-24T22:00:00.000Z',
@@ -82,13 +82,13 @@ it.each<[string, Partial<Server>, RegExp]>([
   expect(anonymise(snapshot).servers[0]?.pinned).toMatch(reason);
 });
 
-it('leaves no name of the site in the file', () => {
+it('removes all site-specific names from an anonymized file', () => {
   expect(JSON.stringify(fleet())).toMatch(SECRET);
 
   expect(JSON.stringify(anonymise(fleet()))).not.toMatch(SECRET);
 });
 
-it('names alike what was named alike, in the order in which a person counts', () => {
+it('replaces equal names with equal placeholders, numbered in natural sort order', () => {
   const { hypervisors, servers, groups, isolatedAggregates, extraResources } = anonymise(fleet());
 
   expect(hypervisors.map(({ name, az }) => `${name} ${az}`)).toEqual(['hv003 az1', 'hv001 az1', 'hv002 az2']);
@@ -104,7 +104,7 @@ it('names alike what was named alike, in the order in which a person counts', ()
   expect(extraResources).toEqual(['PGPU', 'CUSTOM_RESOURCE_1']);
 });
 
-it('keeps sizes, states, standard traits and what kind of thing keeps a server', () => {
+it('keeps sizes, states, standard traits and the type of migration obstacle in an anonymized file', () => {
   const { hypervisors, servers } = anonymise(fleet());
 
   expect(hypervisors[0]).toMatchObject({
@@ -122,7 +122,7 @@ it('keeps sizes, states, standard traits and what kind of thing keeps a server',
   ]);
 });
 
-it('gives the same file for the same fleet, in whatever order it is written', () => {
+it('produces the same anonymized file regardless of the order of the input', () => {
   const { servers, ...rest } = fleet();
 
   const turned = anonymise({ ...rest, servers: servers.toReversed() });

@@ -22,18 +22,18 @@ describe('dedicated CPUs', () => {
   const from = host('hv1', 8);
   const guest = server('nfv', 'hv1', { size: only(8) });
 
-  it('are found on a hypervisor without shared ones', () => {
+  it('finds room for dedicated CPUs on a hypervisor that has no shared CPUs', () => {
     expect(findRoom(fleet([from, host('hv2', 8)], [guest]), from, [guest]).found).toBe(true);
   });
 
-  it('are not replaced by shared ones', () => {
+  it('does not use shared CPUs for a server that needs dedicated CPUs', () => {
     expect(findRoom(fleet([from, host('hv2', 9), hypervisor('hv3')], [guest]), from, [guest])).toEqual({
       found: false,
       why: 'no other hypervisor has 8 GiB of memory, 8 dedicated CPUs free for nfv',
     });
   });
 
-  it('count in the headroom', () => {
+  it('includes dedicated CPUs in the headroom check', () => {
     const question = { headroom: { hypervisors: 1, pools: [] }, places: new Map([['nfv', 'hv2']]) };
     const why = (spare: Hypervisor) =>
       whyNoHeadroom(fleet([from, host('hv2', 0), spare], [guest]), from, question);
@@ -42,7 +42,7 @@ describe('dedicated CPUs', () => {
     expect(why(host('hv3', 0))).toBeUndefined();
   });
 
-  it('are an extra resource of a fleet file, less those that are otherwise taken, and are simulated', () => {
+  it('exports available dedicated CPUs as an extra resource in the fleet file, and simulates them', () => {
     const stopped = server('off', 'hv2', { size: only(4), status: 'SHUTOFF' });
     const policy = { projects: {}, classes: [], allow: { cold: false, stop: false } };
     const rules = { reach: ANYWHERE, policy, isolatedAggregates: [], rackPrefixes: [], mbPerSecond: 125 };
@@ -61,7 +61,7 @@ describe('dedicated CPUs', () => {
   });
 });
 
-describe('an older CPU', () => {
+describe('a hypervisor with an older CPU', () => {
   const traits = ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'];
   const from = hypervisor('hv1', { traits });
   const older = hypervisor('older', { traits: ['HW_CPU_X86_AVX2'] });
@@ -73,13 +73,13 @@ describe('an older CPU', () => {
       cold: [cold],
     });
 
-  it('takes the guests that are migrated cold', () => {
+  it('allows cold migration to a hypervisor with an older CPU', () => {
     const places = new Map(Object.entries({ cold: 'older', live: 'same' }));
 
     expect(roomOn(older, hypervisor('same', { traits, capacity: size(8) }))).toEqual({ found: true, places });
   });
 
-  it('takes no others', () => {
+  it('does not allow live migration to a hypervisor with an older CPU', () => {
     expect(roomOn(older)).toMatchObject({
       why: expect.stringContaining(
         'for live; some hypervisors have room, but the CPU of older lacks AVX512F',

@@ -23,7 +23,7 @@ function roomFor(name: string, ramGib: number, more: Partial<Hypervisor> = {}): 
 describe('findRoom', () => {
   const full = roomFor('hv1', 0);
 
-  it('puts a large guest into the large hole and a small one into the small hole', () => {
+  it('places a large server in the large gap and a small server in the small gap', () => {
     const guests = [server('small', 'hv1', { size: size(8) }), server('large', 'hv1', { size: size(32) })];
 
     const room = findRoom(fleet([full, roomFor('hv2', 32), roomFor('hv3', 8)], guests), full, guests);
@@ -37,7 +37,7 @@ describe('findRoom', () => {
     });
   });
 
-  it('searches on where the tightest fit leads nowhere', () => {
+  it('tries other placements if the tightest fit leaves no room for the remaining servers', () => {
     const guests = [6, 4, 4, 4].map((gib, n) => server(`g${n}`, 'hv1', { size: size(gib) }));
 
     // Best fit puts the 6 into the 8, which leaves a 4 without a place. The only solution is 6 + 4 in 10 and 4 + 4 in 8.
@@ -46,15 +46,15 @@ describe('findRoom', () => {
     expect(room.found).toBe(true);
   });
 
-  it('finds room for nothing anywhere', () => {
+  it('always succeeds if there are no servers to place', () => {
     expect(findRoom(fleet([full], []), full, [])).toEqual({ found: true, places: new Map() });
   });
 
   it.each([
     { what: 'down', is: { up: false } },
     { what: 'disabled', is: { disabled: 'disk swap' } },
-    { what: 'booked by Placement', is: { used: { ramMb: 100 * 1024, vcpus: 0, diskGb: 0 } } },
-  ])('sends no guest to a hypervisor that is $what', ({ is }) => {
+    { what: 'full according to Placement', is: { used: { ramMb: 100 * 1024, vcpus: 0, diskGb: 0 } } },
+  ])('does not place a server on a hypervisor that is $what', ({ is }) => {
     const guests = [server('g', 'hv1')];
 
     const room = findRoom(fleet([full, roomFor('hv2', 100, is)], guests), full, guests);
@@ -69,16 +69,16 @@ describe('findRoom', () => {
 
   it.each([
     {
-      what: 'a guest whose pinned zone Nova does not report',
+      what: 'a server whose pinned zone Nova does not report',
       zone: {},
       why: `${lacks}; other zones have room, but this version of Nova does not report which servers may leave zone nova`,
     },
     {
-      what: 'a guest that its zone binds',
+      what: 'a pinned server',
       zone: { zone: 'nova' },
       why: `${lacks}; other zones have room, but Nova keeps g in zone nova`,
     },
-  ])('keeps $what in its zone, and says that the zone is the reason', ({ zone, why }) => {
+  ])('keeps $what in its availability zone, and gives the zone as the reason', ({ zone, why }) => {
     const guests = [server('g', 'hv1', zone)];
 
     const room = findRoom(fleet([full, roomFor('hv2', 100, { zone: 'az2' })], guests), full, guests);
@@ -86,14 +86,14 @@ describe('findRoom', () => {
     expect(room).toEqual({ found: false, why });
   });
 
-  it('names no zone where the others have no room either', () => {
+  it('does not blame the availability zone if the other zones are full too', () => {
     const guests = [server('g', 'hv1')];
     const others = [roomFor('hv2', 1), roomFor('hv3', 1, { zone: 'az2' })];
 
     expect(findRoom(fleet([full, ...others], guests), full, guests)).toEqual({ found: false, why: lacks });
   });
 
-  it('sends a guest that no zone binds to wherever there is room, and the others not', () => {
+  it('moves a server to another availability zone only if the server is not pinned to its zone', () => {
     const guests = [server('bound', 'hv1', { zone: 'nova' }), server('free', 'hv1', { zone: null })];
     const others = [roomFor('hv2', 8), roomFor('hv3', 100, { zone: 'az2' })];
 
@@ -108,7 +108,7 @@ describe('findRoom', () => {
     });
   });
 
-  it('says how much is missing', () => {
+  it('reports how much capacity is missing to place all servers', () => {
     const guests = [server('a', 'hv1'), server('b', 'hv1'), server('c', 'hv1')];
 
     const room = findRoom(fleet([full, roomFor('hv2', 10)], guests), full, guests);
@@ -119,7 +119,7 @@ describe('findRoom', () => {
     });
   });
 
-  it('says when the holes are too small, not too few', () => {
+  it('reports when there is enough free capacity in total, but it is too fragmented', () => {
     const guests = [server('a', 'hv1'), server('b', 'hv1'), server('c', 'hv1')];
 
     const room = findRoom(fleet([full, roomFor('hv2', 14), roomFor('hv3', 14)], guests), full, guests);
@@ -144,7 +144,7 @@ describe('findRoom', () => {
       groups: [group('pair', ['db-1'], { policy: 'affinity' })],
       why: 'server group pair (affinity) ties db-1 to this hypervisor',
     },
-  ])('holds a guest whose hard group $what', ({ groups, why }) => {
+  ])('finds no target for a server whose hard server group $what', ({ groups, why }) => {
     expect(findRoom(fleet(apart, quorum, groups), full, [quorum[0]!])).toEqual({ found: false, why });
   });
 
@@ -153,12 +153,15 @@ describe('findRoom', () => {
       what: 'a soft group',
       groups: [group('soft', ['db-1', 'db-2', 'db-3'], { policy: 'soft-anti-affinity' })],
     },
-    { what: 'a group that allows two', groups: [group('two', ['db-1', 'db-2', 'db-3'], { maxPerHost: 2 })] },
-  ])('moves a guest of $what', ({ groups }) => {
+    {
+      what: 'a group that allows two members per hypervisor',
+      groups: [group('two', ['db-1', 'db-2', 'db-3'], { maxPerHost: 2 })],
+    },
+  ])('finds a target for a server in $what', ({ groups }) => {
     expect(findRoom(fleet(apart, quorum, groups), full, [quorum[0]!]).found).toBe(true);
   });
 
-  it('brings a member of a split affinity group to the other one', () => {
+  it('moves a member of a split affinity group to the hypervisor of the other member', () => {
     const together = group('pair', ['db-1', 'db-3'], { policy: 'affinity' });
 
     const room = findRoom(fleet(apart, quorum, [together]), full, [quorum[0]!]);
@@ -166,7 +169,7 @@ describe('findRoom', () => {
     expect(room).toEqual({ found: true, places: new Map([['db-1', 'hv3']]) });
   });
 
-  it('never overfills a hypervisor, never breaks a hard group, and finds what there is to find', () => {
+  it('finds a placement whenever one exists, without overfilling a hypervisor or violating a hard server group', () => {
     fc.assert(
       fc.property(crowded, ({ fleet, guests }) => {
         const from = fleet.hypervisors[0]!;
@@ -242,7 +245,7 @@ const crowded = fc
     return { fleet: fleet(hypervisors, [...aboard, ...others], bound), guests: aboard };
   });
 
-it('ties only members of hard affinity groups to their hypervisors', () => {
+it('treats only members of hard affinity groups as tied to their hypervisors', () => {
   const groups = [
     group('pair', ['a', 'b'], { policy: 'affinity' }),
     group('apart', ['c', 'd']),

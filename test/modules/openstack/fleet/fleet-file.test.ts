@@ -24,8 +24,8 @@ function refusal(data: unknown): string[] {
   throw new Error('nothing was refused');
 }
 
-describe('a fleet in a file', () => {
-  it('gets every default, and ignores what it does not know', () => {
+describe('reading a fleet file', () => {
+  it('fills in the defaults of a fleet file and ignores unknown keys', () => {
     const fleet = parse({ ...whole, extraResources: ['PGPU'], source: 'elsewhere' });
 
     expect(fleet).toEqual({
@@ -64,7 +64,7 @@ describe('a fleet in a file', () => {
     });
   });
 
-  it('keeps what is given', () => {
+  it('keeps the values that a fleet file specifies', () => {
     const given = {
       ...whole,
       takenAt: '2026-11-24T03:00:00Z',
@@ -121,19 +121,19 @@ describe('a fleet in a file', () => {
   });
 
   it.each([
-    ['the format is another', { ...whole, format: 'fleet/2' }, 'format: "fleet/2" is not fleet/1'],
+    ['the format is not supported', { ...whole, format: 'fleet/2' }, 'format: "fleet/2" is not fleet/1'],
     [
       'a size is negative',
       { ...whole, hypervisors: [{ ...hv1, ramMb: -1 }, hv2] },
       'hypervisors[0].ramMb: -1 is too small: it must be at least 0',
     ],
     [
-      'a ratio would leave nothing',
+      'an allocation ratio leaves no capacity',
       { ...whole, hypervisors: [{ ...hv1, cpuRatio: 0 }, hv2] },
       'hypervisors[0].cpuRatio: 0 is too small: it must be more than 0',
     ],
     [
-      'a number is left out',
+      'a required number is missing',
       { ...whole, servers: [{ ...s1, vcpus: undefined }] },
       'servers[0].vcpus: is missing',
     ],
@@ -148,22 +148,22 @@ describe('a fleet in a file', () => {
       'takenAt: "2026-11-24 03:00" is not a valid time in UTC, such as 2026-11-24T03:00:00Z',
     ],
     [
-      'two hypervisors have one name',
+      'two hypervisors have the same name',
       { ...whole, hypervisors: [hv1, hv2, hv1] },
       'hypervisors[2].name: hv1 already exists at hypervisors[0]',
     ],
     [
-      'two servers have one id',
+      'two servers have the same ID',
       { ...whole, servers: [s1, s1] },
       'servers[1].id: s1 already exists at servers[0]',
     ],
     [
-      'a server is nowhere',
+      'a server is on an unknown hypervisor',
       { ...whole, servers: [s1, { ...s2, hypervisor: 'hv9' }] },
       'servers[1].hypervisor: there is no hypervisor named hv9',
     ],
     [
-      'a group has a stranger',
+      'a group has an unknown member',
       { ...whole, groups: [{ id: 'g1', policy: 'affinity', members: ['s1', 's9'] }] },
       'groups[0].members[1]: no server has the id s9',
     ],
@@ -173,7 +173,7 @@ describe('a fleet in a file', () => {
       'groups[0].members[1]: s1 is already in the group',
     ],
     [
-      'two groups have one id',
+      'two groups have the same ID',
       {
         ...whole,
         groups: ['affinity', 'anti-affinity'].map((policy) => ({ id: 'g1', policy, members: [] })),
@@ -201,27 +201,31 @@ describe('a fleet in a file', () => {
       'servers[0].cells: lists 1 cell, but `numa` is 2',
     ],
     [
-      'a server is on a cell twice',
+      'a server lists a NUMA cell twice',
       { ...whole, servers: [{ ...s2, numa: 2, cells: [0, 0] }] },
       'servers[0].cells: lists a cell twice',
     ],
     [
-      'a cell is not there',
+      'a NUMA cell does not exist',
       { ...whole, servers: [{ ...s2, numa: 1, cells: [1] }] },
       'servers[0].cells: there is no cell 1: hv2 has 1 cell, numbered from 0',
     ],
     [
-      'a server that needs no cell has one',
+      'a server without NUMA requirements lists a cell',
       { ...whole, servers: [{ ...s2, cells: [0] }] },
       'servers[0].cells: requires `numa`',
     ],
-    ['a row is none', { ...whole, servers: [s1, 7] }, 'servers[1]: must be a mapping (key: value)'],
-    ['it is a list', [], 'must be a mapping (key: value)'],
-  ])('is refused where %s', (_, data, fault) => {
+    [
+      'an entry is not an object',
+      { ...whole, servers: [s1, 7] },
+      'servers[1]: must be a mapping (key: value)',
+    ],
+    ['the top level is a list', [], 'must be a mapping (key: value)'],
+  ])('rejects a fleet file in which %s', (_, data, fault) => {
     expect(refusal(data)).toEqual(['small.json', `  ${fault}`, '1 error; nothing was done.']);
   });
 
-  it('is refused if it is not valid JSON', () => {
+  it('rejects a fleet file that is not valid JSON', () => {
     expect(refusal('{"format":')).toEqual([
       'small.json',
       '  is not valid JSON: Unexpected end of JSON input',
@@ -229,7 +233,7 @@ describe('a fleet in a file', () => {
     ]);
   });
 
-  it('names faults of form and of reference together', () => {
+  it('reports schema errors and broken references in a fleet file together', () => {
     expect(
       refusal({
         ...whole,
@@ -246,7 +250,7 @@ describe('a fleet in a file', () => {
     ]);
   });
 
-  it('lists a limited number of faults and counts the others', () => {
+  it('lists only the first errors in a fleet file, and counts the rest', () => {
     const servers = Array.from({ length: 63 }, (_, i) => ({ ...s1, id: `s${i}`, hypervisor: 'hv9' }));
 
     const lines = refusal({ ...whole, servers });
@@ -259,7 +263,7 @@ describe('a fleet in a file', () => {
     ]);
   });
 
-  it('shows a name that would steer a terminal as it is written', () => {
+  it('escapes terminal control characters when an error quotes a name', () => {
     const servers = [{ ...s1, hypervisor: 'hv\u001b[2J' }];
 
     expect(refusal({ ...whole, servers })[1]).toBe(

@@ -42,28 +42,28 @@ function warnings(given: {
   return fleetWarnings(parseFleet(JSON.stringify(fleet), 'small.json'));
 }
 
-it('says nothing of a fleet that keeps every rule', () => {
+it('gives no warnings for a fleet that follows all placement rules', () => {
   expect(warnings({})).toEqual([]);
 });
 
 it.each<[string, Parameters<typeof warnings>[0], string]>([
   [
-    'an over-full hypervisor',
+    'a hypervisor that is over capacity',
     { servers: [server('s1', 'hv2', { vcpus: 20, ramMb: 65_537 })] },
     'hypervisors over capacity: hv2 by 0.1 GiB of memory, 4 vCPU',
   ],
   [
-    'an extra resource of which too much is taken',
+    'an extra resource that is over capacity',
     { extraResources: ['PGPU'], servers: [server('s1', 'hv2', { extra: [1] })] },
     'hypervisors over capacity: hv2 by 1 PGPU',
   ],
   [
-    'an over-full cell',
+    'a NUMA cell that is over capacity',
     { servers: ['s1', 's2', 's3'].map((id) => server(id, 'hv3', { numa: 1, cells: [1] })) },
     'NUMA cells over capacity: cell 1 of hv3',
   ],
   [
-    'cells that nobody knows',
+    'servers whose NUMA cells are unknown',
     { servers: [server('s1', 'hv1', { numa: 1 }), server('s2', 'hv1', { numa: 1 })] },
     'the NUMA cells of 2 servers on hv1 are unknown',
   ],
@@ -73,7 +73,7 @@ it.each<[string, Parameters<typeof warnings>[0], string]>([
     'servers that violate placement rules: s1 must stay in zone b, but hv1 is in a',
   ],
   [
-    'a stranger in an isolated aggregate',
+    'a server that does not belong in its isolated aggregate',
     {
       isolatedAggregates: ['gpu'],
       hypervisors: names.map((name) => hypervisor(name, { aggregates: name === 'hv2' ? ['gpu'] : [] })),
@@ -81,16 +81,16 @@ it.each<[string, Parameters<typeof warnings>[0], string]>([
     'servers that violate placement rules: hv2 is in the isolated aggregate gpu, which s3 is not assigned to',
   ],
   [
-    'a group of affinity that is split',
+    'an affinity group that is split across hypervisors',
     { groups: [{ id: 'g', policy: 'affinity', members: ['s1', 's3'] }] },
     'server group g (affinity) is split across hv1 and hv2',
   ],
   [
-    'a group of anti-affinity that is too close',
+    'an anti-affinity group with too many members on one hypervisor',
     { groups: [{ id: 'g', policy: 'anti-affinity', members: ['s1', 's2', 's3'] }] },
     'server group g (anti-affinity) has 2 members on hv1, but allows only 1',
   ],
-])('says of %s', (_, given, warning) => {
+])('warns about %s', (_, given, warning) => {
   expect(warnings(given)).toEqual([warning]);
 });
 
@@ -100,11 +100,11 @@ it.each([
     { hypervisors: names.map((name) => hypervisor(name, { enabled: false })) },
   ],
   ['a broken soft group', { groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['s1', 's2'] }] }],
-])('has no word on %s', (_, given) => {
+])('does not warn about %s', (_, given) => {
   expect(warnings(given)).toEqual([]);
 });
 
-it('names some, and counts the others', () => {
+it('names the first hypervisors that are over capacity, and counts the rest', () => {
   const hypervisors = Array.from({ length: 9 }, (_, i) => hypervisor(`hv${i}`, { ramMb: 0 }));
   const servers = hypervisors.map((_, i) => server(`s${i}`, `hv${i}`));
 

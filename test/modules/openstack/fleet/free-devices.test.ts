@@ -47,11 +47,11 @@ function ask(
 
 const FULL = { bookedBy: { other: 1 } };
 
-describe('a server with a device', () => {
+describe('cold migration of a server with a device', () => {
   it.each<[string, Hypervisor[], DeviceStock[], object]>([
-    ['goes where one is free', [hypervisor('hv2')], [stock('hv2')], { to: 'hv2' }],
+    ['moves a server to a hypervisor with a free device', [hypervisor('hv2')], [stock('hv2')], { to: 'hv2' }],
     [
-      'goes nowhere where all are taken, and says how many there are',
+      'finds no target if all devices are in use, and reports their number',
       [hypervisor('hv2'), hypervisor('hv3')],
       [
         stock('hv2', { capacity: 4, bookedBy: { x: 3, y: 1 } }),
@@ -60,19 +60,19 @@ describe('a server with a device', () => {
       { why: 'no device of class VGPU is free elsewhere (0 of 6)' },
     ],
     [
-      'goes nowhere where those that are free are of another class',
+      'finds no target if the free devices are of another class',
       [hypervisor('hv2')],
       [stock('hv2', { resourceClass: 'FPGA' })],
       { why: 'no device of class VGPU is free elsewhere (0 of 0)' },
     ],
     [
-      'goes to none that is disabled, nor to one that is down',
+      'does not use a device on a hypervisor that is disabled or down',
       [hypervisor('hv2', { disabled: 'disk swap' }), hypervisor('hv3', { up: false })],
       [stock('hv2'), stock('hv3')],
       { why: 'no device of class VGPU is free elsewhere (0 of 0)' },
     ],
     [
-      'goes nowhere where the hypervisor has no room beside its device',
+      'finds no target if the hypervisor with the free device is otherwise full',
       [hypervisor('hv2', { used: size(124) })],
       [stock('hv2')],
       {
@@ -80,7 +80,7 @@ describe('a server with a device', () => {
       },
     ],
     [
-      'is not given what was taken from under its bookings',
+      'counts no free devices if the inventory is smaller than its allocations',
       [hypervisor('hv2'), hypervisor('hv3')],
       [stock('hv2', { capacity: 0, bookedBy: { x: 2 } }), stock('hv3', FULL)],
       { why: 'no device of class VGPU is free elsewhere (0 of 1)' },
@@ -89,7 +89,7 @@ describe('a server with a device', () => {
     expect(ask(others, devices)).toEqual({ a: place });
   });
 
-  it('goes only where the device is like its own', () => {
+  it('moves a server only to a hypervisor with a matching device', () => {
     const others = [hypervisor('hv2'), hypervisor('hv3')];
     const devices = [
       stock('hv2', { traits: ['CUSTOM_A40'] }),
@@ -108,7 +108,7 @@ describe('a server with a device', () => {
     expect(ask(others, devices, { avoid: ['hv2', 'hv3'] })).toEqual({ a: { to: 'hv2' } });
   });
 
-  it('goes only where it could go for all else', () => {
+  it('applies the normal placement rules to a server with a device', () => {
     const reach = { ...ANYWHERE, cellPrefixes: ['cell-'] };
     const others = [hypervisor('hv2', { aggregates: ['cell-2'] })];
     const from = hypervisor('hv1', { aggregates: ['cell-1'] });
@@ -118,7 +118,7 @@ describe('a server with a device', () => {
     });
   });
 
-  it('is not known to find one where Placement does not count its own', () => {
+  it('finds no target if Placement does not track the device of the server', () => {
     expect(ask([hypervisor('hv2')], [stock('hv2')], { held: {} })).toEqual({
       a: {
         why: 'Placement does not track the device of this server, so Nightshift cannot find a free one elsewhere',
@@ -128,7 +128,7 @@ describe('a server with a device', () => {
 });
 
 describe('several servers', () => {
-  it('share what is free, so that no device is promised twice', () => {
+  it('never assigns the same free device to two servers', () => {
     const servers = [A, B];
 
     expect(ask([hypervisor('hv2')], [stock('hv2')], { servers })).toEqual({
@@ -143,7 +143,7 @@ describe('several servers', () => {
     });
   });
 
-  it('share the room, too', () => {
+  it('never assigns the same free capacity to two servers with devices', () => {
     const cramped = hypervisor('hv2', { used: size(116) });
     const devices = [stock('hv2', { capacity: 2 })];
 
@@ -154,7 +154,7 @@ describe('several servers', () => {
   });
 });
 
-it('finds all devices of a server on one hypervisor, or none', () => {
+it('requires one hypervisor that has all the devices that a server needs', () => {
   const others = [hypervisor('hv2'), hypervisor('hv3')];
   const one = (on: string, n: number) => stock(on, { provider: `${on} ${n}` });
 

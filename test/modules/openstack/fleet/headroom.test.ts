@@ -34,22 +34,22 @@ function why(fleet: ReturnType<typeof fleetOf>, headroom: Partial<Headroom>): st
 }
 
 describe('headroom', () => {
-  it('asks nothing where no hypervisor is to be spared', () => {
+  it('skips the headroom check if no spare hypervisors are required', () => {
     expect(why(fleetOf({ hv1: [8], hv2: [16] }), { hypervisors: 0 })).toBeUndefined();
   });
 
-  it('is there when the largest of the others may fail as well', () => {
+  it('passes the headroom check if the largest remaining hypervisor could also fail', () => {
     expect(why(fleetOf({ hv1: [8], hv2: [16], hv3: [8], hv4: [] }), {})).toBeUndefined();
   });
 
-  it('counts the guests that have just moved, and says how much is missing', () => {
+  it('includes newly migrated servers in the headroom check, and reports the missing capacity', () => {
     // hv2 takes the 8 of hv1. If it then fails, 28 GiB need room, but hv3 has only 24 left.
     expect(why(fleetOf({ hv1: [8], hv2: [10, 10], hv3: [8] }), {})).toBe(
       'no headroom for a failure of hv2: the other hypervisors are short of 4 GiB of memory for 3 running servers',
     );
   });
 
-  it('is used up also by an empty hypervisor that goes out of service', () => {
+  it('counts an empty hypervisor that goes out of service as lost headroom', () => {
     const fleet = fleetOf({ hv1: [], hv2: [20], hv3: [20], hv4: [] });
 
     expect(why(fleet, {})).toBeUndefined();
@@ -58,13 +58,13 @@ describe('headroom', () => {
     );
   });
 
-  it('names the pool that is too small for any failure', () => {
+  it('names a pool that is too small to survive any hypervisor failure', () => {
     expect(why(fleetOf({ hv1: [], hv2: [] }), {})).toBe(
       'no headroom: only 1 hypervisor would be left in nova, and the option headroom requires spare capacity for 1 failure',
     );
   });
 
-  it('counts a pool that the site names by itself', () => {
+  it('checks the headroom of each configured pool separately', () => {
     const gpu = { aggregates: ['gpu'] };
     const fleet = fleetOf(
       { hv1: [], hv2: [20], hv3: [20], hv4: [], hv5: [] },
@@ -77,7 +77,7 @@ describe('headroom', () => {
     );
   });
 
-  it('ignores stopped guests, which are not restarted elsewhere', () => {
+  it('ignores stopped servers in the headroom check, because they are not restarted elsewhere', () => {
     const fleet = fleetOf({ hv1: [], hv2: [30], hv3: [20] });
     const stopped: Server[] = fleet.servers.map((one) => ({ ...one, status: 'SHUTOFF' }));
 
@@ -85,7 +85,7 @@ describe('headroom', () => {
     expect(why({ ...fleet, servers: stopped }, {})).toBeUndefined();
   });
 
-  it('never says that there is room where the sums are against it', () => {
+  it('never reports enough headroom if the total demand exceeds the total capacity', () => {
     const guests = fc.array(fc.constantFrom(4, 8, 16), { maxLength: 3 });
     fc.assert(
       fc.property(

@@ -30,7 +30,7 @@ it.each<Case>([
     why: `${none}; some hypervisors have room, but the CPU of hv2 lacks AVX512F, which the servers to be migrated may be using`,
   },
   {
-    what: 'to an older CPU, where the site says so',
+    what: 'to an older CPU if the configuration allows it',
     from: { traits: NEW },
     to: { traits: OLD },
     reach: { cpuDirection: false },
@@ -55,15 +55,15 @@ it.each<Case>([
     why: `${none}; some hypervisors have room, but they are not in cell-a, and servers cannot leave their cell`,
   },
   { what: 'without configured cells', from: { aggregates: ['cell-a'] }, to: { aggregates: ['cell-b'] } },
-  { what: 'to another zone, when nothing binds it', to: { zone: 'az2' }, guest: { zone: null } },
+  { what: 'to another zone if it is not pinned', to: { zone: 'az2' }, guest: { zone: null } },
   {
-    what: 'to another zone, when its volumes bind it',
+    what: 'to another zone if its volumes must stay in their zone',
     to: { zone: 'az2' },
     guest: { zone: null },
     reach: { crossAzAttach: false },
     why: `${none}; other zones have room, but no server can use its volumes outside zone nova (crossAzAttach=false)`,
   },
-])('moves a guest $what, or says why not', ({ from, to, reach, guest, why }) => {
+])('decides whether a server can migrate $what', ({ from, to, reach, guest, why }) => {
   const hv1 = hypervisor('hv1', from);
   const g = server('g', 'hv1', guest);
   const fleet = { takenAt: '', hypervisors: [hv1, hypervisor('hv2', to)], servers: [g], groups: [] };

@@ -43,28 +43,32 @@ function migration(more: Partial<Migration>): Migration {
   };
 }
 
-it('selects every allocation on a hypervisor whose consumer is not a server on it', () => {
+it('selects an allocation as a possible orphan if its consumer is not a server on that hypervisor', () => {
   const rows = [booked('a'), booked('b', 'hv2'), booked('b'), booked('gone'), booked('a', 'shared-pool')];
 
   expect(possibleOrphans(fleet, rows)).toEqual([booked('b'), booked('gone')]);
 });
 
-describe('a suspect', () => {
+describe('a possibly orphaned allocation', () => {
   it.each<[what: string, server: Server | undefined, occupancy: Occupancy]>([
-    ['is booked no more', undefined, occupancy({ allocations: [] })],
-    ['is a server that has come', undefined, occupancy({ servers: [server('x', 'hv1')] })],
+    ['no longer has the allocation', undefined, occupancy({ allocations: [] })],
+    ['is a server that has just arrived', undefined, occupancy({ servers: [server('x', 'hv1')] })],
     ['is an open migration', undefined, occupancy({ migrations: [migration({ uuid: 'x' })] })],
-    ['is a server on its way', server('x', 'hv2'), occupancy({ migrations: [migration({ serverId: 'x' })] })],
+    [
+      'is a server that is being migrated',
+      server('x', 'hv2'),
+      occupancy({ migrations: [migration({ serverId: 'x' })] }),
+    ],
     ['is a soft-deleted server', server('x', 'hv1', { status: 'SOFT_DELETED' }), occupancy()],
     ['is a server that is being built', server('x', '', { status: 'BUILD', task: 'spawning' }), occupancy()],
-    ['is a server that waits to be placed', server('x', '', { status: 'BUILD' }), occupancy()],
-    ['is a server that cannot be seen', server('x', '', { status: 'UNKNOWN' }), occupancy()],
+    ['is a server that is waiting to be scheduled', server('x', '', { status: 'BUILD' }), occupancy()],
+    ['is a server in an unresponsive cell', server('x', '', { status: 'UNKNOWN' }), occupancy()],
     ['is a server with a task', server('x', 'hv2', { task: 'migrating' }), occupancy()],
-  ])('is not an orphan when it %s', (_, found, seen) => {
+  ])('does not report an orphaned allocation if the consumer %s', (_, found, seen) => {
     expect(classifyOrphan(booked('x'), found, seen)).toBeUndefined();
   });
 
-  it('that is neither a server nor an open migration is a leftover, and goes as a whole', () => {
+  it('suggests deleting all allocations of a consumer that is neither a server nor an open migration', () => {
     const over = occupancy({ migrations: [migration({ uuid: 'x', status: 'completed' })] });
 
     expect(classifyOrphan(booked('x'), undefined, over)).toEqual({
@@ -81,7 +85,7 @@ describe('a suspect', () => {
       server('x', '', { status: 'SHELVED_OFFLOADED' }),
       'x x…, which is on no hypervisor and is not being moved',
     ],
-  ])('that is a server which %s loses this row alone', (_, found, why) => {
+  ])('suggests removing only the stale allocation of a server that %s', (_, found, why) => {
     const leftover = classifyOrphan(booked('x'), found, occupancy());
 
     expect(leftover?.why).toBe(why);

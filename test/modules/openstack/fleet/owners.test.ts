@@ -16,7 +16,7 @@ it.each([
   ' alice@alpha.example ',
   'SMTP:alice@alpha.example',
   "['alice@alpha.example']",
-])('takes only the first address from %j', (text) => {
+])('uses only the first mail address in %j', (text) => {
   const metadata = { 'nightshift:owner': text };
 
   expect(isAddress(text)).toBe(false);
@@ -24,12 +24,12 @@ it.each([
   expect(ownerByUser({ name: 'alice', email: text })?.email).toBe('alice@alpha.example');
 });
 
-it.each(['alice', '', `alice@${'x'.repeat(200)}.example`])('takes %j for no address', (text) => {
+it.each(['alice', '', `alice@${'x'.repeat(200)}.example`])('does not accept %j as a mail address', (text) => {
   expect(isAddress(text)).toBe(false);
   expect(ownerByMetadata(server('a', 'hv1', { metadata: { 'nightshift:owner': text } }))).toBeUndefined();
 });
 
-it('takes no address of a user who is disabled', () => {
+it('ignores the mail address of a disabled user', () => {
   const alice = { name: 'alice', email: 'alice@alpha.example' };
   expect(ownerByUser(alice)).toEqual({ email: 'alice@alpha.example', name: 'alice', by: 'user' });
   expect(ownerByUser({ ...alice, enabled: false })).toBeUndefined();

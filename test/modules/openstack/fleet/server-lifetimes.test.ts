@@ -29,7 +29,7 @@ function lives(...days: number[]): Lives {
 }
 
 describe('noteLives', () => {
-  it('learns of a server, sees it live on, and that it has ended', () => {
+  it('records when a server appears, is seen again and disappears', () => {
     const born = noteLives({}, [gpu('a', 3)], NOW);
     const later = new Date(NOW.getTime() + DAY_MS);
     const alive = noteLives(born, [gpu('a', 3), gpu('b')], later);
@@ -41,13 +41,13 @@ describe('noteLives', () => {
     expect(gone.b?.ended).toBe(false);
   });
 
-  it('takes one for alive again that is back after it was not seen', () => {
+  it('marks a server as alive again if it reappears', () => {
     const gone = noteLives(noteLives({}, [gpu('a', 3)], NOW), [], NOW);
 
     expect(noteLives(gone, [gpu('a', 3)], NOW).a?.ended).toBe(false);
   });
 
-  it('changes nothing the second time', () => {
+  it('changes nothing if the same servers are recorded twice', () => {
     const once = noteLives(lives(3, -4), [gpu('a')], NOW);
 
     expect(noteLives(once, [gpu('a')], NOW)).toEqual(once);
@@ -55,7 +55,7 @@ describe('noteLives', () => {
 });
 
 describe('lifetimesOf', () => {
-  it('gives the total lifetime of its kind, regardless of its own age', () => {
+  it('estimates the total lifetime of similar servers, regardless of the age of this server', () => {
     const of = lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
 
     expect(lifetimesOf(of, gpu('old', 6))).toEqual({ medianDays: 5, ninetyDays: 9, endings: 10 });
@@ -64,28 +64,33 @@ describe('lifetimesOf', () => {
   });
 });
 
-describe('outlookOf', () => {
+describe('expectedEndOf', () => {
   it.each([
-    { what: 'five of equal length', of: lives(4, 4, 4, 4, 4), median: 4, ninety: 4 },
-    { what: 'half of them short', of: lives(1, 1, 1, 9, 9, 9), median: 1, ninety: 9 },
-    { what: 'ten in a row', of: lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10), median: 5, ninety: 9 },
+    { what: 'five equal lifetimes', of: lives(4, 4, 4, 4, 4), median: 4, ninety: 4 },
+    { what: 'lifetimes of which half are short', of: lives(1, 1, 1, 9, 9, 9), median: 1, ninety: 9 },
+    { what: 'ten increasing lifetimes', of: lives(1, 2, 3, 4, 5, 6, 7, 8, 9, 10), median: 5, ninety: 9 },
     // 5/6 · 4/5 · 2/3 survive day 4: the server that is still running counts until day 3.
-    { what: 'one that still runs', of: lives(1, 2, -3, 4, 5, 6), median: 4, ninety: 6 },
-    { what: 'the longest still running', of: lives(1, 2, 3, 4, 5, -30, -30), median: 4, ninety: undefined },
-  ])('estimates a new server from $what', ({ of, median, ninety }) => {
+    { what: 'lifetimes that include a running server', of: lives(1, 2, -3, 4, 5, 6), median: 4, ninety: 6 },
+    {
+      what: 'lifetimes of which the longest has not ended',
+      of: lives(1, 2, 3, 4, 5, -30, -30),
+      median: 4,
+      ninety: undefined,
+    },
+  ])('estimates the lifetime of a new server from $what', ({ of, median, ninety }) => {
     const outlook = expectedEndOf(of, gpu('new'), NOW);
 
     expect(outlook.medianDays).toBe(median);
     expect(outlook.ninetyDays).toBe(ninety);
   });
 
-  it('estimates an old server from those that reached the same age', () => {
+  it('estimates the remaining lifetime of an old server from servers that reached the same age', () => {
     const of = lives(1, 1, 1, 1, 10, 10, 10, 10, 10);
 
     expect(expectedEndOf(of, gpu('old', 6), NOW)).toEqual({ medianDays: 4, ninetyDays: 4, endings: 5 });
   });
 
-  it('says nothing where too few have ended, or none of its kind', () => {
+  it('gives no lifetime estimate if too few similar servers have been deleted', () => {
     const nothing = { medianDays: undefined, ninetyDays: undefined };
 
     expect(expectedEndOf(lives(1, 2, 3, 4), gpu('new'), NOW)).toEqual({ ...nothing, endings: 4 });
@@ -95,7 +100,7 @@ describe('outlookOf', () => {
     });
   });
 
-  it('never ends before now, and the median not after the ninth of ten', () => {
+  it('never estimates an end in the past, or a median after the 90th percentile', () => {
     const days = fc.double({ min: 0.01, max: 400, noNaN: true });
     const life = fc.tuple(days, fc.boolean()).map(([length, ended]) => (ended ? length : -length));
     fc.assert(
@@ -117,5 +122,7 @@ describe('idleDays', () => {
     { of: [left(3)], days: 3 },
     { of: [left(3), left(10)], days: 17 },
     { of: [left(3), left(undefined)], days: Number.POSITIVE_INFINITY },
-  ])('of $of are $days', ({ of, days }) => expect(idleDays(of)).toBe(days));
+  ])('calculates the idle days for the estimates $of as $days', ({ of, days }) =>
+    expect(idleDays(of)).toBe(days),
+  );
 });

@@ -38,21 +38,21 @@ function keysOf(occupancy: Partial<Occupancy>, ...servers: Server[]): string[] {
 
 describe('staleRecordsOf', () => {
   it.each<[string, Partial<Occupancy>, Server[], string[]]>([
-    ['a row of no server', { allocations: [row] }, [], ['allocation 3f2a-gone']],
+    ['an allocation without a server', { allocations: [row] }, [], ['allocation 3f2a-gone']],
     [
-      'a row of a server that is elsewhere',
+      'an allocation of a server on another hypervisor',
       { allocations: [{ ...row, consumer: 'a' }] },
       [server('a', 'hv2')],
       ['allocation a'],
     ],
     [
-      'a row of a server that awaits its confirmation elsewhere',
+      'an allocation of a server that awaits resize confirmation on another hypervisor',
       { allocations: [{ ...row, consumer: 'a' }] },
       [server('a', 'hv2', { status: 'VERIFY_RESIZE' })],
       [],
     ],
     [
-      'the row of an unconfirmed resize',
+      'the allocation of an unconfirmed resize',
       {
         allocations: [{ ...row, consumer: 'm42' }],
         migrations: [{ ...move, kind: 'resize', status: 'finished' }],
@@ -61,37 +61,37 @@ describe('staleRecordsOf', () => {
       [],
     ],
     [
-      'a row of a server whose cell is down',
+      'an allocation of a server whose cell is down',
       { allocations: [{ ...row, consumer: 'a' }] },
       [server('a', '', { status: 'UNKNOWN' })],
       [],
     ],
     [
-      'anything while Nova does not see some servers',
+      'any allocation while Nova cannot see some servers',
       { allocations: [row], servers: [{ id: 'b', name: '', status: 'UNKNOWN', hypervisor: '' }] },
       [],
       [],
     ],
     [
-      'a live migration that has stood still for weeks, of a server that is gone',
+      'a live migration of a deleted server that has been stalled for weeks',
       { migrations: [move] },
       [],
       ['migration 42 running 2026-10-01T00:00:00Z'],
     ],
     [
-      'one that stood still for an hour',
+      'a live migration that has been stalled for an hour',
       { migrations: [{ ...move, updatedAt: '2026-11-24T21:50:00Z' }] },
       [],
       [],
     ],
     [
-      'one of a server that is being moved',
+      'an old live migration of a server that is being moved',
       { migrations: [{ ...move, serverId: 'a' }] },
       [server('a', 'hv2', { task: 'migrating' })],
       [],
     ],
     [
-      'one of a server that is here',
+      'an old live migration of a server on this hypervisor',
       { migrations: [move], servers: [{ id: '3f2a-gone', name: 'x', status: 'SHUTOFF', hypervisor: 'hv1' }] },
       [],
       [],
@@ -102,25 +102,25 @@ describe('staleRecordsOf', () => {
       [],
       [],
     ],
-  ])('%s', (_, occupancy, servers, keys) => {
+  ])('decides whether this is a stale record: %s', (_, occupancy, servers, keys) => {
     expect(keysOf(occupancy, ...servers)).toEqual(keys);
   });
 });
 
-it('looks up every consumer that is not on the hypervisor', () => {
+it('looks up every allocation consumer that is not a server on the hypervisor', () => {
   const servers = [{ id: 'a', name: 'a', status: 'ACTIVE', hypervisor: 'hv1' }];
   const allocations = [{ ...row, consumer: 'a' }, row];
 
   expect(consumersToCheck({ ...nothing, servers, allocations, migrations: [move] })).toEqual(['3f2a-gone']);
 });
 
-describe('balance', () => {
+describe('compareRecords', () => {
   const [a, b] = [
     { key: 'allocation a', why: 'Placement has allocated a' },
     { key: 'allocation b', why: 'Placement has allocated b' },
   ];
 
-  it('takes all for old at the first look', () => {
+  it('treats all stale records as old in the first check', () => {
     expect(compareRecords([a, b], undefined)).toEqual({
       known: ['allocation a', 'allocation b'],
       old: [a, b],
@@ -128,7 +128,7 @@ describe('balance', () => {
     });
   });
 
-  it('calls what came since fresh, every time until it is gone', () => {
+  it('reports a stale record that appeared after the first check as new until it is removed', () => {
     const books = compareRecords([a, b], ['allocation a', 'allocation gone']);
 
     expect(books).toEqual({ known: ['allocation a'], old: [a], fresh: [b] });
@@ -140,23 +140,23 @@ describe('balance', () => {
   });
 });
 
-describe('the check for emptiness', () => {
+describe('checking that a hypervisor is empty', () => {
   const occupancy = { ...nothing, allocations: [row], migrations: [move] };
   const known = ['allocation 3f2a-gone', 'migration 42 running 2026-10-01T00:00:00Z'];
   const host = { known: true as const, domains: [], processes: 0 };
 
-  it('lets old rows be', () => {
+  it('treats a hypervisor as empty despite old stale records', () => {
     expect(checkEmpty({ occupancy, host, tookMs: 1, known })).toEqual({ empty: true });
     expect(checkEmpty({ occupancy, host, tookMs: 1 })).toMatchObject({ empty: false });
   });
 
-  it('does not when the record has changed since', () => {
+  it('does not treat a hypervisor as empty if an old migration record has changed', () => {
     const changed = { ...occupancy, migrations: [{ ...move, updatedAt: '2026-11-24T22:49:00Z' }] };
 
     expect(checkEmpty({ occupancy: changed, host, tookMs: 1, known })).toMatchObject({ empty: false });
   });
 
-  it('never lets what the host itself runs be', () => {
+  it('never treats a hypervisor as empty while it is still running a server', () => {
     const running = { ...host, domains: ['instance-1'], processes: 1 };
 
     expect(checkEmpty({ occupancy, host: running, tookMs: 1, known })).toMatchObject({ empty: false });

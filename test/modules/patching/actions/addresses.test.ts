@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => testServer.close());
 
-it('lists addresses for read-only tokens; clearing one needs an operator and a reason', async () => {
+it('lets read-only tokens list undeliverable addresses, but requires an operator and a reason to clear an address', async () => {
   const path = `/api/v1/addresses/${encodeURIComponent('Alice@site.example')}/clear`;
   const shown = await testServer.ask('/api/v1/addresses', { token: READ });
   const read = await testServer.ask(path, { method: 'POST', body: { why: 'x' }, token: READ });

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => testServer.close());
 
-it('serves lists and reports to read-only tokens', async () => {
+it('lets read-only tokens read patch lists and reports', async () => {
   const get = (path: string) => testServer.ask(`/api/v1/${path}`, { token: READ });
   const csv = await get('patch-report.csv?table=overdue');
 
@@ -27,7 +27,7 @@ it('serves lists and reports to read-only tokens', async () => {
   expect(csv.text).toMatch(/^server,server id,project,/);
 });
 
-it('explains the state of an owner and a server to read-only tokens', async () => {
+it('lets read-only tokens read the patch status of an owner and of a server', async () => {
   const owner = await testServer.ask('/api/v1/why/owner/alice@alpha.example', { token: READ });
   const server = await testServer.ask('/api/v1/why/server/id-of-web', { token: READ });
   const none = await testServer.ask('/api/v1/why/owner/bob@beta.example', { token: READ });
@@ -40,7 +40,7 @@ it('explains the state of an owner and a server to read-only tokens', async () =
   expect(none.status).toBe(404);
 });
 
-it('creates an exemption under the name of the token, and ends it', async () => {
+it('records the token name as the approver of an exemption, and can end the exemption', async () => {
   const body = { server: 'id-of-web', until: '2099-11-27', reason: 'Friday' };
   const read = await testServer.ask('/api/v1/exemptions', { method: 'POST', body, token: READ });
   const made = await testServer.post('/api/v1/exemptions', body);
@@ -66,14 +66,14 @@ it.each([
   { what: 'no subject', body: { until: '2w', reason: 'x' }, path: 'server' },
   { what: 'an invalid time', body: { cve: 'CVE-1', until: 'soon', reason: 'x' }, path: 'until' },
   { what: 'no reason', body: { cve: 'CVE-1', until: '2w', reason: ' ' }, path: 'reason' },
-])('refuses an exemption with $what', async ({ body, path }) => {
+])('rejects an exemption with $what', async ({ body, path }) => {
   const answer = await testServer.post('/api/v1/exemptions', body);
 
   expect(answer.status).toBe(422);
   expect(answer.json).toMatchObject({ faults: [{ path }] });
 });
 
-it('exports personal data for read-only tokens; erasing it needs an operator and a reason', async () => {
+it('lets read-only tokens export personal data, but requires an operator and a reason to erase it', async () => {
   const path = '/api/v1/people/alice@alpha.example';
   const shown = await testServer.ask(path, { token: READ });
   const read = await testServer.ask(`${path}/erase`, { method: 'POST', body: { why: 'x' }, token: READ });

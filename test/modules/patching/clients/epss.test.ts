@@ -23,7 +23,7 @@ function read(content: string | Buffer) {
 it.each([
   ['gzip', gzipSync(SCORES)],
   ['semicolons and decimal commas', SCORES.replaceAll(',', ';').replaceAll('0.', '0,')],
-])('gives the scores of the wanted CVEs from a file with %s', async (_, content) => {
+])('reads the EPSS scores of the requested CVEs from a file with %s', async (_, content) => {
   expect(await read(content)).toEqual({
     scoredAt: '2026-11-19T00:00:00.000Z',
     scores: { 'CVE-2026-1001': 0.94321 },
@@ -33,6 +33,6 @@ it.each([
 it.each([
   ['expected rows with the columns cve and epss', '<html>Sign in</html>'],
   ['the score of CVE-2026-1001 is "94%"', SCORES.replace('0.94321', '94%')],
-])('refuses a file, and says: %s', async (why, content) => {
+])('rejects an invalid EPSS file with the message: %s', async (why, content) => {
   await expect(read(content)).rejects.toThrow(why);
 });

@@ -24,8 +24,8 @@ async function feedOf(feeds: object, name: string, env: Record<string, string> =
 
 const never = new AbortController().signal;
 
-describe('a feed of the configuration', () => {
-  it('is polled by name, in the time zone of the site by default', async () => {
+describe('configured feeds', () => {
+  it('polls a feed by name, and uses the configured time zone by default', async () => {
     writeFileSync(join(dir, 'list.csv'), 'host,id,last_report\na,CVE-1,2025-01-01 09:00\n');
     const feed = await feedOf({ scans: { drop: { file: 'list.csv' } } }, 'scans');
 
@@ -36,7 +36,7 @@ describe('a feed of the configuration', () => {
     });
   });
 
-  it('that does not exist is an error before any request', async () => {
+  it('throws for an unknown feed before sending any request', async () => {
     await expect(feedOf({ pakiti: { drop: { file: 'a' } } }, 'pakitti')).rejects.toMatchObject({
       name: 'PermanentError',
       message: 'The feed pakitti is not configured under `feeds`: unknown feed, did you mean `pakiti`?',
@@ -46,7 +46,7 @@ describe('a feed of the configuration', () => {
     );
   });
 
-  it('with an unreadable certificate authority fails when polled; the next poll opens it again', async () => {
+  it('fails the poll if the CA file is unreadable, and reads the file again for the next poll', async () => {
     const feed = await feedOf({ p: { pakiti: { url: 'https://127.0.0.1:1/pakiti', ca: 'ca.pem' } } }, 'p');
     await expect(feed.poll(never)).rejects.toThrow('ca.pem');
     writeFileSync(join(dir, 'ca.pem'), '');
@@ -56,11 +56,11 @@ describe('a feed of the configuration', () => {
     );
   });
 
-  describe('of kind Pakiti', () => {
+  describe('a Pakiti feed', () => {
     let server: PakitiDouble;
     afterEach(() => server.stop());
 
-    it('gets the client certificate from the files', async () => {
+    it('loads the client certificate for Pakiti from the configured files', async () => {
       server = await startPakiti({ access: 'certificate' });
       const { ca, cert } = server.certificate;
       for (const [name, text] of Object.entries({ ca, cert })) writeFileSync(join(dir, `${name}.pem`), text);

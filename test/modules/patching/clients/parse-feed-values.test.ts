@@ -21,7 +21,7 @@ describe('a time in a feed', () => {
     { zone: 'UTC', local: '2024-02-29 00:00:00', utc: '2024-02-29T00:00:00.000Z' },
     { zone: 'Asia/Tokyo', local: '2025-07-01T12:00:00+02:00', utc: '2025-07-01T10:00:00.000Z' },
     { zone: 'Asia/Tokyo', local: '2025-07-01T12:00:00.123Z', utc: '2025-07-01T12:00:00.123Z' },
-  ])('$local in $zone is $utc', ({ zone, local, utc }) => {
+  ])('converts the local time $local in $zone to $utc', ({ zone, local, utc }) => {
     expect(timeReader(zone)(local)).toBe(utc);
   });
 
@@ -34,11 +34,11 @@ describe('a time in a feed', () => {
     '2025-01-01 25:00:00',
     '2025-01-01 10:00:61',
     '1764230400',
-  ])('%j is none', (text) => {
+  ])('does not accept %j as a time', (text) => {
     expect(timeReader('Europe/London')(text)).toBeUndefined();
   });
 
-  it('is the local time of the zone, regardless of earlier calls', () => {
+  it('converts a local time in the same way, regardless of earlier calls', () => {
     const zone = 'Australia/Lord_Howe';
     const read = timeReader(zone);
     const minute = fc
@@ -68,7 +68,7 @@ describe('a text in a feed', () => {
       .replaceAll('"', '&quot;')
       .replaceAll("'", '&#039;');
 
-  it('is unescaped once for each time it was escaped', () => {
+  it('removes exactly one level of HTML escaping from text in a feed', () => {
     const hostile = fc.string({
       unit: fc.constantFrom('&', '<', '"', "'", ';', 'amp;', 'lt', '#39;', 'a', '\n'),
     });
@@ -81,7 +81,7 @@ describe('a text in a feed', () => {
     );
   });
 
-  it('is trimmed and cut to the maximum length', () => {
+  it('trims text in a feed and truncates it to the maximum length', () => {
     expect([bounded(' a b '), bounded(' \n'), bounded(undefined), bounded('abc', 2)]).toEqual([
       'a b',
       undefined,
@@ -96,12 +96,12 @@ describe('a text in a feed', () => {
     { text: 'javascript:alert(1)', link: undefined },
     { text: 'data:text/html,x', link: undefined },
     { text: '//x.example', link: undefined },
-  ])('$text opens $link', ({ text, link }) => {
+  ])('converts the link $text in a feed to $link', ({ text, link }) => {
     expect(webLink(text)).toBe(link);
   });
 });
 
-it('unranked tags come after the others, by name', () => {
+it('sorts unknown tags after known tags, in alphabetical order', () => {
   const tags = ['b', 'High', 'a', 'EGI-Critical'];
 
   expect(tags.toSorted(worstFirst(['EGI-Critical', 'High']))).toEqual(['EGI-Critical', 'High', 'a', 'b']);

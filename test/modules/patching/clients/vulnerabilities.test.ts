@@ -21,14 +21,14 @@ it.each([
   [{ count: '1' }, {}],
   [{}, { cveID: ' cve-2026-1234' }],
   [{}, { dueDate: '13.01.2027' }],
-])('gives the same list with %j and the entry %j', async (head, entry) => {
+])('reads the same KEV catalog with the header %j and the entry %j', async (head, entry) => {
   expect(await read(head, { cveID: CVE, dueDate: '2027-01-13', ...entry })).toEqual({
     releasedAt: '2026-12-22T17:04:19.000Z',
     cves: { [CVE]: '2027-01-13' },
   });
 });
 
-it('loses only invalid and ambiguous values, and names them', async () => {
+it('skips only invalid and ambiguous values in the KEV catalog, and reports them', async () => {
   const { cves, leftOut } = await read({}, { cveID: CVE, dueDate: '01/02/2027' }, { cveID: 'CVE-20' });
 
   expect(cves).toEqual({ [CVE]: null });
@@ -39,6 +39,9 @@ it.each([
   [{ count: null }, CVE, /, but count is missing or invalid$/],
   [{ dateReleased: 'today' }, CVE, /, but dateReleased is missing or invalid$/],
   [{}, 'unknown', /: the catalog has no valid entries: cveID "UNKNOWN"$/],
-])('refuses %j with the entry %s in one sentence', async (head, cveID, message) => {
-  await expect(read(head, { cveID })).rejects.toThrow(message);
-});
+])(
+  'rejects a KEV catalog with the header %j and the entry %s, with a one-sentence error',
+  async (head, cveID, message) => {
+    await expect(read(head, { cveID })).rejects.toThrow(message);
+  },
+);

@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('addresses lists undeliverable addresses with reasons, and address clear resumes mail to one', async () => {
+it('lists undeliverable addresses with `nightshift addresses`, and resumes mail with `address clear`', async () => {
   const shown = await site.nightshift('addresses');
   const cleared = await site.nightshift(
     'address',
@@ -43,7 +43,7 @@ it('addresses lists undeliverable addresses with reasons, and address clear resu
   expect(audit).toContain('"set addresses alice@site.example","by","kim","why","she moved back"');
 });
 
-it('address clear requires a reason and a marked address', async () => {
+it('requires a reason and a marked address for `address clear`', async () => {
   const unsaid = await site.nightshift('address', 'clear', 'alice@site.example');
   const slip = await site.nightshift('address', 'clear', 'alise@site.example', '--reason', 'x');
   await site.nightshift('address', 'clear', 'alice@site.example', '--reason', 'x');

@@ -33,7 +33,7 @@ afterEach(async () => {
   await simulator.close();
 });
 
-it('previews how the export of a scanner is read', async () => {
+it('previews how a scanner export is read', async () => {
   const { name } = ownersOfServers()[0]!;
   site.write(
     'scan.csv',
@@ -51,7 +51,7 @@ it('previews how the export of a scanner is read', async () => {
   expect(out).toContain('1 row: Risk is None');
 });
 
-it('notifies the owners of servers in a list file once, and previews the mails', async () => {
+it('notifies the owners of the servers in a patch list once, and previews their mails', async () => {
   const [first, second] = ownersOfServers();
   drop(first!, second!);
   const daemon = site.start('daemon');
@@ -92,7 +92,7 @@ it('notifies the owners of servers in a list file once, and previews the mails',
   expect(nobody).toMatchObject({ exit: 2, out: '', err: expect.stringContaining('x@nobody.example') });
 });
 
-it('tells operators once that the list is missing, mails no owner, and resolves nothing', async () => {
+it('notifies operators once that the patch list is missing, without mailing owners or closing findings', async () => {
   const [first, second] = ownersOfServers();
   drop(first!, second!);
   const daemon = site.start('daemon');

@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => site.close());
 
-it('why owner shows findings, dates and notices; why server does so for one server', async () => {
+it('shows findings, dates and notices with `why owner` and `why server`', async () => {
   const owner = await site.nightshift('why', 'owner', 'Alice@alpha.example');
   const server = await site.nightshift('why', 'server', 'web');
   const nobodys = await site.nightshift('why', 'server', 'id-of-nobodys');
@@ -33,7 +33,7 @@ it('why owner shows findings, dates and notices; why server does so for one serv
   expect(none.exit).toBe(2);
 });
 
-it('exempt creates an exemption, exemptions lists it, unexempt ends it', async () => {
+it('creates, lists and ends an exemption with `exempt`, `exemptions` and `unexempt`', async () => {
   const made = await site.nightshift('exempt', 'web', 'cve-2026-1', '--until', '2w', '--reason', 'Friday');
   const listed = await site.nightshift('exemptions');
   const why = await site.nightshift('why', 'server', 'web');
@@ -57,7 +57,7 @@ it('exempt creates an exemption, exemptions lists it, unexempt ends it', async (
   expect(audit).toContain('"set exemptions server id-of-web cve CVE-2026-1","by","kim","why","Friday"');
 });
 
-it('exempt reports all errors together, and changes nothing', async () => {
+it('reports all invalid arguments of `exempt` together, and changes nothing', async () => {
   const wrong = await site.nightshift('exempt', 'wep', '--until', 'someday', '--reason', 'x');
   const twice = await site.nightshift('exempt', 'web', 'server:b', '--until', '2w', '--reason', 'x');
   const none = await site.nightshift('unexempt', 'server', 'id-of-web');
@@ -70,7 +70,7 @@ it('exempt reports all errors together, and changes nothing', async () => {
   expect(await site.redis.exists('{nightshift}:table:exemptions')).toBe(0);
 });
 
-it('person export shows all rows about an address, and person erase deletes them', async () => {
+it('shows all records about an address with `person export`, and deletes them with `person erase`', async () => {
   const exemption = {
     exemption: {
       server: 'id-of-web',
@@ -105,7 +105,7 @@ function without(table: keyof typeof ALICES_ROWS) {
   return Object.fromEntries(Object.entries(ALICES_ROWS).filter(([name]) => name !== table));
 }
 
-it('lists and reports findings that were stored without records of their servers', async () => {
+it('lists and reports findings that were stored without details of their servers', async () => {
   const findings = await site.nightshift('findings', '--project', 'alpha');
   const owners = await site.nightshift('owners');
   const misspelt = await site.nightshift('findings', '--project', 'alhpa');

@@ -24,17 +24,29 @@ function match(host: Partial<ReportedHost>) {
   return createHostMatcher(SERVERS, HOSTS)({ findings: [], ...host });
 }
 
-describe('matcherOf', () => {
+describe('createHostMatcher', () => {
   it.each([
-    { by: 'the id that the feed knows', host: { serverId: WEB_ID, hostname: 'namesake' }, id: WEB_ID },
-    { by: 'the id as its name', host: { hostname: WEB_ID.toUpperCase() }, id: WEB_ID },
-    { by: 'the id with a domain', host: { hostname: `${WEB_ID}.novalocal` }, id: WEB_ID },
-    { by: 'what the policy says', host: { hostname: 'old.EXAMPLE.org' }, id: DB_ID },
+    { by: 'the server ID in the feed', host: { serverId: WEB_ID, hostname: 'namesake' }, id: WEB_ID },
+    { by: 'a host name that is the server ID', host: { hostname: WEB_ID.toUpperCase() }, id: WEB_ID },
+    {
+      by: 'a host name that is the server ID with a domain',
+      host: { hostname: `${WEB_ID}.novalocal` },
+      id: WEB_ID,
+    },
+    { by: 'its entry in policy.hosts', host: { hostname: 'old.EXAMPLE.org' }, id: DB_ID },
     { by: 'an address in its name', host: { hostname: 'host-172-16-105-23' }, id: WEB_ID },
-    { by: 'one with a domain', host: { hostname: 'host-172-16-105-40.nubes.example.org' }, id: DB_ID },
-    { by: 'a floating one', host: { hostname: '192-0-2-7.example.org' }, id: WEB_ID },
-    { by: 'one of IPv6', host: { hostname: 'host-2001-db8--17.example.org' }, id: WEB_ID },
-    { by: 'one of IPv6 in full', host: { hostname: '2001-0db8-0-0-0-0-0-0017' }, id: WEB_ID },
+    {
+      by: 'an address in a name with a domain',
+      host: { hostname: 'host-172-16-105-40.nubes.example.org' },
+      id: DB_ID,
+    },
+    { by: 'a floating IP in its name', host: { hostname: '192-0-2-7.example.org' }, id: WEB_ID },
+    { by: 'an IPv6 address in its name', host: { hostname: 'host-2001-db8--17.example.org' }, id: WEB_ID },
+    {
+      by: 'an unabbreviated IPv6 address in its name',
+      host: { hostname: '2001-0db8-0-0-0-0-0-0017' },
+      id: WEB_ID,
+    },
     {
       by: 'a reported address',
       host: { hostname: 'localhost', addresses: ['127.0.0.1', '2001:DB8::17'] },
@@ -43,21 +55,25 @@ describe('matcherOf', () => {
     { by: 'its name', host: { hostname: 'WEB-1' }, id: WEB_ID },
     { by: 'its name without domain', host: { hostname: 'web-1.example.org' }, id: WEB_ID },
     { by: 'its name with Nova’s domain', host: { hostname: 'web-1.novalocal' }, id: WEB_ID },
-    { by: 'what Nova made of its name', host: { hostname: 'my-db-2.novalocal' }, id: DB_ID },
+    {
+      by: 'the host name that Nova derives from the server name',
+      host: { hostname: 'my-db-2.novalocal' },
+      id: DB_ID,
+    },
     { by: 'a name with a dot', host: { hostname: 'front.alpha.novalocal' }, id: 'c' },
     {
-      by: 'a name with a dot, as newer Novas write it',
+      by: 'a name with a dot, as newer versions of Nova write it',
       host: { hostname: 'front-alpha.novalocal' },
       id: 'c',
     },
     { by: 'its name within its project', host: { hostname: 'namesake', projectId: 'beta' }, id: 't2' },
     { by: 'its address within its project', host: { addresses: ['10.0.0.6'], projectId: 'beta' }, id: 't2' },
     {
-      by: 'its name among those that share its address',
+      by: 'its name if several servers share its address',
       host: { hostname: 'lone.x', addresses: ['10.0.0.6'] },
       id: 'l',
     },
-  ])('matches a host by $by', ({ host, id }) => {
+  ])('matches a host in the feed to a server by $by', ({ host, id }) => {
     expect(match(host)).toEqual({ is: 'server', id });
   });
 
@@ -98,7 +114,7 @@ describe('matcherOf', () => {
     expect(match(host)).toEqual({ is: 'nobody' });
   });
 
-  it('does not match reports of a deleted server to a newer one with the same address and name', () => {
+  it('does not match the report of a deleted server to a newer server with the same address and name', () => {
     const heir = named('heir', 'web-1', { addresses: ['10.0.0.9'], createdAt: '2026-11-10T00:00:00Z' });
     const old = named('old', 'web-1', { createdAt: '2026-01-01T00:00:00Z' });
     const of = (servers: Server[], hostname: string, lastReport: string) =>
@@ -110,7 +126,7 @@ describe('matcherOf', () => {
     expect(of([heir, old], 'web-1', '2026-08-21T03:12:44Z')).toEqual({ is: 'server', id: 'old' });
   });
 
-  it('does not match an address with a server name', () => {
+  it('does not match an IP address to a server name', () => {
     const servers = [named('x', '10.0.0.9', {}), named('y', 'y', { addresses: ['10.0.0.9'] })];
 
     expect(createHostMatcher(servers, {})({ hostname: '10.0.0.9', findings: [] })).toEqual({
@@ -119,7 +135,7 @@ describe('matcherOf', () => {
     });
   });
 
-  it('matches 100,000 hosts with as many servers without comparing pairs', () => {
+  it('matches 100,000 hosts to 100,000 servers without comparing every pair', () => {
     let looks = 0;
     const servers = Array.from({ length: 100_000 }, (_, i) => {
       const address = `10.${i >> 16}.${(i >> 8) & 255}.${i & 255}`;
@@ -151,7 +167,7 @@ describe('hostName', () => {
     { host: { serverId: WEB_ID }, said: WEB_ID },
     { host: { addresses: ['192.0.2.7'] }, said: '192.0.2.7' },
     { host: {}, said: 'a host without a name' },
-  ])('is $said', ({ host, said }) => {
+  ])('refers to a host in messages as $said', ({ host, said }) => {
     expect(hostName({ findings: [], ...host })).toBe(said);
   });
 });

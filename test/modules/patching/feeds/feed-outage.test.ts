@@ -24,8 +24,8 @@ function silentIn({ servers: evaluated }: PollEvaluation): number {
   return [...evaluated.values()].filter(({ state }) => state === 'not-reporting').length;
 }
 
-describe('a feed', () => {
-  it('without any reports for days causes no findings about silent servers', () => {
+describe('feed outages', () => {
+  it('opens no "not reporting" findings if the whole feed has had no reports for days', () => {
     const site = new Memory({ servers: servers(...NAMES), policy: policy() });
     site.see(
       listing(0, () => undefined),
@@ -51,7 +51,7 @@ describe('a feed', () => {
     expect(back.servers.get('web0')!.findings[0]!.shown).toBeDefined();
   });
 
-  it('is trusted about a few silent servers, and about all once a person has confirmed it', () => {
+  it('opens "not reporting" findings for a few servers, but for all servers only after an operator confirms the list', () => {
     const few = new Memory({ servers: servers(...NAMES), policy: policy() });
     const all = new Memory({ servers: servers(...NAMES), policy: policy() });
 
@@ -72,7 +72,7 @@ describe('a feed', () => {
     ).toBeUndefined();
   });
 
-  it('that lists clean servers and loses most of them causes no findings about these', () => {
+  it('opens no "not reporting" findings if most servers disappear from a feed that also lists patched servers', () => {
     const site = new Memory({ servers: servers(...NAMES), policy: policy() });
     const clean = (day: number, names: readonly string[]) =>
       poll(

@@ -1,4 +1,4 @@
-/** A list that shrank suspiciously resolves nothing until a person confirms it. */
+/** A list that shrank suspiciously closes no findings until an operator confirms it. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Poll } from '../../../../src/modules/patching/feeds/patch-feed.ts';
@@ -58,14 +58,17 @@ describe('a list of 20 servers', () => {
     { still: 10, doubted: false },
     { still: 9, doubted: true },
     { still: 0, doubted: true },
-  ])('that next has $still of them is suspicious: $doubted', ({ still, doubted }) => {
-    const { evaluation } = after(first, listing(1, NAMES.slice(0, still)));
+  ])(
+    'decides whether a list that shrinks from 20 servers to $still is suspicious: $doubted',
+    ({ still, doubted }) => {
+      const { evaluation } = after(first, listing(1, NAMES.slice(0, still)));
 
-    expect(evaluation.doubted).toEqual(doubted ? { before: 20, still } : undefined);
-    expect(evaluation.counts.resolved).toBe(doubted ? 0 : 20 - still);
-  });
+      expect(evaluation.doubted).toEqual(doubted ? { before: 20, still } : undefined);
+      expect(evaluation.counts.resolved).toBe(doubted ? 0 : 20 - still);
+    },
+  );
 
-  it('adds findings from a suspicious list, and leaves missing ones open', () => {
+  it('adds findings from a suspicious list, and leaves missing findings open', () => {
     const more = poll(dayAfter(1), [host('web0', ['CVE-1', 'CVE-2'])]);
 
     const { evaluation } = after(first, more);
@@ -75,7 +78,7 @@ describe('a list of 20 servers', () => {
     expect(evaluation.servers.get('web1')?.findings[0]?.shown).toBeUndefined();
   });
 
-  it('is not suspicious if the servers were deleted from the cloud, or if it was incomplete', () => {
+  it('does not distrust a shorter list if the servers were deleted or the poll was incomplete', () => {
     const few = NAMES.slice(0, 3);
 
     expect(after(first, listing(1, few), { there: servers(...few) }).evaluation.doubted).toBeUndefined();
@@ -83,7 +86,7 @@ describe('a list of 20 servers', () => {
     expect(after(first, listing(1, few, { feed: 'another' })).evaluation.doubted).toBeUndefined();
   });
 
-  it('is suspicious while it is as short, and becomes the reference once a person has confirmed it', () => {
+  it('distrusts a shorter list until an operator confirms it, and then uses it as the new baseline', () => {
     const few = NAMES.slice(0, 5);
     const once = after(first, listing(1, few));
     const twice = after(once.rows, listing(2, few));
@@ -97,7 +100,7 @@ describe('a list of 20 servers', () => {
   });
 });
 
-it('never resolves more at once than the rule allows, for any lists', () => {
+it('never closes more findings at once than `doubtAt` allows', () => {
   const lists = fc.array(fc.uniqueArray(fc.constantFrom(...NAMES)), { maxLength: 6 });
   fc.assert(
     fc.property(lists, (given) => {

@@ -69,8 +69,8 @@ function walk(
   }
 }
 
-describe('over any history of polls', () => {
-  it('an incomplete poll resolves nothing and does not count towards resolution', () => {
+describe('for any sequence of polls', () => {
+  it('an incomplete poll closes no findings and does not count towards closing them', () => {
     fc.assert(
       fc.property(history, (polls) => {
         walk(polls, memory(), ({ complete }, before, after) => {
@@ -88,7 +88,7 @@ describe('over any history of polls', () => {
     );
   });
 
-  it('a resolved finding was missing in the required number of complete polls of each feed', () => {
+  it('a finding is closed only after it is missing from the required number of complete polls of each feed', () => {
     fc.assert(
       fc.property(history, fc.integer({ min: 1, max: 4 }), (polls, needed) => {
         // By finding and feed: complete polls since the feed last showed it.
@@ -116,7 +116,7 @@ describe('over any history of polls', () => {
     );
   });
 
-  it('a finding that reopens in time keeps its due date; later it gets a new one', () => {
+  it('a finding that reappears soon keeps its due date, and a finding that reappears later gets a new due date', () => {
     fc.assert(
       fc.property(history, (polls) => {
         walk(polls, memory(), ({ takenAt }, before, after) => {
@@ -135,7 +135,7 @@ describe('over any history of polls', () => {
     );
   });
 
-  it('an open finding is unique, keeps its start, and never becomes due in the past', () => {
+  it('an open finding is stored once, keeps its start date, and never gets a due date in the past', () => {
     fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
@@ -169,7 +169,7 @@ describe('over any history of polls', () => {
     );
   });
 
-  it('a later poll with the same findings changes only what depends on time', () => {
+  it('a later poll with the same findings changes only time-dependent values', () => {
     fc.assert(
       fc.property(history, (polls) => {
         const site = memory();
@@ -189,7 +189,7 @@ describe('over any history of polls', () => {
     );
   });
 
-  it('every server is in one state, and the counts add up', () => {
+  it('every server has exactly one state, and the counts of the states add up', () => {
     fc.assert(
       fc.property(history, (polls) => {
         const site = memory();

@@ -30,7 +30,7 @@ const everybody = (day: number, hosts: Poll['hosts'], more: Partial<Poll> = {}):
   poll(dayAfter(day), hosts, { feed: 'exporters', listsClean: true, ...more });
 
 describe('a finding', () => {
-  it('is due a number of days after it was first seen, at the end of that working day', () => {
+  it('sets the due date to the end of the working day on which the grace period ends', () => {
     const evaluation = memory().see(poll(FIRST_POLL, [host('web', [CVE])]));
 
     expect(found(evaluation)).toMatchObject({
@@ -45,7 +45,7 @@ describe('a finding', () => {
     expect(evaluation.counts).toMatchObject({ servers: 2, open: 1, overdue: 0, opened: 1, resolved: 0 });
   });
 
-  it('keeps its due date while it is shown', () => {
+  it('keeps the due date of a finding while the feed keeps reporting it', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -81,7 +81,7 @@ describe('a finding', () => {
       due: '2026-11-27T17:00:00Z',
     },
     {
-      what: 'else from when it was first seen',
+      what: 'or from when the finding was first seen if the feed has no date',
       advisedAt: undefined,
       start: undefined,
       due: '2026-11-27T17:00:00Z',
@@ -92,7 +92,7 @@ describe('a finding', () => {
       start: undefined,
       due: '2026-11-27T17:00:00Z',
     },
-  ])('has a due date that counts from its advisory, $what', ({ advisedAt, start, due }) => {
+  ])('counts the grace period from the date of the advisory, $what', ({ advisedAt, start, due }) => {
     const [web] = servers('web').map((each) => ({ ...each, createdAt: '2026-11-03T00:00:00Z' }));
     const rules = [{ match: {}, grace: '7d', clockStart: 'advisory' }];
     const site = memory({ servers: [web!], policy: policy({ rules }) });
@@ -102,7 +102,7 @@ describe('a finding', () => {
     expect(site.rows.get('web')?.cases[0]?.start).toBe(start);
   });
 
-  it('is resolved after two complete polls without it, and later deleted', () => {
+  it('closes a finding after two complete polls without it, and deletes it later', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -121,7 +121,7 @@ describe('a finding', () => {
     expect(gone.next).toEqual(new Map([['web', null]]));
   });
 
-  it('is kept for a week after it is resolved, even if findings never reopen', () => {
+  it('keeps a closed finding for a week, even if the policy never reopens findings', () => {
     const site = memory({ policy: policy({ reopenKeepsClock: '0d', resolve: { afterCompletePolls: 1 } }) });
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
     site.see(poll(dayAfter(1), []));
@@ -130,7 +130,7 @@ describe('a finding', () => {
     expect(found(site.see(poll(dayAfter(8.1), [])))).toBeUndefined();
   });
 
-  it('is not resolved by polls without it that are not consecutive', () => {
+  it('does not close a finding if the polls without it are not consecutive', () => {
     const site = memory();
     for (const day of [0, 2, 4, 6]) {
       site.see(poll(dayAfter(day), [host('web', [CVE])]));
@@ -138,7 +138,7 @@ describe('a finding', () => {
     }
   });
 
-  it('is resolved by two polls, not by one evaluated twice', () => {
+  it('does not close a finding if the same poll is evaluated twice', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
     site.see(poll(dayAfter(1), []));
@@ -164,22 +164,25 @@ describe('a finding', () => {
       due: '2026-12-20T17:00:00Z',
       again: undefined,
     },
-  ])('that returns after $what counts from $since', ({ day, since, due, again }) => {
-    const site = memory();
-    site.see(poll(FIRST_POLL, [host('web', [CVE])]));
-    site.see(poll(dayAfter(1), []));
-    site.see(poll(dayAfter(2), []));
+  ])(
+    'counts the grace period of a finding that reappears after $what from $since',
+    ({ day, since, due, again }) => {
+      const site = memory();
+      site.see(poll(FIRST_POLL, [host('web', [CVE])]));
+      site.see(poll(dayAfter(1), []));
+      site.see(poll(dayAfter(2), []));
 
-    const back = site.see(poll(dayAfter(day), [host('web', [CVE])]));
+      const back = site.see(poll(dayAfter(day), [host('web', [CVE])]));
 
-    expect(found(back)).toMatchObject({ standing: 'open', since, due });
-    expect(found(back)?.reopenedAt).toBe(again);
-    expect(found(back)).not.toHaveProperty('resolvedAt');
-    expect(back.counts.opened).toBe(1);
-    expect(site.rows.get('web')?.cases).toHaveLength(1);
-  });
+      expect(found(back)).toMatchObject({ standing: 'open', since, due });
+      expect(found(back)?.reopenedAt).toBe(again);
+      expect(found(back)).not.toHaveProperty('resolvedAt');
+      expect(back.counts.opened).toBe(1);
+      expect(site.rows.get('web')?.cases).toHaveLength(1);
+    },
+  );
 
-  it('that becomes more severe is due sooner, counted from that poll', () => {
+  it('shortens the deadline of a finding that becomes more severe, counting from that poll', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -188,7 +191,7 @@ describe('a finding', () => {
     expect(found(early)).toMatchObject({ due: '2026-11-30T17:00:00Z', worseAt: '2026-11-23T09:00:00Z' });
   });
 
-  it('that becomes more severe shortly before its due date keeps it', () => {
+  it('keeps the due date of a finding that becomes more severe shortly before it is due', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -198,7 +201,7 @@ describe('a finding', () => {
     expect(found(late)).not.toHaveProperty('worseAt');
   });
 
-  it('that becomes less severe gets the longer period from its start', () => {
+  it('gives a finding that becomes less severe the longer grace period, counting from its start', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -207,7 +210,7 @@ describe('a finding', () => {
     expect(found(later)).toMatchObject({ due: '2027-01-19T17:00:00Z', rule: { grace: '60d' } });
   });
 
-  it('without a matching rule is ignored, and resolved if it was open', () => {
+  it('ignores a finding that matches no rule, and closes it if it was open', () => {
     const site = memory();
     const outside = host('web', [finding(CVE, { tags: ['Info'] })]);
 
@@ -218,7 +221,7 @@ describe('a finding', () => {
     expect(found(site.see(poll(dayAfter(3), [outside])))?.standing).toBe('resolved');
   });
 
-  it('shown by two feeds exists once, and is resolved when neither shows it', () => {
+  it('stores a finding from two feeds once, and closes it when neither feed reports it', () => {
     const site = memory();
     const other = (day: number, hosts: Poll['hosts']) => poll(dayAfter(day), hosts, { feed: 'scanner' });
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
@@ -234,7 +237,7 @@ describe('a finding', () => {
     expect(found(whole)?.standing).toBe('resolved');
   });
 
-  it('on a deleted server is deleted', () => {
+  it('deletes the findings of a deleted server', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -245,8 +248,8 @@ describe('a finding', () => {
   });
 });
 
-describe('a poll does not resolve findings if', () => {
-  it('it is incomplete, although it adds findings', () => {
+describe('polls that close no findings', () => {
+  it('adds findings from an incomplete poll, but closes none', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -257,7 +260,7 @@ describe('a poll does not resolve findings if', () => {
     }
   });
 
-  it('the cell of the server does not respond', () => {
+  it('keeps findings open while the cell of the server is not responding', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
     const away = servers('web').map((each) => ({ ...each, name: '', createdAt: '', status: 'UNKNOWN' }));
@@ -268,7 +271,7 @@ describe('a poll does not resolve findings if', () => {
     }
   });
 
-  it('a host in it matches several servers', () => {
+  it('keeps findings open if a host in the feed matches several servers', () => {
     const site = memory();
     site.see(poll(FIRST_POLL, [host('web', [CVE])]));
     const two = [...servers('web'), { ...servers('web')[0]!, id: 'web-2' }];
@@ -286,14 +289,14 @@ describe('a poll does not resolve findings if', () => {
     ]);
   });
 
-  it('the feed lists clean servers, but not this one', () => {
+  it('keeps findings open if the server is missing from a feed that also lists patched servers', () => {
     const site = memory();
     site.see(everybody(0, [host('web', [CVE])]));
 
     for (const day of [1, 2, 3]) expect(found(site.see(everybody(day, [])))?.standing).toBe('open');
   });
 
-  it('the finding is newer than the report', () => {
+  it('keeps a finding open if the latest report is older than the finding', () => {
     const site = memory();
     const report = (lastReport: string) => host('web', [], { lastReport });
     site.see(everybody(0, [host('web', [CVE], { lastReport: '2026-11-20T06:00:00Z' })]));
@@ -313,7 +316,7 @@ describe('a poll does not resolve findings if', () => {
       over: { rebootRequired: false },
       state: 'reboot-pending',
     },
-  ])('its data has nothing about $id', ({ id, was, over, state }) => {
+  ])('keeps the finding $id open if the poll has no data about it', ({ id, was, over, state }) => {
     const site = memory();
     const heard = (day: number, facts: object) =>
       everybody(day, [host('web', [], { lastReport: dayAfter(day - 0.1).toISOString(), ...facts })]);
@@ -338,7 +341,7 @@ describe('the state of a server', () => {
     { state: 'vulnerable', facts: { securityUpdates: 2, rebootRequired: true }, findings: [CVE] },
     { state: 'not-reporting', facts: { lastReport: '2026-11-13T09:00:00Z' }, findings: [CVE] },
     { state: 'vulnerable', facts: { lastReport: '2026-11-13T09:00:01Z' }, findings: [CVE] },
-  ])('is $state with $facts and $findings', ({ state, facts, findings }) => {
+  ])('gives a server the state $state if it reports $facts and $findings', ({ state, facts, findings }) => {
     const evaluation = memory().see(
       everybody(0, [host('web', findings, { lastReport: reported, ...facts })]),
     );
@@ -346,7 +349,7 @@ describe('the state of a server', () => {
     expect(stateOf(evaluation)).toBe(state);
   });
 
-  it('has a reason if it is unknown', () => {
+  it('gives a reason if the state of a server is unknown', () => {
     const only = poll(FIRST_POLL, [host('db', [CVE])]);
     const why = (one: Poll) => memory().see(one).servers.get('web');
 
@@ -365,7 +368,7 @@ describe('the state of a server', () => {
     );
   });
 
-  it('is counted', () => {
+  it('counts the servers in each state', () => {
     const { counts } = memory().see(poll(FIRST_POLL, [host('web', [CVE]), host('stranger', [CVE])]));
 
     expect(counts).toEqual({
@@ -388,7 +391,7 @@ describe('the state of a server', () => {
     });
   });
 
-  it('is not evaluated while the server is young, and no due date is set', () => {
+  it('skips a server that is younger than `minServerAge`, and sets no due date', () => {
     const born = servers('web').map((each) => ({ ...each, createdAt: '2026-11-18T09:00:00Z' }));
     const site = memory({ servers: born });
 
@@ -407,7 +410,7 @@ describe('the state of a server', () => {
 });
 
 describe('a server that does not report', () => {
-  it('is detected by the date of its last report, and cleared by a newer one', () => {
+  it('detects a server that stopped reporting from the date of its last report, until a newer report arrives', () => {
     const site = memory();
     const report = (day: number, lastReport: string) =>
       poll(dayAfter(day), [host('web', [CVE], { lastReport })]);
@@ -420,7 +423,7 @@ describe('a server that does not report', () => {
     expect(stateOf(heard)).toBe('vulnerable');
   });
 
-  it('is detected after days without an entry in a feed that lists clean servers', () => {
+  it('marks a server as not reporting after it has been missing for days from a feed that lists patched servers', () => {
     const site = memory();
     const others = [host('db', [], { lastReport: dayAfter(0).toISOString() })];
 
@@ -436,27 +439,30 @@ describe('a server that does not report', () => {
     });
   });
 
-  it.each(['SHUTOFF', 'SHELVED_OFFLOADED', 'SUSPENDED'])('is ignored while it is %s', (status) => {
-    const resting = servers('web', 'db').map((one) => ({ ...one, status }));
-    const old = host('web', [CVE], { lastReport: '2026-10-12T09:00:00Z' });
-    const site = memory({ servers: resting });
-    const clean = memory({ servers: resting });
+  it.each(['SHUTOFF', 'SHELVED_OFFLOADED', 'SUSPENDED'])(
+    'does not mark a server as not reporting while its status is %s',
+    (status) => {
+      const resting = servers('web', 'db').map((one) => ({ ...one, status }));
+      const old = host('web', [CVE], { lastReport: '2026-10-12T09:00:00Z' });
+      const site = memory({ servers: resting });
+      const clean = memory({ servers: resting });
 
-    expect(stateOf(site.see(poll(FIRST_POLL, [old])))).toBe('vulnerable');
-    clean.see(everybody(0, [host('db', [], { securityUpdates: 0 })]));
-    const later = clean.see(everybody(9, [host('db', [], { securityUpdates: 0 })]));
-    expect(later.servers.get('web')).toMatchObject({
-      state: 'unknown',
-      unknown: 'the server is not running, so it cannot report',
-    });
-    // After a restart, the period starts again.
-    const running = { servers: servers('web', 'db') };
-    expect(stateOf(clean.see(everybody(10, [host('db', [], { securityUpdates: 0 })]), running))).toBe(
-      'unknown',
-    );
-  });
+      expect(stateOf(site.see(poll(FIRST_POLL, [old])))).toBe('vulnerable');
+      clean.see(everybody(0, [host('db', [], { securityUpdates: 0 })]));
+      const later = clean.see(everybody(9, [host('db', [], { securityUpdates: 0 })]));
+      expect(later.servers.get('web')).toMatchObject({
+        state: 'unknown',
+        unknown: 'the server is not running, so it cannot report',
+      });
+      // After a restart, the period starts again.
+      const running = { servers: servers('web', 'db') };
+      expect(stateOf(clean.see(everybody(10, [host('db', [], { securityUpdates: 0 })]), running))).toBe(
+        'unknown',
+      );
+    },
+  );
 
-  it('does not count as silent because the list is several days old', () => {
+  it('does not mark a server as not reporting just because the whole list is several days old', () => {
     const site = memory();
     const list = poll(FIRST_POLL, [host('web', [], { lastReport: '2026-11-20T06:00:00Z' })]);
     site.see(list);
@@ -466,7 +472,7 @@ describe('a server that does not report', () => {
     expect(later.counts.states).toMatchObject({ 'not-reporting': 0 });
   });
 
-  it('has its silence measured from its latest report', () => {
+  it('measures how long a server has not reported from its latest report', () => {
     const site = memory();
     const heard = host('web', [], { lastReport: dayAfter(5).toISOString() });
     site.see(everybody(0, []));
@@ -475,13 +481,13 @@ describe('a server that does not report', () => {
     expect(stateOf(site.see(everybody(8, [])))).toBe('unknown');
   });
 
-  it('is ignored without a matching rule, and nothing is stored', () => {
+  it('stores nothing about missing reports if no rule matches them', () => {
     const rules = [{ match: {}, grace: '7d' }];
 
     expect(memory({ policy: policy({ rules }) }).see(everybody(0, [])).next.size).toBe(0);
   });
 
-  it('does not count as silent after an incomplete poll', () => {
+  it('does not mark a server as not reporting after an incomplete poll', () => {
     const site = memory();
     site.see(everybody(0, [], { complete: false }));
 
@@ -493,7 +499,7 @@ describe('a server that does not report', () => {
 describe('several hosts of one server', () => {
   const names = ['web', 'web.novalocal'] as const;
 
-  it('are evaluated by the newest report', () => {
+  it('uses the newest report if several hosts match one server', () => {
     const [old, young] = ['2026-11-01T00:00:00Z', '2026-11-19T00:00:00Z'];
     const evaluation = memory().see(
       poll(FIRST_POLL, [
@@ -506,7 +512,7 @@ describe('several hosts of one server', () => {
     expect(evaluation.servers.get('web')?.report).toEqual({ hostname: names[1], lastReport: young });
   });
 
-  it('are merged if they reported at the same time', () => {
+  it('merges the hosts of one server if they reported at the same time', () => {
     const evaluation = memory().see(
       poll(FIRST_POLL, [host(names[0], [CVE]), host(names[1], [CVE, 'CVE-2026-2'])]),
     );
@@ -518,7 +524,7 @@ describe('several hosts of one server', () => {
 describe('an exemption', () => {
   const exemption = { server: 'web', reason: 'vendor fix is due', approvedBy: 'kim', until: '2026-12-11' };
 
-  it('suspends its findings until it ends; overdue ones are then due', () => {
+  it('suspends exempt findings, and makes overdue findings due when the exemption ends', () => {
     const site = memory({ exemptions: [exemption] });
     const shown = (day: number) => site.see(poll(dayAfter(day), [host('web', [CVE]), host('db', [CVE])]));
 
@@ -537,7 +543,7 @@ describe('an exemption', () => {
     expect(found(ended)).not.toHaveProperty('exempt');
   });
 
-  it('changes no row, so that revoking it restores the old due date', () => {
+  it('restores the original due date when an exemption is revoked, because stored findings are not changed', () => {
     const site = memory();
     const shown = poll(FIRST_POLL, [host('web', [CVE])]);
     site.see(shown);
@@ -549,7 +555,7 @@ describe('an exemption', () => {
     expect(found(taken)?.due).toBe('2026-12-04T17:00:00Z');
   });
 
-  it('does not change the state of the server', () => {
+  it('does not change the state of a server because of an exemption', () => {
     expect(stateOf(memory({ exemptions: [exemption] }).see(poll(FIRST_POLL, [host('web', [CVE])])))).toBe(
       'vulnerable',
     );

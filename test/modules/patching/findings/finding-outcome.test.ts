@@ -48,13 +48,19 @@ it.each<[string, Story]>([
     'the list is empty after one poll without it',
     { first: listed(0, ['web', 'stranger']), later: (day) => (day === 1 ? listed(1, ['stranger']) : []) },
   ],
-  ['most of the whole list is gone', { first: listed(0, [...strangers, ...NAMES]), later: around }],
+  [
+    'most hosts have disappeared from the list',
+    { first: listed(0, [...strangers, ...NAMES]), later: around },
+  ],
   ['the list is an old copy', { later: () => around(-3) }],
   [
-    'its report is the same as before',
+    'the report of the server has not changed',
     { later: (day) => around(day, host('web', [], { lastReport: at(0) })) },
   ],
-  ['its report has lost its time', { later: (day) => around(day, host('web', ['CVE-2026-2'])) }],
+  [
+    'the report of the server no longer has a time',
+    { later: (day) => around(day, host('web', ['CVE-2026-2'])) },
+  ],
   [
     'it has lost its tags',
     { later: (day) => around(day, host('web', [finding(CVE, { tags: [] })], { lastReport: at(day) })) },
@@ -73,11 +79,11 @@ it.each<[string, Story]>([
     'it was stored in lower case',
     { first: around(0, host('web', [CVE.toLowerCase()])), later: (day) => listed(day, NAMES) },
   ],
-])('a finding stays open if %s', (_, story) => {
+])('keeps a finding open if %s', (_, story) => {
   expect(outcome(play(story))).toBe('open');
 });
 
-it('keeps the due date of a finding that was stored with words around its CVE', () => {
+it('keeps the due date of a finding that was stored with extra text around its CVE ID', () => {
   const { servers: all } = play({
     first: around(0, host('web', ['openssl (CVE-2026-1234)'])),
     later: (day) => around(day, host('web', ['CVE-2026-1234'], { lastReport: at(day) })),
@@ -91,7 +97,7 @@ it('keeps the due date of a finding that was stored with words around its CVE', 
 it.each<[string, string, Story]>([
   [
     'fixed',
-    'a newer report is without it',
+    'a newer report no longer shows it',
     { later: (day) => around(day, host('web', [], { lastReport: at(day) })) },
   ],
   ['unlisted', 'its host leaves the list', { later: around }],
@@ -121,7 +127,7 @@ it.each<[string, string, Story]>([
     'no rule matches it any more',
     { later: (day) => around(day, host('web', [finding(CVE, { tags: ['Info'] })])) },
   ],
-])('a finding is %s if %s', (expected, _, story) => {
+])('closes a finding as %s if %s', (expected, _, story) => {
   expect(outcome(play(story))).toBe(expected);
 });
 
@@ -132,13 +138,13 @@ it('a server whose finding is withdrawn does not count as compliant', () => {
   });
 });
 
-it('a silence ends when its host leaves a list of vulnerable servers', () => {
+it('closes a "not reporting" finding when the host disappears from a list of vulnerable servers', () => {
   expect(outcome(play({ first: around(0, ...listed(-10, ['web'])), later: around }), 'not-reporting')).toBe(
     'unlisted',
   );
 });
 
-it('a list that loses two or more hosts at its end closes nothing', () => {
+it('closes no findings if two or more hosts are missing from the end of the list', () => {
   const all = [...NAMES, ...strangers];
   fc.assert(
     fc.property(
@@ -156,7 +162,7 @@ it('a list that loses two or more hosts at its end closes nothing', () => {
   );
 });
 
-it('a milder rule counts from when the finding was first seen, not from the advisory of the stricter rule', () => {
+it('counts a more lenient grace period from when the finding was first seen, not from the advisory', () => {
   const rules = [
     { match: { tags: ['EGI'] }, grace: '7d', clockStart: 'advisory' },
     { match: {}, grace: '14d' },
@@ -181,14 +187,14 @@ describe('an exemption in the policy', () => {
     { project: 'Physics' },
     { server: 'shop', project: 'Physics' },
     { cve: 'cve-2026-1' },
-  ])('may name %j', (subject) => {
+  ])('applies an exemption in the policy that is given as %j', (subject) => {
     expect(outcome(evaluate(subject, { web: 'shop' }))).toBe('exempt');
   });
 
   it.each([
     ['no server matches the exemption', {}],
     ['2 servers have this name', { web: 'shop', app: 'shop' }],
-  ])('has no effect, and says so, if %s', (why, names) => {
+  ])('ignores an exemption in the policy, and warns about it, if %s', (why, names) => {
     const evaluation = evaluate({ server: 'shop' }, names);
 
     expect([outcome(evaluation), ...evaluation.warnings]).toEqual(['open', expect.stringContaining(why)]);

@@ -20,12 +20,12 @@ it.each([
   ['Alpine Linux 3.22', 'sudo apk upgrade --update-cache'],
   ['Arch Linux', 'sudo pacman -Syu'],
   ['FreeBSD 14.3-RELEASE', 'sudo freebsd-update fetch install && sudo pkg upgrade'],
-])('%s is updated by %s', (os, command) => {
+])('tells the owner of a %s server to run %s', (os, command) => {
   expect(remediesFor([{ kind: 'advisory', package: 'openssl' }], { os })).toMatchObject([{ command }]);
 });
 
 it.each([undefined, '', 'Windows Server 2022', '<script>"; rm -rf /'])(
-  '%j gets instructions without a command',
+  'gives instructions without a command for the operating system %j',
   (os) => {
     expect(remediesFor([{ kind: 'updates' }, { kind: 'reboot' }], { os })).toMatchObject([
       { kind: 'update', command: '' },
@@ -44,7 +44,7 @@ it.each([
   [{ kind: 'updates' }, ['Install updates.', 'Then reboot, in case']],
   [{ kind: 'reboot' }, ['Reboot the server']],
   [{ kind: 'silence' }, ['pakiti-client runs daily']],
-] as const)('for %j the owner reads %j', (problem, instructions) => {
+] as const)('for the finding %j, gives the owner the instructions %j', (problem, instructions) => {
   const remedies = remediesFor([problem], { os: 'Debian 12', reporter: 'pakiti-client' });
 
   expect(remedies.map(({ words }) => words)).toEqual(

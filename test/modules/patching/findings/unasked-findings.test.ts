@@ -1,4 +1,4 @@
-/** Findings that owners are not asked about, and hosts that must neither clear nor accuse a server. */
+/** Findings that owners are not notified of, and hosts that must not be mistaken for a server. */
 import { describe, expect, it } from 'vitest';
 import { matchHosts } from '../../../../src/modules/patching/feeds/feed-match.ts';
 import type { Finding, ReportedHost } from '../../../../src/modules/patching/feeds/patch-feed.ts';
@@ -25,32 +25,38 @@ describe('a finding', () => {
   it.each<[string, Partial<Finding>, object, string, number]>([
     ['rated Important', { tags: ['Important'] }, SERIOUS, 'vulnerable', 1],
     ['rated Negligible', { tags: ['Negligible'] }, SERIOUS, 'compliant', 0],
-    ['with a rating that is not understood', { tags: ['5'] }, SERIOUS, 'unknown', 0],
+    ['with an unrecognized rating', { tags: ['5'] }, SERIOUS, 'unknown', 0],
     ['whose scanner rates it above its score', { severity: 'high', score: 5 }, SERIOUS, 'vulnerable', 1],
     ['without a fix', { noFix: true }, SERIOUS, 'vulnerable', 0],
-    ['without a fix and harmless', { noFix: true, tags: ['Low'] }, SERIOUS, 'compliant', 0],
-    ['without a fix, under a rule for those', { noFix: true }, { fixAvailable: false }, 'vulnerable', 1],
+    ['without a fix and with a low rating', { noFix: true, tags: ['Low'] }, SERIOUS, 'compliant', 0],
+    [
+      'without a fix if a rule matches such findings',
+      { noFix: true },
+      { fixAvailable: false },
+      'vulnerable',
+      1,
+    ],
     ['that is likely to be exploited', {}, { epssMin: 0.3 }, 'vulnerable', 1],
     ['that is less likely to be exploited', {}, { epssMin: 0.31 }, 'compliant', 0],
-  ])('%s', (_, more, match, state, deadlines) => {
+  ])('applies the policy to a finding %s', (_, more, match, state, deadlines) => {
     const { web } = evaluate(finding('CVE-1', more), match);
 
     expect([web.state, web.findings.length]).toEqual([state, deadlines]);
   });
 
-  it('without a fix is reported to operators', () => {
+  it('reports findings without an available fix to operators', () => {
     expect(evaluate(finding('CVE-1', { noFix: true }), SERIOUS).warnings).toEqual([
       'owners are not notified of 1 finding on 1 server for which no fix is available',
     ]);
   });
 
-  it('is the same when the case of its id changes', () => {
+  it('treats a finding as the same if only the case of its ID changes', () => {
     const row = evaluate(finding('RHSA-2026:1'), SERIOUS).next.get('web')!;
 
     expect(evaluate(finding('rhsa-2026:1'), SERIOUS, new Map([['web', row]])).next.size).toBe(0);
   });
 
-  it('outside the packages of the system gets no command', () => {
+  it('suggests no update command for a finding outside the operating system packages', () => {
     const remedies = remediesFor([{ kind: 'advisory', package: 'log4j', outsideSystem: true }], {
       os: 'Debian 12',
     });
@@ -91,7 +97,7 @@ describe('a host with the short name of a server', () => {
       [at('www.it.org'), at('www.cloud.org')],
       { matched: 0, nobody: 0, ambiguous: 2 },
     ],
-  ])('%s', (_, hosts, expected) => {
+  ])('applies the policy to a finding %s', (_, hosts, expected) => {
     const known = servers('www').map((server) => ({ ...server, addresses: ['10.0.0.1'] }));
 
     const { matched, nobody, ambiguous } = matchHosts({ feed: 'scans', hosts }, known, {});

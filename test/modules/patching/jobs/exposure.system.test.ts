@@ -66,7 +66,7 @@ function claimedBy(exposure: Exposure): string[] {
   );
 }
 
-it('agrees with a packet check on 1,000 generated networks', async () => {
+it('calculates the same exposure as a packet-level check on 1,000 generated networks', async () => {
   const counts = { exposed: 0, internal: 0, unknown: 0 };
   for (let seed = 1; seed <= NETWORKS; seed += 1) {
     const network = generateNetwork(seed);
@@ -91,7 +91,7 @@ it('agrees with a packet check on 1,000 generated networks', async () => {
   expect(counts.unknown).toBeLessThan(counts.internal / 5);
 });
 
-it('finds the running servers for which Nova lists a floating IP', async () => {
+it('reports running servers with a floating IP in Nova as exposed', async () => {
   const exposureOf = await exposureIn(undefined);
   const running = (await cloud.fleet()).servers.filter(({ status }) => status === 'ACTIVE');
   const exposed = running.filter((server) => exposureOf(server).state !== 'internal');
@@ -114,7 +114,7 @@ it.each<{ why: string; lists?: NeutronLists; status?: string }>([
       floatingips: [{ ...FLOATING, port_id: 'vip' }],
     },
   },
-])('is unknown: $why', async ({ why, lists, status = 'ACTIVE' }) => {
+])('reports the exposure as unknown, with the reason: $why', async ({ why, lists, status = 'ACTIVE' }) => {
   const exposureOf = await exposureIn({ ...LISTS, ...lists });
 
   expect(exposureOf({ ...WEB, status })).toEqual({ state: 'unknown', why: expect.stringContaining(why) });
@@ -123,7 +123,7 @@ it.each<{ why: string; lists?: NeutronLists; status?: string }>([
 it.each([
   { port: 'an SR-IOV port', fields: { 'binding:vnic_type': 'direct' } },
   { port: 'a port of a Neutron without security groups', fields: { security_groups: undefined } },
-])('takes $port as unfiltered', async ({ fields }) => {
+])('treats $port as unfiltered', async ({ fields }) => {
   const exposureOf = await exposureIn({
     networks: LISTS.networks!,
     ports: [
@@ -139,7 +139,7 @@ it.each([
   expect(formatExposure(exposureOf(WEB))).toBe('reachable from the Internet on all ports');
 });
 
-it('reads all pages, and fails if the marker of one has been deleted', async () => {
+it('reads all result pages from Neutron, and fails if a pagination marker has been deleted', async () => {
   const unused = Array.from({ length: 1000 }, (_, n) => ({
     ...FLOATING,
     id: `f${n}`,

@@ -102,7 +102,7 @@ async function tell(place: string, boundary?: number) {
   };
 }
 
-it('has the same result wherever in the journal it dies', async () => {
+it('patch-compliance has the same result regardless of the step at which the daemon crashes', async () => {
   const whole = await tell('whole');
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { end } = await tell(`died-${boundary}`, boundary);
@@ -122,7 +122,7 @@ it('has the same result wherever in the journal it dies', async () => {
   expect(whole.boundaries.length).toBeGreaterThan(20);
 });
 
-it('counts several polls of one run as one, so that a crash resolves no finding', async () => {
+it('counts repeated polls in one run as one poll, so that a crash cannot close a finding', async () => {
   const site = new PatchedSite('twice', 'web');
   const living = await site.process(testBed);
   site.feed = [host('web', ['CVE-1'])];

@@ -27,7 +27,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       await peers.stop();
     });
 
-    it('sends every owner exactly one notice, wherever in the journal it is killed', async () => {
+    it('sends every owner exactly one notice, regardless of the step at which the daemon is killed', async () => {
       const whole = await lived('whole');
       const boundaries = Number(whole.said);
       const wrong = await everywhere(

@@ -53,96 +53,100 @@ it.each([
     'RCPT',
     "5.1.90 Your message can't be sent because you've reached your daily limit for message recipients",
   ],
-])('says nothing false in thirty days with the quota of %s', async (_, command, words) => {
-  const testBed = await openTestBed();
-  const accepted: { day: number; mail: OutgoingMail }[] = [];
-  let day = 0;
-  const overQuota = () =>
-    accepted.filter((one) => one.day === day).length >= quotaOn(day) && reply(550, words);
-  const relay = await startSmtp({
-    onRcptTo: (_address, _session, done) => done((command === 'RCPT' && overQuota()) || undefined),
-    onData(stream, { envelope }, done) {
-      const spam = envelope.rcptTo[0]?.address.startsWith('refused@') && reply(554, '5.7.1 looks like spam');
-      stream.on('end', () => done(overQuota() || spam || undefined)).resume();
-    },
-  });
-  const transport = smtpTransport({ url: `smtp://127.0.0.1:${relay.port}`, from: 'patching@example.org' });
-  const redis = testBed.redis.connect();
-  onTestFinished(async () => {
-    redis.disconnect();
-    transport.close();
-    await Promise.all([relay.close(), testBed.close()]);
-  });
-  const site = new PatchedSite('month', ...SERVERS.map(({ name }) => name));
-  for (const { name, address, owner } of SERVERS) {
-    Object.assign(site.cloud.servers.get(name)!, { userId: name, addresses: [address] });
-    site.cloud.users.set(name, owner);
-  }
-  site.cloud.projectContacts = async () => ({ alpha: { email: LEAD, by: 'project' } });
-  const file = join(testBed.stateDir, 'nessus.csv');
-  site.source = openFileFeed('pakiti', {
-    place: { file },
-    timezone: 'UTC',
-    complete: true,
-    staleMs: Infinity,
-    now: () => site.now,
-  });
-  const process = await site.process(testBed, {
-    async deliver(mail, done) {
-      await transport.send(mail, done);
-      accepted.push({ day, mail });
-    },
-  });
-  const toldBefore = (owner: string, when: number) =>
-    accepted.some((one) => one.mail.to.includes(owner) && one.day < when);
-
-  const reports: string[] = [];
-  for (; day < 30; day += 1) {
-    site.now = dayAfter(day);
-    writeFileSync(file, exportOn(day));
-    utimesSync(file, site.now, site.now);
-    // The pause of the outbox goes by the real clock.
-    await redis.del('{month}:outbox:closed');
-    const { state, report } = await look(process);
-    const lines = report?.lines?.join('\n') ?? '';
-    reports.push(lines);
-
-    expect(state).toBe('succeeded');
-    for (const { owner } of SERVERS)
-      if (lines.includes(`(owner ${owner}) still has `))
-        expect(toldBefore(owner, day), `${owner} on day ${day}`).toBe(true);
-    const told = SERVERS.filter(({ owner }) => toldBefore(owner, day)).length;
-    expect(Number(/(\d+) not due for a reminder/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(told);
-    const compliant = SERVERS.filter(({ patched }) => patched <= day).length;
-    expect(Number(/(\d+) compliant/.exec(report?.headline ?? '')?.[1] ?? 0)).toBeLessThanOrEqual(compliant);
-  }
-
-  const days = Array.from({ length: 30 }, (_day, n) =>
-    dayAfter(n).toISOString().slice(0, 10).replaceAll('-', ''),
-  );
-  const claims = accepted.flatMap(({ mail: { to, subject, text, messageId } }) => {
-    const written = days.findIndex((period) => messageId.includes(period));
-    expect(text).not.toContain(THEIRS);
-    return SERVERS.flatMap(({ name, owner, patched, address }) => {
-      const isAbout = text.includes(`${name} (${address})`);
-      const said = {
-        fixed: new RegExp(`- ${name}, .*: fixed`).test(text) && { isTrue: patched <= written },
-        vulnerable: isAbout && text.includes(OURS) && { isTrue: patched > written },
-        escalated: isAbout &&
-          (to.includes(LEAD) || subject.startsWith('Overdue')) && { isTrue: toldBefore(owner, written) },
-      };
-      return Object.entries(said).flatMap(([what, claim]) =>
-        claim ? [{ what, name, written, ...claim }] : [],
-      );
+])(
+  'makes no false statement in thirty days of notices and reports under the sending quota of %s',
+  async (_, command, words) => {
+    const testBed = await openTestBed();
+    const accepted: { day: number; mail: OutgoingMail }[] = [];
+    let day = 0;
+    const overQuota = () =>
+      accepted.filter((one) => one.day === day).length >= quotaOn(day) && reply(550, words);
+    const relay = await startSmtp({
+      onRcptTo: (_address, _session, done) => done((command === 'RCPT' && overQuota()) || undefined),
+      onData(stream, { envelope }, done) {
+        const spam =
+          envelope.rcptTo[0]?.address.startsWith('refused@') && reply(554, '5.7.1 looks like spam');
+        stream.on('end', () => done(overQuota() || spam || undefined)).resume();
+      },
     });
-  });
-  const named = (what: string) =>
-    new Set(claims.filter((claim) => claim.what === what).map(({ name }) => name));
-  expect(claims.filter(({ isTrue }) => !isTrue)).toEqual([]);
-  expect(named('fixed')).toEqual(new Set(['early', 'late']));
-  expect(named('escalated')).toContain('slow');
-  expect(named('escalated')).not.toContain('refused');
-  expect(reports.at(-1)).toMatch(/refused@alpha\.example has not been notified: .*looks like spam/);
-  expect(reports.at(-1)).toContain('www.physics.example.org');
-  expect(await rowsOf(process, 'refusals')).toEqual({});
-});
+    const transport = smtpTransport({ url: `smtp://127.0.0.1:${relay.port}`, from: 'patching@example.org' });
+    const redis = testBed.redis.connect();
+    onTestFinished(async () => {
+      redis.disconnect();
+      transport.close();
+      await Promise.all([relay.close(), testBed.close()]);
+    });
+    const site = new PatchedSite('month', ...SERVERS.map(({ name }) => name));
+    for (const { name, address, owner } of SERVERS) {
+      Object.assign(site.cloud.servers.get(name)!, { userId: name, addresses: [address] });
+      site.cloud.users.set(name, owner);
+    }
+    site.cloud.projectContacts = async () => ({ alpha: { email: LEAD, by: 'project' } });
+    const file = join(testBed.stateDir, 'nessus.csv');
+    site.source = openFileFeed('pakiti', {
+      place: { file },
+      timezone: 'UTC',
+      complete: true,
+      staleMs: Infinity,
+      now: () => site.now,
+    });
+    const process = await site.process(testBed, {
+      async deliver(mail, done) {
+        await transport.send(mail, done);
+        accepted.push({ day, mail });
+      },
+    });
+    const toldBefore = (owner: string, when: number) =>
+      accepted.some((one) => one.mail.to.includes(owner) && one.day < when);
+
+    const reports: string[] = [];
+    for (; day < 30; day += 1) {
+      site.now = dayAfter(day);
+      writeFileSync(file, exportOn(day));
+      utimesSync(file, site.now, site.now);
+      // The pause of the outbox goes by the real clock.
+      await redis.del('{month}:outbox:closed');
+      const { state, report } = await look(process);
+      const lines = report?.lines?.join('\n') ?? '';
+      reports.push(lines);
+
+      expect(state).toBe('succeeded');
+      for (const { owner } of SERVERS)
+        if (lines.includes(`(owner ${owner}) still has `))
+          expect(toldBefore(owner, day), `${owner} on day ${day}`).toBe(true);
+      const told = SERVERS.filter(({ owner }) => toldBefore(owner, day)).length;
+      expect(Number(/(\d+) not due for a reminder/.exec(lines)?.[1] ?? 0)).toBeLessThanOrEqual(told);
+      const compliant = SERVERS.filter(({ patched }) => patched <= day).length;
+      expect(Number(/(\d+) compliant/.exec(report?.headline ?? '')?.[1] ?? 0)).toBeLessThanOrEqual(compliant);
+    }
+
+    const days = Array.from({ length: 30 }, (_day, n) =>
+      dayAfter(n).toISOString().slice(0, 10).replaceAll('-', ''),
+    );
+    const claims = accepted.flatMap(({ mail: { to, subject, text, messageId } }) => {
+      const written = days.findIndex((period) => messageId.includes(period));
+      expect(text).not.toContain(THEIRS);
+      return SERVERS.flatMap(({ name, owner, patched, address }) => {
+        const isAbout = text.includes(`${name} (${address})`);
+        const said = {
+          fixed: new RegExp(`- ${name}, .*: fixed`).test(text) && { isTrue: patched <= written },
+          vulnerable: isAbout && text.includes(OURS) && { isTrue: patched > written },
+          escalated: isAbout &&
+            (to.includes(LEAD) || subject.startsWith('Overdue')) && { isTrue: toldBefore(owner, written) },
+        };
+        return Object.entries(said).flatMap(([what, claim]) =>
+          claim ? [{ what, name, written, ...claim }] : [],
+        );
+      });
+    });
+    const named = (what: string) =>
+      new Set(claims.filter((claim) => claim.what === what).map(({ name }) => name));
+    expect(claims.filter(({ isTrue }) => !isTrue)).toEqual([]);
+    expect(named('fixed')).toEqual(new Set(['early', 'late']));
+    expect(named('escalated')).toContain('slow');
+    expect(named('escalated')).not.toContain('refused');
+    expect(reports.at(-1)).toMatch(/refused@alpha\.example has not been notified: .*looks like spam/);
+    expect(reports.at(-1)).toContain('www.physics.example.org');
+    expect(await rowsOf(process, 'refusals')).toEqual({});
+  },
+);

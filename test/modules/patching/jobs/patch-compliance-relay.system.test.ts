@@ -25,7 +25,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       await peers.stop();
     });
 
-    it('that is down for an hour gets every notice once when it is back, from any process', async () => {
+    it('delivers every notice exactly once after Postfix has been down for an hour', async () => {
       const site = new PatchedSite(PLACE, ...OWNERS);
       for (const owner of OWNERS) {
         site.give(owner, owner);

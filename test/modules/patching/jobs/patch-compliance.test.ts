@@ -34,8 +34,8 @@ beforeEach(async () => {
 const owners = () => saidTo(mailsAt(testBed, site.place).owners);
 const reports = () => saidTo(mailsAt(testBed, site.place).reports);
 
-describe('a run', () => {
-  it('notifies each owner once of all findings, and operators of all notices', async () => {
+describe('a run of patch-compliance', () => {
+  it('sends each owner one notice about all their findings, and reports the notices to operators', async () => {
     site.feed = [host('web', ['CVE-1']), host('db', ['CVE-2', 'CVE-3']), host('mail', ['CVE-1'])];
 
     const run = await look(process);
@@ -49,7 +49,7 @@ describe('a run', () => {
     expect(run.result).toMatchObject({ servers: 3, open: 4, sent: 2 });
   });
 
-  it('without new findings writes nothing and sends no mail', async () => {
+  it('stores nothing and sends no mail if there are no new findings', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     const before = await tables();
@@ -63,7 +63,7 @@ describe('a run', () => {
     expect(testBed.sent).toHaveLength(mails);
   });
 
-  it('records the counts of each day on which it polls, for the trend', async () => {
+  it('records the number of findings on each day with a poll, for the trend chart', async () => {
     site.feed = [host('web', ['CVE-1']), host('db', ['CVE-2'])];
     await look(process);
     site.now = dayAfter(3);
@@ -75,7 +75,7 @@ describe('a run', () => {
     });
   });
 
-  it('with an unchanged file reports nothing new', async () => {
+  it('reports nothing new if the feed file is unchanged', async () => {
     site.feed = [host('web', ['CVE-1'])];
     site.more = { takenAt: site.now.toISOString() };
     await look(process);
@@ -86,7 +86,7 @@ describe('a run', () => {
     expect(reports()).toHaveLength(1);
   });
 
-  it('that is a dry run by a person leaves new findings to the next report', async () => {
+  it('still reports findings as new after a manual dry run has seen them', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process, { acting: false, trigger: { kind: 'cli', by: 'kim' } });
     expect(reports()).toEqual([]);
@@ -98,7 +98,7 @@ describe('a run', () => {
     expect(reports()).toHaveLength(1);
   });
 
-  it('reports nothing new if a person in the last report was erased', async () => {
+  it('does not send the report again after a person named in it has been erased', async () => {
     const escalation = [{ at: 'first', to: ['owner', 'operators'] }];
     const options = { policy: { timezone: 'Europe/London', escalation } };
     site.feed = [host('web', ['CVE-1'])];
@@ -111,7 +111,7 @@ describe('a run', () => {
     expect(run.report?.lines).toContain('since Fri 20 Nov 2026  nothing changed');
   });
 
-  it('with a replaced feed withdraws findings that only the old feed had', async () => {
+  it('withdraws findings that only the old feed reported when a feed is replaced', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     site.feedName = 'wazuh';
@@ -128,7 +128,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('with a much shorter list resolves nothing and reports that once, until a person confirms the list', async () => {
+  it('reports a much shorter list once, and closes no findings until an operator confirms the list', async () => {
     const options = { doubtAt: { servers: 3 } };
     site.feed = ['web', 'db', 'mail'].map((name) => host(name, ['CVE-1']));
     await look(process, { options });
@@ -159,7 +159,7 @@ describe('a run', () => {
     expect(await rowsOf(process, 'breakers')).toEqual({});
   });
 
-  it('accepts a list that is complete again', async () => {
+  it('trusts the feed again when its list is complete again', async () => {
     const options = { doubtAt: { servers: 3 } };
     const whole = ['web', 'db', 'mail'].map((name) => host(name, ['CVE-1']));
     const asked: unknown[] = [];
@@ -173,7 +173,7 @@ describe('a run', () => {
     expect(asked).toEqual([{}, { 'feed pakiti': expect.objectContaining({ state: 'open' }) }, {}]);
   });
 
-  it('that is a dry run sends no mail, but stores its findings', async () => {
+  it('stores findings but sends no mail in a dry run', async () => {
     site.feed = [host('web', ['CVE-1'])];
 
     const run = await look(process, { acting: false });
@@ -192,7 +192,7 @@ describe('a run', () => {
     expect(await rowsOf(process, 'patch-notices')).toEqual({});
   });
 
-  it('sends reminders, escalates to the contact of the project after the deadline, and reports when it is resolved', async () => {
+  it('sends reminders, escalates to the project contact after the deadline, and reports when the finding is closed', async () => {
     site.cloud.contacts.set('alpha', { email: 'lead@alpha.example', name: 'alpha', by: 'project' });
     site.feed = [host('web', ['CVE-1'])];
     for (const day of [0, 3, 7, 14, 17, 18, 19]) {
@@ -219,8 +219,8 @@ describe('a run', () => {
   });
 });
 
-describe('a feed that is broken', () => {
-  it('fails the run, mails no owner and resolves nothing', async () => {
+describe('a broken feed', () => {
+  it('fails the run without mailing owners or closing findings if the feed is broken', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     const before = await tables();
@@ -236,7 +236,7 @@ describe('a feed that is broken', () => {
     expect(await tables()).toEqual(before);
   });
 
-  it('resolves nothing if the response is incomplete', async () => {
+  it('closes no findings if the response of the feed is incomplete', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process);
     site.feed = [];
@@ -257,7 +257,7 @@ describe('recipients of notices', () => {
     site.feed = [host('web', ['CVE-1']), host('mail', [finding('CVE-1')])];
   });
 
-  it('are owners in the projects that the job is armed for', async () => {
+  it('notifies only owners in the projects that the job is armed for', async () => {
     site.armed = { projects: ['beta'] };
 
     await look(process);
@@ -272,7 +272,7 @@ describe('recipients of notices', () => {
     });
   });
 
-  it('are refused if the job is armed for aggregates', async () => {
+  it('fails the run if patch-compliance is armed for aggregates instead of projects', async () => {
     site.armed = { aggregates: ['canary'] };
 
     const run = await look(process);
@@ -282,7 +282,7 @@ describe('recipients of notices', () => {
     expect(owners()).toEqual([]);
   });
 
-  it('are limited per day; the others follow on the next day', async () => {
+  it('limits the number of owners notified per day, and notifies the rest on the next day', async () => {
     const options = { maxOwnersPerDay: 1 };
     await look(process, { options });
     expect(owners()).toHaveLength(1);
@@ -297,14 +297,14 @@ describe('recipients of notices', () => {
     { options: { project: 'beta' }, whom: ['bob@beta.example'] },
     { options: { only: 'Alice@alpha.example' }, whom: ['alice@alpha.example'] },
     { options: { only: 'mail' }, whom: ['bob@beta.example'] },
-  ])('are those that are asked for: $options', async ({ options, whom }) => {
+  ])('notifies only the owners selected by the options $options', async ({ options, whom }) => {
     await look(process, { options });
 
     expect(mailsAt(testBed, site.place).owners.flatMap(({ to }) => to)).toEqual(whom);
     expect(Object.keys(await rowsOf(process, 'patch-cases')).toSorted()).toEqual(['mail', 'web']);
   });
 
-  it('get their notice even after it was redirected to somebody else', async () => {
+  it('still notifies an owner after a test copy of the notice was sent to another address', async () => {
     const run = await look(process, { options: { to: 'kim@example.org' } });
     expect(run.report?.lines).toContain(
       'redirected  all of these notices went to kim@example.org; the owners do not count as notified',
@@ -323,7 +323,7 @@ describe('recipients of notices', () => {
     expect(new Set(mails.map(({ messageId }) => messageId)).size).toBe(4);
   });
 
-  it('exclude addresses that bounced, which operators hear of', async () => {
+  it('sends no notice to an address that bounced, and reports the address to operators', async () => {
     await mark({ 'bob@beta.example': { mail: '<other@example.org>' } });
 
     const run = await look(process);
@@ -334,7 +334,7 @@ describe('recipients of notices', () => {
     );
   });
 
-  it('exclude owners of exempt findings until the exemption ends', async () => {
+  it('sends no notice about exempt findings until the exemption ends', async () => {
     const value = {
       exemption: { server: 'mail', reason: 'Friday', approvedBy: 'kim', until: '2026-11-23' },
       at: site.now.toISOString(),
@@ -353,7 +353,7 @@ describe('recipients of notices', () => {
     expect(owners().map((line) => line.split(':')[0])).toEqual(['alice@alpha.example', 'bob@beta.example']);
   });
 
-  it('are missing for servers that a service created in a project without a contact, which operators hear of', async () => {
+  it('reports to operators a server that a service created in a project without a contact', async () => {
     site.cloud.users.set('octavia', 'octavia@example.org');
     site.give('mail', 'octavia', 'service');
 
@@ -369,7 +369,7 @@ describe('recipients of notices', () => {
 describe('bounced mails', () => {
   const options = { stopAt: { mails: 1, bouncedPercent: 40 } };
 
-  it('stop all others until a person resets the breaker', async () => {
+  it('stops all notices after too many bounces, until an operator resets the circuit breaker', async () => {
     site.feed = [host('web', ['CVE-1'])];
     await look(process, { options });
     const [{ messageId } = { messageId: '' }] = mailsAt(testBed, site.place).owners;

@@ -98,7 +98,7 @@ async function dueDays(): Promise<string[]> {
 }
 
 describe('deadlines', () => {
-  it('shorten when a CVE enters the catalog, and the notice names the open port', async () => {
+  it('shortens the deadline when a CVE is added to the KEV catalog, and names the open port in the notice', async () => {
     await serveCatalog(EARLIER_CATALOG);
     await runOn(0);
     expect(await dueDays()).toEqual(['web 12-04']);
@@ -120,7 +120,7 @@ describe('deadlines', () => {
     ['is a login page', '<html>Sign in</html>', 'it begins with "<html>Sign in'],
     ['lacks entries', CATALOG.replace('"count": 2', '"count": 1404'), 'only 2 of its 1404 entries'],
     ['is an older release', EARLIER_CATALOG, 'is from Mon 25 Aug 2025'],
-  ])('stay if the catalog %s', async (_, body, warning) => {
+  ])('keeps the deadlines if the downloaded KEV catalog %s', async (_, body, warning) => {
     await runOn(0);
     await serveCatalog(body);
 
@@ -130,7 +130,7 @@ describe('deadlines', () => {
     expect(await dueDays()).toEqual(['web 11-23', 'db 12-04', 'mail 12-04']);
   });
 
-  it('keep their assessment if its source breaks', async () => {
+  it('uses the stored assessments for deadlines if their source fails', async () => {
     await runOn(0);
     const broken = await startWebServer({ body: '{}' });
     site.vulnerabilities = { ...site.vulnerabilities, ...openVulnerabilities({ assessments: broken.url }) };
@@ -143,14 +143,14 @@ describe('deadlines', () => {
     expect(await dueDays()).toContain('db 12-04');
   });
 
-  it('are not guessed without a first catalog', async () => {
+  it('fails instead of guessing deadlines if the KEV catalog has never been read', async () => {
     site.vulnerabilities = openVulnerabilities({ kev: join(SAMPLES, 'missing.json') });
 
     expect((await runOn(0)).state).toBe('failed');
     expect(await dueDays()).toEqual([]);
   });
 
-  it('need Neutron only if a rule depends on exposure', async () => {
+  it('fails on a Neutron error only if a rule depends on exposure', async () => {
     site.cloud.network = () => Promise.reject(new Error('Neutron refuses'));
 
     expect((await runOn(0)).state).toBe('failed');
@@ -163,7 +163,7 @@ describe('lists and reports', () => {
     site.feed = [host('web', []), host('db', [CVE]), host('mail', [CVE])];
   };
 
-  it('list findings and owners, and age without another run', async () => {
+  it('lists findings and owners, and shows findings as overdue without another run', async () => {
     await runOn(0);
     site.now = dayAfter(5);
 
@@ -192,7 +192,7 @@ describe('lists and reports', () => {
     ]);
   });
 
-  it('report a period long after its findings and servers are gone, until keepDays', async () => {
+  it('reports on a past period until `keepDays` expires, even if its findings and servers are gone', async () => {
     site.cloud.projects.set('beta', '=1+1');
     await runOn(0);
     await exempt(
@@ -229,24 +229,28 @@ describe('lists and reports', () => {
     });
   });
 
-  it.each(['before', 'after'])('count a fix once if the daemon dies %s it is stored', async (moment) => {
-    await runOn(0);
-    patchWeb();
-    await runOn(1);
-    site.now = dayAfter(2);
-    const id = 'patch-compliance~dying';
-    const dying = await site.process(testBed, {
-      takeoverMs: 500,
-      deathAt: ({ script, when, key }) => script === 'finish-step' && when === moment && key === 'remember 1',
-    });
-    void look(dying, { id, options });
-    await dying.died;
-    site.now = dayAfter(2.1);
-    await eventually('the end of the run', async () => isOver((await work(daemon, id)).run.state));
+  it.each(['before', 'after'])(
+    'counts a fix once if the daemon crashes %s the fix is stored',
+    async (moment) => {
+      await runOn(0);
+      patchWeb();
+      await runOn(1);
+      site.now = dayAfter(2);
+      const id = 'patch-compliance~dying';
+      const dying = await site.process(testBed, {
+        takeoverMs: 500,
+        deathAt: ({ script, when, key }) =>
+          script === 'finish-step' && when === moment && key === 'remember 1',
+      });
+      void look(dying, { id, options });
+      await dying.died;
+      site.now = dayAfter(2.1);
+      await eventually('the end of the run', async () => isOver((await work(daemon, id)).run.state));
 
-    expect((await readPatchReport({ period: '30d' }, context())).total).toMatchObject({
-      found: 3,
-      patched: 1,
-    });
-  });
+      expect((await readPatchReport({ period: '30d' }, context())).total).toMatchObject({
+        found: 3,
+        patched: 1,
+      });
+    },
+  );
 });

@@ -35,7 +35,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       return opened;
     };
 
-    it('that bounce mark their addresses as undeliverable or doubtful, and late ones do not', async () => {
+    it('marks addresses that bounce as undeliverable or doubtful, but ignores delayed mail', async () => {
       const { engine } = await openReal();
       const to = [
         'alice@lab.example',
@@ -63,7 +63,7 @@ describe.skipIf(WHY_NO_MAIL_PEERS !== undefined)(
       expect(alice.slice(alice.indexOf('From:'))).not.toContain('patchd');
     });
 
-    it('that find no relay are sent later, each once', async () => {
+    it('sends each mail once when the relay becomes available again', async () => {
       const { engine } = await openReal();
       const to = Array.from({ length: 12 }, (_, i) => `owner${i}@lab.example`);
       await peers.relay('down');

@@ -88,7 +88,7 @@ async function open(
 const OPERATORS = { operators: ['ops@example.org'] };
 
 describe('read-bounces', () => {
-  it('marks undeliverable addresses, notifies operators once, and continues where it stopped', async () => {
+  it('marks undeliverable addresses, notifies operators once, and reads only new bounces in the next run', async () => {
     const mailbox = new MemoryMailbox(
       bounce('alice'),
       bounce('full', '5.2.2'),
@@ -130,7 +130,7 @@ describe('read-bounces', () => {
     expect(texts.join().match(/alice@site\.example {2}/g)).toHaveLength(1);
   });
 
-  it('writes nothing if no bounce has arrived', async () => {
+  it('stores nothing if no bounce has arrived', async () => {
     const { engine } = await open(new MemoryMailbox(bounce('alice')));
     await workOne(engine, 'read-bounces');
     const redis = testBed.redis.connect();
@@ -170,7 +170,7 @@ describe('read-bounces', () => {
     expect(replan.result).toEqual({ mails: 1, marked: 1 });
   });
 
-  it('reports what it learnt before the mailbox failed, and fails', async () => {
+  it('reports the addresses that were marked before the mailbox failed, and then fails the run', async () => {
     const mailbox = new MemoryMailbox(bounce('alice'), bounce('bob'), bounce('eve'));
     mailbox.broken = new PermanentError('the mailbox is locked');
     const { engine } = await open(mailbox, { clients: OPERATORS });
@@ -183,7 +183,7 @@ describe('read-bounces', () => {
     expect(await told(testBed)).toHaveLength(1);
   });
 
-  it('reports a missing configuration first', async () => {
+  it('reports missing bounce settings before doing any other work', async () => {
     const mailbox = new MemoryMailbox(bounce('alice'));
     const cloud = new FakeCloud([], []);
     const host = (name: string) => cloud.host(name);
@@ -199,7 +199,7 @@ describe('read-bounces', () => {
     expect(mailbox.reads).toBe(0);
   });
 
-  it('has the same result wherever its process dies', async () => {
+  it('read-bounces has the same result regardless of the step at which the daemon crashes', async () => {
     const points: string[] = [];
     const name = ({ when, script, key = '' }: DeathPoint) => `${when} ${script} ${key}`;
     const night = async (deathAt: (point: DeathPoint) => boolean) => {
@@ -250,7 +250,7 @@ describe('read-bounces', () => {
   });
 });
 
-describe('a refusal at the relay', () => {
+describe('a rejection by the mail relay', () => {
   let relay: Smtp;
   beforeEach(async () => {
     relay = await startSmtp({
@@ -266,7 +266,7 @@ describe('a refusal at the relay', () => {
     closings.push(() => relay.close());
   });
 
-  it('marks the address in the next run, and the mail is not retried', async () => {
+  it('marks an address that the relay rejected in the next run, and does not retry the mail', async () => {
     const { engine } = await open(new MemoryMailbox(), { url: `smtp://127.0.0.1:${relay.port}` });
     await workOne(engine, 'notify', { to: ['Gone@Site.example', 'ann@site.example', 'spam@site.example'] });
 

@@ -17,7 +17,7 @@ describe('canonicalAddress', () => {
     [':::', undefined],
     ['web]/', undefined],
     ['', undefined],
-  ])('converts %s to %s', (text, address) => {
+  ])('normalizes the IP address %s to %s', (text, address) => {
     expect(canonicalAddress(text)).toBe(address);
   });
 });
@@ -34,22 +34,22 @@ describe('addressesIn', () => {
     ['host-2001-db8--17.example.org', ['2001:db8::17']],
     ['host-2001-db8-0-0-0-0-0-17', ['2001:db8::17']],
     ['host-fe80--f816-3eff-fe12-3456', ['fe80::f816:3eff:fe12:3456']],
-  ])('finds in "%s" %j', (name, found) => {
+  ])('reads the host name "%s" as the IP addresses %j', (name, found) => {
     expect(addressesIn(name)).toEqual(expect.arrayContaining(found));
   });
 
-  it('returns both addresses in a run of five numbers', () => {
+  it('returns both possible IP addresses if a host name has five numbers in a row', () => {
     expect(addressesIn('rack-1-172-16-105-23')).toEqual(['1.172.16.105', '172.16.105.23']);
   });
 
   it.each(['web-1', 'web-1-2-3', 'host-1721-16-105-23', 'host-300-1-1-300', 'a-b-c', '', '-'])(
-    'finds no address in "%s"',
+    'finds no IP address in the host name "%s"',
     (name) => {
       expect(addressesIn(name)).toEqual([]);
     },
   );
 
-  it('finds every address in the form that Neutron uses in names', () => {
+  it('finds any IP address in the format that Neutron uses in host names', () => {
     const named = fc.record({
       address: fc.oneof(fc.ipV4(), fc.ipV6()),
       prefix: fc.constantFrom('host-', 'vm-', ''),
@@ -66,7 +66,7 @@ describe('addressesIn', () => {
     );
   });
 
-  it('accepts any name', () => {
+  it('never throws when searching a host name for IP addresses', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 2000 }), (name) => {
         expect(addressesIn(name).every((address) => canonicalAddress(address) === address)).toBe(true);

@@ -77,8 +77,8 @@ function read(raw: string, receivedAt = CAME): BounceReading {
 
 const VERP = 'patchd+b=alice=site.example@example.org';
 
-describe('a report about a failed mail', () => {
-  it('marks the original recipient, with the diagnostic and the mail', () => {
+describe('delivery failure reports', () => {
+  it('marks the original recipient of a bounce, with the diagnostic and the Message-ID', () => {
     expect(read(report())).toEqual({
       seen: [
         {
@@ -93,7 +93,7 @@ describe('a report about a failed mail', () => {
     });
   });
 
-  it('is read the same with any line endings and encodings', () => {
+  it('reads a bounce in the same way regardless of line endings and encoding', () => {
     const encoded = report()
       .replace(
         'Content-Type: message/delivery-status\n',
@@ -122,13 +122,13 @@ describe('a report about a failed mail', () => {
       title: 'the report in UTF-8 (RFC 6533)',
       change: { status: STATUS.replace('rfc822;alice', 'utf-8; alice') },
     },
-  ])('takes the recipient from $title', ({ change }) => {
+  ])('takes the recipient of a bounce from $title', ({ change }) => {
     expect(read(report(change))).toMatchObject({
       seen: [{ address: 'alice@site.example', state: 'bounced' }],
     });
   });
 
-  it('uses the final recipient if no other is named', () => {
+  it('uses the final recipient of a bounce if the report names no other recipient', () => {
     const status = STATUS.replace(/^Original-Recipient.*\n/m, '');
 
     expect(read(report({ status }))).toMatchObject({
@@ -136,7 +136,7 @@ describe('a report about a failed mail', () => {
     });
   });
 
-  it('marks each failed recipient of several', () => {
+  it('marks every failed recipient in a bounce with several recipients', () => {
     const status = `Reporting-MTA: dns; mx.site.example
 
 Final-Recipient: rfc822; ann@site.example
@@ -161,7 +161,7 @@ Diagnostic-Code: smtp; 552 5.2.2 mailbox full
     });
   });
 
-  it('has the date that it states, but never one in the future', () => {
+  it('uses the date in a bounce, unless the date is in the future', () => {
     const dated = (date: string) => {
       const reading = read(report({ date }));
       return 'seen' in reading ? reading.seen[0]?.at : undefined;
@@ -172,7 +172,7 @@ Diagnostic-Code: smtp; 552 5.2.2 mailbox full
   });
 });
 
-describe('a mail that marks no address', () => {
+describe('mails that mark no address', () => {
   const ours = 'Message-ID: <x@elsewhere.example>\n';
   it.each([
     {
@@ -210,13 +210,13 @@ describe('a mail that marks no address', () => {
       raw: report({ kind: 'disposition-notification' }),
       why: 'the report has an unsupported type (disposition-notification)',
     },
-    { title: 'nothing', raw: '', why: 'the mail is not a delivery report' },
-  ])('is $title', ({ raw, why }) => {
+    { title: 'an empty mail', raw: '', why: 'the mail is not a delivery report' },
+  ])('marks no address if the bounce mailbox receives $title', ({ raw, why }) => {
     expect(read(raw)).toEqual({ ignored: why });
   });
 });
 
-describe('a complaint', () => {
+describe('spam complaints', () => {
   const feedback = `Feedback-Type: abuse
 User-Agent: SomeGenerator/1.0
 Version: 1
@@ -224,7 +224,7 @@ Original-Mail-From: <${VERP}>
 Original-Rcpt-To: <hidden@site.example>
 `;
 
-  it('uses the recipient encoded in the envelope sender', () => {
+  it('takes the recipient of a spam complaint from the envelope sender', () => {
     expect(read(report({ kind: 'feedback-report', status: feedback }))).toEqual({
       seen: [
         {
@@ -239,7 +239,7 @@ Original-Rcpt-To: <hidden@site.example>
     });
   });
 
-  it('uses the recipient that it names if the envelope sender has none', () => {
+  it('takes the recipient from the spam complaint itself if the envelope sender does not encode one', () => {
     const status = feedback.replace(VERP, 'patchd@example.org');
 
     expect(read(report({ kind: 'feedback-report', status }))).toMatchObject({
@@ -247,7 +247,7 @@ Original-Rcpt-To: <hidden@site.example>
     });
   });
 
-  it('does not count if it says that the mail was wanted', () => {
+  it('ignores a feedback report that says that the mail was not spam', () => {
     const status = feedback.replace('abuse', 'not-spam');
 
     expect(read(report({ kind: 'feedback-report', status }))).toEqual({
@@ -256,19 +256,19 @@ Original-Rcpt-To: <hidden@site.example>
   });
 });
 
-describe('a hostile mail', () => {
+describe('malicious bounces', () => {
   it.each([
     ['a recipient with control characters', 'rfc822; a@b.example\u0000\u202Ex'],
     ['a list of recipients', 'rfc822; a@b.example, c@d.example'],
     ['an invalid recipient', 'rfc822; nobody'],
     ['a very long recipient', `rfc822; ${'a'.repeat(100_000)}@b.example`],
-  ])('with %s marks no address', (_, recipient) => {
+  ])('marks no address for a bounce with %s', (_, recipient) => {
     const status = `Reporting-MTA: dns; x\n\nFinal-Recipient: ${recipient}\nAction: failed\nStatus: 5.1.1\n`;
 
     expect(read(report({ status }))).toHaveProperty('ignored');
   });
 
-  it('is limited in the number of marked addresses and the length of quotes', () => {
+  it('limits how many addresses one bounce can mark, and how much of its text is quoted', () => {
     const block = (i: number) =>
       `\nFinal-Recipient: rfc822; r${i}@b.example\nAction: failed\nStatus: 5.1.1\nDiagnostic-Code: x; ${'y\u001B '.repeat(5000)}\n`;
     const status = `Reporting-MTA: dns; x\n${Array.from({ length: 5000 }, (_, i) => block(i)).join('')}`;
@@ -291,11 +291,11 @@ describe('a hostile mail', () => {
       (n: number) => `Content-Transfer-Encoding: quoted-printable\n\n${'= '.repeat(n)}`,
     ],
     ['of parameters', (n: number) => `Content-Type: multipart/report;${' a=b;'.repeat(n)}\n\n--`],
-  ])('made %s is read in linear time', (_, make) => {
+  ])('reads a huge mail that consists %s in linear time', (_, make) => {
     expect(Object.keys(read(make(500_000)))).toHaveLength(1);
   });
 
-  it('of random bytes is read without an error', () => {
+  it('reads a mail of random bytes without throwing', () => {
     const words = fc.constantFrom(
       '\n',
       '\r\n',

@@ -36,7 +36,7 @@ function refusals(count: number) {
   }));
 }
 
-describe('the breaker for mails to owners', () => {
+describe('the circuit breaker for patch notices', () => {
   it.each([
     { what: 'bounces reach the limit', seen: { marks: marks(10) }, open: false },
     { what: 'bounces exceed the limit', seen: { marks: marks(11) }, open: true },
@@ -46,8 +46,8 @@ describe('the breaker for mails to owners', () => {
       open: false,
     },
     { what: 'refusals by the relay exceed the limit', seen: { refusals: refusals(11) }, open: true },
-    { what: 'two complain', seen: { marks: marks(2, { state: 'complained' }) }, open: false },
-    { what: 'three complain', seen: { marks: marks(3, { state: 'complained' }) }, open: true },
+    { what: 'two recipients complain', seen: { marks: marks(2, { state: 'complained' }) }, open: false },
+    { what: 'three recipients complain', seen: { marks: marks(3, { state: 'complained' }) }, open: true },
     {
       what: 'mails of other jobs bounce',
       seen: { marks: marks(50, { mail: '<reboot.x@host>' }) },
@@ -63,11 +63,11 @@ describe('the breaker for mails to owners', () => {
       seen: { marks: marks(19), mailed: new Map([['20261126', 19]]) },
       open: false,
     },
-  ])('opens: $open, when $what', ({ seen, open }) => {
+  ])('decides whether the circuit breaker opens ($open) when $what', ({ seen, open }) => {
     expect(openMailBreaker({ ...NONE, ...seen }, RULE) !== undefined).toBe(open);
   });
 
-  it('says why', () => {
+  it('gives the bounce rate as the reason when the circuit breaker opens', () => {
     expect(openMailBreaker({ ...NONE, marks: marks(11) }, RULE)).toEqual({
       state: 'open',
       since: NOW.toISOString(),
@@ -75,7 +75,7 @@ describe('the breaker for mails to owners', () => {
     });
   });
 
-  it('does not change while open; bounces from before a person closed it no longer count', () => {
+  it('leaves an open circuit breaker unchanged, and ignores bounces from before it was reset', () => {
     const open = { state: 'open', since: '2026-11-20T09:00:00.000Z', why: 'x' } as const;
     const closed = { state: 'closed', since: '2026-11-26T12:00:00.000Z', why: 'x', by: 'kim' } as const;
 

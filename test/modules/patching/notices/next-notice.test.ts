@@ -43,7 +43,7 @@ function nextOf(site: NoticeSite, now: Date, more: Partial<RememberedOwner> = {}
   });
 }
 
-it('matches what the next run sends, until no more notices are due', () => {
+it('predicts the same notice that the next run sends, until no more notices are due', () => {
   const site = siteOf({
     escalation: [
       { at: 'first', to: ['owner'] },
@@ -72,7 +72,7 @@ it('matches what the next run sends, until no more notices are due', () => {
   expect(kinds).toEqual(['first', 'reminder', 'reminder', 'escalated', 'reminder']);
 });
 
-it('has ids and dates, but no packages, as those are not stored', () => {
+it('includes finding IDs and dates in the preview, but no packages, because packages are not stored', () => {
   const site = siteOf();
   site.judge(poll(FIRST_POLL, [host('web', [CVE])]));
 
@@ -87,10 +87,10 @@ it('has ids and dates, but no packages, as those are not stored', () => {
 });
 
 it.each<[string, Partial<RememberedOwner>, string]>([
-  ['mail does not arrive', { unreachable: 'it is full' }, 'cannot be delivered: it is full'],
-  ['no mails are sent', { broken: 'too many came back' }, 'too many came back'],
-  ['nothing is open', { findingsOf: () => [] }, 'the owner has no open findings'],
-])('is undefined if %s, with the reason', (_, more, why) => {
+  ['mail to the owner cannot be delivered', { unreachable: 'it is full' }, 'cannot be delivered: it is full'],
+  ['the circuit breaker is open', { broken: 'too many came back' }, 'too many came back'],
+  ['no findings are open', { findingsOf: () => [] }, 'the owner has no open findings'],
+])('explains that there is no next notice if %s', (_, more, why) => {
   const site = siteOf();
   site.judge(poll(FIRST_POLL, [host('web', [CVE])]));
 

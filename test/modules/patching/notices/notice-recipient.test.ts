@@ -21,16 +21,16 @@ describe('recipientFor', () => {
   it.each([
     { whom: 'its owner', known: { owners: { web: alice }, contacts: { alpha: contact } }, owner: alice },
     {
-      whom: 'the project of what a service made',
+      whom: 'the project contact if a service created the server',
       known: { owners: { web: octavia }, contacts: { alpha: contact } },
       owner: contact,
     },
     {
-      whom: 'whom the server itself names, even if called like a service',
+      whom: 'the owner in the metadata, even with the name of a service,',
       known: { owners: { web: { ...octavia, email: 'bob@alpha.example', by: 'metadata' as const } } },
       owner: { ...octavia, email: 'bob@alpha.example', by: 'metadata' },
     },
-  ])('returns $whom', ({ known, owner }) => {
+  ])('chooses $whom as the recipient for a server', ({ known, owner }) => {
     expect(answerable(known)).toEqual({ owner });
   });
 
@@ -59,7 +59,7 @@ describe('recipientFor', () => {
       },
       why: 'mail to Alice@alpha.example cannot be delivered: no such user',
     },
-  ])('returns nobody, because $why', ({ known, why }) => {
+  ])('finds no recipient for a server if $why', ({ known, why }) => {
     expect(answerable(known)).toEqual({ nobody: why });
   });
 });

@@ -75,7 +75,7 @@ function sentOf(decisions: readonly NoticeDecision[]): PatchNotice[] {
 
 const histories = fc.array(turn, { minLength: 1, maxLength: 25 });
 
-it('nobody gets two notices of one kind in one period, or two with the same id, however often it runs', () => {
+it('never sends an owner two notices of the same kind on one day, or two notices with the same ID', () => {
   fc.assert(
     fc.property(histories, (turns) => {
       const known = new Set<string>();
@@ -91,7 +91,7 @@ it('nobody gets two notices of one kind in one period, or two with the same id, 
   );
 });
 
-it('no notice lists resolved findings as open; a resolution is told once, to those who were told of the finding', () => {
+it('never lists a closed finding as open, and reports its closure once to the people who were notified of it', () => {
   fc.assert(
     fc.property(histories, (turns) => {
       const told = new Set<string>();
@@ -115,7 +115,7 @@ it('no notice lists resolved findings as open; a resolution is told once, to tho
   );
 });
 
-it('every held notice has a reason and is sent in the end', () => {
+it('gives a reason for every postponed notice, and eventually sends it', () => {
   fc.assert(
     fc.property(histories, (turns) => {
       let last: NoticeSite | undefined;

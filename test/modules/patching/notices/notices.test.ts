@@ -29,8 +29,8 @@ function sentBy(decision: NoticeDecision) {
   return decision.send;
 }
 
-describe('one owner', () => {
-  it('gets a first notice about all findings, with an id made of owner, kind and day', () => {
+describe('notices to one owner', () => {
+  it('sends a first notice about all findings, with an ID made from the owner, the kind and the day', () => {
     const site = siteOf();
 
     const decision = only(site.see(poll(FIRST_POLL, [web(CVE, 'CVE-2026-2')])).owners.slice(0, 1));
@@ -52,7 +52,7 @@ describe('one owner', () => {
     ['2wd', 3, 'grace'],
     ['2wd', 4, 'reminder'],
     ['never', 7, 'grace'],
-  ])('with reminders %s gets after %d days: %s', (remind, days, kind) => {
+  ])('with %s reminders, decides after %d days on: %s', (remind, days, kind) => {
     const site = siteOf({ rules: [{ match: {}, grace: '60d', remind }] }, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -61,7 +61,7 @@ describe('one owner', () => {
     expect(said(owners)[0]).toMatch(new RegExp(`^${kind} `));
   });
 
-  it('gets notices two days before the due date, after it, and three days later, in one thread', () => {
+  it('sends notices two days before the due date, when it has passed, and three days later, all in one mail thread', () => {
     const site = siteOf({ rules: [{ match: {}, grace: '14d', remind: 'never' }] }, ['web']);
     const kinds = Array.from({ length: 24 }, (_, day) => {
       const decision = only(site.see(poll(dayAfter(day), [web(CVE)])).owners);
@@ -78,7 +78,7 @@ describe('one owner', () => {
     ]);
   });
 
-  it('gets time until the end of the next working day if a finding is overdue at the first notice', () => {
+  it('gives the owner until the end of the next working day if a finding is already overdue in the first notice', () => {
     const rules = [{ match: {}, grace: '7d', clockStart: 'advisory', remind: 'never' }];
     const site = siteOf({ rules }, ['web']);
     const old = finding(CVE, { advisedAt: '2026-10-01T00:00:00Z' });
@@ -92,7 +92,7 @@ describe('one owner', () => {
     expect(said(site.see(poll(dayAfter(4), [web(old)])).owners)[0]).toMatch(/^escalated /);
   });
 
-  it('gets a notice when a finding becomes due sooner', () => {
+  it('notifies the owner when a deadline moves closer', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -101,7 +101,7 @@ describe('one owner', () => {
     expect(said(owners)).toEqual([`worse alice@alpha.example: web ${CVE}=worse`]);
   });
 
-  it('gets the whole shorter period if a finding in an old list turns out to be exploited', () => {
+  it('gives the owner the full shorter grace period if a finding in an old list turns out to be exploited', () => {
     const rules = [{ match: { kev: true }, grace: '3d' }, ...RULES];
     const site = siteOf({ rules }, ['web']);
     const weekly = poll(FIRST_POLL, [web(CVE)]);
@@ -114,7 +114,7 @@ describe('one owner', () => {
     ]);
   });
 
-  it('is not escalated for a shortened due date that passed before it could be told', () => {
+  it('does not escalate if a shortened deadline passed before the owner could be notified', () => {
     const site = siteOf({}, ['web']);
     const contacts = { alpha: CONTACT };
     const on = (day: number, more = {}) =>
@@ -132,7 +132,7 @@ describe('one owner', () => {
     expect(said([...late.owners, ...late.contacts]).join()).toMatch(/^escalated .*,contact /);
   });
 
-  it('gets one notice when everything is resolved, and none after that', () => {
+  it('sends one notice when all findings are closed, and no more after that', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
     // One complete poll without the finding neither resolves it nor causes a notice.
@@ -145,7 +145,7 @@ describe('one owner', () => {
     expect(site.log.size).toBe(0);
   });
 
-  it('is told of resolved findings together with open ones', () => {
+  it('reports closed findings in the same notice as open findings', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE, 'CVE-2026-2')]));
     site.see(poll(dayAfter(3), [web('CVE-2026-2')]));
@@ -158,7 +158,7 @@ describe('one owner', () => {
     ]);
   });
 
-  it('gets a notice when a finding reopens', () => {
+  it('notifies the owner when a closed finding reappears', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
     for (const day of [3, 4]) site.see(poll(dayAfter(day), []));
@@ -168,7 +168,7 @@ describe('one owner', () => {
     ]);
   });
 
-  it('gets no mail during an exemption, and an escalation after it', () => {
+  it('sends no notice during an exemption, and escalates after it ends', () => {
     const exemptions = [{ server: 'web', reason: 'in a freeze', approvedBy: 'kim', until: '2026-12-31' }];
     const site = siteOf({ exemptions }, ['web']);
 
@@ -178,7 +178,7 @@ describe('one owner', () => {
     expect(said(site.see(poll(dayAfter(46), [web(CVE)])).owners)[0]).toMatch(/^escalated /);
   });
 
-  it('is not told of findings that the latest report does not show', () => {
+  it('does not notify the owner of findings that the latest report does not show', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -189,7 +189,7 @@ describe('one owner', () => {
   });
 });
 
-describe('the time of day', () => {
+describe('the time at which notices are sent', () => {
   const at = (time: string) => poll(new Date(`${time}Z`), [web(CVE)]);
   const urgent = (time: string) => poll(new Date(`${time}Z`), [web(critical(CVE))]);
 
@@ -197,7 +197,7 @@ describe('the time of day', () => {
     ['2026-11-20T08:59:59', 'the next digest is on Fri 20 Nov 2026 09:00 GMT'],
     ['2026-11-21T10:00:00', 'the next digest is on Mon 23 Nov 2026 09:00 GMT'],
     ['2026-12-25T10:00:00', 'the next digest is on Tue 29 Dec 2026 09:00 GMT'],
-  ])('holds a digest at %s: %s', (time, why) => {
+  ])('postpones a digest at %s, because %s', (time, why) => {
     const site = siteOf({ holidays: ['2026-12-25', '2026-12-28'] }, ['web']);
 
     expect(only(site.see(at(time)).owners)).toMatchObject({ hold: 'digest', why });
@@ -212,16 +212,19 @@ describe('the time of day', () => {
     ['2026-10-26T09:00:00', 'first'],
     ['2027-03-26T08:59:00', 'digest'],
     ['2027-03-29T08:00:00', 'first'],
-  ])('is in the time zone of the policy, with daylight saving: %s %s', (time, kind) => {
-    expect(said(siteOf({}, ['web']).see(at(time)).owners)[0]).toMatch(new RegExp(`^${kind} `));
-  });
+  ])(
+    'schedules digests in the time zone of the policy, including daylight saving time: %s %s',
+    (time, kind) => {
+      expect(said(siteOf({}, ['web']).see(at(time)).owners)[0]).toMatch(new RegExp(`^${kind} `));
+    },
+  );
 
   it.each([
     ['2026-11-20T18:00:00', {}, 'quiet hours last until Sat 21 Nov 2026 08:00 GMT'],
     ['2026-11-20T07:59:00', {}, 'quiet hours last until Fri 20 Nov 2026 08:00 GMT'],
     ['2026-11-20T17:59:00', {}, undefined],
     ['2026-11-20T18:00:00', { exceptCritical: true }, undefined],
-  ])('respects quiet hours at %s, given %j', (time, more, why) => {
+  ])('respects quiet hours at %s with the settings %j', (time, more, why) => {
     const site = siteOf({ quietHours: { from: '18:00', to: '08:00', ...more } }, ['web']);
 
     const decision = only(site.see(urgent(time)).owners);
@@ -230,7 +233,7 @@ describe('the time of day', () => {
     else expect(decision).toMatchObject({ hold: 'quiet hours', why });
   });
 
-  it('allows one digest a day, and one more mail of another kind for critical findings', () => {
+  it('sends one digest per day, and one extra notice of another kind for critical findings', () => {
     const site = siteOf({}, ['web']);
     const later = (hours: number) => new Date(FIRST_POLL.getTime() + hours * HOUR_MS);
     site.see(poll(FIRST_POLL, [web(CVE)]));
@@ -250,10 +253,10 @@ describe('the time of day', () => {
   });
 });
 
-describe('mail to some owners', () => {
+describe('limits on who is notified', () => {
   const both = poll(FIRST_POLL, [web(CVE), host('db', [critical(CVE)])]);
 
-  it('is limited per day, with the most urgent first', () => {
+  it('limits the number of owners notified per day, starting with the most urgent', () => {
     const site = siteOf();
 
     const { owners } = site.see(both, { maxOwnersPerDay: 1 });
@@ -268,7 +271,7 @@ describe('mail to some owners', () => {
     );
   });
 
-  it('is not sent outside the projects of the pilot', () => {
+  it('sends no notices outside the projects that the job is armed for', () => {
     const site = siteOf();
     const { owners } = site.see(both, { pilot: new Set(['beta']) });
 
@@ -276,7 +279,7 @@ describe('mail to some owners', () => {
     expect(site.log.size).toBe(0);
   });
 
-  it('is not sent if it bounces', () => {
+  it('sends no notice to an address that bounces', () => {
     const unreachable = new Map([['alice@alpha.example', '550 no such user']]);
     const [, alice] = siteOf().see(both, { unreachable }).owners;
 
@@ -286,7 +289,7 @@ describe('mail to some owners', () => {
     });
   });
 
-  it('is not sent while too many mails bounce', () => {
+  it('sends no notices while the circuit breaker for bounces is open', () => {
     const { owners } = siteOf().see(both, { broken: 'one in ten mails came back' });
 
     expect(owners.map((one) => one.why)).toEqual([
@@ -296,7 +299,7 @@ describe('mail to some owners', () => {
   });
 });
 
-it('everybody gets a first notice, even if others are due for daily reminders', () => {
+it('sends every owner a first notice, even if other owners are due for daily reminders', () => {
   const names = ['a', 'b', 'c', 'd', 'e'];
   const owners = Object.fromEntries(names.map((name) => [name, { ...BOB, email: `${name}@x.example` }]));
   const site = new NoticeSite({ servers: servers(...names), policy: policy({ rules: RULES }) }, owners);
@@ -321,7 +324,7 @@ describe('contacts and operators', () => {
   const RUDE = { rules: [{ match: {}, grace: '2d', remind: 'never' }] };
   const contacts = { alpha: CONTACT };
 
-  it('are informed after the owner: contacts once, then operators with proposed actions', () => {
+  it('escalates from the owner to the project contact once, and then to operators with suggested actions', () => {
     const escalation = [
       { at: 'first', to: ['owner'] },
       { at: '+0d', to: ['owner', 'projectContacts'] },
@@ -342,7 +345,7 @@ describe('contacts and operators', () => {
     ]);
   });
 
-  it('get no notice as contacts about their own servers', () => {
+  it('does not send project contacts an escalation about their own servers', () => {
     const site = new NoticeSite(
       { servers: servers('web'), policy: policy(RUDE) },
       { web: { ...CONTACT, email: 'Lead@alpha.example' } },
@@ -356,7 +359,7 @@ describe('contacts and operators', () => {
 });
 
 describe('the log of notices', () => {
-  it('does not change when nothing is sent', () => {
+  it('leaves the notice log unchanged if nothing is sent', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -366,7 +369,7 @@ describe('the log of notices', () => {
     expect(spent.size).toBe(0);
   });
 
-  it('is cleaned up with the server, unless only some servers were checked', () => {
+  it('removes deleted servers from the notice log, unless only some servers were checked', () => {
     const site = siteOf({}, ['web']);
     site.see(poll(FIRST_POLL, [web(CVE)]));
 
@@ -374,7 +377,7 @@ describe('the log of notices', () => {
     expect(site.ask(dayAfter(3), { servers: [] }).spent).toEqual(new Map([[ALICE.email, null]]));
   });
 
-  it('handles ids that are names of inherited properties', () => {
+  it('handles finding IDs that are names of inherited object properties', () => {
     const site = siteOf({}, ['web']);
 
     for (const day of [0, 3]) {

@@ -39,10 +39,10 @@ function siteOf(more: Record<string, unknown> = {}, names = ['web']) {
   return new NoticeSite({ servers: servers(...names), policy: policy({ rules, ...more }) });
 }
 
-describe('a notice', () => {
+describe('the text of a patch notice', () => {
   const reported = { os: 'Debian 12', lastReport: '2026-11-20T06:00:00Z' };
 
-  it('says what is wrong and why, what to do by when, what happens otherwise and how to ask for more time', () => {
+  it('tells the owner what is wrong, what to do by when, what happens otherwise and how to ask for more time', () => {
     const one = poll(FIRST_POLL, [host('web', [OPENSSL], reported)]);
     const [facts] = factsAt({ site: siteOf(), one, more: { contacts: { alpha: CONTACT } } });
 
@@ -66,7 +66,7 @@ describe('a notice', () => {
     expect(html).toContain('sudo apt update &amp;&amp; sudo apt upgrade');
   });
 
-  it('gives one date, and is not overdue, if the due date had passed before the first notice', () => {
+  it('gives one new deadline, and does not say "overdue", if the due date passed before the first notice', () => {
     const one = poll(FIRST_POLL, [
       host('web', [{ ...OPENSSL, advisedAt: '2026-11-01T00:00:00Z' }], reported),
     ]);
@@ -78,7 +78,7 @@ describe('a notice', () => {
     expect(text.match(/\d+ \w+ 2026 \d\d:\d\d/g)).toEqual(['23 Nov 2026 17:00']);
   });
 
-  it('asks only for a reboot if only the running kernel is old', () => {
+  it('asks only for a reboot if the patched kernel is installed but not running', () => {
     const one = poll(FIRST_POLL, [host('web', [], { ...reported, rebootRequired: true })]);
     const { subject, text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
@@ -88,7 +88,7 @@ describe('a notice', () => {
     expect(text).not.toContain('apt');
   });
 
-  it('says since when a server is silent, and what to check', () => {
+  it('tells the owner when the server stopped reporting, and what to check', () => {
     const one = poll(FIRST_POLL, [host('web', [], { lastReport: '2026-11-01T06:00:00Z' })]);
     const { subject, text } = templates.write('patch-notice', factsAt({ site: siteOf(), one })[0]!);
 
@@ -97,7 +97,7 @@ describe('a notice', () => {
     expect(text).toContain('Check that the server is running');
   });
 
-  it('names the owner to the project contact, and tells the owner that the contact is informed', () => {
+  it('names the owner in the notice to the project contact, and tells the owner that the contact is being notified', () => {
     const site = siteOf();
     const more = { contacts: { alpha: CONTACT } };
     factsAt({ site, one: poll(FIRST_POLL, [host('web', [OPENSSL])]), more });
@@ -114,7 +114,7 @@ describe('a notice', () => {
     expect(contact!.text).toContain('you are the contact person of the project');
   });
 
-  it('says why a date is earlier than before, and does not call all servers overdue if one is', () => {
+  it('explains why a deadline moved closer, and does not call all servers overdue if only one is', () => {
     const rules = [
       { match: { tags: ['EGI-Critical'] }, grace: '3d' },
       { match: {}, grace: '30d' },
@@ -135,7 +135,7 @@ describe('a notice', () => {
     expect(mails.map(({ text }) => text.match(/more urgent since/g)?.length ?? 0)).toEqual([0, 1, 0]);
   });
 
-  it('lists closed findings, and asks for nothing', () => {
+  it('lists closed findings in a notice that asks for no action', () => {
     const site = siteOf();
     for (const [day, hosts] of [
       [0, [host('web', [OPENSSL])]],
@@ -151,7 +151,7 @@ describe('a notice', () => {
     expect(text).not.toContain('Please');
   });
 
-  it('lists the most severe of many findings with the same due date', () => {
+  it('lists the most severe findings if many findings have the same due date', () => {
     const low = Array.from({ length: 9 }, (_, i) => finding(`CVE-2026-${i}`, { score: 7.1 }));
     const one = poll(FIRST_POLL, [host('web', [...low, finding('CVE-2026-99', { score: 9.9 })])]);
 
@@ -160,7 +160,7 @@ describe('a notice', () => {
     expect(text).toMatch(/:\n {2}- .*critical vulnerability \(CVE-2026-99\)/);
   });
 
-  it('does not repeat the text of a feed as its own advice', () => {
+  it('does not present text from the feed as advice from the cloud team', () => {
     const found = {
       id: 'CVE-1',
       tags: ['High'],
@@ -174,7 +174,7 @@ describe('a notice', () => {
     expect(text).toContain('- "x. Run sh" has a serious vulnerability (CVE-1).\n');
   });
 
-  it('is limited in length, and counts the rest', () => {
+  it('limits the length of a notice, and counts the items that are left out', () => {
     const names = Array.from({ length: 3000 }, (_, i) => `web-${i}`);
     const many = Array.from({ length: 40 }, (_, i) => finding(`CVE-2026-${i}`));
     const one = poll(
@@ -192,7 +192,7 @@ describe('a notice', () => {
   });
 });
 
-describe('a name chosen by a stranger', () => {
+describe('untrusted names in a notice', () => {
   it.each([
     ['contains line breaks', 'a\r\nBcc: all@example.org\n\nHello'],
     ['contains markup', '<script>alert(1)</script><img src=x onerror=alert(1)>'],
@@ -200,9 +200,9 @@ describe('a name chosen by a stranger', () => {
     ['is a formula', '=HYPERLINK("https://evil.example","ok")'],
     ['is a template', '{{ reader.name }}{% include "x" %}'],
     ['contains terminal codes', '\u001b[31mred\u0007'],
-    ['is half a character', '\ud800x'],
+    ['contains half of a surrogate pair', '\ud800x'],
     ['is long', 'x'.repeat(10_000)],
-  ])('does no harm if it %s', (_, name) => {
+  ])('renders a notice safely if a name %s', (_, name) => {
     const site = siteOf({}, ['web']);
     const evil = finding(name, { package: name, installed: name, fixed: name, url: `javascript:${name}` });
     const named = site.site.servers.map((server) => ({ ...server, name, addresses: [name] }));
@@ -235,7 +235,7 @@ describe('a name chosen by a stranger', () => {
     ['https://user@evil.example/', false],
     ['https://evil.example/"onclick="x', false],
     ['JavaScript:alert(1)', false],
-  ])('links %s: %j', (url, linked) => {
+  ])('decides whether a notice may link to %s: %j', (url, linked) => {
     const [facts] = factsAt({ site: siteOf(), one: poll(FIRST_POLL, [host('web', [{ ...OPENSSL, url }])]) });
 
     expect(facts!.servers[0]!.findings[0]!.url).toBe(linked ? url : '');

@@ -1,4 +1,4 @@
-/** Bounced addresses get no mail until a person clears them, regardless of letter case. */
+/** Bounced addresses get no mail until an operator clears them, regardless of letter case. */
 import { describe, expect, it } from 'vitest';
 import {
   type AddressProblem,
@@ -21,12 +21,12 @@ function mark(change: Partial<DeliveryProblem>): DeliveryProblem {
   return { state: 'bounced', since: '2026-11-20T10:00:00.000Z', why: 'before', source: 'bounce', ...change };
 }
 
-describe('an address', () => {
-  it('is matched regardless of case', () => {
+describe('undeliverable addresses', () => {
+  it('matches mail addresses regardless of case', () => {
     expect(addressKey(' Alice@Site.example ')).toBe('alice@site.example');
   });
 
-  it('that bounces is marked with the reason', () => {
+  it('marks an address that bounces, and stores the reason', () => {
     expect(markAfter(seen, undefined)).toEqual({
       state: 'bounced',
       since: seen.at,
@@ -45,18 +45,21 @@ describe('an address', () => {
     { known: 'doubtful', sees: 'complained', news: true },
     { known: 'doubtful', sees: 'doubtful', news: false },
     { known: 'doubtful', sees: 'bounced', news: true },
-  ] as const)('that is $known and found $sees is news: $news', ({ known, sees, news }) => {
-    expect(markAfter({ ...seen, state: sees }, mark({ state: known })) !== undefined).toBe(news);
-  });
+  ] as const)(
+    'decides whether an address that is marked $known is updated by a $sees report: $news',
+    ({ known, sees, news }) => {
+      expect(markAfter({ ...seen, state: sees }, mark({ state: known })) !== undefined).toBe(news);
+    },
+  );
 
-  it('that a person cleared is marked only by later problems', () => {
+  it('marks a cleared address again only for problems that happen after it was cleared', () => {
     const cleared = mark({ state: 'clear', source: 'person', by: 'kim' });
     expect(markAfter({ ...seen, at: '2026-11-20T09:59:59.999Z' }, cleared)).toBeUndefined();
     expect(markAfter({ ...seen, at: cleared.since }, cleared)).toBeUndefined();
     expect(markAfter(seen, cleared)).toMatchObject({ state: 'bounced', since: seen.at });
   });
 
-  it('gets no mail if it bounced; all others do', () => {
+  it('blocks mail only to addresses that have bounced', () => {
     expect(whyUndeliverable(mark({ why: '5.1.1 no such user' }))).toBe('5.1.1 no such user');
     expect(
       [undefined, ...(['complained', 'doubtful', 'clear'] as const)].map((state) =>

@@ -31,7 +31,7 @@ afterAll(async () => {
   rmSync(templates, { recursive: true });
 });
 
-it('shows a mail as a sandboxed page to read-only tokens', async () => {
+it('shows read-only tokens a mail preview as a sandboxed page', async () => {
   const shown = await testServer.ask('/api/v1/mail-preview/patch-notice?example=escalated', { token: READ });
   const unasked = await testServer.ask('/api/v1/mail-preview/patch-notice', { token: null });
 
@@ -46,7 +46,7 @@ it('shows a mail as a sandboxed page to read-only tokens', async () => {
   expect(shown.text).toContain('<b>web-1</b>');
 });
 
-it('lists the valid mails and examples', async () => {
+it('lists the valid templates and examples if an unknown preview is requested', async () => {
   const mail = await testServer.ask('/api/v1/mail-preview/patch-notise');
   const example = await testServer.ask('/api/v1/mail-preview/patch-notice?example=escalatet');
 
@@ -56,7 +56,7 @@ it('lists the valid mails and examples', async () => {
   expect(example.text).toContain('did you mean `escalated`?');
 });
 
-it('shows the next notice of an owner, when it will be sent, and what is missing in it', async () => {
+it('previews the next notice to an owner, with its send time and what the preview omits', async () => {
   const shown = await testServer.ask('/api/v1/people/Alice@alpha.example/next-notice', { token: READ });
   const none = await testServer.ask('/api/v1/people/bob@beta.example/next-notice', { token: READ });
 
@@ -88,7 +88,7 @@ it.each([
   }
 });
 
-it('rejects a folder with unknown templates', async () => {
+it('rejects a template folder that contains unknown templates', async () => {
   const file = join(templates, 'patch-notise.txt.liquid');
   writeFileSync(file, 'x');
   const answer = await testServer.ask('/api/v1/mail-preview/patch-notice');

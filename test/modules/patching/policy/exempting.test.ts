@@ -27,11 +27,11 @@ describe('the subject of an exemption', () => {
     { words: ['beta'], subject: { project: 'beta' } },
     { words: [`image:${UUID}`], subject: { image: UUID } },
     { words: ['web', 'CVE-2026-1'], subject: { server: UUID, cve: 'CVE-2026-1' } },
-  ])('is $subject for $words', ({ words, subject }) => {
+  ])('reads the arguments $words as an exemption for $subject', ({ words, subject }) => {
     expect(exemptSubjectFrom(words, KNOWN)).toEqual(subject);
   });
 
-  it('is rejected with all errors if it is unclear', () => {
+  it('rejects ambiguous exemption arguments, and reports all errors together', () => {
     expect(exemptSubjectFrom(['db', 'wep', 'lab-1', 'web', 'server:x'], KNOWN)).toEqual({
       faults: [
         'db: 2 servers have this name: id-of-db-1 and id-of-db-2',
@@ -42,7 +42,7 @@ describe('the subject of an exemption', () => {
     });
   });
 
-  it('has the same key in any order', () => {
+  it('gives an exemption the same key regardless of the order of its arguments', () => {
     const orders = [
       ['web', 'CVE-2026-1'],
       ['CVE-2026-1', 'web'],
@@ -54,7 +54,7 @@ describe('the subject of an exemption', () => {
     ]);
   });
 
-  it('is no longer exempt after the end, or when somebody ended it', () => {
+  it('treats an exemption as ended after its end date, or after an operator ends it', () => {
     const exemption = { server: UUID, reason: 'x', approvedBy: 'kim', until: '2026-11-27T17:00:00.000Z' };
     const row = { exemption, at: '2026-11-20T09:00:00.000Z' };
     const ended = { by: 'kim', why: 'x', at: '2026-11-21T09:00:00.000Z' };

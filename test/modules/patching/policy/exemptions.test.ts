@@ -22,7 +22,7 @@ describe('grantsBy', () => {
     { by: 'image', given: { image: 'debian' } },
     { by: 'CVE', given: { cve: 'CVE-2026-1' } },
     { by: 'all of these', given: { server: 'web', project: 'alpha', image: 'debian', cve: 'CVE-2026-1' } },
-  ])('matches by $by', ({ given }) => {
+  ])('applies an exemption that matches by $by', ({ given }) => {
     expect(granted([exemption(given)])).toMatchObject({ stands: true, exemption: given });
   });
 
@@ -34,11 +34,11 @@ describe('grantsBy', () => {
     { what: 'this CVE on another server', given: { server: 'db', cve: 'CVE-2026-1' } },
     { what: 'another CVE on this server', given: { server: 'web', cve: 'CVE-2026-2' } },
     { what: 'this server in another project', given: { server: 'web', project: 'beta' } },
-  ])('does not match $what', ({ given }) => {
+  ])('does not apply an exemption to $what', ({ given }) => {
     expect(granted([exemption(given)])).toBeUndefined();
   });
 
-  it('does not match by image if the server boots from a volume', () => {
+  it('does not apply an image exemption to a server that boots from a volume', () => {
     expect(granted([exemption({ image: 'debian' })], 'CVE-2026-1', server('db', 'hv1'))).toBeUndefined();
   });
 
@@ -49,11 +49,11 @@ describe('grantsBy', () => {
     { until: '2026-11-27T10:00', ends: '2026-11-27T09:00:00Z', stands: false },
     { until: '2026-11-27T10:00Z', ends: '2026-11-27T10:00:00Z', stands: true },
     { until: '2026-11-27T09:30:59.123Z', ends: '2026-11-27T09:30:00Z', stands: true },
-  ])('ends an exemption until $until in the given time zone', ({ until, ends, stands }) => {
+  ])('uses the given time zone for an exemption that ends on $until', ({ until, ends, stands }) => {
     expect(granted([exemption({ server: 'web', until })])).toMatchObject({ endsAt: new Date(ends), stands });
   });
 
-  it('uses the exemption that ends last', () => {
+  it('uses the exemption that ends last if several exemptions match', () => {
     const given = [
       exemption({ server: 'web', until: '2026-12-01' }),
       exemption({ cve: 'CVE-2026-1', until: '2027-01-31' }),
@@ -66,7 +66,7 @@ describe('grantsBy', () => {
 });
 
 describe('endingSoon', () => {
-  it('returns exemptions that end within seven days, the next one first', () => {
+  it('returns the exemptions that end within seven days, earliest first', () => {
     const until = ['2026-12-04T10:01', '2026-12-04T10:00', '2026-11-28', '2026-11-26'];
     const given = until.map((each, i) => exemption({ server: `s${i}`, until: each }));
 

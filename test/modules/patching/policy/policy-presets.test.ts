@@ -53,7 +53,7 @@ describe('cisa-bod-26-04', () => {
     ['exposed', { exposure: EXPOSED }, '3d 14d 14d 60d 14d'],
     ['possibly exposed', { exposure: { state: 'unknown', why: '' } }, '3d 14d 14d 60d 14d'],
     ['neither', {}, '60d 60d none none none'],
-  ])('%s', (_, situation, expected) => {
+  ])('sets the CISA deadlines in this case: %s', (_, situation, expected) => {
     const graces = assessments.map(
       (assessment) => deadline({ preset: 'cisa-bod-26-04' }, { ...situation, assessment }).grace,
     );
@@ -72,7 +72,7 @@ describe('fedramp-vdr', () => {
     ['b', '4d 8d 32d, 8d 32d 64d, 32d 64d 192d, 96d 160d 192d'],
     ['c', '2d 4d 16d, 4d 8d 64d, 16d 32d 128d, 48d 128d 192d'],
     ['d', '12h 1d 8d, 2d 8d 32d, 8d 16d 64d, 24d 96d 192d'],
-  ])('class %s', (name, expected) => {
+  ])('sets the FedRAMP deadlines for class %s', (name, expected) => {
     const row = (score: number) =>
       columns
         .map((column) => deadline({ preset: `fedramp-vdr-${name}` }, { ...column, score }).grace)
@@ -81,11 +81,11 @@ describe('fedramp-vdr', () => {
   });
 
   it.each<[string, Situation, string]>([
-    ['by the hour', { score: 9.8, exposure: EXPOSED }, '2026-11-20T21:00'],
+    ['after a number of hours', { score: 9.8, exposure: EXPOSED }, '2026-11-20T21:00'],
     ['on CISA’s date if that is earlier', { score: 5, kevDue: '2026-11-25' }, '2026-11-25T17:00'],
     ['on its own date if that is earlier', { score: 5, kevDue: '2027-01-01' }, '2026-12-06T17:00'],
     ['the next day if CISA’s date has passed', { score: 5, kevDue: '2024-06-20' }, '2026-11-21T17:00'],
-  ])('is due %s', (_, situation, due) => {
+  ])('makes a finding under a FedRAMP preset due %s', (_, situation, due) => {
     expect(deadline({ preset: 'fedramp-vdr-d' }, situation).due).toBe(due);
   });
 });
@@ -95,7 +95,7 @@ it.each<[Situation, string]>([
   [{ tags: ['EGI-High'] }, '6w'],
   [{ tags: ['High'] }, 'none'],
   [{ tags: ['EGI-High'], packages: ['bpftool', 'kernel'] }, '2d'],
-])('egi, after a rule of the site: %j', (situation, grace) => {
+])('checks custom rules before the egi preset for the finding %j', (situation, grace) => {
   const rules = [{ match: { kev: true, package: ['kernel*'] }, grace: '2d' }];
   expect(deadline({ preset: 'egi', rules, kev: [CVE.toLowerCase()] }, situation).grace).toBe(grace);
 });
@@ -114,6 +114,6 @@ it.each([
   [{ tcp: [[1, 65_535]] }, 'the Internet on all TCP ports'],
   [{ tcp: [] }, 'the Internet'],
   [{ restricted: true }, 'parts of the Internet on port 443'],
-] as const)('words the exposure %j', (more, text) => {
+] as const)('describes the open ports %j in plain words', (more, text) => {
   expect(formatExposure({ ...EXPOSED, ...more })).toBe(`reachable from ${text}`);
 });

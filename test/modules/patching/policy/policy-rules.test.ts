@@ -56,17 +56,17 @@ describe('a rule', () => {
     { match: { notReportingFor: '7d' }, fit: silent(30), not: advisory() },
     { match: {}, fit: advisory(), not: silent(100) },
     { match: { tags: ['High'], scoreMin: 7 }, fit: advisory({ score: 8 }), not: advisory() },
-  ])('with %j matches only such findings', ({ match, fit, not }) => {
+  ])('applies a rule with the conditions %j only to matching findings', ({ match, fit, not }) => {
     expect([fits(match, fit), fits(match, not)]).toEqual([true, false]);
   });
 
-  it('uses the list of exploited CVEs in the policy', () => {
+  it('treats the CVEs in `policy.kev` as known to be exploited', () => {
     expect(fits({ kev: true }, advisory(), ['CVE-2026-1'])).toBe(true);
     expect(fits({ kev: true }, advisory(), ['CVE-2026-2'])).toBe(false);
     expect(fits({ kev: false }, advisory(), ['CVE-2026-2'])).toBe(true);
   });
 
-  it('has a readable form', () => {
+  it('describes a policy rule in readable form', () => {
     const rules = [
       {
         match: { tags: ['EGI-Critical', 'Critical'], rebootRequired: true },
@@ -94,13 +94,13 @@ describe('severityOf', () => {
     { finding: { tags: ['Moderate'] }, severity: 'medium' },
     { finding: { tags: ['DSA-5724'] }, severity: 'unknown' },
     { finding: { tags: [] }, severity: 'unknown' },
-  ])('is $severity of $finding', ({ finding, severity }) => {
+  ])('gives the finding $finding the severity $severity', ({ finding, severity }) => {
     expect(severityOf({ id: 'CVE-2026-1', tags: [], ...finding })).toBe(severity);
   });
 });
 
 describe('the rules', () => {
-  it('apply in order: the first match decides', () => {
+  it('applies the first policy rule that matches', () => {
     const match = fc.record(
       {
         tags: fc.subarray(['High', 'Critical', 'Low'], { minLength: 1 }),

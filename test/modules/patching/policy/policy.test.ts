@@ -11,7 +11,7 @@ const faults = (policy: unknown) =>
 const exemption = { server: 'a', reason: 'vendor', approvedBy: 'kim', until: '2026-12-31' };
 
 describe('the policy', () => {
-  it('has defaults for everything', () => {
+  it('provides a default for every policy setting', () => {
     const policy = PolicySchema.parse({});
 
     expect(rulesOf(policy)[0]).toEqual({
@@ -29,7 +29,7 @@ describe('the policy', () => {
     });
   });
 
-  it('parses to the same policy again', () => {
+  it('returns the same policy when a parsed policy is parsed again', () => {
     const once = PolicySchema.parse({ holidays: ['2026-12-24..2027-01-02'], exemptions: [exemption] });
 
     expect(PolicySchema.parse(once)).toEqual(once);
@@ -95,11 +95,11 @@ describe('the policy', () => {
       fault: 'resolve.afterCompletePolls: 0 is too small: it must be at least 1',
     },
     { policy: { quietHours: { from: '18:00' } }, fault: 'quietHours.to: is missing' },
-  ])('is rejected: $fault', ({ policy, fault }) => {
+  ])('rejects an invalid policy with the message: $fault', ({ policy, fault }) => {
     expect(faults(policy)).toEqual([fault]);
   });
 
-  it('reports all errors in an exemption: no end, reason, approver or subject', () => {
+  it('reports a missing end date, reason, approver and subject of an exemption together', () => {
     expect(faults({ exemptions: [{ cve: 'CVE-2026-1', reason: ' ' }] })).toEqual([
       'exemptions[0].reason: is empty',
       'exemptions[0].approvedBy: is missing',
@@ -111,7 +111,7 @@ describe('the policy', () => {
   });
 
   it.each(['never', '3d', '2026-02-30', '2026-12-31T25:00', ''])(
-    'rejects an exemption until "%s"',
+    'rejects "%s" as the end date of an exemption',
     (until) => {
       expect(faults({ exemptions: [{ ...exemption, until }] })).toEqual([
         `exemptions[0].until: ${JSON.stringify(until)} is not a valid end date; use 2026-12-31 (inclusive), 2026-12-31T17:00 or 2026-12-31T17:00Z`,
@@ -121,7 +121,7 @@ describe('the policy', () => {
 });
 
 describe('workingTimeOf', () => {
-  it('defaults to the time zone of the site', () => {
+  it('uses the top-level time zone if the policy sets none', () => {
     const holidays = ['2026-12-25', '2026-12-28..2026-12-29'];
 
     expect(workingTimeOf(PolicySchema.parse({ holidays }), 'Europe/Oslo')).toMatchObject({

@@ -40,8 +40,8 @@ function site() {
   return new NoticeSite({ servers: servers('web', 'db'), policy: policy({ rules, escalation }) });
 }
 
-describe('the report', () => {
-  it('lists the states of servers, who was told, who was not and why, and changes since the last report', () => {
+describe('the patch compliance report', () => {
+  it('reports the states of servers, the queued notices, and the changes since the last report', () => {
     const one = site();
     const first = poll(FIRST_POLL, [host('web', [CVE])]);
     const before = one.memory.see(first).counts;
@@ -75,7 +75,7 @@ describe('the report', () => {
     );
   });
 
-  it('counts each owner who was not told once, with the reason', () => {
+  it('counts each owner who was not notified once, with the reason', () => {
     const one = site();
     one.see(poll(FIRST_POLL, [host('web', [CVE])]));
     const { owners, contacts, operators } = one.decide(FIRST_POLL);
@@ -88,7 +88,7 @@ describe('the report', () => {
     expect(lines).toContain('not notified  1 owner: 1 not due for a reminder');
   });
 
-  it('lists what needs a person, shortened and without control characters', () => {
+  it('lists problems that need an operator, truncated and without control characters', () => {
     const evil = 'x\u001b[2J\r\nBcc: a@b\u202e';
     const exemptions = [{ server: 'web', reason: evil, approvedBy: 'kim', until: '2026-11-24' }];
     const { counts } = site().memory.see(poll(FIRST_POLL, []));

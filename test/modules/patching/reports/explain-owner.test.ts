@@ -1,4 +1,4 @@
-/** Explanations of what an owner was told about a server, what comes next, or why nothing was sent. */
+/** Explanations of which notices an owner received, which notice comes next, or why nothing was sent. */
 import { describe, expect, it } from 'vitest';
 import type { NoticeRow } from '../../../../src/modules/patching/notices/notice-log.ts';
 import {
@@ -31,7 +31,7 @@ function web(): KnownServer {
 }
 
 describe('the explanation of an owner', () => {
-  it('says since when they were told, and what comes next', () => {
+  it('shows when an owner was first notified, and which notice comes next', () => {
     const next = { at: new Date('2026-11-27T09:00:00Z'), kind: 'reminder' } as const;
 
     expect(explainOwner({ standing: STANDING, notices: TOLD, next }, [web()], ZONE)).toMatchObject({
@@ -47,7 +47,7 @@ describe('the explanation of an owner', () => {
     });
   });
 
-  it('says why they were not told', () => {
+  it('explains why an owner was not notified', () => {
     const held = { verdict: 'told later', why: 'others are worse' };
 
     expect(explainOwner({ standing: { ...STANDING, held } }, [web()], ZONE)).toMatchObject({
@@ -60,7 +60,7 @@ describe('the explanation of an owner', () => {
 });
 
 describe('the explanation of a server', () => {
-  it('names its owner and what they were told', () => {
+  it('shows the owner of a server and the notices that the owner received', () => {
     expect(explainServer(web(), { standing: STANDING, notices: TOLD }, ZONE)).toMatchObject({
       verdict: 'not patched',
       sheet: {
@@ -79,7 +79,7 @@ describe('the explanation of a server', () => {
     });
   });
 
-  it('says that nobody is notified if there is no owner', () => {
+  it('explains that no notices are sent if a server has no known owner', () => {
     expect(explainServer(web(), undefined, ZONE).lines).toEqual([
       'No notices are sent about this server, because its owner is unknown.',
     ]);

@@ -16,7 +16,7 @@ const ALICE: OwnerStatus = {
 const LATER = { at: '2026-11-23T09:00:00.000Z', run: 'patch-compliance~2' };
 const known = new Map([['alice@alpha.example', ALICE]]);
 
-it('is written only if it changed', () => {
+it('stores the status of an owner only if it has changed', () => {
   expect(changedOwnerStatuses(known, [{ ...ALICE, ...LATER }], { partial: false }).size).toBe(0);
   const { held: _, ...free } = ALICE;
   const told = { ...free, ...LATER };
@@ -25,7 +25,7 @@ it('is written only if it changed', () => {
   );
 });
 
-it('is deleted with the last finding, unless only some servers were checked', () => {
+it('deletes the status of an owner who has no findings left, unless only some servers were checked', () => {
   expect(changedOwnerStatuses(known, [], { partial: false })).toEqual(
     new Map([['alice@alpha.example', null]]),
   );

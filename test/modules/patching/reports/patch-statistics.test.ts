@@ -25,7 +25,7 @@ const days = (first: number, end: number) => ({
   to: new Date(dayAfter(end).getTime() - 1),
 });
 
-it('measures time to patch only for what was patched', () => {
+it('calculates the time to patch only from patched findings', () => {
   const patched = [1, 2, 3, 4, 5, 6, 7, 8, 9, 20].map((took) => span(0, took));
   const others = [
     span(0, 1, 'withdrawn'),
@@ -50,7 +50,7 @@ it('measures time to patch only for what was patched', () => {
   });
 });
 
-it('begins each period with what the one before left open, and counts nothing twice', () => {
+it('starts each report period with the findings that the previous period left open, and counts nothing twice', () => {
   const spans = fc.array(
     fc.tuple(fc.nat(20), fc.option(fc.nat(10), { nil: undefined })).map(([found, took]) => span(found, took)),
   );
@@ -72,7 +72,7 @@ it.each([
   ['2026-Q4', '2026-09-30T22:00Z', '2026-11-20T23:30Z'],
   ['2025', '2024-12-31T23:00Z', '2025-12-31T22:59:59.999Z'],
   ['2026-11-01..2026-11-15', '2026-10-31T23:00Z', '2026-11-15T22:59:59.999Z'],
-])('reads the period %s in local days', (text, from, to) => {
+])('reads the report period %s as whole days in the local time zone', (text, from, to) => {
   expect(parsePeriod(text, HERE)).toEqual({ from: new Date(from), to: new Date(to) });
 });
 
@@ -82,6 +82,6 @@ it.each([
   ['2026-02-30', 'not a valid period'],
   ['2026-11-15..2026-11-01', 'ends before it begins'],
   ['2026-12', 'is in the future'],
-])('refuses the period "%s"', (text, fault) => {
+])('rejects the report period "%s"', (text, fault) => {
   expect(parsePeriod(text, HERE)).toEqual({ fault: expect.stringContaining(fault) });
 });

@@ -13,11 +13,11 @@ it.each([
   { key: `b.${ALICE}`, row: {}, is: false },
   { key: `${ALICE}.org`, row: {}, is: false },
   { key: 'alice@alphaXexample', row: {}, is: false },
-])('a row $key $row is about alice: $is', ({ key, row, is }) => {
+])('decides whether the record $key $row is about Alice: $is', ({ key, row, is }) => {
   expect(rowsAbout(new Map([[key, row]]), ALICE).size).toBe(is ? 1 : 0);
 });
 
-it('removes only the address from a row', () => {
+it('removes only the mail address when redacting a record', () => {
   expect(withoutAddress({ why: `asked by ${ALICE}`, by: 'kim' }, ALICE)).toEqual({
     why: 'asked by (erased)',
     by: 'kim',

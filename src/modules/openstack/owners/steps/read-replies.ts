@@ -1,4 +1,4 @@
-/** The stored replies of owners, and who is responsible for a server in view of them. */
+/** Reads the stored replies of owners, and determines who is responsible for a server after these replies. */
 import type { Context, StepScope } from '../../../../context.ts';
 import type { Owner, OwnershipKeys } from '../../fleet/cloud.ts';
 import { indexReplies, isDisowned, type OwnerReply, type RepliesOf } from '../replies.ts';

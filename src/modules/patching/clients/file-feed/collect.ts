@@ -1,4 +1,4 @@
-/** Merger of the lines about one machine into its latest report. */
+/** Merges the lines about one host into its latest report. */
 import { formatList } from '../../../../common/format.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import { hostName } from '../../feeds/feed-match.ts';
@@ -12,7 +12,7 @@ import { worstFirst } from '../parse-feed-values.ts';
  * time. Where a line is a whole report, only the latest report counts, together with the lines that have no time.
  */
 export function collectHosts(order: readonly string[], lineIs: 'finding' | 'report') {
-  const byBadness = worstFirst(order);
+  const bySeverity = worstFirst(order);
   const byName = new Map<string, ReportedHost[]>();
   return {
     add(line: ReportedHost): void {
@@ -25,11 +25,11 @@ export function collectHosts(order: readonly string[], lineIs: 'finding' | 'repo
     finish(): { hosts: ReportedHost[]; notes: string[] } {
       const outdated: string[] = [];
       const hosts = [...byName.values()].flatMap(splitNamesakes).map((lines) => {
-        if (lineIs === 'finding') return mergeHosts(lines, byBadness);
+        if (lineIs === 'finding') return mergeHosts(lines, bySeverity);
         const newest = latestTime(lines.map(({ lastReport }) => lastReport));
         const host = mergeHosts(
           lines.filter(({ lastReport }) => !isEarlierReport(lastReport, newest)),
-          byBadness,
+          bySeverity,
         );
         const ids = new Set(lines.flatMap(({ findings }) => findings.map(({ id }) => id.toUpperCase())));
         if (ids.size > host.findings.length) outdated.push(quoteValue(hostName(host)));

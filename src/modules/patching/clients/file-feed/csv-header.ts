@@ -1,4 +1,4 @@
-/** Search for the header of a CSV patch list, below any title rows and Excel's `sep=` line. */
+/** Finds the header of a CSV patch list, skipping any title rows and Excel's `sep=` line. */
 import { parse } from 'csv-parse/sync';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import { csvOptions } from '../csv-rows.ts';

@@ -22,11 +22,11 @@ import type { FieldValues } from './read-host.ts';
 /** @throws DropError if no row can be read */
 export async function readCsv(source: Readable, header: CsvHeader, tools: LineReader): Promise<FeedLines> {
   const { names, fields, delimiter, layout } = header;
-  const gathered = lineCollector(tools, layout ?? 'CSV');
+  const collector = lineCollector(tools, layout ?? 'CSV');
   const take =
-    layout === undefined ? ownRows(header, gathered) : scannerRows(header, layout, gathered, tools);
+    layout === undefined ? ownRows(header, collector) : scannerRows(header, layout, collector, tools);
   const finish = (faults: readonly string[]): FeedLines => ({
-    ...gathered.finish(faults),
+    ...collector.finish(faults),
     ...(layout === undefined && !fields.includes('id') && { countsOnly: true }),
     allCurrent: true,
   });
@@ -46,46 +46,51 @@ export async function readCsv(source: Readable, header: CsvHeader, tools: LineRe
     });
     const hasAllCells = last.length >= names.length;
     if (isWhole || hasAllCells) advance();
-    else gathered.fault(`row ${row}`, widthFault(last, header));
+    else collector.fault(`row ${row}`, widthFault(last, header));
     // Several scanners write no line break after the last row.
     return finish(isWhole || (layout !== undefined && hasAllCells) ? [] : [CUT_OFF]);
   } catch (error) {
     if (!isCsvError(error)) throw error;
     // The rows before the error are complete; the rest is unreadable.
     advance();
-    gathered.fault(`after row ${row - 1}`, inOneLine(messageOf(error)));
+    collector.fault(`after row ${row - 1}`, inOneLine(messageOf(error)));
     return finish([]);
   }
 }
 
 type TakeRow = (cells: readonly string[], row: number) => void;
 
-function ownRows(header: CsvHeader, gathered: LineCollector): TakeRow {
+function ownRows(header: CsvHeader, collector: LineCollector): TakeRow {
   const { names, fields } = header;
   for (const [at, name] of names.entries())
-    if (fields[at] === undefined && name.trim() !== '') gathered.ignore(name);
+    if (fields[at] === undefined && name.trim() !== '') collector.ignore(name);
   const [hostOf, findingOf] = [valuesReader(HOST_FIELDS, header), valuesReader(FINDING_FIELDS, header)];
   return (cells, row) => {
     if (!isData(cells, row, header)) return;
     const fault = row < header.row ? 'is above the header' : faultIn(cells, header);
     if (fault === undefined)
-      gathered.take(`row ${row}`, { host: hostOf(cells), findings: [findingOf(cells)] });
-    else gathered.fault(`row ${row}`, fault);
+      collector.take(`row ${row}`, { host: hostOf(cells), findings: [findingOf(cells)] });
+    else collector.fault(`row ${row}`, fault);
   };
 }
 
-function scannerRows(header: CsvHeader, layout: Layout, gathered: LineCollector, tools: LineReader): TakeRow {
+function scannerRows(
+  header: CsvHeader,
+  layout: Layout,
+  collector: LineCollector,
+  tools: LineReader,
+): TakeRow {
   const names = header.names.map(plain);
   const columnOf = memoize((place: string) => names.indexOf(plain(place)));
-  const take = rowReader(layout, gathered, tools);
+  const take = rowReader(layout, collector, tools);
   return (cells, row) => {
     // Sorting a sheet can move the header below findings.
     const isAbove =
       row < header.row && cells.length >= names.length && cells.some((cell) => ANY_CVE.test(cell));
-    if (isAbove) return gathered.fault(`row ${row}`, 'is above the header');
+    if (isAbove) return collector.fault(`row ${row}`, 'is above the header');
     if (row <= header.row || !isContent(cells, header)) return;
     const fault = overflowIn(cells, header);
-    if (fault !== undefined) return gathered.fault(`row ${row}`, fault);
+    if (fault !== undefined) return collector.fault(`row ${row}`, fault);
     take(`row ${row}`, (place) => [cells[columnOf(place)] ?? []].flat());
   };
 }

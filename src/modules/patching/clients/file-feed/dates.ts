@@ -55,7 +55,7 @@ function toIso(text: string, order: DateOrder | undefined): string | undefined {
   return `${year.padStart(4, '20')}-${twoDigits(month)}-${twoDigits(day)}T${twoDigits(hours)}${minutes}${zone}`;
 }
 
-/** Year, month and day; empty if they cannot be told. */
+/** Year, month and day; empty if they cannot be determined. */
 function partsOf(date: string, order: DateOrder | undefined): (string | undefined)[] {
   const yearFirst = YEAR_FIRST.exec(date);
   if (yearFirst !== null) return yearFirst.slice(1).filter(Boolean);

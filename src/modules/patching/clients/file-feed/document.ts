@@ -1,4 +1,4 @@
-/** Reader for exports in JSON and XML, which it sees as the same kind of tree. */
+/** Reader for JSON and XML exports. Both formats are handled as the same kind of tree. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { formatCount } from '../../../../common/format.ts';
 import { conditionOf, type Row, rowReader } from './apply-layout.ts';

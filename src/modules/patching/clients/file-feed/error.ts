@@ -1,4 +1,4 @@
-/** A patch list could not be read, so nothing is known about its machines. */
+/** The error for a patch list that cannot be read. */
 export class DropError extends Error {
   override readonly name = 'DropError';
   /** True if the file could not be fetched, false if its content is wrong. */

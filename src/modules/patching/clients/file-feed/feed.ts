@@ -49,7 +49,7 @@ type SourceSettings = Omit<FileFeedSettings, 'complete' | 'staleMs' | 'tags'> & 
   readonly tags?: readonly string[] | undefined;
 };
 
-const MOST_WORDS = 1000;
+const MAX_WORDS = 1000;
 /** Without this error, all machines would count as silent. */
 const NO_MACHINES = 'the file lists no hosts, although this feed should also list hosts without findings';
 
@@ -114,7 +114,7 @@ export async function readSource(settings: SourceSettings, signal: AbortSignal):
     signal.throwIfAborted();
     const where = formatPlace(place);
     const retryable = isRetryable(error) || isFileError(error);
-    throw new DropError(`${where}: ${inOneLine(messageOf(error), MOST_WORDS)}`, { retryable, cause: error });
+    throw new DropError(`${where}: ${inOneLine(messageOf(error), MAX_WORDS)}`, { retryable, cause: error });
   }
 }
 
@@ -129,9 +129,9 @@ async function readUrl(
     try {
       const { status, headers, body } = answer;
       if (status !== 200) throw statusError('the server', status, await readExcerpt(answer));
-      const told = await readLines(body, tools);
+      const content = await readLines(body, tools);
       const writtenAt = Date.parse(headers['last-modified'] ?? '');
-      return { ...told, ...(!Number.isNaN(writtenAt) && { writtenAt }) };
+      return { ...content, ...(!Number.isNaN(writtenAt) && { writtenAt }) };
     } finally {
       answer.body.destroy();
     }

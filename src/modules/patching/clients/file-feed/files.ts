@@ -13,8 +13,8 @@ interface FileLines extends FeedLines {
   readonly writtenAt: number;
 }
 
-const MOST_FILES = 100_000;
-const MOST_NAMED = 3;
+const MAX_FILES = 100_000;
+const MAX_NAMED = 3;
 
 export async function readFiles(path: string, tools: LineReader, signal: AbortSignal): Promise<FileLines> {
   return (await stat(path)).isDirectory() ? readFolder(path, tools, signal) : readFile(path, tools, signal);
@@ -24,11 +24,11 @@ async function readFile(path: string, tools: LineReader, signal: AbortSignal): P
   const before = await stat(path);
   const file = { name: basename(path), writtenAt: before.mtime.toISOString() };
   const source = createReadStream(path, { signal });
-  const told = await readLines(source, { ...tools, file }).finally(() => source.destroy());
+  const content = await readLines(source, { ...tools, file }).finally(() => source.destroy());
   const after = await stat(path);
   const isSame = (['ino', 'size', 'mtimeMs'] as const).every((key) => before[key] === after[key]);
   const changed = isSame ? [] : ['the file changed while it was being read'];
-  return { ...told, faults: [...told.faults, ...changed], writtenAt: before.mtimeMs };
+  return { ...content, faults: [...content.faults, ...changed], writtenAt: before.mtimeMs };
 }
 
 /** A file that cannot be read makes the list incomplete. Hidden files are left out, as they may be half written. */
@@ -37,8 +37,8 @@ async function readFolder(folder: string, tools: LineReader, signal: AbortSignal
   const names = entries
     .filter((entry) => !entry.isDirectory() && !entry.name.startsWith('.'))
     .map(({ name }) => name);
-  if (names.length > MOST_FILES)
-    throw new DropError(`the folder has more than ${MOST_FILES} files`, { retryable: false });
+  if (names.length > MAX_FILES)
+    throw new DropError(`the folder has more than ${MAX_FILES} files`, { retryable: false });
   const files: FileLines[] = [];
   const faults: string[] = [];
   for (const name of names.toSorted()) {
@@ -67,9 +67,9 @@ async function readFolder(folder: string, tools: LineReader, signal: AbortSignal
       faults.length === 0
         ? []
         : [
-            `${formatCount(faults.length, 'problem')} in the files of the folder: ${formatList(faults, MOST_NAMED)}`,
+            `${formatCount(faults.length, 'problem')} in the files of the folder: ${formatList(faults, MAX_NAMED)}`,
           ],
-    notes: [...new Set(files.flatMap(({ notes }) => notes))].slice(0, MOST_NAMED),
+    notes: [...new Set(files.flatMap(({ notes }) => notes))].slice(0, MAX_NAMED),
     allCurrent: true,
     ...(files.some(({ countsOnly }) => countsOnly) && { countsOnly: true }),
     ...(files.every(({ endVerified }) => endVerified) && { endVerified: true }),

@@ -1,4 +1,4 @@
-/** Collector for the machines of a patch list, and for what could not be read. */
+/** Collects the hosts of a patch list, and warnings about unreadable lines and values. */
 
 import { formatCount, formatList } from '../../../../common/format.ts';
 import { quoteValue } from '../../../../common/validation-messages.ts';
@@ -42,8 +42,8 @@ export const CUT_OFF =
   'the last line does not end with a newline, so the file may be cut off; if the file is complete, add a newline at the end';
 /** A line that has one but no finding is not proof of a clean machine. */
 export const ANY_CVE = /\bCVE-\d/i;
-const MOST_FAULTS = 3;
-const MOST_IGNORED = 100;
+const MAX_FAULTS = 3;
+const MAX_IGNORED = 100;
 
 /** `format`: the layout of a scanner, or one of the two forms of Nightshift's own format. */
 export function lineCollector({ zone, dateOrder, order }: LineReader, format: Layout | 'CSV' | 'NDJSON') {
@@ -61,11 +61,11 @@ export function lineCollector({ zone, dateOrder, order }: LineReader, format: La
   const readHost = hostReader({
     timeOf: (text) => readDate(text, dateOrder ?? provenOrder(orders) ?? layout.dateOrder),
     tags: order,
-    byBadness: worstFirst(order),
+    bySeverity: worstFirst(order),
   });
 
   function skip(why: string): void {
-    if (skipped.has(why) || skipped.size < MOST_IGNORED) skipped.set(why, (skipped.get(why) ?? 0) + 1);
+    if (skipped.has(why) || skipped.size < MAX_IGNORED) skipped.set(why, (skipped.get(why) ?? 0) + 1);
   }
 
   function read(where: string, record: HostRecord): void {
@@ -86,7 +86,7 @@ export function lineCollector({ zone, dateOrder, order }: LineReader, format: La
     skip,
     /** Records a column or key that is not read. */
     ignore(name: string): void {
-      if (ignored.size < MOST_IGNORED) ignored.add(name);
+      if (ignored.size < MAX_IGNORED) ignored.add(name);
     },
     take(where: string, record: HostRecord): void {
       if (dateOrder === undefined) for (const date of datesIn(record)) orders.add(orderIn(date));
@@ -150,7 +150,7 @@ function omissions(noun: string) {
     examples,
     add: (where: string, why: string): void => {
       count += 1;
-      if (examples.length < MOST_FAULTS) examples.push(`${where}: ${why}`);
+      if (examples.length < MAX_FAULTS) examples.push(`${where}: ${why}`);
     },
     summary: (): string[] =>
       count === 0 ? [] : [`${formatCount(count, noun)} left out: ${examples.join('; ')}`],

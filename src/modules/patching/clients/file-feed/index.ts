@@ -115,5 +115,6 @@ function dropSchema(site: ResolveContext) {
       ...rest,
       ...signInOf({ token, user, password, ca }),
       staleMs,
-    }));
+    }))
+    .describe('Reads a scanner export or a patch list from a file, a folder or a URL');
 }

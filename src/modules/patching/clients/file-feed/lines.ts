@@ -14,7 +14,7 @@ import { readNdjson } from './ndjson.ts';
 /** Size of the pieces that are decoded. The header must be in the first. */
 const BLOCK_BYTES = 64 * 1024;
 /** JSON and workbooks are read into memory as a whole. */
-const MOST_WHOLE_BYTES = 128 * 1024 ** 2;
+const MAX_WHOLE_BYTES = 128 * 1024 ** 2;
 const ZIP = Buffer.from('PK\u0003\u0004');
 
 /** Goes by the content, not by the name of the file. @throws DropError if its format or layout is not known */
@@ -44,7 +44,7 @@ async function readJson(chunks: AsyncIterable<Buffer>, start: string, tools: Lin
     start.includes(`"${path.split('/')[0]}"`),
   );
   if (!isDocument && !mayBeDocument) return readNdjson(chunks, tools);
-  const bytes = await readBytes(chunks, MOST_WHOLE_BYTES);
+  const bytes = await readBytes(chunks, MAX_WHOLE_BYTES);
   let root: unknown;
   try {
     root = JSON.parse(bytes.toString());
@@ -64,7 +64,7 @@ async function readJson(chunks: AsyncIterable<Buffer>, start: string, tools: Lin
 async function readWorkbook(blocks: AsyncIterable<Buffer>, tools: LineReader): Promise<FeedLines> {
   const { sheetsAsCsv } = await import('./workbook.ts');
   const errors: unknown[] = [];
-  const lists = (await sheetsAsCsv(await readBytes(blocks, MOST_WHOLE_BYTES))).flatMap((csv) => {
+  const lists = (await sheetsAsCsv(await readBytes(blocks, MAX_WHOLE_BYTES))).flatMap((csv) => {
     try {
       return [{ csv, header: findHeader(csv.slice(0, BLOCK_BYTES), tools.layouts) }];
     } catch (error) {

@@ -17,8 +17,8 @@ import type { FeedLines } from './gather.ts';
 const MARKER = 'PAKITI INFORMATION FOLLOWS';
 /** The last key about the server itself. */
 const LAST_OF_HEAD = 'email';
-const MOST_BYTES = 1024 * 1024;
-const MOST_FINDINGS = 5000;
+const MAX_BYTES = 1024 * 1024;
+const MAX_FINDINGS = 5000;
 const AT_ONCE = 16;
 
 export interface MachineFiles extends FeedLines {
@@ -40,12 +40,13 @@ export async function readMachineFiles(folder: string, signal: AbortSignal): Pro
   });
   const read = files.flatMap((file) => ('fault' in file ? [] : [file]));
   const faults = files.flatMap((file) => ('fault' in file ? [file.fault] : []));
-  const said = formatList(faults, 3);
+  const faultList = formatList(faults, 3);
   if (read.length === 0)
-    throw new DropError(`no file in the folder can be read: ${said}`, { retryable: true });
+    throw new DropError(`no file in the folder can be read: ${faultList}`, { retryable: true });
   return {
     hosts: read.flatMap(({ host }) => host ?? []),
-    faults: faults.length === 0 ? [] : [`${formatCount(faults.length, 'machine file')} left out: ${said}`],
+    faults:
+      faults.length === 0 ? [] : [`${formatCount(faults.length, 'machine file')} left out: ${faultList}`],
     notes: [],
     layouts: ['machine files'],
     skipped: new Map(),
@@ -69,7 +70,7 @@ async function readMachine(folder: string, name: string): Promise<MachineFile> {
     const file = await open(join(folder, name));
     try {
       const { size, mtimeMs } = await file.stat();
-      if (size > MOST_BYTES) return { fault: `${quoteValue(name)} is larger than ${MOST_BYTES} bytes` };
+      if (size > MAX_BYTES) return { fault: `${quoteValue(name)} is larger than ${MAX_BYTES} bytes` };
       const host = parseMachine(decodeText(await file.readFile()));
       return { writtenAt: mtimeMs, ...(host && { host }) };
     } finally {
@@ -99,22 +100,22 @@ function parseMachine(text: string): ReportedHost | undefined {
   const addresses = head.flatMap(([key, value]) =>
     key === 'ipv4_address' && isIP(value) !== 0 ? [value] : [],
   );
-  const told = pairsOf(lines.slice(marker + 1));
-  const packages = told.filter(([key]) => key === 'package').length;
+  const reportPairs = pairsOf(lines.slice(marker + 1));
+  const packages = reportPairs.filter(([key]) => key === 'package').length;
   return {
     serverId,
     ...(hostname !== undefined && { hostname }),
     ...(projectId !== undefined && { projectId }),
     ...(addresses.length > 0 && { addresses: addresses.slice(0, 64) }),
-    findings: findingsOf(told),
+    findings: findingsOf(reportPairs),
     securityUpdates: packages,
   };
 }
 
 /** The file does not say which CVE belongs to which package, unless there is only one package. */
-function findingsOf(told: readonly (readonly [string, string])[]): Finding[] {
+function findingsOf(reportPairs: readonly (readonly [string, string])[]): Finding[] {
   const values = (key: string) =>
-    told.flatMap(([name, value]) => (name === key ? (bounded(value) ?? []) : []));
+    reportPairs.flatMap(([name, value]) => (name === key ? (bounded(value) ?? []) : []));
   const [name, other] = values('package');
   const [installed] = values('+installed-version');
   const [fixed] = values('+required-version');
@@ -124,7 +125,7 @@ function findingsOf(told: readonly (readonly [string, string])[]): Finding[] {
     ...(fixed !== undefined && { fixed }),
   };
   const ids = values('CVE').map((number) => `CVE-${number.replace(/^CVE-/i, '')}`.slice(0, 128));
-  return [...new Set(ids)].slice(0, MOST_FINDINGS).map((id) => ({ id, tags: [], ...about }));
+  return [...new Set(ids)].slice(0, MAX_FINDINGS).map((id) => ({ id, tags: [], ...about }));
 }
 
 function pairsOf(lines: readonly string[]): (readonly [string, string])[] {

@@ -7,43 +7,46 @@ import { DropError } from './error.ts';
 import { ANY_CVE, CUT_OFF, type FeedLines, type LineReader, lineCollector } from './gather.ts';
 import type { FieldValues, HostRecord } from './read-host.ts';
 
-const MOST_LINE_BYTES = 4 * 1024 * 1024;
+const MAX_LINE_BYTES = 4 * 1024 * 1024;
 /** Lines read before other work gets a turn, such as the renewal of the run's lease. */
 const LINES_AT_ONCE = 500;
 const LINE_FIELDS = [...HOST_FIELDS, 'findings'];
 
 /** @throws DropError if no line can be read */
 export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReader): Promise<FeedLines> {
-  const gathered = lineCollector(tools, 'NDJSON');
+  const collector = lineCollector(tools, 'NDJSON');
   let count = 0;
-  let told: number | undefined;
+  let announcedCount: number | undefined;
   let isWhole = true;
   for await (const { line, number, isEnded } of linesOf(source)) {
     const text = line.trim();
     if (text === '') continue;
     const where = `line ${number}`;
-    if (told !== undefined) gathered.fault(where, 'comes after the host count, which must be the last line');
+    if (announcedCount !== undefined)
+      collector.fault(where, 'comes after the host count, which must be the last line');
     const value = parsed(text);
     isWhole = isEnded || value !== undefined;
     const hosts = countIn(value);
     if (value === undefined)
-      gathered.fault(where, `${quoteValue(text)} is not valid JSON; write one JSON object per line`);
-    else if (hosts !== undefined) told = hosts;
+      collector.fault(where, `${quoteValue(text)} is not valid JSON; write one JSON object per line`);
+    else if (hosts !== undefined) announcedCount = hosts;
     else {
-      const record = recordOf(value, (key) => gathered.ignore(key));
-      if ('fault' in record) gathered.fault(where, record.fault);
-      else gathered.take(where, record);
+      const record = recordOf(value, (key) => collector.ignore(key));
+      if ('fault' in record) collector.fault(where, record.fault);
+      else collector.take(where, record);
     }
     if (hosts === undefined) count += 1;
   }
-  const isShort = told !== undefined && told !== count;
-  const lines = gathered.finish([
-    ...(isWhole || told !== undefined ? [] : [CUT_OFF]),
+  const isShort = announcedCount !== undefined && announcedCount !== count;
+  const lines = collector.finish([
+    ...(isWhole || announcedCount !== undefined ? [] : [CUT_OFF]),
     ...(isShort
-      ? [`the last line announces ${formatCount(told ?? 0, 'host')}, but the file contains ${count}`]
+      ? [
+          `the last line announces ${formatCount(announcedCount ?? 0, 'host')}, but the file contains ${count}`,
+        ]
       : []),
   ]);
-  return { ...lines, ...(told === count && { endVerified: true }) };
+  return { ...lines, ...(announcedCount === count && { endVerified: true }) };
 }
 
 /** Unknown keys are passed to `ignore`, unless they look mistyped or may hold the findings. */
@@ -118,8 +121,8 @@ async function* linesOf(source: AsyncIterable<Buffer>): AsyncGenerator<NumberedL
       if (number % LINES_AT_ONCE === 0) await nextTurn();
     }
     rest = bytes.subarray(from);
-    if (rest.length > MOST_LINE_BYTES)
-      throw new DropError(`line ${number + 1} is longer than ${MOST_LINE_BYTES} bytes`, { retryable: false });
+    if (rest.length > MAX_LINE_BYTES)
+      throw new DropError(`line ${number + 1} is longer than ${MAX_LINE_BYTES} bytes`, { retryable: false });
   }
   if (rest.length > 0) yield { line: rest.toString('utf8'), number: number + 1, isEnded: false };
 }

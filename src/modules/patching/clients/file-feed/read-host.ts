@@ -1,4 +1,4 @@
-/** Reader for one machine in a patch list. An invalid value loses that value, not the machine or its findings. */
+/** Reader for one host in a patch list. An invalid value is skipped, but the host and its findings are kept. */
 import { isIP } from 'node:net';
 import { quoteValue } from '../../../../common/validation-messages.ts';
 import type { Finding, ReportedHost } from '../../feeds/patch-feed.ts';
@@ -17,8 +17,8 @@ import {
 } from './cells.ts';
 import { orderIn } from './dates.ts';
 
-const MOST_ITEMS = 64;
-const MOST_CACHED = 200_000;
+const MAX_ITEMS = 64;
+const MAX_CACHED = 200_000;
 const RESOLVED = /^(?:fixed|resolved|closed|not[ _-]?affected|false[ _-]?positive)$/i;
 const NO_FIX = /^(?:(?:will[ _-]?not|won'?t|no)[ _-]?fix|fix[ _-]?deferred|not[ _-]?fixed|unfixed)$/i;
 /** The names of Java, Go and scoped npm packages. */
@@ -37,7 +37,7 @@ export interface HostRecord {
 interface ValueParsers {
   readonly timeOf: (text: string) => string | undefined;
   readonly tags: readonly string[];
-  readonly byBadness: (a: string, b: string) => number;
+  readonly bySeverity: (a: string, b: string) => number;
 }
 
 interface LostValue {
@@ -81,7 +81,7 @@ function cached<T>(read: (values: FieldValues, lost: LostValue[]) => T): typeof 
     if (entry === undefined) {
       const own: LostValue[] = [];
       entry = { result: read(values, own), lost: own };
-      if (known.size < MOST_CACHED) known.set(key, entry);
+      if (known.size < MAX_CACHED) known.set(key, entry);
     }
     lost.push(...entry.lost);
     return entry.result;
@@ -117,7 +117,7 @@ function readFindings(values: FieldValues, lost: LostValue[], parsers: ValuePars
   const packages = field.list('packages', /[;,\n]/).flatMap((name) => bounded(name) ?? []);
   const name = field.text('package') ?? packages.find(isKernelPackage) ?? packages[0];
   const details = given<Omit<Finding, 'id'>>({
-    tags: [...new Set(tags)].toSorted(parsers.byBadness),
+    tags: [...new Set(tags)].toSorted(parsers.bySeverity),
     score: field.parsed('score', parseScore, 'is not a number from 0 to 10'),
     severity: SEVERITIES.find((severity) => severity === values.severity),
     title: field.text('title'),
@@ -164,7 +164,7 @@ function fieldReader(values: FieldValues, lost: LostValue[], { timeOf }: ValuePa
       (parsed(key, (text) => text.split(separator), 'is not a list') ?? [])
         .map((item) => item.trim())
         .filter((item) => !isBlank(item))
-        .slice(0, MOST_ITEMS),
+        .slice(0, MAX_ITEMS),
   };
 }
 

@@ -9,8 +9,8 @@ import { messageOf } from '../../../../common/errors.ts';
 import { DropError } from './error.ts';
 import { elementsIn, parseXml, textIn, type XmlNode } from './xml.ts';
 
-const MOST_UNPACKED_BYTES = 128 * 1024 ** 2;
-const MOST_COLUMNS = 1000;
+const MAX_UNPACKED_BYTES = 128 * 1024 ** 2;
+const MAX_COLUMNS = 1000;
 /** Rows converted before other work gets a turn, such as the renewal of the run's lease. */
 const ROWS_AT_ONCE = 500;
 const SHEET = /^xl\/worksheets\/[^/]+\.xml$/;
@@ -50,8 +50,8 @@ function unpack(bytes: Buffer): Record<string, Uint8Array> {
       filter({ name, originalSize }) {
         if (name !== STRINGS && !SHEET.test(name)) return false;
         size += originalSize;
-        if (size > MOST_UNPACKED_BYTES)
-          throw new Error(`its uncompressed size is more than ${MOST_UNPACKED_BYTES} bytes`);
+        if (size > MAX_UNPACKED_BYTES)
+          throw new Error(`its uncompressed size is more than ${MAX_UNPACKED_BYTES} bytes`);
         return true;
       },
     });
@@ -70,7 +70,7 @@ function cellsOf(row: XmlNode, strings: readonly string[]): string[] {
     const letters = textIn(cell, '@r').match(/[A-Z]/g) ?? [];
     const column =
       letters.reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0) || cells.length + 1;
-    if (column <= MOST_COLUMNS) cells[column - 1] = valueOf(cell, strings);
+    if (column <= MAX_COLUMNS) cells[column - 1] = valueOf(cell, strings);
   }
   return Array.from(cells, (cell = '') => cell);
 }

@@ -7,9 +7,9 @@ import { DropError } from './error.ts';
 /** `@name` holds an attribute, `#text` the text, and any other key the child elements of that name. */
 export type XmlNode = { [key: string]: string | XmlNode[] | undefined };
 
-const MOST_CHARACTERS = 256 * 1024 ** 2;
-const MOST_ELEMENTS = 5_000_000;
-const MOST_DEPTH = 64;
+const MAX_CHARACTERS = 256 * 1024 ** 2;
+const MAX_ELEMENTS = 5_000_000;
+const MAX_DEPTH = 64;
 
 /** Returns the parent of the root element. Leaves out the elements whose names `wanted` lacks. @throws DropError */
 export async function parseXml(
@@ -22,12 +22,12 @@ export async function parseXml(
   const parser = new Parser(
     {
       onopentag(tag, attributes) {
-        if (open.length > MOST_DEPTH)
-          throw refused(`the XML elements are nested more than ${MOST_DEPTH} levels deep`);
+        if (open.length > MAX_DEPTH)
+          throw refused(`the XML elements are nested more than ${MAX_DEPTH} levels deep`);
         const [parent, name] = [open.at(-1), tag.slice(tag.indexOf(':') + 1)];
         if (parent === undefined || !wanted.has(name)) return void open.push(undefined);
         elements += 1;
-        if (elements > MOST_ELEMENTS) throw refused(`the file has more than ${MOST_ELEMENTS} XML elements`);
+        if (elements > MAX_ELEMENTS) throw refused(`the file has more than ${MAX_ELEMENTS} XML elements`);
         const node: XmlNode = Object.create(null);
         for (const [key, value] of Object.entries(attributes)) node[`@${key}`] = value;
         const siblings = parent[name];
@@ -47,7 +47,7 @@ export async function parseXml(
   for await (const slice of inSlices(chunks)) {
     const text = decoder.write(slice);
     characters += text.length;
-    if (characters > MOST_CHARACTERS) throw refused(`the file has more than ${MOST_CHARACTERS} characters`);
+    if (characters > MAX_CHARACTERS) throw refused(`the file has more than ${MAX_CHARACTERS} characters`);
     parser.write(text);
   }
   if (open.length > 1)

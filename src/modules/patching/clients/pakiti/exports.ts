@@ -35,7 +35,7 @@ const Exceptions = z.array(
 );
 
 /** The enabled tags. Throws if the text is not a valid export. */
-export function readAdvice(xml: string): CveTag[] {
+export function readCveTags(xml: string): CveTag[] {
   return Tags.parse(elementsOf(xml, 'cveTags', 'cveTag'))
     .filter(({ enabled }) => enabled === '1')
     .map(({ cveName, tagName, infoUrl, timestamp }) => {

@@ -7,7 +7,7 @@ import type { PatchFeed, Poll, PollRequest } from '../../feeds/patch-feed.ts';
 import { latestTime } from '../../reports/report-times.ts';
 import { readRows } from '../csv-rows.ts';
 import { futureFault } from '../parse-feed-values.ts';
-import { readAdvice, readExceptions } from './exports.ts';
+import { readCveTags, readExceptions } from './exports.ts';
 import { type Listing, readListing } from './hosts.ts';
 import { emptyResponse, openPakitiApi, type PakitiApi, type PakitiServer, tryOptional } from './http.ts';
 import { pairsOf, readPackages } from './packages.ts';
@@ -38,36 +38,36 @@ export function openPakiti(name: string, settings: PakitiSettings): PatchFeed {
     name,
     async poll(signal, request = { open: new Set() }) {
       const takenAt = (settings.now?.() ?? new Date()).toISOString();
-      const ask = openPakitiApi(settings, signal);
+      const api = openPakitiApi(settings, signal);
       try {
-        return pollOf(await askAll(ask, settings, request), settings, { feed: name, takenAt });
+        return pollOf(await askAll(api, settings, request), settings, { feed: name, takenAt });
       } finally {
-        ask.close();
+        api.close();
       }
     },
   };
 }
 
 async function askAll(
-  ask: PakitiApi,
+  api: PakitiApi,
   { hostGroup, packages: wanted = true }: PakitiSettings,
   request: PollRequest,
 ) {
-  const listing = await askHosts(ask, hostGroup);
+  const listing = await askHosts(api, hostGroup);
   // Read after the list: a response proves that the database was up until the list was complete.
-  const advice = await tryOptional(() => ask.readText('exportCvesTags.php', {}, readAdvice), []);
+  const advice = await tryOptional(() => api.readText('exportCvesTags.php', {}, readCveTags), []);
   const exceptions = await tryOptional(
-    () => ask.readText('exportCvesExceptions.php', {}, readExceptions),
+    () => api.readText('exportCvesExceptions.php', {}, readExceptions),
     [],
   );
   const pairs = pairsOf(listing);
-  const packages = await readPackages(ask, wanted ? pairs : []);
+  const packages = await readPackages(api, wanted ? pairs : []);
   const answers = { listing, pairs, tags: advice.got, exceptions: exceptions.got, packages: packages.got };
   const cut = await tryOptional(
-    () => findCut(listing, request, (cveName) => askHosts(ask, hostGroup, { cveName })),
+    () => findCut(listing, request, (cveName) => askHosts(api, hostGroup, { cveName })),
     [],
   );
-  const withdrawn = await tryOptional(() => findWithdrawn(ask, answers, request), []);
+  const withdrawn = await tryOptional(() => findWithdrawn(api, answers, request), []);
   const unverified = [
     ...cut.faults,
     ...withdrawn.faults,
@@ -121,13 +121,13 @@ function pollOf(
 
 /** The whole list, or that of one CVE. `activity` would leave out silent machines, and `tag` other tags of the same CVE. */
 async function askHosts(
-  ask: PakitiApi,
+  api: PakitiApi,
   hostGroup: string | undefined,
   filter: { cveName?: string } = {},
 ): Promise<Listing> {
   const rows = readListing(hostGroup);
   const query = hostGroup === undefined ? filter : { ...filter, hostGroup };
-  const listing = await ask.read('hosts.php', query, async (answer, called) => {
+  const listing = await api.read('hosts.php', query, async (answer, called) => {
     let isEmpty = true;
     const isWhole = await readRows(answer.body, (cells) => {
       isEmpty = false;

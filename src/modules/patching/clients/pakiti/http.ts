@@ -13,7 +13,7 @@ export interface PakitiServer extends HttpSettings {
   readonly url: string;
 }
 
-const MOST_EXPORT = 64 * 1024 * 1024;
+const MAX_EXPORT = 64 * 1024 * 1024;
 /** Responses that are web pages instead of data. A retry does not help. */
 const WEB_PAGE = new Set(['text/html', 'application/xhtml+xml']);
 
@@ -68,7 +68,7 @@ export function openPakitiApi({ url, ...settings }: PakitiServer, signal: AbortS
     read,
     readText: (script, query, parse) =>
       read(script, query, async (answer, called) => {
-        const text = await readBody(answer, MOST_EXPORT);
+        const text = await readBody(answer, MAX_EXPORT);
         if (text === '') throw emptyResponse(called, answer);
         return parse(text);
       }),
@@ -117,11 +117,11 @@ function noAnswer(called: string, error: unknown, isAnonymous: boolean): HttpErr
 
 /** For optional data: returns `otherwise` and the fault after a `HttpError`. Other errors are thrown. */
 export async function tryOptional<T>(
-  ask: () => Promise<T>,
+  api: () => Promise<T>,
   otherwise: T,
 ): Promise<{ got: T; faults: string[] }> {
   try {
-    return { got: await ask(), faults: [] };
+    return { got: await api(), faults: [] };
   } catch (error) {
     if (!(error instanceof HttpError)) throw error;
     return { got: otherwise, faults: [messageOf(error)] };

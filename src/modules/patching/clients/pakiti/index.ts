@@ -75,5 +75,6 @@ function pakitiSchema(site: ResolveContext) {
       ...signInOf({ user, password, ca }),
       ...(cert && key && { certificate: { cert, key } }),
       ...(staleMs !== undefined && { staleMs }),
-    }));
+    }))
+    .describe('Reads tagged CVEs from a Pakiti 3 server');
 }

@@ -20,19 +20,19 @@ export interface CveOnSystem {
 }
 
 /** Maximum number of lookups, for the most frequent CVEs. Others are reported without a package. */
-const MOST_PACKAGES = 1000;
+const MAX_PACKAGES = 1000;
 export const PACKAGES_AT_ONCE = 4;
 /** Stop after this many failed lookups. */
 const ENOUGH_FAULTS = 3;
 
 /** Failed lookups are returned as faults, and do not fail the poll. */
-export async function readPackages(ask: PakitiApi, pairs: readonly CveOnSystem[]) {
+export async function readPackages(api: PakitiApi, pairs: readonly CveOnSystem[]) {
   const got = new Map<string, Package>();
   const faults: string[] = [];
-  const asked = pairs.slice(0, MOST_PACKAGES);
+  const asked = pairs.slice(0, MAX_PACKAGES);
   await mapWithLimit(asked, PACKAGES_AT_ONCE, async ({ cve, os }) => {
     if (faults.length >= ENOUGH_FAULTS) return;
-    const answer = await tryOptional(() => askPackage(ask, cve, os), undefined);
+    const answer = await tryOptional(() => askPackage(api, cve, os), undefined);
     if (answer.got !== undefined) got.set(pairKey(cve, os), answer.got);
     faults.push(...answer.faults);
   });
@@ -46,8 +46,8 @@ export async function readPackages(ask: PakitiApi, pairs: readonly CveOnSystem[]
 }
 
 /** Undefined if Pakiti has no definition of the CVE for this system. @throws HttpError */
-export function askPackage(ask: PakitiApi, cve: string, os: string): Promise<Package | undefined> {
-  return ask.readText('cve.php', { cve, os }, (csv) => readPackage(csv, cve));
+export function askPackage(api: PakitiApi, cve: string, os: string): Promise<Package | undefined> {
+  return api.readText('cve.php', { cve, os }, (csv) => readPackage(csv, cve));
 }
 
 /** Pairs of CVE and operating system, the most frequent first. */

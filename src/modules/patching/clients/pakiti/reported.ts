@@ -21,7 +21,7 @@ export function hostsOf(
   { timezone, order = USUAL_TAGS, advice, packages }: ListingContext,
 ): ReportedHost[] {
   const timeOf = memoize(timeReader(timezone));
-  const byBadness = worstFirst(order);
+  const bySeverity = worstFirst(order);
   const advised = new Map(advice.map((each) => [`${each.cve} ${each.tag}`, each]));
   const findings = new Map<string, Finding>();
 
@@ -33,7 +33,7 @@ export function hostsOf(
     const tags = tagsAt
       .map((at) => listing.tags[at]!)
       .filter((tag) => tag !== '')
-      .toSorted(byBadness);
+      .toSorted(bySeverity);
     const { since = '', url } = advised.get(`${id} ${tags[0]}`) ?? {};
     const advisedAt = timeOf(since);
     const { name, names, fixed } = packages.get(pairKey(id, os)) ?? {};

@@ -51,14 +51,14 @@ export async function findCut(
 
 /** The open CVEs that Pakiti no longer checks on every machine. @throws HttpError */
 export async function findWithdrawn(
-  ask: PakitiApi,
+  api: PakitiApi,
   { pairs, tags, exceptions }: PakitiAnswers,
   request: PollRequest,
 ): Promise<string[]> {
   const tagged = new Set(tags.map(({ cve }) => cve));
   const unchecked = new Set(exceptions.map(({ cve }) => cve));
   await mapWithLimit(unlistedDefinitions(pairs, request), PACKAGES_AT_ONCE, async ({ id, os }) => {
-    if (tagged.has(id) && (await askPackage(ask, id, os)) === undefined) unchecked.add(id);
+    if (tagged.has(id) && (await askPackage(api, id, os)) === undefined) unchecked.add(id);
   });
   return [...request.open].filter((id) => !tagged.has(id) || unchecked.has(id));
 }

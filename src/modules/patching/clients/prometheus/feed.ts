@@ -5,7 +5,7 @@ import { quoteValue } from '../../../../common/validation-messages.ts';
 import { HttpError } from '../../../../core/http-client/error.ts';
 import { type CallApi, type JsonApiSettings, openJsonApi } from '../../../../core/http-client/json-api.ts';
 import type { PatchFeed, Poll, ReportedHost } from '../../feeds/patch-feed.ts';
-import { type MachineLabels, MOST_UPDATES, machinesOf, type ScrapedMachine, Series } from './machines.ts';
+import { MAX_UPDATES, type MachineLabels, machinesOf, type ScrapedMachine, Series } from './machines.ts';
 
 export interface PrometheusFeedSettings extends JsonApiSettings, MachineLabels {
   /** Selects the machines among the targets: label → regular expression for the whole value. */
@@ -104,7 +104,7 @@ function splitByMetrics(machines: readonly ScrapedMachine[], takenAt: string) {
       lastReport: takenAt,
       findings: [],
       ...(rebootRequired !== undefined && { rebootRequired }),
-      ...(updates.size > 0 && { securityUpdates: Math.min(MOST_UPDATES, Math.max(...updates.values())) }),
+      ...(updates.size > 0 && { securityUpdates: Math.min(MAX_UPDATES, Math.max(...updates.values())) }),
     }),
   );
   return { up: up.length, silent: up.filter((each) => !hasMetrics(each)), hosts };

@@ -55,5 +55,6 @@ function prometheusSchema(site: ResolveContext) {
     .transform(({ token, user, password, ca, ...rest }) => ({
       ...rest,
       ...signInOf({ token, user, password, ca }),
-    }));
+    }))
+    .describe('Reads pending updates and reboots from Prometheus');
 }

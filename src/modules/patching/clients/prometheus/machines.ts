@@ -27,9 +27,9 @@ export const Series = z.object({
 export type Series = z.output<typeof Series>;
 
 /** Higher counts are cut to this value. */
-export const MOST_UPDATES = 100_000;
+export const MAX_UPDATES = 100_000;
 /** Maximum length of an origin. */
-const MOST_ORIGIN = 1000;
+const MAX_ORIGIN = 1000;
 
 /** One machine, which may have several targets. */
 export interface ScrapedMachine {
@@ -62,7 +62,7 @@ export function machinesOf(
       const { updates } = machineOf(each);
       const target = `${metric['job']} ${metric['instance']} ${kind}`;
       const isSecurity = securityOrigins[kind].some((glob) =>
-        matchesWildcard((metric['origin'] ?? '').slice(0, MOST_ORIGIN), glob),
+        matchesWildcard((metric['origin'] ?? '').slice(0, MAX_ORIGIN), glob),
       );
       updates.set(target, (updates.get(target) ?? 0) + (isSecurity ? countOf(value[1]) : 0));
     }
@@ -89,7 +89,7 @@ function identify(metric: Series['metric'], labels: MachineLabels['labels']): Om
 /** Invalid values such as NaN count as 0. */
 function countOf(value: string): number {
   const count = Number(value);
-  return Number.isFinite(count) && count > 0 ? Math.ceil(count) : value === '+Inf' ? MOST_UPDATES : 0;
+  return Number.isFinite(count) && count > 0 ? Math.ceil(count) : value === '+Inf' ? MAX_UPDATES : 0;
 }
 
 /** `172.16.1.5:9100`, `[2001:db8::1]:9100`, or without a port. */

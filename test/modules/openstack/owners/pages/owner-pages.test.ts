@@ -111,10 +111,10 @@ async function serversOnPage(link: string): Promise<string[]> {
   return (await open(link)).text.match(/(?<=name="server" value=")[^"]+/g) ?? [];
 }
 
-describe('a link', () => {
+describe('links in mails to owners', () => {
   const answer = { answer: 'not-mine' };
 
-  it('shows what was sent, and changes nothing when it is only opened', async () => {
+  it('shows what was sent when a link is opened, and changes nothing', async () => {
     const mails = await patchRunOn(0);
     const { text } = await open(linkTo(ALICE, mails, 'verify'));
     const link = linkTo(ALICE, mails);
@@ -129,7 +129,7 @@ describe('a link', () => {
     expect(api.testBed.logged.join()).not.toContain(link);
   });
 
-  it('has no effect if it is forged, foreign, for another purpose or expired', async () => {
+  it('rejects a link that is forged, signed with another key, meant for another purpose or expired', async () => {
     const mails = await patchRunOn(0);
     const link = linkTo(ALICE, mails);
     const token = link.split('/').at(-1)!;
@@ -168,7 +168,7 @@ describe('a link', () => {
     expect(new Set([...kept.values()].map(({ at }) => at))).toEqual(new Set([timeOn(30).toISOString()]));
   });
 
-  it('answers once for each server, also under concurrent requests, and closes older links', async () => {
+  it('accepts one reply per server, even with concurrent requests, and invalidates older links', async () => {
     Object.assign(cloud.servers.get('db')!, { userId: 'alice' });
     const older = linkTo(ALICE, await patchRunOn(0));
     const link = linkTo(ALICE, await patchRunOn(1));
@@ -186,13 +186,13 @@ describe('a link', () => {
     expect((await replies()).map((one) => one.answer).toSorted()).toEqual(['fixed', 'not-mine']);
   });
 
-  it('works with the punctuation that mail programs take from the sentence around it', async () => {
+  it('accepts a link with trailing punctuation that a mail client has included', async () => {
     const link = linkTo(ALICE, await patchRunOn(0));
 
     for (const end of ['.', ').']) expect(await open(`${link}${end}`)).toMatchObject({ status: 200 });
   });
 
-  it('gives one answer for many servers, which operators decide at once', async () => {
+  it('groups one reply about many servers, so that operators need only one decision', async () => {
     const names = Array.from({ length: 12 }, (_, n) => `node-${12 - n}`);
     for (const server of servers(...names)) cloud.servers.set(server.id, server);
     feed = names.map((name) => report(name, 0));
@@ -211,7 +211,7 @@ describe('a link', () => {
     expect(textTo(ALICE, await patchRunOn(2)).match(/We agree/g)).toHaveLength(1);
   });
 
-  it('has no effect from a test copy, a former owner or an erased person', async () => {
+  it('ignores replies from a test copy, a former owner or an erased person', async () => {
     expect(await submit(linkTo(LEAD, await patchRunOn(0, { to: LEAD })), answer)).toMatchObject({
       status: 409,
     });
@@ -224,7 +224,7 @@ describe('a link', () => {
     expect(textTo(BOB, await patchRunOn(2))).toContain('ID web');
   });
 
-  it('explains invalid input, and keeps what was typed', async () => {
+  it('explains invalid input in the reply form, and keeps what the owner typed', async () => {
     const link = linkTo(ALICE, await patchRunOn(0));
     for (const [fields, fault] of [
       [{ answer: 'maybe' }, 'Choose one of the answers'],
@@ -250,7 +250,7 @@ describe('the reply to a patch notice', () => {
     day = 0.1;
   });
 
-  it('"fixed" pauses reminders until a newer report contradicts it, or for a week', async () => {
+  it('pauses reminders after a "fixed" reply for a week, or until a newer report still shows the finding', async () => {
     for (const owner of [ALICE, BOB]) await submit(linkTo(owner, first), { answer: 'fixed' });
     expect(textTo(ALICE, await patchRunOn(1))).toBe('');
     feed[0] = report('web', 1.5);
@@ -261,7 +261,7 @@ describe('the reply to a patch notice', () => {
     expect(textTo(BOB, await patchRunOn(8))).toContain('could not confirm');
   });
 
-  it('"more time" moves the deadline only if an operator accepts, and everybody is told once', async () => {
+  it('moves the deadline after a "more time" reply only if an operator accepts, and notifies everyone once', async () => {
     for (const owner of [ALICE, BOB])
       await submit(linkTo(owner, first), { answer: 'more-time', until: dateOn(20) });
     const waiting = await patchRunOn(1);
@@ -287,7 +287,7 @@ describe('the reply to a patch notice', () => {
     expect(textTo(ALICE, await patchRunOn(21))).toContain('CVE-1');
   });
 
-  it('"you may stop it" ends reminders, but hides nothing from operators and covers no new finding', async () => {
+  it('ends reminders after a "you may stop it" reply, but still escalates to operators and reports new findings', async () => {
     await submit(linkTo(ALICE, first), { answer: 'may-stop', from: `${dateOn(3)}T18:00` });
     const overdue = await patchRunOn(12);
     feed[0] = report('web', 13, ['CVE-1', 'CVE-2']);
@@ -303,7 +303,7 @@ describe('the reply to a patch notice', () => {
     expect(textTo(ALICE, await patchRunOn(14))).toContain('CVE-1');
   });
 
-  it('"not my server" passes it to the contact of the project, and then to operators', async () => {
+  it('notifies the project contact after a "not my server" reply, and then operators', async () => {
     await submit(linkTo(ALICE, first), { answer: 'not-mine' });
     const second = await patchRunOn(1);
     await submit(linkTo(LEAD, second), { answer: 'not-mine' });
@@ -337,7 +337,7 @@ describe('the reply to a request to stop a server', () => {
     first = [...(await work(parent)), ...(await work(run))];
   });
 
-  it('lets the reboot begin at the chosen time, without a reminder; "not my server" asks the contact', async () => {
+  it('starts the reboot at the time that the owner chose, and asks the project contact after "not my server"', async () => {
     const agree = (link: string, n: number) =>
       submit(link, { answer: 'may-stop', from: `${dateOn(n)}T12:00` });
     expect((await agree(linkTo(BOB, first), 15)).text).toContain('We can wait for db only until');
@@ -357,7 +357,7 @@ describe('the reply to a request to stop a server', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('does not count once the server has another owner', async () => {
+  it('ignores consent to stop a server after the server gets a new owner', async () => {
     Object.assign(cloud.servers.get('web')!, { userId: 'bob' });
     for (const owner of [ALICE, BOB])
       await submit(linkTo(owner, first), { answer: 'may-stop', from: `${dateOn(1)}T12:00` });
@@ -368,7 +368,7 @@ describe('the reply to a request to stop a server', () => {
     expect(cloud.calls).toEqual(['cordon hv1']);
   });
 
-  it('"it must keep running" ends the wait and its links, and nobody is asked before that date', async () => {
+  it('stops waiting after an "it must keep running" reply, and does not ask again before the given date', async () => {
     await submit(linkTo(BOB, first), { answer: 'more-time', until: dateOn(40) });
     await end();
 

@@ -46,7 +46,7 @@ async function hostOf(head: string, row: string) {
 }
 
 describe('a CSV file', () => {
-  it('may have all fields of a machine and a finding', async () => {
+  it('reads every host and finding field from a CSV file', async () => {
     const head =
       'host,server_id,Project-ID,addresses,os,last_report,reboot_required,security_updates,id,tags,score,package,installed,fixed,needs_reboot,advised_at,url';
     const row =
@@ -77,7 +77,7 @@ describe('a CSV file', () => {
     });
   });
 
-  it('has a row for each finding, and one without a finding for a clean machine', async () => {
+  it('reads one CSV row per finding, and a row without an ID as a host without findings', async () => {
     const { hosts } = await poll('host,id\na,CVE-1\na,CVE-2\nb,\nA,CVE-1\n');
 
     expect(hosts).toEqual([
@@ -92,15 +92,15 @@ describe('a CSV file', () => {
     ]);
   });
 
-  it('with only a header lists no machines', async () => {
+  it('reads a CSV file that has only a header as an empty list', async () => {
     expect(await poll('host,id\n')).toMatchObject({ complete: true, listsClean: false, hosts: [] });
   });
 
-  it('may have a byte order mark and CRLF line ends', async () => {
+  it('accepts a CSV file with a byte order mark and CRLF line endings', async () => {
     expect((await poll('\uFEFFhost,id\r\na,CVE-1\r\n')).hosts).toMatchObject([{ hostname: 'a' }]);
   });
 
-  it('may have the separators and decimal commas of other locales', async () => {
+  it('accepts the CSV separators and decimal commas of other locales', async () => {
     const rows = [
       ['host', 'addresses', 'last_report', 'id', 'tags', 'score', 'advised_at'],
       ['a', '192.0.2.1;192.0.2.2', '2024-11-27 06:00', 'CVE-1', 'High;Low', '7.5', '2024-11-20'],
@@ -143,13 +143,13 @@ describe('a CSV file', () => {
 
   it.each([
     { what: 'javascript', url: 'javascript:alert(1)' },
-    { what: 'no URL', url: 'see the wiki' },
-    { what: 'endless', url: `https://x.example/${'a'.repeat(3000)}` },
-  ])('whose link is $what has none', async ({ url }) => {
+    { what: 'not a URL', url: 'see the wiki' },
+    { what: 'too large', url: `https://x.example/${'a'.repeat(3000)}` },
+  ])('drops the link of a finding if it is $what', async ({ url }) => {
     expect((await hostOf('host,id,url', `a,CVE-1,${url}`))?.findings).toEqual([{ id: 'CVE-1', tags: [] }]);
   });
 
-  it('whose names are too long has them cut', async () => {
+  it('truncates overlong names in a CSV file', async () => {
     const long = 'x'.repeat(9000);
     const host = await hostOf('host,id,tags,package,score', `${long},${long},${long},${long},7`);
     const [finding] = host?.findings ?? [];
@@ -159,7 +159,7 @@ describe('a CSV file', () => {
     ).toEqual([255, 128, 64, 255]);
   });
 
-  it('loses only invalid cells and rows without a machine, and names them', async () => {
+  it('skips only invalid cells and rows without a host, and reports them', async () => {
     const { complete, hosts, warnings } = await poll(
       'host,id,score,last_report\na,CVE-1,11,\nb,CVE-2,7,\n,CVE-3,,\nd,CVE-4,,yesterday\ne,CVE-5,x,\n',
     );
@@ -181,10 +181,10 @@ describe('a CSV file', () => {
       text: 'host,id\na,CVE-1\nb',
       words: 'row 3: has 1 cell, but the header has 2,the last line',
     },
-    { what: 'with a comma too many', text: 'host,id\na,CVE-1\nb,CVE-2,CVE-3\n', words: 'row 3: has 3 cells' },
+    { what: 'with an extra comma', text: 'host,id\na,CVE-1\nb,CVE-2,CVE-3\n', words: 'row 3: has 3 cells' },
     { what: 'cut off at the end of a row', text: 'host,id\na,CVE-1\nb,CVE-2', words: 'may be cut off' },
     { what: 'with an unclosed quote', text: 'host,id\na,CVE-1\n"b,CVE-2\n', words: 'after row 2' },
-  ])('$what is not complete', async ({ text, words }) => {
+  ])('marks a CSV file $what as incomplete', async ({ text, words }) => {
     const { complete, hosts, warnings } = await poll(text);
 
     expect({ complete, first: hosts[0]?.hostname }).toEqual({ complete: false, first: 'a' });
@@ -198,7 +198,7 @@ describe('a CSV file', () => {
       words: 'column "hots": unknown column, did you mean `host`?',
     },
     {
-      what: 'that names no machine',
+      what: 'that identifies no host',
       text: 'id,tags\nCVE-1,High\n',
       words: 'a column named host, serverId or addresses is required',
     },
@@ -208,12 +208,12 @@ describe('a CSV file', () => {
       words: 'the header matches no known scanner',
     },
     {
-      what: 'of which no row can be read',
+      what: 'without any readable rows',
       text: 'host,score,id\n,7,CVE-1\n',
       words: 'no line of the file can be read: row 2',
     },
     { what: 'that is empty', text: '', words: 'the file is empty' },
-  ])('$what is refused whole', async ({ text, words }) => {
+  ])('rejects a CSV file $what', async ({ text, words }) => {
     await expect(poll(text)).rejects.toMatchObject({
       name: 'DropError',
       message: expect.stringMatching(`^${dir}/list: `),
@@ -222,7 +222,7 @@ describe('a CSV file', () => {
   });
 });
 
-describe('a list as people save it', () => {
+describe('a patch list saved from a spreadsheet', () => {
   const CLEAN = `host,addresses,lastReport,rebootRequired,id,tags,score
 büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1001,High,
 büro,192.0.2.7,2024-12-03 06:00,yes,CVE-2024-1002,High,
@@ -263,7 +263,7 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     ['words around a CVE', CLEAN.replace('CVE-2024-1001', 'openssl 3.0.11 (CVE 2024-1001)')],
     ['a full stop after a CVE', CLEAN.replace('CVE-2024-1001', '$&.')],
     ['times a second apart', CLEAN.replace('06:00', '05:59:59')],
-    ['German flags', CLEAN.replaceAll('yes', 'WAHR').replace('no', 'nein')],
+    ['German words for yes and no', CLEAN.replaceAll('yes', 'WAHR').replace('no', 'nein')],
     ['a separator after an address', CLEAN.replace('.7,', '.7; ,')],
     ['British dates', dated('03/12/2024 6:00', '27/11/2024')],
     ['American dates', dated('12/3/24 6:00 AM', '11/27/24 12:00 AM')],
@@ -271,7 +271,7 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
     ['month names', dated('3-Dec-24 06:00', '"November 27, 2024"')],
     ['Excel’s serial dates', dated('45629.25', '45623')],
     ['nulls and other types in NDJSON', ndjson.map((line) => JSON.stringify(line)).join('\n')],
-  ])('gives the same result with %s', async (_, text) => {
+  ])('reads the same findings from a file with %s', async (_, text) => {
     const clean = await poll(CLEAN);
     const { hosts, complete } = await poll(text);
 
@@ -290,23 +290,23 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
       'has a quote that is not closed',
       CLEAN.replace('High,', 'High,"7').replace('1002,High,', '1002,High,"7"'),
     ],
-  ])('is incomplete, and says: %s', async (why, text) => {
+  ])('marks a damaged spreadsheet export as incomplete, with the warning: %s', async (why, text) => {
     const { complete, warnings } = await poll(text);
 
     expect([complete, warnings.join()]).toEqual([false, expect.stringContaining(why)]);
   });
 
-  it('has ambiguous dates read in the configured order', async () => {
+  it('reads ambiguous dates according to `dateOrder`', async () => {
     const { hosts } = await poll(dated('03/12/2024 06:00', ''), { dateOrder: 'monthFirst' });
 
     expect(hosts[0]?.lastReport).toBe('2024-03-12T05:00:00.000Z');
   });
 
-  it('keeps machines of the same name apart by their addresses', async () => {
+  it('distinguishes hosts with the same name by their IP addresses', async () => {
     expect((await poll(CLEAN.replace('db', 'büro'))).hosts).toHaveLength(2);
   });
 
-  it('keeps its characters across the blocks of a long file', async () => {
+  it('decodes multi-byte characters correctly across the blocks of a long file', async () => {
     const name = '€'.repeat(200);
 
     expect((await poll(`host,id\n${`${name},CVE-1\n`.repeat(400)}`)).hosts).toMatchObject([
@@ -318,7 +318,7 @@ db,192.0.2.8,2024-11-27 00:00,no,,,
 describe('an NDJSON file', () => {
   const line = (host: string, more: object = {}) => `${JSON.stringify({ host, ...more })}\n`;
 
-  it('has a line for each machine', async () => {
+  it('reads one host from each line of an NDJSON file', async () => {
     const text = `\uFEFF${line('a', { findings: [{ id: 'CVE-1', tags: ['Low', 'mine', 'High', 'High'] }] })}\n${line('b')}`;
 
     expect(await poll(text)).toMatchObject({
@@ -330,7 +330,7 @@ describe('an NDJSON file', () => {
     });
   });
 
-  it('has the site’s order of tags', async () => {
+  it('sorts the tags of a finding in the configured order', async () => {
     const { hosts } = await poll(line('a', { findings: [{ id: 'C', tags: ['High', 'mine'] }] }), {
       tags: ['mine'],
     });
@@ -338,7 +338,7 @@ describe('an NDJSON file', () => {
     expect(hosts[0]?.findings[0]?.tags).toEqual(['mine', 'High']);
   });
 
-  it('with several lines about a machine uses its newest report, and merges lines of the same time', async () => {
+  it('uses the newest NDJSON report for a host, and merges lines with the same time', async () => {
     const at = (hour: string) => `2024-11-27T${hour}:00:00Z`;
     const { hosts } = await poll(
       [
@@ -368,7 +368,7 @@ describe('an NDJSON file', () => {
     ]);
   });
 
-  it('whose last line gives a higher number of machines is incomplete', async () => {
+  it('marks an NDJSON file as incomplete if it has fewer hosts than its last line announces', async () => {
     for (const end of ['\n', ''])
       expect(await poll(`${line('a')}{"hosts":1}${end}`)).toMatchObject({ complete: true });
 
@@ -378,7 +378,7 @@ describe('an NDJSON file', () => {
     expect(warnings).toEqual(['the last line announces 2 hosts, but the file contains 1']);
   });
 
-  it('without machines has 0 as their number', async () => {
+  it('accepts an NDJSON file that announces zero hosts', async () => {
     expect(await poll('{"hosts":0}\n')).toMatchObject({ complete: true, hosts: [] });
   });
 
@@ -392,17 +392,20 @@ describe('an NDJSON file', () => {
       bad: '{"host":"b","vulnerabilities":["CVE-1"]}',
       words: 'key "vulnerabilities": may contain findings',
     },
-  ])('with a line that is $what tells the others, and is not complete', async ({ bad, words }) => {
-    const { complete, hosts, warnings } = await poll(`${line('a')}${bad}\n${line('c')}`);
+  ])(
+    'skips a bad NDJSON line ($what), keeps the other lines, and marks the poll as incomplete',
+    async ({ bad, words }) => {
+      const { complete, hosts, warnings } = await poll(`${line('a')}${bad}\n${line('c')}`);
 
-    expect({ complete, names: hosts.map(({ hostname }) => hostname) }).toEqual({
-      complete: false,
-      names: ['a', 'c'],
-    });
-    expect(warnings.join()).toContain(words);
-  });
+      expect({ complete, names: hosts.map(({ hostname }) => hostname) }).toEqual({
+        complete: false,
+        names: ['a', 'c'],
+      });
+      expect(warnings.join()).toContain(words);
+    },
+  );
 
-  it('loses only the value where Python has written NaN', async () => {
+  it('drops only the affected value if Python wrote NaN in an NDJSON line', async () => {
     const { hosts, complete } = await poll(
       '{"host":"NaN \\" NaN","findings":[{"id":"CVE-2024-1001","score":NaN}]}\n{"hosts":"1"}\n',
     );
@@ -413,11 +416,11 @@ describe('an NDJSON file', () => {
     });
   });
 
-  it('that is a JSON array is refused with the right format', async () => {
+  it('rejects a JSON array of hosts, and explains how to convert it to NDJSON', async () => {
     await expect(poll('[\n {"host":"a"}\n]\n')).rejects.toThrow("jq -c '.[]' converts");
   });
 
-  it('with an endless line is refused', async () => {
+  it('rejects an NDJSON file with an oversized line', async () => {
     const endless = Buffer.concat([Buffer.from('{"host":"'), Buffer.alloc(5 * 1024 * 1024, 'a')]);
 
     await expect(poll(endless)).rejects.toMatchObject({
@@ -426,17 +429,17 @@ describe('an NDJSON file', () => {
     });
   });
 
-  it('keeps names such as __proto__ as they are', async () => {
+  it('treats host names such as __proto__ as ordinary text', async () => {
     const { hosts } = await poll('{"host":"__proto__"}\n{"host":"constructor"}\n');
 
     expect(hosts.map(({ hostname }) => hostname)).toEqual(['__proto__', 'constructor']);
   });
 });
 
-describe('a file', () => {
+describe('a feed that reads a file', () => {
   const LINE = '{"host":"a"}\n';
 
-  it('that was not written again gives the same poll', async () => {
+  it('returns the same poll for an unchanged file', async () => {
     const file = join(dir, 'list');
     writeFileSync(file, LINE);
     const yesterday = new Date(Date.now() - DAY_MS);
@@ -449,7 +452,7 @@ describe('a file', () => {
     expect(polls[0]?.complete).toBe(true);
   });
 
-  it('that is too old is an error', async () => {
+  it('fails if the file is older than `staleAfter`', async () => {
     const file = join(dir, 'list');
     writeFileSync(file, LINE);
     const then = new Date('2024-11-27T06:00:00Z');
@@ -460,15 +463,15 @@ describe('a file', () => {
     );
   });
 
-  it('with only new findings resolves nothing', async () => {
+  it('closes no findings if the file lists only new findings', async () => {
     expect(await poll(LINE, { complete: false })).toMatchObject({ complete: false, warnings: [] });
   });
 
-  it('that should include clean machines, but is empty, is an error', async () => {
+  it('fails on an empty list if the feed should also list hosts without findings', async () => {
     await expect(poll('host,id\n', { listsClean: true })).rejects.toThrow('the file lists no hosts');
   });
 
-  it('that is missing is a retryable error', async () => {
+  it('throws a retryable error if the file is missing', async () => {
     const feed = openFileFeed('scans', { ...SETTINGS, place: { file: join(dir, 'none') } });
 
     await expect(feed.poll(never)).rejects.toMatchObject({
@@ -479,7 +482,7 @@ describe('a file', () => {
   });
 });
 
-describe('a list behind a URL', () => {
+describe('a feed that reads a URL', () => {
   async function listen(answer: RequestListener): Promise<string> {
     const server = createServer(answer);
     servers.push(server);
@@ -488,7 +491,7 @@ describe('a list behind a URL', () => {
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}/t0ken`;
   }
 
-  it('has the time of its last modification, and may need a login', async () => {
+  it('logs in to download a list, and uses Last-Modified as the time of the poll', async () => {
     let seen: string | undefined;
     const modified = new Date(Math.floor(Date.now() / 1000) * 1000 - DAY_MS);
     const url = await listen((request, response) => {
@@ -496,9 +499,9 @@ describe('a list behind a URL', () => {
       response.setHeader('last-modified', modified.toUTCString()).end('{"host":"a"}\n');
     });
 
-    const told = await openFileFeed('scans', { ...SETTINGS, place: { url }, token: 's3cret' }).poll(never);
+    const content = await openFileFeed('scans', { ...SETTINGS, place: { url }, token: 's3cret' }).poll(never);
 
-    expect({ seen, takenAt: told.takenAt }).toEqual({
+    expect({ seen, takenAt: content.takenAt }).toEqual({
       seen: 'Bearer s3cret',
       takenAt: modified.toISOString(),
     });
@@ -507,7 +510,7 @@ describe('a list behind a URL', () => {
   it.each([
     { status: 404, retryable: false, words: 'the server returned 404: no such list' },
     { status: 503, retryable: true, words: 'the server returned 503' },
-  ])('that is answered $status is an error without its path, which may hold a token', async (row) => {
+  ])('reports HTTP status $status without the URL path, which may contain a token', async (row) => {
     const url = await listen((_, response) => response.writeHead(row.status).end('no such list'));
     const polling = openFileFeed('scans', { ...SETTINGS, place: { url } }).poll(never);
 
@@ -518,7 +521,7 @@ describe('a list behind a URL', () => {
     await expect(polling).rejects.toMatchObject({ message: expect.not.stringContaining('t0ken') });
   });
 
-  it('that breaks off is a retryable error', async () => {
+  it('throws a retryable error if the download is interrupted', async () => {
     const url = await listen((_, response) => {
       response.write('{"host":"a"}\n', () => response.destroy());
     });
@@ -556,10 +559,10 @@ describe('a folder of machine files', () => {
     return openFileFeed('rundeck', { ...SETTINGS, place: { machineFiles: folder } }).poll(never);
   }
 
-  it('lists the CVEs and outdated packages of each reporting machine', async () => {
-    const told = [MARKER, 'kernel:3.10.0', ...OPENSSH, ...KERNEL, 'CVE:2017-15906', 'CVE:2018-14634'];
+  it('reads the CVEs and outdated packages of each reporting host from machine files', async () => {
+    const content = [MARKER, 'kernel:3.10.0', ...OPENSSH, ...KERNEL, 'CVE:2017-15906', 'CVE:2018-14634'];
     const { takenAt, hosts, ...rest } = await pollFiles({
-      '91cdc0ee.txt': [...HEAD, ...told],
+      '91cdc0ee.txt': [...HEAD, ...content],
       'notes.md': '',
     });
 
@@ -586,7 +589,7 @@ describe('a folder of machine files', () => {
     expect(Date.parse(takenAt)).toBeLessThanOrEqual(Date.now());
   });
 
-  it('names the package of a CVE if there is only one', async () => {
+  it('assigns a package to a CVE if the machine file lists only one package', async () => {
     const { hosts } = await pollFiles({
       'a.txt': [...HEAD, MARKER, 'kernel:3', ...OPENSSH, 'CVE:2017-15906'],
     });
@@ -602,7 +605,7 @@ describe('a folder of machine files', () => {
     ]);
   });
 
-  it('does not list a machine that Pakiti does not know: it is silent, not clean', async () => {
+  it('treats a host without Pakiti data as not reporting rather than as patched', async () => {
     const other = HEAD.map((line) => line.replace('91cdc0ee', 'well'));
     const { hosts } = await pollFiles({ 'a.txt': HEAD, 'b.txt': [...other, MARKER, 'kernel:6'] });
 
@@ -616,14 +619,14 @@ describe('a folder of machine files', () => {
       text: 'id:x\nmachine_name:b\n',
       words: 'the line "email:" is missing',
     },
-    { what: 'of no machine', text: 'hello\n', words: 'the line "id:" is missing' },
+    { what: 'missing its server ID', text: 'hello\n', words: 'the line "id:" is missing' },
     {
       what: 'garbled',
       text: `${HEAD.join('\n')}\nPAKITI INFO\nCVE:2017-15906\n`,
       words: 'has a report, but the line',
     },
-    { what: 'endless', text: 'id:x\n'.repeat(300_000), words: 'is larger than' },
-  ])('with a file that is $what is not complete', async ({ text, words }) => {
+    { what: 'too large', text: 'id:x\n'.repeat(300_000), words: 'is larger than' },
+  ])('marks the poll as incomplete if a machine file is $what', async ({ text, words }) => {
     const { complete, warnings, hosts } = await pollFiles({ 'a.txt': [...HEAD, MARKER], 'b.txt': text });
 
     expect({ complete, hosts: hosts.length }).toEqual({ complete: false, hosts: 1 });
@@ -631,14 +634,14 @@ describe('a folder of machine files', () => {
   });
 
   it.each([
-    { what: 'holds no file', files: {}, words: 'the folder contains no machine files' },
+    { what: 'is empty', files: {}, words: 'the folder contains no machine files' },
     {
-      what: 'holds no file that can be read',
+      what: 'has no readable files',
       files: { 'a.txt': 'x' },
       words: 'no file in the folder can be read',
     },
     { what: 'has no reporting machine', files: { 'a.txt': HEAD }, words: 'the file lists no hosts' },
-  ])('that $what is broken', async ({ files, words }) => {
+  ])('fails if the folder of machine files $what', async ({ files, words }) => {
     await expect(pollFiles(files as Record<string, string>)).rejects.toMatchObject({
       name: 'DropError',
       message: expect.stringContaining(words),

@@ -90,7 +90,7 @@ const EXPECTED = Object.entries({
   'grype.json': ['web-1: CVE-2026-1001 critical other, CVE-2026-1002 low no-fix'],
 });
 
-describe('the export of a scanner', () => {
+describe('scanner exports', () => {
   it.each([
     ['Remote package installed : openssh-client_1:9.2p1-2\nShould be : openssh-client_1:9.2p1-2+deb12u3', ''],
     [
@@ -98,17 +98,20 @@ describe('the export of a scanner', () => {
       '',
     ],
     ['Path : /opt/ssh\nInstalled version : 9.2\nFixed version : 9.8', ' other'],
-  ])('tells a system package by the Nessus output %j', async (output, mark) => {
-    const rows = [
-      ['Plugin ID', 'CVE', 'Risk', 'Host', 'Name', 'Plugin Output'],
-      ['300003', 'CVE-2024-6387', 'High', 'web-1', 'OpenSSH', output],
-    ];
+  ])(
+    'decides from the Nessus output %j whether an operating system package is affected',
+    async (output, mark) => {
+      const rows = [
+        ['Plugin ID', 'CVE', 'Risk', 'Host', 'Name', 'Plugin Output'],
+        ['300003', 'CVE-2024-6387', 'High', 'web-1', 'OpenSSH', output],
+      ];
 
-    expect(summary(await poll(stringify(rows)))).toEqual([`web-1: CVE-2024-6387 high${mark}`]);
-  });
+      expect(summary(await poll(stringify(rows)))).toEqual([`web-1: CVE-2024-6387 high${mark}`]);
+    },
+  );
 
   it.each(EXPECTED)(
-    '%s is read with its own ratings, also after it was saved again',
+    'reads the ratings in %s, even after the file has been saved again by another program',
     async (name, expected) => {
       const text = sample(name);
       const rows = name.endsWith('.csv') ? parse(text, { relax_column_count: true }) : undefined;
@@ -128,21 +131,21 @@ describe('the export of a scanner', () => {
   );
 
   it.each(['"105,053"', '105053.00', '1.05053E+05'])(
-    'has a failed login if its id is formatted as %s',
+    'detects a failed scanner login if the check ID is formatted as %s',
     async (id) => {
       expect(summary(await poll(sample('qualys.csv').replace('105053', id)))).toContain('db-1: no login');
     },
   );
 
-  it('has dates in the order that its scanner writes', async () => {
+  it('reads ambiguous dates in the order that the scanner uses', async () => {
     expect((await poll(sample('qualys.csv'))).hosts[0]?.lastReport).toBe('2026-11-03T06:00:00.000Z');
   });
 
-  it('has no failed scans if its scanner is not meant to log in', async () => {
+  it('does not report failed scans if `scanLogsIn` is false', async () => {
     expect(summary(await poll(sample('nessus.csv'), { scanLogsIn: false }))).toContain('192.0.2.2: ');
   });
 
-  it('names ratings that are not understood', async () => {
+  it('warns about severity ratings that are not recognized', async () => {
     const read = await poll(sample('katello.csv').replace('Important', 'Wichtig'));
 
     expect(read.warnings).toEqual([expect.stringContaining('their severity is unknown: "Wichtig"')]);
@@ -157,7 +160,7 @@ describe('the export of a scanner', () => {
     ['may be cut off', sample('greenbone.csv').slice(0, -60)],
     ['Invalid Closing Quote', sample('tenable-sc.csv').replace('03:00:00 UTC"', '03:00:00 UTC')],
     ['has no value in nessus-{Plugin}', sample('tenable-sc.csv').replace('300002', '')],
-  ])('is incomplete, and says: %s', async (why, text) => {
+  ])('marks a partial scanner export as incomplete, with the warning: %s', async (why, text) => {
     expect(await poll(text)).toMatchObject({
       complete: false,
       warnings: expect.arrayContaining([expect.stringContaining(why)]),
@@ -176,11 +179,11 @@ describe('the export of a scanner', () => {
     ['nested more than 64 levels deep', '<a>'.repeat(100)],
     ['not an .xlsx workbook', zipSync({ 'report.csv': strToU8('host,id\n') })],
     ['the workbook cannot be opened', workbook([['host']]).slice(0, 200)],
-  ])('is refused, because %s', async (why, content) => {
+  ])('rejects an unreadable scanner export with the message: %s', async (why, content) => {
     await expect(poll(content)).rejects.toThrow(why);
   });
 
-  it('is read in the layout that the site describes', async () => {
+  it('reads a scanner export with a custom layout', async () => {
     const layout = LayoutSchema.parse({
       has: ['Asset', 'Level'],
       host: 'Asset',
@@ -195,7 +198,7 @@ describe('the export of a scanner', () => {
     expect(summary(read)).toEqual(['web-1: acme-7 critical other', 'db-1: ']);
   });
 
-  it('may be a folder with a file for each machine, which is incomplete if one cannot be read', async () => {
+  it('reads a folder with one file per host, and marks the poll as incomplete if a file is unreadable', async () => {
     writeFileSync(join(dir, 'db-1.example.org.json'), '{"matches": []}');
     writeFileSync(join(dir, 'web-1.json'), sample('wazuh-agent.json'));
     const whole = await pollAt(dir);
@@ -209,21 +212,37 @@ describe('the export of a scanner', () => {
   });
 });
 
-describe('rows in the own format', () => {
+describe('rows in Nightshift’s own format', () => {
   it.each([
-    ['the worst row wins', 'CVE-1,Medium,5.3,a,,,\nweb,CVE-1,Critical,,b,,,', 'CVE-1 critical'],
     [
-      'a rating that is not understood beats a low one',
+      'uses the most severe rating of several rows about one finding',
+      'CVE-1,Medium,5.3,a,,,\nweb,CVE-1,Critical,,b,,,',
+      'CVE-1 critical',
+    ],
+    [
+      'prefers an unrecognized rating over a low rating',
       'CVE-1,Low,,a,,,\nweb,CVE-1,P1,,b,,,',
       'CVE-1 unknown',
     ],
-    ['a fix for one package is a fix', 'CVE-1,High,,a,,,will_not_fix\nweb,CVE-1,Low,,b,,,', 'CVE-1 high'],
-    ['case does not make a second finding', 'RHSA-1,Important,,a,,,\nweb,rhsa-1,,,a,,,', 'RHSA-1 high'],
-    ['a resolved finding is none', 'CVE-1,High,,a,,2,Fixed', ''],
-    ['"fixed" with an older version means that a fix exists', 'CVE-1,High,,a,1,2,fixed', 'CVE-1 high'],
-    ['a finding may have no fix', 'CVE-1,High,,a,,,will_not_fix', 'CVE-1 high no-fix'],
     [
-      'a Java library is no system package',
+      'treats a finding as fixable if one of its packages has a fix',
+      'CVE-1,High,,a,,,will_not_fix\nweb,CVE-1,Low,,b,,,',
+      'CVE-1 high',
+    ],
+    [
+      'merges findings whose IDs differ only in case',
+      'RHSA-1,Important,,a,,,\nweb,rhsa-1,,,a,,,',
+      'RHSA-1 high',
+    ],
+    ['skips a row whose status is resolved', 'CVE-1,High,,a,,2,Fixed', ''],
+    [
+      'keeps a finding with the status "fixed" if an older version is installed',
+      'CVE-1,High,,a,1,2,fixed',
+      'CVE-1 high',
+    ],
+    ['recognizes a finding without an available fix', 'CVE-1,High,,a,,,will_not_fix', 'CVE-1 high no-fix'],
+    [
+      'does not treat a Java library as an operating system package',
       'CVE-1,High,,org.apache.logging.log4j:log4j-core,,,',
       'CVE-1 high other',
     ],

@@ -44,8 +44,8 @@ function list(rest: (response: ServerResponse) => void): RequestListener {
   };
 }
 
-describe('a poll of Pakiti', () => {
-  it('lists the findings of machines with date, package and link', async () => {
+describe('polling Pakiti', () => {
+  it('reads the findings of each Pakiti host, with their date, package and link', async () => {
     const server = await pakiti({ zone: 'Europe/Prague' });
     server.tag({
       cve: 'CVE-2023-4911',
@@ -96,7 +96,7 @@ describe('a poll of Pakiti', () => {
     expect(Date.parse(takenAt)).toBeGreaterThanOrEqual(before);
   });
 
-  it('sends each request once, and none before the first poll', async () => {
+  it('sends each request to Pakiti once, and no requests before the first poll', async () => {
     const server = await pakiti();
     for (const host of ['a', 'b', 'c']) server.report({ host, at: NEWER, cves: ['CVE-2024-6387'] });
     const feed = feedOf(server);
@@ -112,7 +112,7 @@ describe('a poll of Pakiti', () => {
     ]);
   });
 
-  it('reports the exceptions that Pakiti leaves out', async () => {
+  it('warns about findings that Pakiti omits because of exceptions', async () => {
     const server = await pakiti();
     server.except({ cve: 'CVE-2024-1086', package: 'kernel', reason: 'no user namespaces <here>' });
 
@@ -121,7 +121,7 @@ describe('a poll of Pakiti', () => {
     ]);
   });
 
-  it('logs in with a user', async () => {
+  it('logs in to Pakiti with a user name and password', async () => {
     const server = await pakiti({ access: 'basic' });
     const { login, certificate } = server;
 
@@ -136,7 +136,7 @@ describe('a poll of Pakiti', () => {
     });
   });
 
-  it('logs in with a certificate, and suggests one if it is missing', async () => {
+  it('logs in to Pakiti with a client certificate, and suggests configuring one if it is missing', async () => {
     const server = await pakiti({ access: 'certificate' });
     const { certificate } = server;
 
@@ -147,14 +147,14 @@ describe('a poll of Pakiti', () => {
     });
   });
 
-  it('does not trust certificates of unknown CAs', async () => {
+  it('rejects a Pakiti certificate from an unknown CA', async () => {
     const server = await pakiti({ access: 'basic' });
 
     await expect(poll(server, { login: server.login })).rejects.toMatchObject({ retryable: false });
     expect(server.asked).toEqual([]);
   });
 
-  it('ends when it is aborted', async () => {
+  it('stops polling Pakiti when the poll is aborted', async () => {
     const server = await pakiti();
     const told = new AbortController();
     server.answer(
@@ -166,8 +166,8 @@ describe('a poll of Pakiti', () => {
   });
 });
 
-describe('a pitfall of Pakiti', () => {
-  it('database down: 200 with an empty text/html is an error, not an empty list', async () => {
+describe('quirks of Pakiti', () => {
+  it('fails on the empty HTML page that Pakiti returns when its database is down', async () => {
     const server = await pakiti();
     server.answer('hosts.php', 'database away');
 
@@ -180,7 +180,7 @@ describe('a pitfall of Pakiti', () => {
     });
   });
 
-  it('database down: an empty text/csv without a length is an error, too', async () => {
+  it('fails on an empty CSV response from Pakiti that has no Content-Length', async () => {
     const server = await pakiti();
     server.answer('hosts.php', (_, response) => {
       response.writeHead(200, { 'content-type': 'text/csv; charset=utf-8' });
@@ -194,7 +194,7 @@ describe('a pitfall of Pakiti', () => {
     });
   });
 
-  it('database down: if it fails just after the list, the list may be cut off', async () => {
+  it('warns that the list may be cut off if the Pakiti database fails right after returning it', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     server.answer('exportCvesTags.php', 'database away');
@@ -205,11 +205,11 @@ describe('a pitfall of Pakiti', () => {
     expect(told.warnings).toEqual([expect.stringMatching(/^the list may be cut off.*an empty response/)]);
   });
 
-  it('no vulnerable machine: a header without rows is valid', async () => {
+  it('accepts a Pakiti list with a header and no rows, which means that no host is vulnerable', async () => {
     expect(await poll(await pakiti())).toMatchObject({ complete: true, hosts: [], warnings: [] });
   });
 
-  it('unknown host group: Pakiti lists all machines, which is an error', async () => {
+  it('fails if the host group is unknown, in which case Pakiti returns all hosts', async () => {
     const server = await pakiti();
     server.report({ host: VM, site: 'Cloud', at: NEWER, cves: ['CVE-2024-6387'] });
 
@@ -219,7 +219,7 @@ describe('a pitfall of Pakiti', () => {
     });
   });
 
-  it('host group: only its machines are in the poll, whatever the server lists', async () => {
+  it('keeps only the hosts of the configured host group, even if Pakiti returns others', async () => {
     const server = await pakiti();
     server.report({ host: 'web-1', site: 'web & mail', at: NEWER, cves: ['CVE-2024-6387'] });
     server.report({ host: 'ml-1', site: 'ml', at: NEWER, cves: ['CVE-2024-6387'] });
@@ -236,7 +236,7 @@ describe('a pitfall of Pakiti', () => {
     expect((await poll(server, { hostGroup: 'web & mail' })).hosts).toMatchObject([{ hostname: 'web-1' }]);
   });
 
-  it('host group without findings: an empty poll is valid', async () => {
+  it('accepts an empty list for a host group that has no findings', async () => {
     const server = await pakiti();
     server.report({ host: 'web-1', site: 'web', at: NEWER, cves: [] });
     server.report({ host: 'ml-1', site: 'ml', at: NEWER, cves: ['CVE-2024-6387'] });
@@ -244,7 +244,7 @@ describe('a pitfall of Pakiti', () => {
     expect(await poll(server, { hostGroup: 'web' })).toMatchObject({ complete: true, hosts: [] });
   });
 
-  it('patched: the machine is no longer listed', async () => {
+  it('no longer lists a host after it has been patched', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     expect((await poll(server)).hosts).toHaveLength(1);
@@ -253,7 +253,7 @@ describe('a pitfall of Pakiti', () => {
     expect(await poll(server)).toMatchObject({ complete: true, listsClean: false, hosts: [] });
   });
 
-  it('silent: the machine stays with its old report, because `activity` is not set', async () => {
+  it('keeps a host that stopped reporting, with its old report, by not sending the `activity` filter', async () => {
     const server = await pakiti();
     server.report({ host: 'stale-vm', at: OLDER, cves: ['CVE-2024-6387'] });
 
@@ -263,7 +263,7 @@ describe('a pitfall of Pakiti', () => {
     expect(server.asked.join()).not.toContain('activity');
   });
 
-  it('reports no longer arrive: nothing counts as resolved', async () => {
+  it('closes no findings if Pakiti has stopped receiving reports', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: new Date(Date.now() - 5 * 86_400_000), cves: ['CVE-2024-6387'] });
     const told = await poll(server, { staleMs: 2 * 86_400_000 });
@@ -275,7 +275,7 @@ describe('a pitfall of Pakiti', () => {
     expect(await poll(server, { staleMs: 6 * 86_400_000 })).toMatchObject({ complete: true });
   });
 
-  it('untagged: a CVE without an enabled tag is not listed; the tag is the severity', async () => {
+  it('omits CVEs without an enabled tag, and uses the tag as the severity', async () => {
     const server = await pakiti();
     server.tag({ cve: 'CVE-2021-3156', tag: 'High', enabled: false });
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387', 'CVE-2021-3156', 'CVE-2026-0001'] });
@@ -284,7 +284,7 @@ describe('a pitfall of Pakiti', () => {
     expect(host?.findings.map(({ id, tags }) => [id, tags])).toEqual([['CVE-2024-6387', ['EGI-Critical']]]);
   });
 
-  it('two tags: one finding, the worst tag first, and its date is that of the worst', async () => {
+  it('reports a CVE with two tags as one finding, with the most severe tag first and the date of that tag', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-1086'] });
     const findingsBy = async (tags?: string[]) => (await poll(server, tags && { tags })).hosts[0]?.findings;
@@ -297,7 +297,7 @@ describe('a pitfall of Pakiti', () => {
     ]);
   });
 
-  it('escaped: HTML escapes from the database are removed once', async () => {
+  it('decodes HTML entities from the Pakiti database exactly once', async () => {
     const server = await pakiti();
     server.report({ host: 'a&b &lt;', os: 'R&D "OS"', at: NEWER, cves: ['CVE-2024-6387'] });
     server.vulnerable({ cve: 'CVE-2024-6387', os: 'R&D "OS"', package: 'openssh', fixed: '9.8' });
@@ -307,14 +307,14 @@ describe('a pitfall of Pakiti', () => {
     ]);
   });
 
-  it('a comma in quotes: the architecture is one cell', async () => {
+  it('reads a quoted architecture that contains a comma as one cell', async () => {
     const server = await pakiti();
     server.report({ host: VM, arch: 'x86_64, Intel Xeon', at: NEWER, cves: ['CVE-2024-6387'] });
 
     expect((await poll(server)).hosts).toMatchObject([{ lastReport: '2025-11-21T09:39:37.000Z' }]);
   });
 
-  it('a comma that is not quoted: packages are read from the end of the line', async () => {
+  it('reads the package from the end of a line that contains an unquoted comma', async () => {
     const server = await pakiti();
     server.report({ host: VM, os: 'Rocky, "Blue Onyx"', at: NEWER, cves: ['CVE-2024-6387'] });
     server.vulnerable({
@@ -332,14 +332,14 @@ describe('a pitfall of Pakiti', () => {
     { zone: 'Europe/London', utc: '2025-11-21T09:39:37.000Z' },
     { zone: 'Europe/Prague', utc: '2025-11-21T08:39:37.000Z' },
     { zone: 'America/St_Johns', utc: '2025-11-21T13:09:37.000Z' },
-  ])('local time: 09:39:37 on a server in $zone is $utc', async ({ zone, utc }) => {
+  ])('converts 09:39:37 on a Pakiti server in $zone to $utc', async ({ zone, utc }) => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
 
     expect((await poll(server, { timezone: zone })).hosts).toMatchObject([{ lastReport: utc }]);
   });
 
-  it('local time: reports in the future mean that the time zone is wrong', async () => {
+  it('warns that the time zone may be wrong if reports are dated in the future', async () => {
     const server = await pakiti({ zone: 'Asia/Tokyo' });
     server.report({ host: VM, at: new Date(), cves: ['CVE-2024-6387'] });
 
@@ -349,7 +349,7 @@ describe('a pitfall of Pakiti', () => {
     expect((await poll(server, { timezone: 'Asia/Tokyo' })).warnings).toEqual([]);
   });
 
-  it('another source address: of two rows with the same name, the newer report counts', async () => {
+  it('uses the newer report if Pakiti lists the same host under two source addresses', async () => {
     const server = await pakiti();
     server.report({
       host: 'vm-ml-01',
@@ -371,7 +371,7 @@ describe('a pitfall of Pakiti', () => {
     expect(hosts).toMatchObject([{ os: 'Rocky 9.4', findings: [{ id: 'CVE-2024-6387' }] }]);
   });
 
-  it('kernel patched but not booted: the finding stays, for the package kernel', async () => {
+  it('keeps a kernel finding while the patched kernel is installed but not yet running', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-1086'] });
     server.vulnerable({
@@ -387,7 +387,7 @@ describe('a pitfall of Pakiti', () => {
     expect(host).not.toHaveProperty('rebootRequired');
   });
 
-  it('hostile names: they are kept unchanged, but cut to the maximum length', async () => {
+  it('keeps malicious host names unchanged, but truncates them to the maximum length', async () => {
     const server = await pakiti();
     const names = ['=cmd|calc,"x"\\r\\nBcc: a@b <script>', 'a\r\nBcc: b@c', '../../etc', '__proto__'];
     for (const host of names) server.report({ host, site: '"; drop', at: NEWER, cves: ['CVE-2024-6387'] });
@@ -404,7 +404,7 @@ describe('a pitfall of Pakiti', () => {
     expect((await poll(server)).hosts[0]?.hostname).toHaveLength(255);
   });
 
-  it('an empty response of cve.php: the finding stays without a package, with a warning', async () => {
+  it('keeps a finding without its package, and warns, if cve.php returns an empty response', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     server.answer('cve.php', 'database away');
@@ -415,7 +415,7 @@ describe('a pitfall of Pakiti', () => {
     expect(told.warnings).toEqual([expect.stringContaining('the packages of some CVEs are unknown')]);
   });
 
-  it('a response of cve.php about another CVE is ignored', async () => {
+  it('ignores a response from cve.php that is about another CVE', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     server.answer('cve.php', (_, response) =>
@@ -427,7 +427,7 @@ describe('a pitfall of Pakiti', () => {
     expect((await poll(server)).hosts[0]?.findings[0]).not.toHaveProperty('package');
   });
 
-  it('a disabled tag: an empty element means disabled, too', async () => {
+  it('treats a Pakiti tag with an empty `enabled` element as disabled', async () => {
     const server = await pakiti();
     server.report({ host: VM, at: NEWER, cves: ['CVE-2024-6387'] });
     server.answer('exportCvesTags.php', (_, response) =>
@@ -441,7 +441,7 @@ describe('a pitfall of Pakiti', () => {
     expect((await poll(server)).hosts[0]?.findings[0]).not.toHaveProperty('advisedAt');
   });
 
-  it('slow: a list that keeps arriving is read, and one that stalls is an error', async () => {
+  it('keeps reading a slow Pakiti response, but fails if it stalls', async () => {
     const server = await pakiti();
     const [begun, opened] = [Promise.withResolvers<ServerResponse>(), { yes: false }];
     server.answer(
@@ -473,7 +473,7 @@ describe('a pitfall of Pakiti', () => {
   });
 });
 
-describe('an incomplete response of Pakiti', () => {
+describe('incomplete responses from Pakiti', () => {
   const ROW = `EGI-Critical,CVE-2024-6387,Cloud,${VM},Debian,x,"2025-11-21 09:39:37"\n`;
 
   it.each([
@@ -488,7 +488,7 @@ describe('an incomplete response of Pakiti', () => {
       error: { retryable: true, message: expect.stringContaining('the last row is cut off') },
     },
     {
-      what: 'ends with an error of PHP',
+      what: 'ends with a PHP error',
       body: `${ROW}<br />\n<b>Fatal error</b>:  Uncaught Error`,
       error: { retryable: false },
     },
@@ -497,7 +497,7 @@ describe('an incomplete response of Pakiti', () => {
       body: `${ROW}High,"CVE`,
       error: { retryable: false },
     },
-  ])('$what tells nothing', async ({ body, error }) => {
+  ])('fails the poll if the Pakiti list $what', async ({ body, error }) => {
     const server = await pakiti();
     server.answer(
       'hosts.php',
@@ -507,7 +507,7 @@ describe('an incomplete response of Pakiti', () => {
     await expect(poll(server)).rejects.toMatchObject({ name: 'HttpError', ...error });
   });
 
-  it('breaks off with its connection: a retryable error', async () => {
+  it('throws a retryable error if the connection to Pakiti drops during the response', async () => {
     const server = await pakiti();
     server.answer(
       'hosts.php',
@@ -534,14 +534,20 @@ describe('an incomplete response of Pakiti', () => {
       retryable: false,
       words: 'the header lacks tag, cve',
     },
-  ])('$status $type “$body” tells nothing', async ({ status, type, body, retryable, words }) => {
-    const server = await pakiti();
-    server.answer('hosts.php', (_, response) =>
-      response.writeHead(status, { 'content-type': type }).end(body),
-    );
+  ])(
+    'fails the poll if Pakiti responds with $status $type “$body”',
+    async ({ status, type, body, retryable, words }) => {
+      const server = await pakiti();
+      server.answer('hosts.php', (_, response) =>
+        response.writeHead(status, { 'content-type': type }).end(body),
+      );
 
-    await expect(poll(server)).rejects.toMatchObject({ retryable, message: expect.stringContaining(words) });
-  });
+      await expect(poll(server)).rejects.toMatchObject({
+        retryable,
+        message: expect.stringContaining(words),
+      });
+    },
+  );
 
   it.each([
     {
@@ -551,7 +557,7 @@ describe('an incomplete response of Pakiti', () => {
     },
     { what: 'is cut off', xml: '<cveTags><cveTag><cveName>CVE', words: 'the response is not valid' },
     { what: 'is another document', xml: '<other/>', words: 'the element <cveTags> is missing' },
-  ])('of tags, which $what, leaves open whether the list is whole', async ({ xml, words }) => {
+  ])('marks the poll as incomplete if the export of tags $what', async ({ xml, words }) => {
     const server = await pakiti();
     server.answer('exportCvesTags.php', (_, response) =>
       response.writeHead(200, { 'content-type': 'text/xml' }).end(xml),
@@ -564,7 +570,7 @@ describe('an incomplete response of Pakiti', () => {
   });
 });
 
-it('many escapes in an export are all removed', async () => {
+it('decodes all XML entities in an export that contains many of them', async () => {
   const server = await pakiti();
   for (let n = 0; n < 3000; n += 1)
     server.tag({ cve: `CVE-2025-${n}`, tag: 'High', reason: 'a & b & c & d' });
@@ -572,7 +578,7 @@ it('many escapes in an export are all removed', async () => {
   expect(await poll(server)).toMatchObject({ complete: true, warnings: [] });
 });
 
-describe('a finding that leaves the list', () => {
+describe('a finding that disappears from the Pakiti list', () => {
   const [cve, os] = ['CVE-2024-6387', 'Rocky Linux 9.3'];
   const text =
     (body: string): RequestListener =>
@@ -590,7 +596,7 @@ describe('a finding that leaves the list', () => {
     return feedOf(server).poll(never, { open: new Set([cve]), checkpoint });
   }
 
-  it('is not withdrawn if it was patched', async () => {
+  it('does not mark a patched finding as withdrawn', async () => {
     expect(await pollAfter(() => {})).toMatchObject({ complete: true, withdrawn: [] });
   });
 
@@ -601,11 +607,11 @@ describe('a finding that leaves the list', () => {
       (server) => server.answer('cve.php', text('CVE,Os,Package name,Operator,Package version\n')),
     ],
     ['got an exception', (server) => server.except({ cve, package: 'openssh', reason: 'mitigated' })],
-  ])('is withdrawn if its CVE %s', async (_, change) => {
+  ])('marks a finding as withdrawn if its CVE %s in Pakiti', async (_, change) => {
     expect(await pollAfter(change)).toMatchObject({ complete: true, withdrawn: [cve] });
   });
 
-  it('makes the poll incomplete if a query for its CVE still finds it', async () => {
+  it('marks the poll as incomplete if a separate query still finds a CVE that is missing from the list', async () => {
     const row = `High,${cve},Cloud,web,Rocky,x86_64,"2025-11-21 09:39:37"\n`;
     const cut = list((response) => response.end(response.req.url?.includes('cveName') ? row : ''));
 
@@ -619,7 +625,7 @@ describe('a finding that leaves the list', () => {
 it.each([
   [['bpftool', 'kernel-cross-headers', 'kernel-rt', 'kernel'], 'kernel'],
   [['curl', 'libcurl'], undefined],
-])('of the affected packages %j, names %s', async (packages, named) => {
+])('for the affected packages %j, reports the package %s', async (packages, named) => {
   const server = await pakiti();
   const cve = 'CVE-2024-6387';
   server.vulnerable(...packages.map((name) => ({ cve, os: 'Rocky Linux 9.3', package: name, fixed: '1-1' })));
@@ -639,7 +645,7 @@ it.each<[string, RequestListener]>([
     '/login: Nightshift does not follow redirects',
     (_, response) => response.writeHead(302, { location: '/login?t=secret' }).end(),
   ],
-])('names the cause of an unusable response: %s', async (why, answer) => {
+])('explains an unusable Pakiti response with the message: %s', async (why, answer) => {
   const server = await pakiti();
   server.answer('hosts.php', answer);
 

@@ -71,8 +71,8 @@ async function prometheus(metrics: Metrics, instead: { status?: number; body?: o
   };
 }
 
-describe('a poll of Prometheus', () => {
-  it('counts pending security updates, and says whether a reboot is required', async () => {
+describe('polling Prometheus', () => {
+  it('reads the number of pending security updates, and whether a reboot is required, from Prometheus', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1'), of('vm2', '1')],
       [APT]: [
@@ -114,7 +114,7 @@ describe('a poll of Prometheus', () => {
     ]);
   });
 
-  it('queries the configured machines, all for the same point in time', async () => {
+  it('queries all configured Prometheus targets for the same point in time', async () => {
     const { poll, asked } = await prometheus({ up: [of('vm1', '1')], [REBOOT]: [of('vm1', '0')] });
     const { takenAt } = await poll({ targets: { job: 'vms|more', site: 'a"b\\d' } });
 
@@ -124,7 +124,7 @@ describe('a poll of Prometheus', () => {
     expect(new Set(asked.map((query) => query.get('time')))).toEqual(new Set([takenAt]));
   });
 
-  it('counts pending yum updates of the configured origins, by default all', async () => {
+  it('counts pending yum updates from the configured origins, or from all origins by default', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1')],
       [YUM]: [of('vm1', '9', { origin: 'appstream' }), of('vm1', '4', { origin: 'baseos' })],
@@ -136,7 +136,7 @@ describe('a poll of Prometheus', () => {
     ]);
   });
 
-  it('lists a machine once, even if two exporters report it', async () => {
+  it('lists a host once, even if two exporters report it', async () => {
     const second = { instance: 'vm1:9200' };
     const { poll } = await prometheus({
       up: [of('vm1', '1'), of('vm1', '1', second)],
@@ -152,7 +152,7 @@ describe('a poll of Prometheus', () => {
     { instance: '[2001:db8::1]:9100', addresses: ['2001:db8::1'] },
     { instance: '2001:db8::1', addresses: ['2001:db8::1'] },
     { instance: 'web-1.example.org:9100', addresses: undefined },
-  ])('finds the address in $instance: $addresses', async ({ instance, addresses }) => {
+  ])('extracts $addresses from the instance label $instance', async ({ instance, addresses }) => {
     const { poll } = await prometheus({
       up: [of('vm1', '1', { instance })],
       [REBOOT]: [of('vm1', '0', { instance })],
@@ -161,7 +161,7 @@ describe('a poll of Prometheus', () => {
     expect((await poll()).hosts[0]?.addresses).toEqual(addresses);
   });
 
-  it('has the project id if a label contains it', async () => {
+  it('reads the project ID from the configured Prometheus label', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1', { project_id: 'p1' })],
       [REBOOT]: [of('vm1', '0', { project_id: 'p1' })],
@@ -172,8 +172,8 @@ describe('a poll of Prometheus', () => {
   });
 });
 
-describe('a pitfall of Prometheus', () => {
-  it('nothing pending: there is still a series, without an origin', async () => {
+describe('quirks of Prometheus', () => {
+  it('treats an update series without an origin as having no pending updates', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1')],
       [APT]: [of('vm1', '0', { origin: '', arch: '' })],
@@ -182,7 +182,7 @@ describe('a pitfall of Prometheus', () => {
     expect((await poll()).hosts).toMatchObject([{ securityUpdates: 0 }]);
   });
 
-  it('no series of a machine that is up: its collector is missing, so it does not count as clean', async () => {
+  it('does not treat a host as patched if it is up but has no update metrics', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1'), of('vm\n2', '1')],
       [APT]: [of('vm1', '0', { origin: '' })],
@@ -196,7 +196,7 @@ describe('a pitfall of Prometheus', () => {
     ]);
   });
 
-  it('a target that is down: it is not listed, even if its last series still exist', async () => {
+  it('omits a Prometheus target that is down, even if its last series still exist', async () => {
     const { poll } = await prometheus({
       up: [of('vm1', '1'), of('vm2', '0')],
       [APT]: [of('vm1', '1', { origin: SECURITY }), of('vm2', '0', { origin: '' })],
@@ -219,13 +219,13 @@ describe('a pitfall of Prometheus', () => {
       retryable: true,
     },
     {
-      what: 'no machine has a collector',
+      what: 'no host has a metrics collector',
       metrics: { up: [of('vm1', '1'), of('vm2', '1')] },
       words: '2 machines are up, but none has metrics about updates',
       retryable: false,
     },
   ])(
-    '$what: the poll fails, instead of reporting all machines as silent',
+    'fails the poll if $what, instead of treating all hosts as not reporting',
     async ({ metrics, words, retryable }) => {
       const { poll } = await prometheus(metrics);
 
@@ -233,7 +233,7 @@ describe('a pitfall of Prometheus', () => {
     },
   );
 
-  it('warnings in a response: the poll is incomplete', async () => {
+  it('marks the poll as incomplete if the Prometheus response has warnings', async () => {
     const metrics = { up: [of('vm1', '1')], [REBOOT]: [of('vm1', '0')] };
     const { poll } = await prometheus(metrics, { body: { warnings: ['store-2: deadline exceeded'] } });
     const told = await poll();
@@ -246,16 +246,19 @@ describe('a pitfall of Prometheus', () => {
     { status: 422, retryable: false, words: 'returned 422' },
     { status: 503, retryable: true, words: 'returned 503' },
     { status: 200, retryable: false, words: 'an unexpected response: status' },
-  ])('status: error, with $status, is no answer', async ({ status, retryable, words }) => {
-    const body = { status: 'error', errorType: 'execution', error: 'query timed out' };
-    const { poll } = await prometheus({ up: [of('vm1', '1')] }, { status, body });
+  ])(
+    'fails the poll if Prometheus returns an error with HTTP status $status',
+    async ({ status, retryable, words }) => {
+      const body = { status: 'error', errorType: 'execution', error: 'query timed out' };
+      const { poll } = await prometheus({ up: [of('vm1', '1')] }, { status, body });
 
-    await expect(poll()).rejects.toMatchObject({
-      name: 'HttpError',
-      retryable,
-      message: expect.stringContaining(words),
-    });
-  });
+      await expect(poll()).rejects.toMatchObject({
+        name: 'HttpError',
+        retryable,
+        message: expect.stringContaining(words),
+      });
+    },
+  );
 
   it.each([
     { value: 'NaN', count: 0 },
@@ -263,7 +266,7 @@ describe('a pitfall of Prometheus', () => {
     { value: '0.5', count: 1 },
     { value: '+Inf', count: 100_000 },
     { value: '1e300', count: 100_000 },
-  ])('a machine that makes $value up has $count updates pending', async ({ value, count }) => {
+  ])('reads the implausible metric value $value as $count pending updates', async ({ value, count }) => {
     const { poll } = await prometheus({
       up: [of('vm1', '1')],
       [APT]: [of('vm1', value, { origin: SECURITY })],

@@ -1,4 +1,4 @@
-/** The built-in layouts. The first whose `has` fits a file applies. */
+/** The built-in layouts. A file is read with the first layout whose `has` fields it contains. */
 import { ERRATA } from './errata.ts';
 import { GREENBONE } from './greenbone.ts';
 import type { Layout } from './layout.ts';

@@ -92,14 +92,12 @@ function writtenToday(rows: Iterable<readonly [string, NoticeRow]>, clock: Notic
   return [...rows].filter(([key, row]) => !isContactRow(key) && sentToday({ row }, clock).length > 0).length;
 }
 
-/** `CVE-2026-1234 on web-1 is new, and 2 more findings` */
+/** `CVE-2026-1234 on web-1 is new (plus 2 other findings)` */
 function formatNews(news: readonly NoticeReason[]): string {
   const kind = mostImportantKind(news);
   const { finding, server, why } = news.find((one) => one.kind === kind)!;
   const first = `${plainName(finding)} on ${plainName(server)} ${why}`;
-  return news.length === 1
-    ? first
-    : `${first}, and ${formatCount(news.length - 1, 'more finding', 'more findings')}`;
+  return news.length === 1 ? first : `${first} (plus ${formatCount(news.length - 1, 'other finding')})`;
 }
 
 function noticeOf({ to, row, servers }: Draft, kind: NoticeKind, { period }: NoticeClock): PatchNotice {

@@ -146,7 +146,7 @@ function rowsOf({ id, findings }: KnownServer, notices: NoticeRow | undefined) {
 }
 
 function linesOf({ standing: { by }, next, notices, mark }: KnownOwner, zone: string): string[] {
-  const sent = Object.entries(notices?.sent ?? {}).map(([kind, day]) => `${kind} ${dayIn(day)}`);
+  const sent = Object.entries(notices?.sent ?? {}).map(([kind, day]) => `${kind} on ${dayIn(day)}`);
   const source = {
     metadata: 'the metadata of the server',
     user: 'the Keystone user who created the server',

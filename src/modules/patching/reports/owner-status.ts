@@ -59,7 +59,10 @@ export function ownerStatusAfter(
 
 function heldBy(decision: NoticeDecision, acting: boolean): OwnerStatus['held'] {
   const { why } = decision;
-  if (!('hold' in decision)) return acting ? undefined : { verdict: 'not told', why: `dry run: ${why}` };
+  if (!('hold' in decision))
+    return acting
+      ? undefined
+      : { verdict: 'not told', why: `a notice is due (${why}), but this was a dry run` };
   const verdict = HOLD_VERDICTS[decision.hold];
   return verdict === undefined ? undefined : { verdict, why };
 }

@@ -177,7 +177,7 @@ describe('OS_* environment variables', () => {
       faultsOf(undefined, { OS_AUTH_URL: 'keystone:5000', OS_INSECURE: '1', OS_USERNAME: 'admin' }),
     ).toBe(
       [
-        'the cloud from the OS_* environment variables: 4 faults in its settings',
+        'the cloud from the OS_* environment variables: 4 errors in its settings',
         'OS_AUTH_URL: "keystone:5000" is not a valid http or https URL',
         'OS_PASSWORD: is missing',
         'OS_PROJECT_NAME: is missing',
@@ -205,7 +205,7 @@ describe('invalid cloud settings', () => {
 
     const key = `${path} clouds.prod`;
     expect(message.split('\n  ')).toEqual([
-      `cloud prod (${path}): 6 faults in its settings`,
+      `cloud prod (${path}): 6 errors in its settings`,
       `${key}.profile: is not in clouds-public.yaml, and built-in profiles are not supported; copy the settings of the profile into this cloud`,
       `${key}.auth.auth_url: OpenStack has removed Identity v2.0; use the URL that ends with /v3`,
       `${key}.auth.password: must be a string`,

@@ -104,11 +104,11 @@ it('lets Ctrl-C interrupt a run while Nova is not responding, and resumes the ru
 
 it.each<[string, Record<string, string>, RegExp]>([
   ['the password is wrong', { OS_PASSWORD: 'hunter2' }, /Keystone: .*401/],
-  ['no cloud is configured', { OS_AUTH_URL: '' }, /OpenStack: 1 fault in its settings/],
+  ['no cloud is configured', { OS_AUTH_URL: '' }, /OpenStack: 1 error in its settings/],
   [
     'settings are incomplete',
     { OS_PASSWORD: '', OS_USERNAME: '' },
-    /the cloud from the OS_\* environment variables: 2 faults in its settings/,
+    /the cloud from the OS_\* environment variables: 2 errors in its settings/,
   ],
 ])('fails the run immediately when %s, without showing secrets', async (_, env, error) => {
   const other = await openSite({ env: { ...environment(), ...env } });

@@ -13,7 +13,7 @@ it.each([
   ['CSV', () => read(`host,id\n${'web,CVE-2026-1\n'.repeat(6000)}`)],
   ['NDJSON', () => read('{"host":"web"}\n'.repeat(6000))],
   ['XML', () => parse(`<a>${'<a>text</a>'.repeat(9000)}</a>`)],
-])('gives the event loop many turns while it reads %s', async (_, work) => {
+])('yields to the event loop often while reading %s', async (_, work) => {
   let turns = 0;
   let next = setImmediate(function count() {
     turns += 1;
@@ -25,7 +25,7 @@ it.each([
   expect(turns).toBeGreaterThanOrEqual(10);
 });
 
-it('keeps a character whole that lies across two slices', async () => {
+it('decodes a character correctly if it spans two chunks of the input', async () => {
   const text = 'é'.repeat(10_000);
 
   expect(textIn(elementsIn(await parse(`<a>${text}</a>`), 'a')[0])).toBe(text);

@@ -24,7 +24,7 @@ it('shows findings, dates and notices with `why owner` and `why server`', async 
     'owner alice@alpha.example: told since Fri 20 Nov 2026 09:00 UTC, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
   );
   expect(owner.out).toMatch(/web\s+CVE-2026-1\s+open\s+Fri 20 Nov 2026 .*Fri 4 Dec 2026 .*Fri 27 Nov 2026/);
-  expect(owner.out).toContain('Latest notices: first 2026-11-20, reminder 2026-11-27.');
+  expect(owner.out).toContain('Latest notices: first on 2026-11-20, reminder on 2026-11-27.');
   expect(server.out).toContain(
     'server web id-o…: not patched, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
   );

@@ -16,7 +16,7 @@ it.each([
   ['daily checks with a missed day', [1, 2, 3, 5, 6], 2],
   ['weekly checks', [1, 8, 15, 22], 1],
   ['checks on three days of the week', [2, 4, 6, 9, 11, 13], 1],
-])('draws %s on the days %j as %i lines', (_, days, lines) => {
+])('draws the trend of %s on the days %j as %i lines', (_, days, lines) => {
   const chart = chartOf(Object.fromEntries(days.map((day) => [day, 5])));
 
   expect(chart.match(/<polyline class="actual"/g)).toHaveLength(lines);
@@ -25,6 +25,6 @@ it.each([
 it.each([
   ['a jump, but not a small increase', { 1: 20, 10: 21, 20: 40, 30: 30 }, ['CVE-20']],
   ['only the larger of two jumps whose labels would overlap', { 1: 10, 15: 20, 16: 60, 30: 5 }, ['CVE-16']],
-])('labels %s', (_, open, labels) => {
+])('labels %s in the trend chart', (_, open, labels) => {
   expect(chartOf(open).match(/(?<=<text class="note"[^>]*>)[^<]+/g)).toEqual(labels);
 });

@@ -41,7 +41,7 @@ describe('the explanation of an owner', () => {
       since: '2026-11-20T09:00:00Z',
       lines: [
         'The address comes from the Keystone user who created the server.',
-        'Latest notices: first 2026-11-20.',
+        'Latest notices: first on 2026-11-20.',
         'If nothing changes, the owner will receive a reminder on Fri 27 Nov 2026 09:00 GMT.',
       ],
     });

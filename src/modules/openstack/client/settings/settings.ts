@@ -44,7 +44,7 @@ export function readOpenStackSettings(choice: CloudChoice): OpenStackSettings {
   const { lines } = faults;
   if (settings !== undefined && lines.length === 0) return settings;
   const where = source?.name ?? 'OpenStack';
-  const count = lines.length === 1 ? '1 fault' : `${lines.length} faults`;
+  const count = lines.length === 1 ? '1 error' : `${lines.length} errors`;
   throw new OpenStackError([`${where}: ${count} in its settings`, ...lines, ...faults.hints].join('\n  '), {
     retryable: false,
   });

@@ -75,7 +75,7 @@ it("notifies the creator of a server, its project's contact or the operators, ea
   expect(textTo(OPERATORS)).toMatch(/server vm05 .*neither its creator nor its project has a mail address/);
 
   const why = await site.nightshift('why', 'owner', 'alice@alpha.example');
-  expect(why.out).toContain('owner alice@alpha.example: told since');
+  expect(why.out).toContain('owner alice@alpha.example: notified since');
 });
 
 function namesIn(text: string): string[] {

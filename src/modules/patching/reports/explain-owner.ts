@@ -2,6 +2,7 @@
 
 import { formatCount, formatInstant } from '../../../common/format.ts';
 import { plainName, serverName } from '../../../common/names.ts';
+import { verdictName } from '../../../core/actions/verdict-names.ts';
 import type { EvaluatedFinding } from '../findings/finding-history.ts';
 import { type NoticeKind, type NoticeRow, toldTimesOf } from '../notices/notice-log.ts';
 import type { DeliveryProblem } from '../notices/undeliverable-addresses.ts';
@@ -124,7 +125,8 @@ function verdictOf(
 
 function formatOwner(owner: KnownOwner, server: KnownServer, zone: string): string {
   const { verdict, why } = verdictOf(owner, [server], zone);
-  return `Its owner ${owner.standing.email}: ${owner.standing.held === undefined ? verdict : `${verdict}, ${why}`}.`;
+  const reason = owner.standing.held === undefined ? '' : `: ${why}`;
+  return `Owner: ${owner.standing.email} (${verdictName(verdict)}${reason}).`;
 }
 
 function rowsOf({ id, findings }: KnownServer, notices: NoticeRow | undefined) {

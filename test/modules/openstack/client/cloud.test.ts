@@ -597,17 +597,20 @@ it('never includes a token or the password in an error', async () => {
 describe('allocation candidates', () => {
   const shapes = [{ size: { vcpus: 1, ramMb: 2048, diskGb: 0 } }];
 
-  it('are unknown if the policy forbids the question', async () => {
+  it('treats allocation candidates as unknown if the policy of Placement forbids the request', async () => {
     expect(await cloud.candidates(shapes)).toEqual([undefined]);
   });
 
   it.each([
     ['1.28', undefined],
     ['1.29', []],
-  ])('at microversion %s of Placement are %j if it offers none', async (version, names) => {
-    openstack.placement.maxMicroversion = version;
-    openstack.placement.candidates = { status: 200, body: { allocation_requests: [] } };
+  ])(
+    'with Placement microversion %s, reads an empty list of allocation candidates as %j',
+    async (version, names) => {
+      openstack.placement.maxMicroversion = version;
+      openstack.placement.candidates = { status: 200, body: { allocation_requests: [] } };
 
-    expect(await cloud.candidates(shapes)).toEqual([names]);
-  });
+      expect(await cloud.candidates(shapes)).toEqual([names]);
+    },
+  );
 });

@@ -88,6 +88,9 @@ it.each([
     { 'resources:CUSTOM_LICENCE': '2', 'trait:CUSTOM_SSD': 'required', 'trait:CUSTOM_OLD': 'forbidden' },
     { resources: { CUSTOM_LICENCE: 2 }, traits: ['!CUSTOM_OLD', 'CUSTOM_SSD'] },
   ],
-])('reads what a flavor with %j asks of Placement besides its size', (extra_specs, request) => {
-  expect(extraRequestOf(Flavor.parse({ ...small, extra_specs }))).toEqual(request);
-});
+])(
+  'reads the traits and extra resources that a flavor with %j requests from Placement',
+  (extra_specs, request) => {
+    expect(extraRequestOf(Flavor.parse({ ...small, extra_specs }))).toEqual(request);
+  },
+);

@@ -27,13 +27,13 @@ async function ask(answer: (shape: RequestShape) => string[] | undefined) {
   return { asked, fleet: await withCandidates({ candidates }, FLEET, (one) => one.hypervisor === 'hv1') };
 }
 
-it('asks once for each shape of the servers that may move', async () => {
+it('requests allocation candidates once for each distinct size of movable server', async () => {
   const { asked } = await ask(() => []);
 
   expect(asked.map(({ extraRequest }) => extraRequest)).toEqual([undefined, licensed]);
 });
 
-it('rules out a hypervisor that has room but is not offered, and says why', async () => {
+it('excludes a hypervisor that has room but is not an allocation candidate, and explains why', async () => {
   const { fleet } = await ask(({ extraRequest }) => (extraRequest ? ['hv1'] : ['hv1', 'hv2']));
 
   expect(fleet.servers.map(({ rejectedBy }) => rejectedBy)).toEqual([
@@ -50,6 +50,6 @@ it('rules out a hypervisor that has room but is not offered, and says why', asyn
   });
 });
 
-it('rules out nothing if Placement gives no answer', async () => {
+it('excludes no hypervisors if Placement does not return allocation candidates', async () => {
   expect((await ask(() => undefined)).fleet).toBe(FLEET);
 });

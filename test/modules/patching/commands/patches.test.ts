@@ -21,14 +21,14 @@ it('shows findings, dates and notices with `why owner` and `why server`', async 
   const none = await site.nightshift('why', 'owner', 'bob@beta.example');
 
   expect(owner.out).toContain(
-    'owner alice@alpha.example: told since Fri 20 Nov 2026 09:00 UTC, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
+    'owner alice@alpha.example: notified since Fri 20 Nov 2026 09:00 UTC, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
   );
   expect(owner.out).toMatch(/web\s+CVE-2026-1\s+open\s+Fri 20 Nov 2026 .*Fri 4 Dec 2026 .*Fri 27 Nov 2026/);
   expect(owner.out).toContain('Latest notices: first on 2026-11-20, reminder on 2026-11-27.');
   expect(server.out).toContain(
     'server web id-o…: not patched, 1 open finding, with the earliest deadline on Fri 4 Dec 2026',
   );
-  expect(server.out).toContain('Its owner alice@alpha.example: told.');
+  expect(server.out).toContain('Owner: alice@alpha.example (notified).');
   expect(nobodys.out).toContain('No notices are sent about this server');
   expect(none.exit).toBe(2);
 });

@@ -75,7 +75,7 @@ describe('the explanation of a server', () => {
           ],
         ],
       },
-      lines: expect.arrayContaining(['Its owner alice@alpha.example: told.']),
+      lines: expect.arrayContaining(['Owner: alice@alpha.example (notified).']),
     });
   });
 

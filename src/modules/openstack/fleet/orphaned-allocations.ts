@@ -4,7 +4,7 @@ import type { Booking, Fleet, Occupancy, Server } from './cloud.ts';
 import { isFinal } from './is-final.ts';
 
 export interface OrphanedAllocation extends Booking {
-  /** Completes the sentence "Placement books 2 VCPU on hv07 for …". */
+  /** Completes the sentence "Placement has allocated 2 VCPU on hv07 for …". */
   readonly why: string;
   /** OpenStack client command that removes it. */
   readonly repair: string;

@@ -55,7 +55,7 @@ function evaluatedFinding(
 /** Returns an evaluation function that shares one object for equal results, as many servers have the same findings. */
 export function cachedEvaluation(
   compiledRules: readonly CompiledRule[],
-): (known: TrackedFinding, seen: Omit<FindingContext, 'terms'>) => EvaluatedFinding {
+): (known: TrackedFinding, seen: Omit<FindingContext, 'compiledRules'>) => EvaluatedFinding {
   const evaluated = new Map<TrackedFinding, EvaluatedFinding[]>();
   return (known, { shown, grantOf }) => {
     const finding = evaluatedFinding(known, { shown, compiledRules, grantOf });

@@ -299,7 +299,7 @@ describe('freeze, halt and thaw', () => {
     expect(frozen.out).toMatch(
       /^Frozen since .* UTC \(kim: network works\): disruptive work is paused, .*thaw\nNo daemon is connected to this Redis \(/,
     );
-    expect(held.out).toContain('waits       for the end of the freeze: kim: network works, since ');
+    expect(held.out).toContain('waiting     for the end of the freeze: kim: network works, since ');
     expect(held.exit).toBe(3);
     expect(existsSync(join(site.dir, 'pings'))).toBe(false);
 

@@ -814,7 +814,7 @@ jobs:
 
         if (!(error instanceof Error)) return;
         expect(error).toBeInstanceOf(ConfigError);
-        expect(error.message).not.toMatch(/invalid|undefined|\[object|expected/i);
+        expect(error.message).not.toMatch(/invalid|undefined|\[object|expected(?! one of: )/i);
         for (const { line, message } of (error as ConfigError).faults)
           expect([line, message]).toEqual([1, expect.stringMatching(/./)]);
       }),

@@ -99,7 +99,7 @@ describe('a Redis that has lost data', () => {
     cpSync(copy, join(server.dir, 'appendonlydir'), { recursive: true });
     await server.start();
 
-    expect(await doubted(here)).toMatch(/was rolled back|lost data/);
+    expect(await doubted(here)).toMatch(/was rolled back|lost Nightshift data/);
     const fresh = await machine('here');
     expect(fresh.doubt).toMatch(
       /^Redis was rolled back: it has recorded \d+ writes, but Nightshift has already seen \d+/,
@@ -135,7 +135,7 @@ describe('a Redis that has lost data', () => {
     const loseWrites = async (): Promise<void> => {
       for (let i = 0; i < 3; i += 1) await engine.create({ job: 'try', ...CLI });
       await redis.hincrby('{nightshift}:meta', 'seq', -2);
-      await expect(engine.create({ job: 'try', ...CLI })).rejects.toThrow('Redis has lost data');
+      await expect(engine.create({ job: 'try', ...CLI })).rejects.toThrow('Redis has lost Nightshift data');
     };
     await loseWrites();
     await engine.control.acceptRedis({ by: 'kim' });

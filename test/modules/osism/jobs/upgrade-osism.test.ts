@@ -120,7 +120,7 @@ it('replaces the containers of a few services once all images are pulled', async
 });
 
 it.each([
-  [{ from: 'swift' }, {}, 'swift is an unknown command; known: inventory, keystone, nova, cleanup'],
+  [{ from: 'swift' }, {}, 'swift is an unknown command; expected one of: inventory, keystone, nova, cleanup'],
   [{ from: 'nvoa' }, {}, 'nvoa is an unknown command, did you mean `nova`?'],
   [{ services: ['nvoa'] }, {}, 'there is no role nvoa (did you mean nova?)'],
   [{ advisory: 'OSSA-2026-002' }, page(200, ADVISORY), 'the fix needs `nova_api_tag: "2024.2"`'],

@@ -23,12 +23,15 @@ const AUDIT = 'audit';
 const { nextKernel, kernels, bootFiles, bootFreeMb } = needSettings;
 
 const Options = z.strictObject({
-  askHosts: z.boolean().default(true).describe('Ask every hypervisor by SSH which kernel it boots next'),
+  askHosts: z
+    .boolean()
+    .default(true)
+    .describe('Connect to every hypervisor over SSH to check which kernel it will boot next'),
   nextKernel,
   kernels,
   bootFiles,
   bootFreeMb,
-  mail: z.boolean().default(false).describe('Mail operators about new and resolved findings'),
+  mail: z.boolean().default(false).describe('Email operators about new and resolved findings'),
   shown: z.int().positive().default(20).describe('Maximum number of findings listed for each kind'),
 });
 
@@ -36,7 +39,8 @@ type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
   title: 'Audit the cloud',
-  summary: 'List what is wrong with the cloud: leftovers, stuck servers, hypervisors that cannot be drained',
+  summary:
+    'List problems in the cloud, such as orphaned allocations, stuck servers and hypervisors that cannot be drained',
   options: Options,
 
   async run(ctx) {
@@ -47,14 +51,15 @@ export default defineJob({
 });
 
 async function askNeeds(ctx: Ctx) {
-  if (!ctx.options.askHosts) return { none: 'no host was asked (askHosts=false)' };
+  if (!ctx.options.askHosts)
+    return { none: 'the hosts were not contacted, because the option askHosts is false' };
   const asked = await tryStep(() => survey(ctx, { ...ctx.options, hosts: [] }));
   if (!asked.ok) return { none: asked.error.message };
   const [first, ...others] = Object.values(asked.value);
   // A cause that all hosts share is reported once, not for each host.
   if (first === undefined || others.length === 0 || Object.values(asked.value).some(isClear))
     return asked.value;
-  return { none: `no host gives a clear answer: ${first.why}` };
+  return { none: `the next kernel could not be determined on any host: ${first.why}` };
 }
 
 function isClear({ need }: RebootNeed): boolean {

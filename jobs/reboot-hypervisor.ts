@@ -11,24 +11,34 @@ const Options = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'If it has servers that cannot be moved, disable it and wait for them; otherwise it is left alone',
+      'If the hypervisor has servers that cannot be migrated, disable it and wait until they are deleted or stopped. Otherwise, such a hypervisor is not rebooted',
     ),
   gated: z
     .boolean()
     .default(false)
-    .describe('Skip the health gate, because the campaign that starts this run has checked it'),
+    .describe(
+      'Skip the health check before the drain. A campaign sets this option because it has already run that check',
+    ),
   assigned: AssignmentSchema.optional().describe(
-    'Set by a parallel campaign: the moves that it has checked for this drain',
+    'The migrations planned for this drain. A parallel campaign sets this option',
   ),
   stubborn: z
     .array(z.string())
     .optional()
-    .describe('Set by a campaign: ids of the servers whose live migration keeps failing'),
+    .describe('IDs of the servers whose live migration keeps failing. A campaign sets this option'),
   ...rebootSettings,
 });
 
+const HEADLINES = {
+  done: 'is back in service',
+  skipped: 'was skipped',
+  held: 'was not rebooted',
+  'given back': 'was returned to service',
+  failed: 'needs attention',
+} as const;
+
 export default defineJob({
-  summary: 'Drain and reboot one hypervisor that awaits a kernel',
+  summary: 'Drain and reboot one hypervisor that needs a reboot',
   options: Options,
   version: 2,
 
@@ -44,7 +54,10 @@ export default defineJob({
       why: outcome.why,
       ...shown,
     });
-    ctx.report({ headline: `${hypervisor}: ${verdict}, ${outcome.why}.`, code: outcome.verdict });
+    ctx.report({
+      headline: `${hypervisor} ${HEADLINES[outcome.verdict]}: ${outcome.why}.`,
+      code: outcome.verdict,
+    });
     if (error !== undefined) throw error;
     return outcome;
   },

@@ -14,16 +14,16 @@ import {
 } from '../src/modules/hypervisors/reboot/steps/reset-host.ts';
 
 const Options = z.strictObject({
-  hypervisor: z.string().min(1).describe('Hypervisor hostname, in full or up to the first dot'),
+  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
   backWithinMinutes: rebootSettings.backWithinMinutes.describe(
-    'Timeout from the reset until the host answers',
+    'How long to wait for the host to respond after the reset, in minutes',
   ),
   pollMs: rebootSettings.pollMs,
 });
 type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
-  summary: 'Reset a hypervisor that did not come back from a reboot, through its BMC',
+  summary: 'Use the BMC to reset a hypervisor that did not come back from a reboot',
   options: Options,
 
   async run(ctx) {
@@ -31,23 +31,23 @@ export default defineJob({
       findReboot(ctx, scope),
     );
     const { backWithinMinutes } = ctx.options;
-    const lines = [`Once it answers, check and enable it with: nightshift resume ${run}`];
+    const lines = [`To check and enable the hypervisor once it responds, run: nightshift resume ${run}`];
     if (!ctx.acting) return ctx.report({ headline: await preview(ctx, name, run), lines });
 
-    await ctx.lease(`hypervisor ${name}`, 'resets it');
+    await ctx.lease(`hypervisor ${name}`, 'it is resetting the hypervisor');
     if (!(await resetHost(ctx, name, { run, backWithinMinutes })))
-      return ctx.report({ headline: `${name} answers and needs no reset.`, lines });
+      return ctx.report({ headline: `${name} is responding and does not need a reset.`, lines });
     await ctx.step(
       `wait for ${name} to answer`,
       { effect: 'read', timeoutMs: waitTimeoutOf(backWithinMinutes) },
       async (scope) => {
         if (!(await answersInTime(ctx, name, backWithinMinutes, scope)))
-          throw new PermanentError(`${name} was reset, but still does not answer; check its console`);
+          throw new PermanentError(`${name} was reset but is still not responding; check its console`);
       },
     );
     return ctx.report({
-      headline: `${name} was reset and answers again. It is still disabled.`,
-      lines: [`To check and enable it: nightshift resume ${run}`],
+      headline: `${name} was reset and is responding again. It is still disabled.`,
+      lines: [`To check and enable the hypervisor, run: nightshift resume ${run}`],
     });
   },
 });
@@ -63,16 +63,18 @@ async function findReboot(ctx: Ctx, { hasEnded }: StepScope): Promise<{ name: st
     );
   }
   if (!(await hasEnded(run)))
-    throw new PermanentError(`the reboot of ${name} has not ended; see: nightshift show ${run}`);
+    throw new PermanentError(
+      `the run that is rebooting ${name} has not finished; to see its progress, run: nightshift show ${run}`,
+    );
   return { name, run };
 }
 
 function preview(ctx: Ctx, name: string, run: string): Promise<string> {
   return ctx.step(`check ${name}`, { effect: 'read' }, async (scope) => {
-    if (await answers(ctx, name, scope)) return `${name} answers and needs no reset.`;
+    if (await answers(ctx, name, scope)) return `${name} is responding and does not need a reset.`;
     // An unarmed job still shows what it would do.
     const checked = await checkReset(ctx, name, { run, armed: ctx.armed || true }, scope);
     if (typeof checked === 'string') return `${name} would not be reset: ${checked}.`;
-    return `${name} would be reset: it is empty, does not answer, and its power is ${checked.power}.`;
+    return `${name} would be reset: it is empty, it is not responding, and its power is ${checked.power}.`;
   });
 }

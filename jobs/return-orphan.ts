@@ -5,9 +5,12 @@ import { returnOrphan } from '../src/modules/hypervisors/orphans/steps/return-or
 
 export default defineJob({
   title: 'Return an orphaned hypervisor',
-  summary: 'Check a hypervisor that a lost or killed run left behind, and return it to service',
+  summary: 'Check a hypervisor that a lost or killed run left disabled, and return it to service',
   options: z.strictObject({
-    hypervisor: z.string().min(1).describe('Hypervisor hostname, as `nightshift orphan list` shows it'),
+    hypervisor: z
+      .string()
+      .min(1)
+      .describe('Hostname of the hypervisor, as shown by `nightshift orphan list`'),
   }),
 
   run: (ctx) => returnOrphan(ctx, ctx.options.hypervisor),

@@ -19,13 +19,18 @@ import { describeShadow } from '../src/modules/hypervisors/shadow/shadow-report.
 const COMPARER = import.meta.resolve('../src/modules/hypervisors/shadow/shadow.ts');
 
 const Options = z.strictObject({
-  since: z.iso.date().optional().describe('First night to compare, as 2026-11-24 in UTC; default: all'),
+  since: z.iso
+    .date()
+    .optional()
+    .describe(
+      'First night to compare, as a UTC date such as 2026-11-24. By default, all recorded nights are compared',
+    ),
   nextKernel: needSettings.nextKernel,
-  shown: z.int().positive().default(20).describe('Maximum number of hypervisors listed for each kind'),
+  shown: z.int().positive().default(20).describe('Maximum number of hypervisors listed for each outcome'),
 });
 
 export default defineJob({
-  summary: 'Compare what unarmed campaigns would have done with what operators did',
+  summary: 'Compare the reboots that an unarmed campaign planned with the reboots that operators performed',
   options: Options,
 
   async run(ctx) {

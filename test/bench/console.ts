@@ -28,7 +28,7 @@ const NAMES = Array.from(
 );
 const REQUESTS = sized({ full: 9, tiny: 1 });
 const [MAX_MS, MAX_KB] = [200, 200];
-const WHY = '6.1.0-18-amd64 runs, 6.1.0-28-amd64 boots next';
+const WHY = 'kernel 6.1.0-18-amd64 is running, but 6.1.0-28-amd64 boots next';
 
 const builtIn = Object.fromEntries([...(await ownJobs())].map(([name, { job }]) => [name, job as Job]));
 

@@ -20,9 +20,9 @@ it.each([
 it.each([
   { why: 'manages 2 systems', state: { systems: ['/redfish/v1/Systems/1', '/redfish/v1/Systems/2'] } },
   { why: 'power state PoweringOn', state: { power: 'PoweringOn' } },
-  { why: 'offers neither ForceRestart nor PowerCycle', state: { offers: ['GracefulRestart'] } },
+  { why: 'supports neither ForceRestart nor PowerCycle', state: { offers: ['GracefulRestart'] } },
   { why: '401', keys: { password: 'env:WRONG' } },
-  { why: 'a dry run changes nothing', acting: false },
+  { why: 'this is a dry run', acting: false },
 ])('does not reset the machine: $why', async ({ why, state, keys, acting }) => {
   const { machine, url } = await startRedfish();
   Object.assign(machine, state);
@@ -37,8 +37,8 @@ it.each([
   [{ redfish: 'http://{{ shortname }}.invalid' }, 'is not encrypted'],
   [{ ipmi: '{{ host }}.invalid' }, 'not a known placeholder'],
   [{ ipmi: 'ipmi://bmc.invalid' }, 'host or host:port'],
-  [{ ipmi: 'bmc.invalid', redfish: 'https://bmc.invalid' }, 'excludes redfish'],
-  [{ ironic: { node: 'hv01' } }, 'give cloud or url'],
+  [{ ipmi: 'bmc.invalid', redfish: 'https://bmc.invalid' }, 'cannot be combined with redfish'],
+  [{ ironic: { node: 'hv01' } }, 'set one of cloud or url'],
 ])('rejects the BMC entry %j', async (entry, fault) => {
   await expect(openBmc({ ...entry, ...LOGIN_KEYS })).rejects.toThrow(fault);
 });

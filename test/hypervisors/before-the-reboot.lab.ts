@@ -1,4 +1,4 @@
-/** What real hosts must show before they are rebooted: a need, a kernel that boots, no guests, and sudo rules. */
+/** Checks on real hosts before a reboot: whether it is needed, the next kernel, running guests and sudo rules. */
 import { expect, it } from 'vitest';
 import { disabled, migrationOf } from '../lab/support/cloud.ts';
 import { installedKernels, pinKernel, runningKernel } from './support/grub.ts';
@@ -16,23 +16,23 @@ async function pinAnotherKernel(): Promise<string> {
   return other;
 }
 
-it('sees no need on a host whose running kernel is pinned in GRUB', async () => {
+it('reports that no reboot is needed if the running kernel is pinned in GRUB', async () => {
   const site = await openSite();
   await pinKernel(await runningKernel());
 
   expect((await campaign(site, [MACHINE])).out).toContain(NO_NEED);
 });
 
-it('names the kernel that is pinned in GRUB as the next one', async () => {
+it('reports the kernel that is pinned in GRUB as the next kernel', async () => {
   const site = await openSite();
   const next = await pinAnotherKernel();
 
   expect((await campaign(site, [MACHINE])).out).toContain(
-    `${await runningKernel()} runs, ${next} boots next`,
+    `kernel ${await runningKernel()} is running, but ${next} boots next`,
   );
 });
 
-it('does not guess the pinned kernel if only root may read the menu of GRUB', async () => {
+it('does not guess the pinned kernel if only root can read the GRUB menu', async () => {
   const site = await openSite();
   await pinAnotherKernel();
   await during(MACHINE, 'chmod 600 /boot/grub/grub.cfg', 'chmod 644 /boot/grub/grub.cfg');
@@ -48,7 +48,7 @@ it('does not reboot into a truncated initramfs', async () => {
 
   const { out } = await campaign(site, [MACHINE], '--go');
 
-  expect(out).toContain('its initramfs cannot be unpacked');
+  expect(out).toContain('cannot be unpacked and may have to be rebuilt');
   expect(await bootIdOf(MACHINE)).toBe(boot);
   expect(await disabled()).toEqual({});
 });
@@ -64,12 +64,12 @@ it('does not reboot into a kernel that was half installed during the drain', asy
   await during('kv1', 'echo image >/boot/vmlinuz-99.0', 'rm /boot/vmlinuz-99.0');
   await setSpeed(guest, 'kv1', 100);
 
-  expect((await night).out).toContain('99.0 boots next, and the host lacks its initramfs');
+  expect((await night).out).toContain('the next kernel, 99.0, is missing its initramfs');
   expect(await bootIdOf('kv1')).toBe(boot);
   expect(await disabled()).toEqual({});
 });
 
-it('does not take an error of needs-restarting for a need', async () => {
+it('does not treat an error from needs-restarting as a need to reboot', async () => {
   const site = await openSite();
   await during(
     'kv1',
@@ -84,7 +84,7 @@ it('does not take an error of needs-restarting for a need', async () => {
   expect(out).not.toContain('1 hypervisor needs a reboot');
 });
 
-it('takes a request of edpm-ansible for a need', async () => {
+it('reboots a host for which edpm-ansible has requested a reboot', async () => {
   const site = await openSite();
   const requests = '/var/lib/openstack/reboot_required';
   await during('kv1', `mkdir -p ${requests}; touch ${requests}/edpm_kernel`, `rm -r ${requests}`);
@@ -92,7 +92,7 @@ it('takes a request of edpm-ansible for a need', async () => {
   expect((await campaign(site, ['kv1'])).out).toContain('requested by edpm_kernel');
 });
 
-it('does not reboot a host without virsh on which a renamed QEMU runs that Nova does not know', async () => {
+it('does not reboot a host that has no virsh and runs a renamed QEMU process unknown to Nova', async () => {
   const site = await openSite();
   await requireReboot('kv2');
   const domain = '<name>handmade</name><memory>65536</memory><os><type>hvm</type></os>';
@@ -111,7 +111,7 @@ it('does not reboot a host without virsh on which a renamed QEMU runs that Nova 
   expect(await asRoot('kv2', 'cat /proc/[0-9]*/comm')).toContain('qemu:handmade');
 });
 
-it('finds the sudo rules of the manual sufficient, and names those that a host lacks', async () => {
+it('works with the sudo rules from the manual, and names the rules that a host is missing', async () => {
   const site = await openSite();
   const rules = '/etc/sudoers.d/nightshift';
   const check = async () => (await site.nightshift('check-config', '--connect', '--hypervisor', 'kv1')).out;
@@ -120,7 +120,7 @@ it('finds the sudo rules of the manual sufficient, and names those that a host l
   await during('kv1', `mv ${rules} /root/rules`, `mv /root/rules ${rules}`);
   const lacking = await check();
 
-  expect(complete).toMatch(/ok +libvirt +answers on the host/);
+  expect(complete).toMatch(/ok +libvirt +responds on the host/);
   expect(complete).toMatch(/ok +right to reboot/);
   expect(lacking).toMatch(/FAILED +guests .*\n.*NOPASSWD: \/usr\/bin\/virsh list --name/);
   expect(lacking).toMatch(/FAILED +right to reboot .*\n.*NOPASSWD: \/usr\/bin\/systemctl reboot/);

@@ -12,7 +12,7 @@ import { campaign, during, openSite } from './support/operator.ts';
 
 const COMPLETED = expect.stringMatching(/^completed to kv[23]$/);
 
-it('drains a libvirt host, and reboots the machine into the kernel that GRUB has as its default', async () => {
+it('drains a libvirt host and reboots it into the default GRUB kernel', async () => {
   const site = await openSite();
   const [, pinned = ''] = await installedKernels();
   await pinKernel(pinned);
@@ -35,7 +35,7 @@ it('drains a libvirt host, and reboots the machine into the kernel that GRUB has
   expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 rebooted') }]);
 });
 
-it('does so although its daemon is killed during a migration and during the boot', async () => {
+it('drains and reboots a host even if the daemon is killed during a migration and during the boot', async () => {
   const site = await openSite();
   const [newest] = await installedKernels();
   await unpinKernel();

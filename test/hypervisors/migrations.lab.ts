@@ -22,7 +22,7 @@ it('lets a slow block migration finish, even after guests with thin disks have m
   expect(await migrationsOf(slow)).toEqual([expect.stringMatching(/^completed /)]);
 });
 
-it('gives up on a guest with a local disk that never converges, although auto-converge throttles it', async () => {
+it('aborts the migration of a guest with a local disk if it never converges, even with auto-converge', async () => {
   const site = await openSite();
   const busy = await createGuest('busy', { on: 'kv2', ...BUSY });
 
@@ -38,7 +38,7 @@ it('gives up on a guest with a local disk that never converges, although auto-co
   expect(await domainsOf(busy)).toEqual(['running on kv2']);
 });
 
-it('moves such a guest by post-copy if the site allows forcing', async () => {
+it('migrates a guest that never converges with post-copy if forced completion is allowed', async () => {
   const site = await openSite({ allow: { forceComplete: true } });
   const busy = await createGuest('busy', { on: 'kv3', ...BUSY });
 
@@ -50,7 +50,7 @@ it('moves such a guest by post-copy if the site allows forcing', async () => {
   expect(await domainsOf(busy)).toEqual([expect.stringMatching(/^running on kv[12]$/)]);
 });
 
-it('tries another target if libvirt cannot reach the first one, and then avoids that one', async () => {
+it('tries another target if libvirt cannot reach the first target, and then avoids the unreachable target', async () => {
   const site = await openSite();
   const [address] = ADDRESSES.kv2.split(':');
   await during(

@@ -28,7 +28,7 @@ async function beginMaintenance(site: Site, host: Host): Promise<void> {
   await reaches(site, 'empty');
 }
 
-it('keeps a host without KVM and huge pages disabled, until one is repaired and the other accepted', async () => {
+it('keeps a host that lost KVM and huge pages disabled until KVM is repaired and the loss of huge pages is accepted', async () => {
   const site = await openSite(OPTIONS);
   await during(MACHINE, 'sysctl vm.nr_hugepages=16', 'sysctl vm.nr_hugepages=0; modprobe kvm_amd');
   await beginMaintenance(site, MACHINE);
@@ -48,13 +48,13 @@ it('keeps a host without KVM and huge pages disabled, until one is repaired and 
   await eventually(async () => expect(await disabled()).toEqual({}));
 });
 
-it('keeps a host disabled whose libvirt has died while its nova-compute still reports', async () => {
+it('keeps a host disabled if libvirt has died, even though nova-compute is still up', async () => {
   const site = await openSite(OPTIONS);
   await beginMaintenance(site, 'kv2');
   await during('kv2', 'kill $(cat /run/libvirtd.pid)', 'libvirtd -d --listen');
 
   await site.ask('undrain', 'kv2');
 
-  expect(await reaches(site, 'needs you')).toContain('libvirt does not list its domains');
+  expect(await reaches(site, 'needs you')).toContain('libvirt failed to list its domains');
   expect(await disabled()).toHaveProperty('kv2');
 });

@@ -35,7 +35,9 @@ it.skipIf(NETWORK_AGENTS.length === 0)(
     };
     onTestFinished(remove);
     await cloud.addRouter(router.id, own);
-    expect((await routers.whyNot(callWith({})))?.why).toContain('the only working copy of 1 router (lonely)');
+    expect((await routers.whyNot(callWith({})))?.why).toContain(
+      'the only working instance of 1 router (lonely)',
+    );
 
     const call = callWith({ routers: { move: true } });
     const moves = await routers.preparation!.observe(call);

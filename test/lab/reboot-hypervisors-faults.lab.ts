@@ -55,8 +55,10 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
 
   await site.reached(run, 'failed');
   const text = await mailed('2 need you');
-  expect(text).toMatch(new RegExp(`^ +${HV01} .*kernel ${OLD_KERNEL} runs, ${NEW_KERNEL} was expected`, 'm'));
-  expect(text).toMatch(new RegExp(`^ +${HV02} .*it does not answer`, 'm'));
+  expect(text).toMatch(
+    new RegExp(`^ +${HV01} .*the host is running kernel ${OLD_KERNEL} instead of ${NEW_KERNEL}`, 'm'),
+  );
+  expect(text).toMatch(new RegExp(`^ +${HV02} .*the host is not responding`, 'm'));
   expect(await disabled()).toEqual({
     hv01: expect.stringContaining(runOf(run, HV01)),
     hv02: expect.stringContaining(runOf(run, HV02)),

@@ -72,7 +72,7 @@ describe('five hypervisors that need a new kernel', () => {
     expect(exit).toBe(0);
     expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
     expect(out).toContain('5 hypervisors need a reboot. Tonight 5, held 0, not tonight 0.');
-    expect(out).toContain(`${OLD_KERNEL} runs, ${NEW_KERNEL} boots next`);
+    expect(out).toContain(`kernel ${OLD_KERNEL} is running, but ${NEW_KERNEL} boots next`);
     expect(await everything()).toEqual(before);
     expect(site.mails()).toEqual([]);
   });

@@ -83,7 +83,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
       'storage',
       'no',
       'yes',
-      'needs-restarting asks for a reboot: kernel',
+      'needs-restarting reports that a reboot is required: kernel',
     ]);
   });
 

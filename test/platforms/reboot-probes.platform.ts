@@ -32,13 +32,15 @@ it.skipIf(!has('lsinitramfs'))(
     expect(await host.need({ bootFiles: true })).toMatchObject({ need: 'yes', next: NEW });
 
     host.put(`/boot/initrd.img-${NEW}`, initramfs.subarray(0, -1000));
-    expect((await host.need({ bootFiles: true })).why).toContain('its initramfs cannot be unpacked');
+    expect((await host.need({ bootFiles: true })).why).toContain(
+      'cannot be unpacked and may have to be rebuilt',
+    );
   },
 );
 
 it.skipIf(!has('dnf')).each([
-  { what: 'without updates', config: '[main]\n', need: 'no', why: /runs and boots next/ },
-  { what: 'without plugins', config: '[main]\nplugins=0\n', need: 'no', why: /runs and boots next/ },
+  { what: 'without updates', config: '[main]\n', need: 'no', why: /is running and boots next/ },
+  { what: 'without plugins', config: '[main]\nplugins=0\n', need: 'no', why: /is running and boots next/ },
   {
     what: 'with a broken configuration',
     config: '[main]\ngpgcheck\n',

@@ -56,7 +56,7 @@ export function needsReboot(why = '6.1.0-18 runs, 6.1.0-28 boots next'): RebootN
 export function needsNone(): RebootNeed {
   return {
     need: 'no',
-    why: '6.1.0-28 runs and boots next',
+    why: 'kernel 6.1.0-28 is running and boots next',
     bootId: 'boot-1',
     running: '6.1.0-28',
     next: '6.1.0-28',

@@ -5,7 +5,16 @@ import { bmcSchema } from './bmc/config.ts';
 import { RoleSettingsSchema } from './roles/host-roles.ts';
 
 export default function configKeys(site: SchemaContext) {
-  return { bmc: bmcSchema(site).optional(), hostRoles: RoleSettingsSchema.optional() };
+  return {
+    bmc: bmcSchema(site)
+      .optional()
+      .describe(
+        'How to reach the management controllers (BMCs) of hypervisors, to reset a host that hangs during a reboot. The first entry that matches a hypervisor is used',
+      ),
+    hostRoles: RoleSettingsSchema.optional().describe(
+      'Settings for hypervisors that also run Ceph, routers or control plane services. Nightshift detects these roles without any settings',
+    ),
+  };
 }
 
 declare module '../../core/config/schema.ts' {

@@ -10,25 +10,29 @@ export default async function readMetrics(gauge: AddGauge, engine: Engine, now: 
   const forecast = await latestForecast(engine.control);
   gauge(
     'hypervisors',
-    'Hypervisors as jobs last saw them',
+    'Number of hypervisors by last known state, kernel and availability zone',
     hypervisors.map(({ state, kernel = 'unknown', zone = '' }) => [{ state, kernel, zone }, 1]),
   );
   gauge(
     'hypervisors_seen_timestamp_seconds',
-    'When a job last read the fleet',
+    'When a job last read the list of hypervisors from the cloud',
     timestamp(hypervisors[0]?.seenAt),
   );
   gauge(
     'campaign_days_left',
-    'Days from the latest forecast until all unblocked hypervisors are rebooted',
+    'Days until all hypervisors that are not blocked are rebooted, counted from the latest forecast',
     ifKnown(forecast?.daysLeft),
   );
   gauge(
     'campaign_blocked_hypervisors',
-    'Hypervisors that are not rebooted unless somebody acts',
+    'Number of hypervisors that cannot be rebooted until an operator or a server owner acts',
     ifKnown(forecast?.blocked),
   );
-  gauge('campaign_on_time', '1: the campaign is expected to meet its deadline', ifKnown(forecast?.onTime));
+  gauge(
+    'campaign_on_time',
+    '1 if the campaign is expected to meet its deadline, otherwise 0',
+    ifKnown(forecast?.onTime),
+  );
   gauge('campaign_forecast_timestamp_seconds', 'When the latest forecast was made', timestamp(forecast?.at));
 }
 

@@ -230,7 +230,7 @@ describe('the configuration that init writes, with mail and a feed added', () =>
   });
 
   it.each([
-    ['reboot-hypervisors', /^Dry run: .*needs? a reboot/s],
+    ['reboot-hypervisors', /^This is a dry run.*needs? a reboot/s],
     ['list-kernels', /^hv03\S* {2}6\.1\./m],
     ['restart-nova-compute', /^(\d) hypervisors: \1 done/m],
   ])('runs the command %s', async (job, report) => {

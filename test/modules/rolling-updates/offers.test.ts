@@ -36,7 +36,10 @@ describe('a snapshot', () => {
       offers: { old: 'select old s2 on aquilon' },
       withheld: [
         { name: 'ahead', why: expect.stringMatching(/s3, which is newer than s2; .*allowOlderSnapshot/) },
-        { name: 'silent', why: expect.stringMatching(/^its snapshot is unknown: no answer/) },
+        {
+          name: 'silent',
+          why: expect.stringMatching(/^the package snapshot of the host is unknown: no answer/),
+        },
       ],
     });
   });

@@ -7,7 +7,11 @@ import { describeSnapshots } from '../../../src/modules/rolling-updates/package-
 it.each([
   [0, '20261201\n', { name: '20261201' }],
   [0, '\uFEFF20261201 \r\n\r\n20261201', { name: '20261201' }],
-  [0, '20261101\n20261201\n', { unknown: 'snapshotProbe printed several: 20261101 and 20261201' }],
+  [
+    0,
+    '20261101\n20261201\n',
+    { unknown: 'snapshotProbe printed more than one snapshot: 20261101 and 20261201' },
+  ],
   [0, '\n', { unknown: 'snapshotProbe printed nothing' }],
   [2, '20261201\n', { unknown: 'snapshotProbe failed (exit 2): no error output' }],
 ])('parses a snapshot probe with exit code %i and output %j', (exit, stdout, locked) => {

@@ -31,8 +31,8 @@ describe('the order', () => {
   it.each<[string, string, string]>([
     ['another one is unhealthy', 'db: a b? c?', 'db is unhealthy on b (it is behind) and c (it is behind)'],
     ['it must stay', 'db: a. b c', 'db: it sends its state to another'],
-    ['its cluster has only two members', 'db: a b', 'db has 2 members, and 2 must stay (option keep)'],
-    ['it is alone', 'db: a', 'db has 1 member, and 1 must stay (option keep)'],
+    ['its cluster has only two members', 'db: a b', 'db has 2 members, and 2 must stay up (option keep)'],
+    ['it is alone', 'db: a', 'db has 1 member, and 1 must stay up (option keep)'],
   ])('leaves out a machine if %s', (_, cluster, why) => {
     expect(rollingOrder([clusterOf(cluster)], ['a'])).toEqual({ order: [], held: [{ name: 'a', why }] });
   });

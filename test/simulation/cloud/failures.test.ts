@@ -133,7 +133,7 @@ describe('a night in which the cloud reports something misleading or changes', (
     const rules = [{ what: 'no devices' }] as const;
     const { says, world } = await night({ hypervisors: 4, needs: ['hv04'], rules });
 
-    expect(says('hv04')).toMatch(/^needs you: it failed its checks: .*GPU|^needs you: .*device/);
+    expect(says('hv04')).toMatch(/^needs you: the hypervisor failed its checks: .*GPU|^needs you: .*device/);
     expect(hv(world, 'hv04').disabled).toBe(true);
   });
 
@@ -435,7 +435,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
   it('a host that refuses to reboot is reported', async () => {
     const { says, all } = await night({ rules: [{ what: 'denied' }] });
 
-    expect(says('hv01')).toMatch(/^needs you: .*refuses to reboot/);
+    expect(says('hv01')).toMatch(/^needs you: .*reboot command failed/);
     expect(all('went down')).toEqual([]);
   });
 
@@ -460,7 +460,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     const { says, world } = await night({ hypervisors: 4, needs: [name], rules });
 
     expect(says(name)).toBe(
-      `needs you: it failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
+      `needs you: the hypervisor failed its checks: network agents that were alive before are missing: ${binary} (not alive)`,
     );
     expect(hv(world, name).disabled).toBe(true);
   });
@@ -497,7 +497,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
   it('a host whose compute service has a new id is not reported as done', async () => {
     const { says } = await night({ rules: [{ what: 'second service' }] });
 
-    expect(says('hv01')).toMatch(/^needs you: .*compute service is/);
+    expect(says('hv01')).toMatch(/^needs you: .*ID of its compute service has changed/);
   });
 
   it('a host with a failed unit is not reported as done', async () => {
@@ -507,7 +507,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
   });
 
   it.each([
-    ['no libvirt', /^needs you: .*libvirt does not list its domains .*Failed to connect socket/],
+    ['no libvirt', /^needs you: .*libvirt failed to list its domains .*Failed to connect socket/],
     ['no KVM', /^needs you: .*KVM is no longer available \([^)]*\)$/],
     [
       'no huge pages',
@@ -541,7 +541,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     });
     const [gone = ''] = all('went down');
 
-    expect(says(gone)).toMatch(/^needs you: .*does not answer/);
+    expect(says(gone)).toMatch(/^needs you: .*is not responding/);
     expect(all('went down')).toHaveLength(1);
   });
 

@@ -9,8 +9,8 @@ import { REBOOT_REQUESTS } from '../probe/reboot-requests.ts';
 
 const phrases: AuditPhrases = {
   [`set ${CLAIMS}`]: 'claimed',
-  [`delete ${CLAIMS}`]: 'ended the claim on',
-  [`set ${MAINTENANCE_CHANGES}`]: 'set the end of the maintenance of',
+  [`delete ${CLAIMS}`]: 'removed the claim on',
+  [`set ${MAINTENANCE_CHANGES}`]: 'changed the end time of the maintenance of',
   [`set ${REBOOT_REQUESTS}`]: 'requested a reboot of',
   [`delete ${REBOOT_REQUESTS}`]: 'withdrew the request to reboot',
   [`set ${ACCEPTED_DIFFERENCES}`]: 'accepted differences after the reboot of',

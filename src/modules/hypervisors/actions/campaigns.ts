@@ -17,8 +17,7 @@ export const STOP_CAMPAIGN = {
     name: 'stop',
     summary: 'Stop a reboot campaign after the current hypervisor',
     description:
-      'Lets a run of reboot-hypervisors finish the hypervisors under way. It then starts no other and sends its ' +
-      'report. The next scheduled run is not affected. To abort the current drain as well, use cancel.',
+      'Lets a run of reboot-hypervisors finish the hypervisors that are in progress. The run then sends its report without starting another hypervisor. The next scheduled run is not affected. To abort the current drain as well, use cancel.',
     body: ReasonBody,
     change: requestStop,
   }),
@@ -31,11 +30,11 @@ export const SHOW_FORECAST = defineAction({
   result: z.object({ forecast: ForecastSchema.nullable() }),
   run: async (_, { control }) => ({ forecast: (await latestForecast(control)) ?? null }),
   description:
-    'Shows the latest forecast. One is made after each scheduled campaign, and every day while a deadline is set.',
+    'Shows the latest forecast. Nightshift updates the forecast after each scheduled campaign, and every day while a deadline is set.',
   print: ({ forecast }, { zone }) =>
     forecast === null
       ? [
-          `There is no forecast yet. To compute one without changing anything: nightshift run ${CAMPAIGN_JOB} --by 8d`,
+          `There is no forecast yet. To compute a forecast without changing anything, run: nightshift run ${CAMPAIGN_JOB} --by 8d`,
         ]
       : [forecast.headline, ...forecast.lines, `As of ${formatInstant(new Date(forecast.at), zone)}.`],
 });
@@ -50,7 +49,9 @@ async function requestStop(
   { control, by, now }: RedisActionContext,
 ): Promise<string> {
   if (job !== CAMPAIGN_JOB)
-    throw new RefusedError(`${id} is not a run of ${CAMPAIGN_JOB}; to end it: nightshift cancel ${id}`);
+    throw new RefusedError(
+      `${id} is not a run of ${CAMPAIGN_JOB}; to cancel it, run: nightshift cancel ${id}`,
+    );
   if (isOver(state)) throw new RefusedError(`${id} has already ended (${state})`);
   const earlier = (await control.rows<StopRequest>(STOP_REQUESTS)).get(id);
   if (earlier !== undefined) return `${id} is already being ${formatStopRequest(earlier)}.`;
@@ -59,5 +60,5 @@ async function requestStop(
   // The campaign would otherwise wait for an approval that no longer matters.
   for (const key of questionsOf({ state, steps }))
     await control.approve(id, { key, answer: 'no', by, why: `the campaign was stopped (${why})` });
-  return `${id} finishes the hypervisors under way and starts no other.`;
+  return `${id} will finish the hypervisors that are in progress and then stop.`;
 }

@@ -26,40 +26,39 @@ export interface ClaimRequest {
 
 const NamedClaim = z
   .object({ hypervisor: z.string(), ...ClaimSchema.shape })
-  .meta({ id: 'Claim', description: 'A hypervisor that jobs leave alone until the claim ends' });
+  .meta({ id: 'Claim', description: 'A reservation that makes jobs skip a hypervisor until a given time' });
 type ShownClaim = RecordOf<typeof NamedClaim>;
 
 const params = z.object({ hypervisor: z.string().min(1) });
 
 export const CLAIM_HYPERVISOR = defineAction({
   id: 'claimHypervisor',
-  route: ['PUT', '/claims/:hypervisor', 'Reserve a hypervisor: jobs leave it alone for a while'],
+  route: ['PUT', '/claims/:hypervisor', 'Reserve a hypervisor so that jobs skip it until a given time'],
   params,
   body: z.strictObject({
-    until: timeField('When the claim ends'),
-    reason: Why.describe('Shown wherever the hypervisor is skipped'),
+    until: timeField('When the claim expires'),
+    reason: Why.describe('Why you are claiming the hypervisor. Reports show this reason when they skip it'),
   }),
   result: NamedClaim,
   run: ({ until, ...input }, context) =>
     claim(context.control, { ...input, by: context.by, until: parseUntil(until, context) }, context.now),
   description:
-    'Reserves a hypervisor so that no job touches it until the given time. Work that has already begun on it continues. ' +
-    'Name it by its hypervisor hostname, in full or up to the first dot.',
+    'Reserves a hypervisor so that jobs skip it until the given time. Work that has already started on the hypervisor continues. You can give its full or short hostname.',
   print: ({ hypervisor, by, until, reason }, { zone }) => [
-    `${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}: ${reason}. Jobs leave it alone until then.`,
+    `${hypervisor} is claimed by ${by} until ${formatInstant(new Date(until), zone)}: ${reason}. Jobs will skip it until then.`,
   ],
   // Without this, a mistyped name would go unnoticed until the reboot.
-  warn: whyIdle,
+  warn: whyUnmatched,
 });
 
 export const UNCLAIM_HYPERVISOR = defineAction({
   id: 'unclaimHypervisor',
-  route: ['DELETE', '/claims/:hypervisor', 'End a claim, no matter who made it'],
+  route: ['DELETE', '/claims/:hypervisor', 'Remove the claim on a hypervisor'],
   params,
   body: ReasonBody,
   result: NamedClaim,
   run: ({ hypervisor, why }, { control, by, now }) => unclaim(control, { hypervisor, by, reason: why }, now),
-  description: 'Ends the claim on a hypervisor, no matter who made it.',
+  description: 'Removes the claim on a hypervisor, even if another operator made the claim.',
   print: ({ hypervisor, by, reason }) => [
     `${hypervisor} is no longer claimed (${by} had claimed it: ${reason}).`,
   ],
@@ -70,7 +69,7 @@ export const LIST_CLAIMS = defineAction({
   route: ['GET', '/claims', 'List claimed hypervisors'],
   result: z.array(NamedClaim),
   run: (_, { control, now }) => listClaims(control, now),
-  description: 'Lists claimed hypervisors: by whom, until when and why.',
+  description: 'Lists claimed hypervisors, with the operator, expiry time and reason of each claim.',
   print(claims) {
     if (claims.length === 0) return ['No hypervisors are claimed.'];
     const rows = claims.map(({ hypervisor, by, until, reason }) => [hypervisor, by, { at: until }, reason]);
@@ -94,7 +93,7 @@ export async function claim(
 ): Promise<ShownClaim> {
   for (const [key, old] of await control.rows<Claim>(CLAIMS)) {
     if (isOver(old, now))
-      await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'it was over' });
+      await control.setRow({ table: CLAIMS, key }, { by: 'nightshift', why: 'the claim expired' });
   }
   const value: Claim = { by, reason, since: now.toISOString(), until: until.toISOString() };
   await control.setRow({ table: CLAIMS, key: hypervisor, value }, { by, why: reason });
@@ -105,7 +104,7 @@ export async function claim(
  * Why a new claim has no effect: the cloud has no hypervisor of that name. Undefined if it has one, and if the cloud
  * cannot be reached, so that claiming never fails because of this check.
  */
-async function whyIdle(
+async function whyUnmatched(
   { hypervisor, ...claim }: ShownClaim,
   { config }: ActionContext,
 ): Promise<string | undefined> {
@@ -114,7 +113,7 @@ async function whyIdle(
     const names = hypervisors.map(({ name }) => name);
     if (idleClaims({ [hypervisor]: claim }, names, new Date(claim.since)).length === 0) return undefined;
     const meant = didYouMean(hypervisor, [...names, ...names.map((name) => name.split('.')[0]!)]);
-    return `This claim has no effect: There is no hypervisor named ${hypervisor}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
+    return `This claim has no effect: there is no hypervisor named ${hypervisor}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
   } catch {
     return undefined;
   }
@@ -130,7 +129,9 @@ async function unclaim(
   const mine = claims.find((one) => one.hypervisor === hypervisor);
   if (mine === undefined) {
     const names = claims.map((one) => one.hypervisor).join(', ');
-    throw new RefusedError(`nobody claims ${hypervisor}${names === '' ? '' : `; claimed are ${names}`}`);
+    throw new RefusedError(
+      `${hypervisor} is not claimed${names === '' ? '' : `; the claimed hypervisors are ${names}`}`,
+    );
   }
   await control.setRow({ table: CLAIMS, key: hypervisor }, { by, why: reason });
   return mine;

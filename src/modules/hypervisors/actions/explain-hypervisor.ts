@@ -31,5 +31,5 @@ export const whyHypervisor: Explain = async (engine, words, { now }) => {
   const claimed = noteOf({ run: by, at: since }, { subject, verdict: 'claimed', why: reason, since, until });
   if (story === undefined) return withRunNote(claimed, noted);
   if (status?.state === 'claimed') return { ...story, ...claimed, isCurrent: true };
-  return { ...story, present: [...(story.present ?? []), `${by} has claimed it: ${reason}.`] };
+  return { ...story, present: [...(story.present ?? []), `${by} has claimed this hypervisor: ${reason}.`] };
 };

@@ -28,14 +28,14 @@ export const LIST_HYPERVISORS = defineRedisAction({
   route: [
     'GET',
     '/hypervisors',
-    'List hypervisors with state and kernel, as jobs last saw them; problems first',
+    'List hypervisors with their last known state and kernel, starting with those that have problems',
   ],
   query: z.strictObject({
     state: z
       .enum([...HYPERVISOR_LABELS, 'claimed'])
       .optional()
-      .describe('Only those in this state'),
-    zone: z.string().optional().describe('Only those in this availability zone'),
+      .describe('Show only hypervisors in this state'),
+    zone: z.string().optional().describe('Show only hypervisors in this availability zone'),
   }),
   result: z.array(HypervisorStatusSchema),
   run: async ({ state, zone }, { engine, now }) =>
@@ -45,11 +45,11 @@ export const LIST_HYPERVISORS = defineRedisAction({
         (zone === undefined || one.zone === zone),
     ),
   description:
-    'Lists hypervisors as jobs last saw them, problems first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',
+    'Lists hypervisors with their last known state and kernel. Hypervisors with problems come first. Every run of reboot-hypervisors or audit-cloud, even a dry run, refreshes the list.',
   print(hypervisors, { zone }) {
     const refresh = 'To refresh the list with a dry run: nightshift run reboot-hypervisors';
     const [first] = hypervisors;
-    if (first === undefined) return [`No such hypervisor is known. ${refresh}`];
+    if (first === undefined) return [`No matching hypervisors were found. ${refresh}`];
     const rows = hypervisors.map((one) =>
       Object.values(HYPERVISOR_COLUMNS).map((valueOf) => valueOf(one) ?? null),
     );

@@ -5,16 +5,16 @@ import { ORPHAN } from '../../../core/actions/index.ts';
 /** Its command has a handler of its own. */
 export const DRAIN: ActionEntry = {
   usage: 'drain <hypervisor>',
-  summary: 'empty a hypervisor; a preview unless --go is given',
+  summary: 'move all servers off a hypervisor (a preview without --go)',
   suggestFor: ['cordon', 'evacuate'],
   load: async () => (await import('./maintenance.ts')).DRAIN_HYPERVISOR,
 };
 
 const REBOOT = {
   name: 'reboot',
-  summary: 'request reboots, and accept what a reboot has changed',
+  summary: 'request reboots, and accept changes found after a reboot',
   description:
-    'Manages requests for reboots, and differences after a reboot. Campaigns treat a request like a new kernel, and any later boot fulfils it.',
+    'Manages reboot requests, and accepts differences that the checks found after a reboot. Campaigns reboot a requested hypervisor as if it had a new kernel. Any reboot after the request fulfils it.',
   hint: 'To have the next campaign reboot a hypervisor: nightshift reboot request HYPERVISOR --reason TEXT\nFor the other commands, add --help.',
 };
 
@@ -29,7 +29,7 @@ const actions: ActionList = {
     DRAIN,
     {
       usage: 'undrain <hypervisor>',
-      summary: 'end a maintenance, or change when it ends',
+      summary: 'end maintenance on a hypervisor, or change the end time',
       suggestFor: ['uncordon'],
       load: async () => (await import('./maintenance.ts')).UNDRAIN_HYPERVISOR,
     },
@@ -40,12 +40,12 @@ const actions: ActionList = {
     },
     {
       usage: 'claim <hypervisor>',
-      summary: 'reserve a hypervisor: jobs leave it alone for a while',
+      summary: 'reserve a hypervisor so that jobs skip it for a while',
       load: async () => (await import('./claims.ts')).CLAIM_HYPERVISOR,
     },
     {
       usage: 'unclaim <hypervisor>',
-      summary: 'end a claim',
+      summary: 'remove the claim on a hypervisor',
       load: async () => (await import('./claims.ts')).UNCLAIM_HYPERVISOR,
     },
     {
@@ -56,13 +56,13 @@ const actions: ActionList = {
     {
       parent: REBOOT,
       usage: 'request <hypervisor>',
-      summary: 'have a campaign reboot a hypervisor',
+      summary: 'ask the next campaign to reboot a hypervisor',
       load: async () => (await import('./reboot-requests.ts')).REQUEST_REBOOT,
     },
     {
       parent: REBOOT,
       usage: 'withdraw <hypervisor>',
-      summary: 'withdraw a request',
+      summary: 'withdraw a reboot request',
       load: async () => (await import('./reboot-requests.ts')).WITHDRAW_REBOOT_REQUEST,
     },
     {
@@ -74,7 +74,7 @@ const actions: ActionList = {
     {
       parent: REBOOT,
       usage: 'accept <hypervisor>',
-      summary: 'accept a difference that failed a hypervisor after its reboot',
+      summary: 'accept a difference that made a post-reboot check fail',
       load: async () => (await import('./reboot-requests.ts')).ACCEPT_DIFFERENCES,
     },
   ],

@@ -35,23 +35,40 @@ const params = z.object({ hypervisor: z.string().min(1) });
 
 /** A field that `startDrain` does not name is passed to the job as the option of the same name. */
 const DrainBody = z.strictObject({
-  reason: Why.describe('Shown in Nova and wherever the hypervisor is skipped'),
-  until: timeField('When it is enabled again').optional(),
+  reason: Why.describe('Why you are draining the hypervisor. Nova and reports show this reason'),
+  until: timeField('When to enable the hypervisor again').optional(),
   exec: z
     .array(z.string().min(1))
     .optional()
     .describe(
-      'Shell commands to run on it once it is empty. Without an end time, it is enabled after the last one',
+      'Shell commands to run on the hypervisor once it is empty. If no end time is set, the hypervisor is enabled after the last command',
     ),
   stopServers: z
     .boolean()
     .optional()
-    .describe('Accept that servers which a campaign would stop stay down until the end'),
-  moveStopped: z.boolean().optional().describe('Also move stopped servers, so that nothing stays on it'),
-  takeOver: z.boolean().optional().describe('Drain it although an operator has already disabled it'),
-  ignoreLimits: z.boolean().optional().describe('Drain it even if a budget is used up or a breaker is open'),
-  outsideWindow: z.boolean().optional().describe('Drain it even while the maintenance window is closed'),
-  go: z.boolean().optional().describe('Make changes; without it, the run is a preview'),
+    .describe(
+      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends',
+    ),
+  moveStopped: z
+    .boolean()
+    .optional()
+    .describe('Also migrate stopped servers, so that no server stays on the hypervisor'),
+  takeOver: z
+    .boolean()
+    .optional()
+    .describe('Drain the hypervisor even if an operator has already disabled it'),
+  ignoreLimits: z
+    .boolean()
+    .optional()
+    .describe('Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open'),
+  outsideWindow: z
+    .boolean()
+    .optional()
+    .describe('Drain the hypervisor even if the maintenance window is closed'),
+  go: z
+    .boolean()
+    .optional()
+    .describe('Drain the hypervisor for real. By default, the drain is only previewed'),
 });
 export type DrainRequest = z.output<typeof DrainBody>;
 
@@ -59,7 +76,11 @@ const StartedDrain = z.object({ run: z.string(), acting: z.boolean(), dryRunBeca
 
 export const DRAIN_HYPERVISOR = defineAction({
   id: 'drainHypervisor',
-  route: ['POST', '/drains/:hypervisor', 'Drain a hypervisor for maintenance; a preview unless `go` is true'],
+  route: [
+    'POST',
+    '/drains/:hypervisor',
+    'Drain a hypervisor for maintenance, or preview the drain unless `go` is true',
+  ],
   params,
   body: DrainBody,
   result: StartedDrain,
@@ -69,16 +90,16 @@ export const DRAIN_HYPERVISOR = defineAction({
     job: DRAIN_JOB,
     options: withoutFalse(request),
   }),
-  description:
-    'Drains a hypervisor by the rules of reboot-hypervisors and keeps it disabled. Operators get a reminder before the end; ' +
-    `then it is checked and enabled. It acts only with dryRun: false, the job ${DRAIN_JOB} armed, and --go.`,
+  description: `Moves the servers off a hypervisor, using the settings of reboot-hypervisors, and keeps it disabled. Operators get a reminder before the maintenance ends. The hypervisor is then checked and enabled. This is only a preview unless dryRun is false, the job ${DRAIN_JOB} is armed, and you pass --go.`,
   epilog: 'Example: nightshift drain hv07 --until "Thu 12:00" --reason "disk swap" --go',
   flags: { exec: { placeholder: 'command' } },
   print: (started) => [formatStarted(started)],
 });
 
 export function formatStarted({ run, dryRunBecause }: z.output<typeof StartedDrain>): string {
-  return dryRunBecause === undefined ? `${run}: acting.` : `Dry run: nothing is changed (${dryRunBecause}).`;
+  return dryRunBecause === undefined
+    ? `Started the drain in run ${run}.`
+    : `This is a dry run, so nothing will be changed (${dryRunBecause}).`;
 }
 
 export async function startDrain(
@@ -112,12 +133,12 @@ function withoutFalse<Value>(fields: Readonly<Record<string, Value | undefined>>
 }
 
 const UndrainBody = z.strictObject({
-  at: timeField('Not now, but at').optional(),
+  at: timeField('End the maintenance at this time instead of now').optional(),
   acceptChanges: z
     .boolean()
     .optional()
     .describe(
-      'Accept all differences in devices, CPUs, memory, units and clock; libvirt and KVM must still work',
+      'Accept all changes to devices, CPUs, memory, systemd units and clock synchronisation. libvirt and KVM must still work',
     ),
   why: OptionalWhy,
 });
@@ -125,16 +146,16 @@ const UndrainBody = z.strictObject({
 export const UNDRAIN_HYPERVISOR = defineRedisAction({
   id: 'undrainHypervisor',
   redis: 'changes',
-  route: ['POST', '/drains/:hypervisor/end', 'End a maintenance now, or at another time than planned'],
+  route: ['POST', '/drains/:hypervisor/end', 'End maintenance on a hypervisor now, or change the end time'],
   params,
   body: UndrainBody.prefault({}),
   result: MaintenanceSchema,
   job: DRAIN_JOB,
   run: ({ hypervisor, ...request }, context) => undrain(hypervisor, request, context),
   description:
-    'Checks a drained hypervisor and enables it. If it fails a check, it stays disabled and operators get a mail. A drain that is still moving servers is cancelled.',
+    'Checks a drained hypervisor and enables it. If a check fails, the hypervisor stays disabled and operators get an email. If the drain is still moving servers, it is cancelled.',
   print({ hypervisor, state, until, run }, { zone }) {
-    const follow = `To follow it: nightshift log -f ${run}`;
+    const follow = `To follow the run: nightshift log -f ${run}`;
     if (state === 'draining') return [`The drain of ${hypervisor} is being cancelled. ${follow}`];
     if (until === null) return [`${hypervisor} will be enabled once it has passed its checks. ${follow}`];
     return [`${hypervisor} stays disabled until ${formatInstant(new Date(until), zone)}.`];
@@ -142,7 +163,7 @@ export const UNDRAIN_HYPERVISOR = defineRedisAction({
   warn: async ({ run }, { engine }) =>
     (await engine.daemonLives())
       ? undefined
-      : `No daemon is running. To continue here: nightshift resume ${run}`,
+      : `No daemon is running. To continue the run in this terminal: nightshift resume ${run}`,
 });
 
 export const LIST_DRAINS = defineRedisAction({
@@ -151,7 +172,7 @@ export const LIST_DRAINS = defineRedisAction({
   route: ['GET', '/drains', 'List hypervisors in maintenance'],
   result: z.array(MaintenanceSchema),
   run: (_, { engine }) => listMaintenances(engine),
-  description: 'Lists hypervisors that were drained on demand: by whom, until when and why.',
+  description: 'Lists hypervisors that were drained for maintenance, with the operator, end time and reason.',
   print(all) {
     if (all.length === 0) return ['No hypervisor is in maintenance.'];
     const rows = all.map(({ hypervisor, state, by, until, reason, problem, staying }) => [
@@ -199,7 +220,7 @@ export async function undrain(
   } else if (state === 'draining' && until === null) await control.cancel(run, { by, why });
   else
     throw new RefusedError(
-      `the maintenance of ${hypervisor} is busy (${state}); try again afterwards. To follow it: nightshift log -f ${run}`,
+      `the maintenance of ${hypervisor} cannot be changed in its current state (${state}); try again later. To follow the run: nightshift log -f ${run}`,
     );
   return { ...maintenance, until };
 }
@@ -209,7 +230,5 @@ function findMaintenance(typed: string, all: readonly Maintenance[]): Maintenanc
   const name = findHypervisor(typed, names);
   const found = all.find(({ hypervisor }) => hypervisor === name);
   if (found !== undefined) return found;
-  throw new RefusedError(
-    `${typed} does not name a hypervisor in maintenance (in maintenance: ${formatList(names)})`,
-  );
+  throw new RefusedError(`${typed} is not in maintenance (hypervisors in maintenance: ${formatList(names)})`);
 }

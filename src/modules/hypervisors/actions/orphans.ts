@@ -33,16 +33,15 @@ export const RETURN_ORPHAN = defineAction({
     return { hypervisor, run, acting };
   },
   description:
-    'Checks a hypervisor that a lost or killed run left behind, starts the servers that this run stopped, ends its holds ' +
-    'and enables the hypervisor. If a check fails, it stays disabled. This also works during a freeze.',
+    'Checks a hypervisor that a lost or killed run left disabled. Then it starts the servers that the run stopped, undoes changes such as alert silences, and enables the hypervisor. If a check fails, the hypervisor stays disabled. This command also works during a freeze.',
   print: ({ hypervisor, run, acting }) => [
     acting
       ? `${hypervisor} will be enabled once it has passed its checks.`
-      : 'This is a dry run, because the configuration says dryRun: true.',
-    `To follow it: nightshift log -f ${run}`,
+      : 'This is a dry run, because dryRun is true in the configuration.',
+    `To follow the run: nightshift log -f ${run}`,
   ],
   warn: async ({ run }, { engine }) =>
     (await engine.daemonLives())
       ? undefined
-      : `No daemon is running. To continue here: nightshift resume ${run}`,
+      : `No daemon is running. To continue the run in this terminal: nightshift resume ${run}`,
 });

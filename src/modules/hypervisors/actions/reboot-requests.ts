@@ -18,15 +18,18 @@ import { REBOOT_REQUESTS, type RebootRequest, RebootRequestSchema } from '../pro
 const params = z.object({ hypervisor: z.string().min(1) });
 const NamedRequest = z
   .object({ hypervisor: z.string(), ...RebootRequestSchema.shape })
-  .meta({ id: 'RebootRequest', description: 'A reboot that a person has requested' });
+  .meta({ id: 'RebootRequest', description: 'A reboot that an operator has requested' });
 
 export const REQUEST_REBOOT = defineAction({
   id: 'requestReboot',
-  route: ['PUT', '/reboot-requests/:hypervisor', 'Request that a campaign reboots a hypervisor'],
+  route: ['PUT', '/reboot-requests/:hypervisor', 'Ask the next campaign to reboot a hypervisor'],
   params,
   body: z.strictObject({
-    reason: Why.describe('Shown in plans and reports'),
-    firmware: z.boolean().optional().describe('The reboot installs firmware: never reset it automatically'),
+    reason: Why.describe('Why the hypervisor needs a reboot. Plans and reports show this reason'),
+    firmware: z
+      .boolean()
+      .optional()
+      .describe('The reboot installs firmware, so never reset the hypervisor automatically'),
   }),
   result: NamedRequest,
   async run({ hypervisor, reason, firmware = false }, { control, by, now }) {
@@ -34,17 +37,16 @@ export const REQUEST_REBOOT = defineAction({
     await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor, value }, { by, why: reason });
     return { hypervisor, ...value };
   },
-  description:
-    'Marks a hypervisor as needing a reboot. Name it by its hypervisor hostname, in full or up to the first dot.',
+  description: 'Marks a hypervisor as needing a reboot. You can give its full or short hostname.',
   print: ({ hypervisor }) => [
-    `A reboot of ${hypervisor} is requested. To see the plan of the next campaign: nightshift run reboot-hypervisors`,
+    `A reboot of ${hypervisor} has been requested. To see the plan of the next campaign: nightshift run reboot-hypervisors`,
   ],
   warn: whyUnmatched,
 });
 
 export const WITHDRAW_REBOOT_REQUEST = defineAction({
   id: 'withdrawRebootRequest',
-  route: ['DELETE', '/reboot-requests/:hypervisor', 'Withdraw the request for a reboot'],
+  route: ['DELETE', '/reboot-requests/:hypervisor', 'Withdraw a reboot request'],
   params,
   body: ReasonBody,
   result: NamedRequest,
@@ -54,14 +56,15 @@ export const WITHDRAW_REBOOT_REQUEST = defineAction({
     const hypervisor = findHypervisor(typed, names);
     if (typeof hypervisor !== 'string')
       throw new RefusedError(
-        `no reboot is requested under the name ${typed} (requested: ${formatList(names, 10)})`,
+        `there is no reboot request for ${typed} (hypervisors with a request: ${formatList(names, 10)})`,
       );
     await control.setRow({ table: REBOOT_REQUESTS, key: hypervisor }, { by, why });
     return { hypervisor, ...requests.get(hypervisor)! };
   },
-  description: 'Withdraws a request. A drain that has begun continues.',
+  description:
+    'Withdraws a reboot request. If the drain of the hypervisor has already started, it continues.',
   print: ({ hypervisor, by, reason }) => [
-    `The request to reboot ${hypervisor} is withdrawn (${by} had made it: ${reason}).`,
+    `The request to reboot ${hypervisor} has been withdrawn (requested by ${by}: ${reason}).`,
   ],
 });
 
@@ -73,9 +76,10 @@ export const LIST_REBOOT_REQUESTS = defineAction({
     [...(await control.rows<RebootRequest>(REBOOT_REQUESTS))]
       .map(([hypervisor, request]) => ({ hypervisor, ...request }))
       .toSorted((a, b) => byName(a.hypervisor, b.hypervisor)),
-  description: 'Lists the requests that no job has found to be fulfilled yet.',
+  description:
+    'Lists pending reboot requests. A request is removed when a job finds that the hypervisor has rebooted.',
   print(requests) {
-    if (requests.length === 0) return ['No reboots are requested.'];
+    if (requests.length === 0) return ['There are no reboot requests.'];
     const rows = requests.map(({ hypervisor, by, since, reason, firmware }) => [
       hypervisor,
       by,
@@ -91,14 +95,16 @@ export const ACCEPT_DIFFERENCES = defineAction({
   route: [
     'PUT',
     '/accepted-differences/:hypervisor',
-    'Accept what has changed on a hypervisor in its reboot',
+    'Accept differences that the checks found after the reboot of a hypervisor',
   ],
   params,
   body: z.strictObject({
     differences: z
       .array(z.string().min(1).max(1000))
       .min(1)
-      .describe('As the failed check names it, such as unit:smartd.service; * matches any text'),
+      .describe(
+        'Name of the difference, as shown by the failed check, such as unit:smartd.service. Use * as a wildcard',
+      ),
     why: OptionalWhy,
   }),
   result: z.object({ hypervisor: z.string(), ...AcceptanceSchema.shape }),
@@ -110,12 +116,11 @@ export const ACCEPT_DIFFERENCES = defineAction({
     return { hypervisor, ...value };
   },
   description:
-    'Lets a hypervisor pass its checks although it differs from what it was before the reboot. This applies to the ' +
-    'current reboot only. To accept a difference on all hypervisors, set the job option acceptDifferences.',
+    'Lets a hypervisor pass its post-reboot checks even though something has changed, such as a device or a systemd unit. This applies to the current reboot only. To accept a difference on all hypervisors, set the job option acceptDifferences.',
   flags: { differences: { name: 'difference', placeholder: 'name' } },
   print: ({ hypervisor, differences }) => [
     `Accepted for the current reboot of ${hypervisor}: ${formatList(differences, 10)}.`,
-    `If its run has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
+    `If the run that rebooted the hypervisor has already failed, resume it. To find the run: nightshift why ${hypervisor}`,
   ],
   warn: whyUnmatched,
 });
@@ -134,5 +139,5 @@ async function whyUnmatched(
       hypervisor,
       fleet.hypervisors.map(({ name }) => name),
     );
-  return typeof found === 'object' ? `Check this request: ${found.fault}` : undefined;
+  return typeof found === 'object' ? `This request may have no effect: ${found.fault}` : undefined;
 }

@@ -78,8 +78,8 @@ export const whyServer: Explain = async ({ control, runs }, words, { config }) =
   const subject = `server ${total > 1 ? (start ?? name) : name}`;
   const source = { run: moves.at(-1)?.run ?? '', at };
   if (total > 1) {
-    const shared = start === undefined ? `are called ${name}` : `have an id that starts with ${start}`;
-    const why = `${total} servers ${shared}. To ask about one of them, give its id:`;
+    const shared = start === undefined ? `are called ${name}` : `have an ID that starts with ${start}`;
+    const why = `${total} servers ${shared}. To ask about one of them, use its ID:`;
     const each = servers.map(
       (one) => `${one.id} is in project ${plainName(one.project ?? one.projectId)}, on ${one.hypervisor}.`,
     );
@@ -95,8 +95,8 @@ export const whyServer: Explain = async ({ control, runs }, words, { config }) =
     ...(noted ?? noteOf(source, { subject, verdict: 'found', why })),
     present: [
       why,
-      ...(pinned === undefined ? [] : [`It has an obstacle to live migration: ${pinned}.`]),
-      ...(moves.length === 0 ? ['Nightshift has no record of moving or stopping it.'] : []),
+      ...(pinned === undefined ? [] : [`Obstacle to live migration: ${pinned}.`]),
+      ...(moves.length === 0 ? ['Nightshift has no record of moving or stopping this server.'] : []),
     ],
     history: history.toSorted((a, b) => compareText(b.at, a.at)),
   };

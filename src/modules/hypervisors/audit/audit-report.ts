@@ -1,4 +1,4 @@
-/** Formats an audit for people and programs: each finding with its age, what is new, and what is gone. */
+/** Formats an audit for people and programs: each finding with its age, and which findings are new or resolved. */
 
 import { formatCount, formatDay, formatInstant, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
@@ -68,7 +68,7 @@ export function describeAudit(audit: Audit, shown: number) {
   const asked = KINDS.filter((kind) => audit.unasked[kind] === undefined);
   const counts = asked.map((kind) => countOf(audit, kind)).filter(({ now, gone }) => now + gone > 0);
   const sheet = {
-    columns: ['what', 'found', 'new', 'gone'],
+    columns: ['finding', 'found', 'new', 'resolved'],
     rows: counts.map(({ kind, now, fresh, gone }) => [nounOf(kind, now), now, fresh, gone]),
   };
   const lines = [
@@ -85,7 +85,7 @@ export function auditMail(audit: Audit, shown: number): { readonly subject: stri
   const fresh = audit.findings.filter(({ isNew }) => isNew).length;
   const what = [
     fresh === 0 ? '' : formatCount(fresh, 'new finding'),
-    audit.gone.length === 0 ? '' : `${audit.gone.length} gone`,
+    audit.gone.length === 0 ? '' : `${audit.gone.length} resolved`,
   ].filter((part) => part !== '');
   return {
     subject: `[nightshift] ${formatDay(new Date(audit.at), 'UTC')}: audit, ${what.join(', ')}`,
@@ -98,14 +98,14 @@ function headlineOf(audit: Audit): string {
   const fresh = findings.filter(({ isNew }) => isNew).length;
   const changes = [
     ...(fresh > 0 ? [`${fresh} new`] : []),
-    ...(gone.length > 0 ? [`${gone.length} gone`] : []),
+    ...(gone.length > 0 ? [`${gone.length} resolved`] : []),
   ];
-  const since = changes.length === 0 ? 'as in the last audit' : changes.join(', ');
+  const since = changes.length === 0 ? 'no change since the last audit' : changes.join(', ');
   const looked =
     hypervisors === 0
       ? ''
       : ` on ${formatCount(hypervisors, 'hypervisor')} with ${formatCount(servers, 'server')}`;
-  if (findings.length === 0 && gone.length === 0) return `Nothing found${looked}.`;
+  if (findings.length === 0 && gone.length === 0) return `No problems were found${looked}.`;
   const count = findings.length === 0 ? 'No findings' : formatCount(findings.length, 'finding');
   return `${count}${looked}: ${since}.`;
 }
@@ -127,7 +127,7 @@ function describeKind({ findings }: Audit, kind: AuditKind, shown: number): stri
   return [
     `${found.length} ${nounOf(kind, found.length)}`,
     ...found.slice(0, shown).flatMap(describeFinding),
-    ...(left > 0 ? [`  and ${left} more (option shown)`] : []),
+    ...(left > 0 ? [`  and ${left} more (to list them, raise the option "shown")`] : []),
   ];
 }
 
@@ -145,16 +145,16 @@ function describeFinding({
   const when = isNew && firstSeen ? 'new' : firstSeen ? `seen ${known}` : `${known}${isNew ? ', new' : ''}`;
   return [
     `  ${subject}  ${why}  [${when}]`,
-    ...(first === undefined ? [] : [`    first:   ${first}`]),
-    ...(look === undefined ? [] : [`    look:    ${look}`]),
-    ...(repair === undefined ? [] : [`    repair:  ${repair}`]),
+    ...(first === undefined ? [] : [`    do first:  ${first}`]),
+    ...(look === undefined ? [] : [`    inspect:   ${look}`]),
+    ...(repair === undefined ? [] : [`    repair:    ${repair}`]),
   ];
 }
 
 function describeGone({ gone }: Audit, shown: number): string[] {
   if (gone.length === 0) return [];
   const names = gone.map(({ kind, subject }) => `${subject} (${nounOf(kind, 1)})`);
-  return [`gone since the last audit  ${gone.length}: ${formatList(names, shown)}`];
+  return [`${gone.length} resolved since the last audit: ${formatList(names, shown)}`];
 }
 
 function describeUnasked({ unasked }: Audit): string[] {
@@ -163,7 +163,7 @@ function describeUnasked({ unasked }: Audit): string[] {
     (kind) => unasked[kind],
   );
   return [...byWhy].map(
-    ([why, kinds]) => `not checked  ${formatList(kinds.map((kind) => nounOf(kind, 2)))}: ${why}`,
+    ([why, kinds]) => `Did not check for ${formatList(kinds.map((kind) => nounOf(kind, 2)))}: ${why}`,
   );
 }
 

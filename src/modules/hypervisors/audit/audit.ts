@@ -17,14 +17,20 @@ import { type AuditAdvice, adviseOnDisabled } from './disabled.ts';
 export const AUDIT_KINDS = {
   'cell down': ['cell that is down', 'cells that are down'],
   error: ['server in ERROR', 'servers in ERROR'],
-  orphan: ['orphan allocation', 'orphan allocations'],
+  orphan: ['orphaned allocation', 'orphaned allocations'],
   resize: ['unconfirmed resize', 'unconfirmed resizes'],
-  down: ['compute service down', 'compute services down'],
+  down: ['compute service that is down', 'compute services that are down'],
   undrained: ['hypervisor that could not be drained', 'hypervisors that could not be drained'],
   untouchable: ['hypervisor that can never be emptied', 'hypervisors that can never be emptied'],
-  kernel: ['hypervisor whose next kernel is unclear', 'hypervisors whose next kernel is unclear'],
-  disabled: ['hypervisor disabled', 'hypervisors disabled'],
-  pinned: ['hypervisor with servers that cannot move', 'hypervisors with servers that cannot move'],
+  kernel: [
+    'hypervisor whose next kernel is unknown or unusable',
+    'hypervisors whose next kernel is unknown or unusable',
+  ],
+  disabled: ['disabled hypervisor', 'disabled hypervisors'],
+  pinned: [
+    'hypervisor with servers that cannot be migrated',
+    'hypervisors with servers that cannot be migrated',
+  ],
 } as const;
 
 export type AuditKind = keyof typeof AUDIT_KINDS;
@@ -127,8 +133,8 @@ function inError({ id, name, status, hypervisor, projectId }: Server): AuditFind
   if (status !== 'ERROR') return [];
   const where =
     hypervisor === ''
-      ? 'it was never scheduled to a hypervisor'
-      : `it is on ${hypervisor}, where it may still run`;
+      ? 'the server was never scheduled to a hypervisor'
+      : `the server is on ${hypervisor}, where it may still be running`;
   return [
     {
       kind: 'error',
@@ -156,7 +162,7 @@ function unconfirmed({ fleet, resizes }: AuditInput): AuditFinding[] {
     const since = resizes[id];
     if (status !== 'VERIFY_RESIZE' || since === undefined) return [];
     if (Date.parse(fleet.takenAt) - Date.parse(since) < RESIZE_MS) return [];
-    const why = `it occupies both ${hypervisor} and its previous hypervisor, and neither can be drained (project ${projectId})`;
+    const why = `the server uses resources on both ${hypervisor} and its previous hypervisor, so neither can be drained (project ${projectId})`;
     const repair = `openstack server resize confirm ${id}`;
     return [{ kind: 'resize', id, subject: serverName({ id, name }), why, since, repair }];
   });
@@ -172,7 +178,7 @@ function serviceFindings(
     kind: 'down',
     id: name,
     subject: name,
-    why: 'its compute service does not report to Nova',
+    why: 'its compute service is not reporting to Nova',
     look,
   };
   if (disabled === undefined) return up ? [] : [down];
@@ -204,7 +210,7 @@ function untouchable(fleet: Fleet): AuditFinding[] {
     const guests = (serversOn.get(name) ?? []).filter((server) => decideDrain(server).does === 'live');
     const room = guests.length === 0 ? undefined : findRoom(whole, hypervisor, guests);
     if (room === undefined || room.found) return [];
-    const why = `even with every other hypervisor up and enabled: ${room.why}`;
+    const why = `its servers would not fit even if every other hypervisor were up and enabled: ${room.why}`;
     return [{ kind: 'untouchable', id: name, subject: name, why }];
   });
 }
@@ -224,7 +230,7 @@ function pinned({ servers }: Fleet): AuditFinding[] {
   const fixed = servers.filter((server) => decideDrain(server).does === 'pinned');
   return [...Map.groupBy(fixed, ({ hypervisor }) => hypervisor)].map(([name, guests]) => {
     const names = guests.map((server) => `${serverName(server)} (${server.pinned})`).toSorted(byName);
-    const why = `${formatCount(guests.length, 'server')} can only leave by being deleted: ${formatList(names, 3)}`;
+    const why = `${formatCount(guests.length, 'server')} cannot be migrated and will block a drain until deleted: ${formatList(names, 3)}`;
     return { kind: 'pinned', id: name, subject: name, why };
   });
 }

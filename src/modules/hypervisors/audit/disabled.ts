@@ -35,34 +35,41 @@ export function adviseOnDisabled(
   if (run === undefined) return { first: whomToAsk(disabled) };
   if (orphaned.includes(name))
     return {
-      first: 'its run was lost or killed, so make sure that nobody is working on it',
+      first:
+        'the run that disabled this hypervisor was lost or killed; make sure that nobody is working on the hypervisor',
       repair: returnCommand(name),
     };
   const look = `nightshift show ${run}`;
   if (!ended.includes(run) || isReserved(reserved, hypervisor)) return { look };
-  if (disabled === removalReason(run)) return { first: 'its removal from the cloud was not finished', look };
+  if (disabled === removalReason(run))
+    return { first: 'the removal of this hypervisor from the cloud was not finished', look };
   if (maintenanceOf(disabled) !== undefined)
-    return { first: 'ask whoever drained it whether the maintenance is finished', look };
+    return {
+      first: 'ask the operator who drained this hypervisor whether the maintenance is finished',
+      look,
+    };
   if (rebootRunOf(disabled) !== run && reservedRunOf(disabled) !== run)
-    return { first: `ask whoever changed its reason: "${disabled}"`, look };
+    return { first: `ask the operator who changed the disable reason to "${disabled}"`, look };
   const last = reboots[name];
   const faults = [
-    ...(last?.run === run && last.verdict === 'failed' ? [`its run failed: ${last.why}`] : []),
+    ...(last?.run === run && last.verdict === 'failed'
+      ? [`the run that disabled this hypervisor failed: ${last.why}`]
+      : []),
     ...(up ? [] : ['its compute service is down']),
   ];
   return {
-    ...(faults.length > 0 && { first: `repair this first: ${faults.join('; ')}` }),
+    ...(faults.length > 0 && { first: `fix this problem: ${faults.join('; ')}` }),
     look,
     repair: enableCommand(name),
   };
 }
 
 function whomToAsk(reason: string): string {
-  if (reason === '') return 'find out who disabled it: no reason is recorded';
+  if (reason === '') return 'find out who disabled this hypervisor; no reason was recorded';
   // Nova's libvirt driver re-enables only services that it has disabled with this prefix.
   if (reason.startsWith('AUTO: '))
-    return 'Nova disabled it, and enables it again once the named problem is solved';
+    return 'Nova disabled this hypervisor, and will enable it again once the problem in the disable reason is fixed';
   // Set after consecutive failed builds. Nova does not re-enable these.
-  if (reason.startsWith('Auto-disabled ')) return 'repair what Nova disabled it for';
-  return 'ask whoever disabled it: only they know when it may be enabled again';
+  if (reason.startsWith('Auto-disabled ')) return 'fix the problem that made Nova disable this hypervisor';
+  return 'ask the operator who disabled this hypervisor whether it can be enabled again';
 }

@@ -36,11 +36,11 @@ export function whyWrongBmc(
   const isSame = isSameMachine(ofHost, ofBmc);
   if (isSame) return undefined;
   if (isSame === false)
-    return `the BMC controls the machine ${ofBmc}, but ${name} is ${ofHost}; check \`bmc\` in the configuration`;
+    return `the BMC controls the machine with UUID ${ofBmc}, but the UUID of ${name} is ${ofHost}; check \`bmc\` in the configuration`;
   if (sharedWith !== undefined)
-    return `its BMC is also the BMC of ${sharedWith}; give each an entry of its own under \`bmc\` in the configuration`;
+    return `its BMC has the same address as the BMC of ${sharedWith}; give each hypervisor its own entry under \`bmc\` in the configuration`;
   if (bytesOf(ofBmc) === undefined) return undefined;
-  return `the BMC controls the machine ${ofBmc}, and the UUID of ${name} could not be read; allow the SSH user \`sudo cat /sys/class/dmi/id/product_uuid\`, or set \`checkUuid: false\``;
+  return `the BMC controls the machine with UUID ${ofBmc}, but the UUID of ${name} could not be read; allow the SSH user to run \`sudo cat /sys/class/dmi/id/product_uuid\`, or set \`checkUuid: false\``;
 }
 
 function bytesOf(uuid = ''): readonly string[] | undefined {

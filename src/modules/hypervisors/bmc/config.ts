@@ -17,23 +17,53 @@ const Fingerprint = z
 export function bmcSchema(site: ResolveContext) {
   const ironic = z
     .strictObject({
-      node: template(() => undefined),
-      url: text(webFault).optional(),
-      cloud: Word.optional(),
-      file: file(site).optional(),
+      node: template(() => undefined).describe(
+        'Name or UUID of the Ironic node. You can use {{ hypervisor }} and {{ shortname }}',
+      ),
+      url: text(webFault)
+        .optional()
+        .describe('URL of a standalone Ironic without Keystone. Set either url or cloud'),
+      cloud: Word.optional().describe('Name of the cloud in clouds.yaml that runs Ironic'),
+      file: file(site).optional().describe('Path of the clouds.yaml file that contains this cloud'),
     })
     .superRefine((given, ctx) => exactlyOne(given, ['cloud', 'url'], ctx));
   const entry = z.strictObject({
-    hypervisors: Word.default('*'),
-    redfish: template(webFault).optional(),
-    ipmi: template(addressFault).optional(),
-    ironic: ironic.optional(),
-    user: Word.optional(),
-    password: secret(site).optional(),
-    ca: file(site).optional(),
-    fingerprints: z.array(Fingerprint).min(1).optional(),
-    cipherSuite: z.int().min(1).max(17).optional(),
-    checkUuid: z.boolean().default(true),
+    hypervisors: Word.default('*').describe(
+      'Full or short hostname of the hypervisors that this entry applies to. Use * as a wildcard',
+    ),
+    redfish: template(webFault)
+      .optional()
+      .describe(
+        'Redfish URL of the BMC. You can use {{ hypervisor }} and {{ shortname }}. Add /redfish/v1/Systems/ID if the BMC manages several machines',
+      ),
+    ipmi: template(addressFault)
+      .optional()
+      .describe(
+        'IPMI address of the BMC, as host or host:port. You can use {{ hypervisor }} and {{ shortname }}. Requires ipmitool',
+      ),
+    ironic: ironic.optional().describe('Reset the machine through Ironic instead of Redfish or IPMI'),
+    user: Word.optional().describe('User name for the BMC or the standalone Ironic'),
+    password: secret(site).optional().describe('Password for the BMC or the standalone Ironic'),
+    ca: file(site)
+      .optional()
+      .describe('File with additional CA certificates for verifying the TLS certificate'),
+    fingerprints: z
+      .array(Fingerprint)
+      .min(1)
+      .optional()
+      .describe(
+        'SHA-256 fingerprints of the TLS certificates to accept, for Redfish BMCs with self-signed certificates',
+      ),
+    cipherSuite: z
+      .int()
+      .min(1)
+      .max(17)
+      .optional()
+      .describe('IPMI cipher suite, which is passed to ipmitool as -C'),
+    checkUuid: z
+      .boolean()
+      .default(true)
+      .describe('Refuse the reset if the BMC reports a UUID other than the UUID of the hypervisor'),
   });
   return z.array(
     entry.superRefine((given, ctx) => {
@@ -43,15 +73,18 @@ export function bmcSchema(site: ResolveContext) {
       if ((given.redfish ?? given.ipmi) && !given.user && !given.password) fault('user', 'is missing');
       if (given.fingerprints && !given.redfish?.startsWith('https:'))
         fault('fingerprints', 'requires a redfish URL with https');
-      if (given.fingerprints && given.ca) fault('fingerprints', 'excludes ca');
-      if (given.cipherSuite && !given.ipmi) fault('cipherSuite', 'requires ipmi');
+      if (given.fingerprints && given.ca) fault('fingerprints', 'cannot be used together with ca');
+      if (given.cipherSuite && !given.ipmi) fault('cipherSuite', 'can only be used with ipmi');
       if (given.ironic?.cloud && (given.user ?? given.ca))
-        fault('ironic', 'takes its user and ca from clouds.yaml if `cloud` is given');
+        fault(
+          'ironic',
+          'cannot be used with user or ca when `cloud` is set, because both then come from clouds.yaml',
+        );
       const target = given.redfish ?? given.ipmi ?? given.ironic?.node;
       if (target !== undefined && !namesHypervisor(target) && /[*?]/.test(given.hypervisors))
         fault(
           'hypervisors',
-          `would all be reset through ${target}; name one hypervisor, or use {{ hypervisor }} or {{ shortname }}`,
+          `matches several hypervisors, which would all be reset through ${target}; name one hypervisor, or use {{ hypervisor }} or {{ shortname }} in the address`,
         );
     }),
   );

@@ -39,7 +39,7 @@ async function checkGuests(login: HypervisorLogin): Promise<Connection[]> {
       seen.rule = howToAllow(login, await Promise.all(commands.map((each) => askSudo(login, each, signal))));
     }
     if (!guests.known) throw new Error(`${name}: ${guests.why}`);
-    return `${name} runs ${formatCount(Math.max(guests.domains.length, guests.processes), 'guest')}`;
+    return `${name} is running ${formatCount(Math.max(guests.domains.length, guests.processes), 'guest')}`;
   });
   const { guests, rule } = seen;
   if (!guests?.known) return [{ ...checked, ...(rule !== undefined && { fix: rule }) }];
@@ -52,8 +52,9 @@ function describeLibvirt(
   rule?: string,
 ): Connection {
   if (notAsked === undefined) {
-    const where = place === undefined ? 'through the option listDomains' : LIBVIRT_PLACES[place].where;
-    return { name: 'libvirt', result: 'ok', detail: `answers ${where}` };
+    const where =
+      place === undefined ? 'through the command in the option listDomains' : LIBVIRT_PLACES[place].where;
+    return { name: 'libvirt', result: 'ok', detail: `responds ${where}` };
   }
   return {
     ...skipped('libvirt', `${notAsked}, so guests are counted by their QEMU processes only`),
@@ -70,12 +71,12 @@ async function checkNextKernel(login: HypervisorLogin): Promise<Connection> {
   const checked = await runCheck({ name: 'next kernel', address: ADDRESS, fix }, async (signal) => {
     const answer = await host.run(needProbe(command), { signal, timeoutMs: COMMAND_MS });
     const next = parseNextKernel(answer);
-    if ('kernel' in next && !next.isAssumed) return `${name} boots ${next.kernel} next`;
+    if ('kernel' in next && !next.isAssumed) return `${name} will boot kernel ${next.kernel} next`;
     const needed = command === ASK_BOOT_LOADER ? sudoCommandOf(answer) : undefined;
     const sudo = needed && (await askSudo(login, needed, signal));
     if (sudo?.isAllowed === false) seen.fix = howToAllow(login, [sudo]);
     if ('unknown' in next) throw new Error(`${name}: ${next.unknown}`);
-    return `${name} is assumed to boot ${next.kernel} next, because GRUB's menu cannot be read`;
+    return `${name} is assumed to boot kernel ${next.kernel} next, because the GRUB menu cannot be read`;
   });
   return { ...checked, ...seen };
 }
@@ -84,11 +85,14 @@ async function checkReboot(login: HypervisorLogin): Promise<Connection> {
   const { name, user, options } = login;
   const check = { name: 'right to reboot', address: ADDRESS, fix: 'Check that the SSH user can run sudo.' };
   if ((options.reboot ?? REBOOT) !== REBOOT)
-    return skipped(check.name, 'the command in the option reboot cannot be tested without running it');
+    return skipped(
+      check.name,
+      'the custom command in the option "reboot" cannot be tested without rebooting the host',
+    );
   const seen: { fix?: string } = {};
   const checked = await runCheck(check, async (signal) => {
     const answer = await askSudo(login, ['systemctl', 'reboot'], signal);
-    if (answer.isAllowed) return `${user} may reboot ${name}; no reboot was requested`;
+    if (answer.isAllowed) return `${user} is allowed to reboot ${name}; no reboot was requested`;
     seen.fix = howToAllow(login, [answer]);
     throw new Error(`sudo does not allow ${user} to reboot ${name} without a password`);
   });

@@ -31,7 +31,8 @@ async function checkHypervisor(
   name: string | undefined,
 ): Promise<Connection[]> {
   if (ssh === undefined) return [skipped('SSH', '`ssh` is not configured; reboot-hypervisors needs it')];
-  if (name === undefined) return [skipped('SSH', 'needs a hypervisor from Nova, or --hypervisor NAME')];
+  if (name === undefined)
+    return [skipped('SSH', 'Nova did not name a hypervisor to test; choose one with --hypervisor NAME')];
   const host = clients.host(name);
   const check = {
     name: 'SSH',
@@ -40,7 +41,8 @@ async function checkHypervisor(
   };
   const login = await runCheck(check, async (signal) => {
     const { exit, stdout, stderr } = await host.run(['uname', '-r'], { signal, timeoutMs: COMMAND_MS });
-    if (exit !== 0) throw new Error(`${name} accepts the login but runs no commands: ${stderr || stdout}`);
+    if (exit !== 0)
+      throw new Error(`${name} accepted the login but could not run a command: ${stderr || stdout}`);
     return `logged in to ${name} as ${ssh.user}`;
   });
   if (login.result !== 'ok') return [login];
@@ -52,7 +54,7 @@ async function checkHypervisor(
 function checkAddresses({ ssh }: Config, hypervisors: readonly string[] = []): Connection[] {
   const [first, ...others] = unusedAddresses(ssh?.addresses ?? {}, hypervisors);
   if (first === undefined) return [];
-  const more = others.length === 0 ? '' : ` The same goes for ${others.length} more.`;
+  const more = others.length === 0 ? '' : ` The same applies to ${others.length} more.`;
   return [{ name: 'SSH addresses', result: 'failed', detail: `${first}${more}` }];
 }
 

@@ -9,21 +9,21 @@ interface ClusterKind {
   /** Shell script that calls the function `client`; changes nothing. */
   readonly probe: string;
   /** Parses the output of a successful probe, in a cluster with this number of members. */
-  readonly read: (said: string, members: number) => MemberHealth;
+  readonly read: (output: string, members: number) => MemberHealth;
 }
 
 const GALERA: ClusterKind = {
   client: '$(command -v mariadb || echo mysql)',
   probe: `client -NB -e "SHOW GLOBAL STATUS WHERE Variable_name IN
     ('wsrep_cluster_status', 'wsrep_cluster_size', 'wsrep_local_state_comment', 'wsrep_ready')"`,
-  read(said, members) {
-    const status = new Map(said.split('\n').map((line) => line.split('\t') as [string, string]));
-    const state = status.get('wsrep_local_state_comment') ?? 'without Galera';
+  read(output, members) {
+    const status = new Map(output.split('\n').map((line) => line.split('\t') as [string, string]));
+    const state = status.get('wsrep_local_state_comment') ?? 'not running Galera';
     if (status.get('wsrep_cluster_status') !== 'Primary') return { sick: `${state}, outside the quorum` };
     // It is sending or receiving a state transfer, which must not be interrupted.
-    if (state !== 'Synced') return { sick: state, stays: `it is ${state}` };
-    if (status.get('wsrep_ready') !== 'ON') return { sick: 'it accepts no queries' };
-    return seeing(Number(status.get('wsrep_cluster_size')), members);
+    if (state !== 'Synced') return { sick: state, stays: `the member is in the state ${state}` };
+    if (status.get('wsrep_ready') !== 'ON') return { sick: 'the member is not accepting queries' };
+    return healthBySeenMembers(Number(status.get('wsrep_cluster_size')), members);
   },
 };
 
@@ -39,16 +39,19 @@ const RABBITMQ: ClusterKind = {
   probe: `client -q cluster_status --formatter json && {
     client -q check_if_node_is_quorum_critical || [ $? = 69 ]
   }`,
-  read(said, members) {
-    const lines = said.split('\n');
+  read(output, members) {
+    const lines = output.split('\n');
     const status = lines.find((line) => line.startsWith('{')) ?? '{}';
     const { running_nodes: running = [], partitions = {}, alarms = [] } = JSON.parse(status) as RabbitStatus;
     if (Object.keys(partitions).length > 0) return { sick: 'the cluster is partitioned' };
-    if (alarms.length > 0) return { sick: 'a memory or disk alarm blocks publishers' };
-    if (said.includes('in maintenance mode'))
-      return { sick: 'it is in maintenance mode', stays: 'somebody has it in maintenance mode' };
+    if (alarms.length > 0) return { sick: 'a memory or disk alarm is blocking publishers' };
+    if (output.includes('in maintenance mode'))
+      return {
+        sick: 'the member is in maintenance mode',
+        stays: 'somebody has put the member into maintenance mode',
+      };
     const critical = lines.find((line) => line.includes('would lose quorum'));
-    return { ...seeing(running.length, members), ...(critical && { stays: critical }) };
+    return { ...healthBySeenMembers(running.length, members), ...(critical && { stays: critical }) };
   },
 };
 
@@ -56,15 +59,15 @@ const ETCD: ClusterKind = {
   client: 'etcdctl',
   // The health check commits a proposal, which takes a quorum.
   probe: 'client endpoint health && client endpoint status -w fields',
-  read(said) {
-    const idOf = (field: string) => new RegExp(`^"${field}" : (\\d+)$`, 'm').exec(said)?.[1];
+  read(output) {
+    const idOf = (field: string) => new RegExp(`^"${field}" : (\\d+)$`, 'm').exec(output)?.[1];
     return { leads: idOf('Leader') === idOf('MemberID') };
   },
 };
 
 /** After a split, each half may consider itself the cluster. */
-function seeing(seen: number, members: number): MemberHealth {
-  return seen >= quorumOf(members) ? {} : { sick: `it sees ${seen} of ${members} members` };
+function healthBySeenMembers(seen: number, members: number): MemberHealth {
+  return seen >= quorumOf(members) ? {} : { sick: `the member sees only ${seen} of ${members} members` };
 }
 
 export const KINDS = { galera: GALERA, rabbitmq: RABBITMQ, etcd: ETCD };

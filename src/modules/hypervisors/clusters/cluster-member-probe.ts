@@ -87,7 +87,10 @@ export function memberProbe({
 /** Parses the output of the probe. A member that does not answer is unhealthy. */
 export function parseMember(service: ClusteredService, { exit, stdout, stderr }: CommandOutput): MemberState {
   if (!/^told=$/m.test(stdout))
-    return { units: [], sick: linesOf(stderr).at(-1) ?? `its output is cut off (exit ${exit})` };
+    return {
+      units: [],
+      sick: linesOf(stderr).at(-1) ?? `the output of the health check is incomplete (exit ${exit})`,
+    };
   const { units, off } = readUnits(stdout);
   const own = readKind(service, stdout);
   const ill = [off, own, readCheck(stdout)].find((health) => health?.sick !== undefined);
@@ -98,13 +101,15 @@ export function parseMember(service: ClusteredService, { exit, stdout, stderr }:
 function readKind({ kind, members }: ClusteredService, stdout: string): MemberHealth {
   const told = sectionOf(stdout, 'kind');
   if (kind === undefined || told === undefined) return {};
-  if (told.exit !== 0) return { sick: `it does not answer: ${formatFault(told)}` };
+  if (told.exit !== 0) return { sick: `the member is not responding: ${formatFault(told)}` };
   return KINDS[kind].read(told.said, members.length);
 }
 
 function readCheck(stdout: string): MemberHealth {
   const told = sectionOf(stdout, 'check');
-  return told === undefined || told.exit === 0 ? {} : { sick: `its check fails: ${formatFault(told)}` };
+  return told === undefined || told.exit === 0
+    ? {}
+    : { sick: `the health check failed: ${formatFault(told)}` };
 }
 
 function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly off?: MemberHealth } {
@@ -124,7 +129,9 @@ function readUnits(stdout: string): { readonly units: readonly Unit[]; readonly 
 function restartReason(name: string, output: string): Pick<Unit, 'why' | 'sign'> {
   if (/^updated=$/m.test(output)) return { why: `${name} was updated`, sign: `updated:${name}` };
   const file = /^replaced=(.*)$/m.exec(output)?.[1];
-  return file ? { why: `${name} runs the old ${file}`, sign: `replaced:${name}:${file}` } : {};
+  return file
+    ? { why: `${name} is still using the old version of ${file}`, sign: `replaced:${name}:${file}` }
+    : {};
 }
 
 interface ProbeSection {

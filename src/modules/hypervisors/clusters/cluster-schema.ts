@@ -8,26 +8,32 @@ export const ClusterSchema = z.strictObject({
   members: z
     .array(NonEmpty)
     .min(1)
-    .refine((names) => new Set(names).size === names.length, { error: 'names a machine twice' })
-    .describe('Machines, by their names for SSH'),
+    .refine((names) => new Set(names).size === names.length, { error: 'must not list a machine twice' })
+    .describe('SSH hostnames of the machines in the cluster'),
   units: z
     .array(NonEmpty)
     .min(1)
-    .describe('systemd units that must be active; restarted if they run old code'),
+    .describe(
+      'systemd units that must be active. A unit is restarted if it is still running code that has been updated',
+    ),
   kind: z
     .enum(KIND_NAMES)
     .optional()
-    .describe('Kind of cluster, if its own health report is to be checked, too'),
+    .describe(
+      'Type of cluster. If set, Nightshift also checks the health status that the cluster software reports',
+    ),
   client: NonEmpty.optional().describe(
-    'Shell command that runs its client on a member, such as docker exec mariadb mysql',
+    'Shell command that runs the client of the cluster software on a member, such as docker exec mariadb mysql',
   ),
-  check: NonEmpty.optional().describe('Shell command on a member: exits 0 if the member is healthy'),
+  check: NonEmpty.optional().describe(
+    'Shell command that runs on a member and exits with 0 if the member is healthy',
+  ),
   leads: NonEmpty.optional().describe(
-    'Shell command on a member: exits 0 if the member is the leader, which is updated last',
+    'Shell command that runs on a member and exits with 0 if the member is the leader. The leader is updated last',
   ),
   keep: z
     .int()
     .nonnegative()
     .optional()
-    .describe('Number of members that must stay healthy; default: more than half'),
+    .describe('Number of members that must stay healthy. The default is more than half'),
 });

@@ -34,7 +34,9 @@ export function whyStays(clusters: readonly Cluster[], name: string): string | u
     if (sick.length > 0) return [`${cluster} is unhealthy on ${formatList(sick)}`];
     if (own.stays !== undefined) return [`${cluster}: ${own.stays}`];
     if (others.length >= keep) return [];
-    return [`${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay (option keep)`];
+    return [
+      `${cluster} has ${formatCount(members.length, 'member')}, and ${keep} must stay up (option keep)`,
+    ];
   });
   return whys.length === 0 ? undefined : whys.join('; ');
 }

@@ -6,7 +6,7 @@ const commands: CommandList = {
   top: [
     {
       usage: 'init',
-      summary: 'write a first configuration',
+      summary: 'create an initial configuration file',
       load: async () => (await import('./init-command.ts')).defineInit,
     },
   ],
@@ -15,18 +15,19 @@ const commands: CommandList = {
     {
       parent: {
         name: 'shadow',
-        summary: 'compare what unarmed campaigns would have done with what operators did',
-        description: 'Compares unarmed campaigns with what operators did.',
+        summary: 'compare the plans of an unarmed campaign with actual reboots',
+        description:
+          'Compares the reboots that an unarmed campaign planned with the reboots that operators performed.',
       },
       usage: 'report',
-      summary: 'compare what unarmed campaigns would have done with what operators did',
+      summary: 'compare the plans of an unarmed campaign with actual reboots',
       load: async () => (await import('./report-commands.ts')).defineShadowReport,
     },
   ],
   cloud: [
     {
       usage: 'audit',
-      summary: 'list problems in the cloud, since when, and how to fix them',
+      summary: 'list problems in the cloud and how to fix them',
       load: async () => (await import('./report-commands.ts')).defineAudit,
     },
   ],

@@ -10,7 +10,7 @@ export function defineAudit(command: Command): void {
   defineReport(
     command,
     'audit-cloud',
-    'Lists problems in the cloud, since when they exist, and how to fix them.',
+    'Lists problems in the cloud, when each one started, and how to fix it.',
   );
 }
 
@@ -18,16 +18,16 @@ export function defineShadowReport(command: Command): void {
   defineReport(
     command,
     'shadow-report',
-    'Compares what unarmed campaigns would have done with what operators did.',
-  ).option('--since <date>', 'only nights on or after this date, such as 2026-11-24');
+    'Compares the reboots that an unarmed campaign planned with the reboots that operators performed.',
+  ).option('--since <date>', 'compare only nights on or after this date, such as 2026-11-24');
 }
 
 function defineReport(command: Command, job: string, description: string): Command {
   return command
     .description(
-      `${description} Runs the read-only job ${job} and prints its report; its options: nightshift jobs ${job}`,
+      `${description} Runs the read-only job ${job} and prints its report. To list the options of the job: nightshift jobs ${job}`,
     )
-    .option('-o, --option <name=value>', 'set an option of the job; repeatable', parseOptions)
+    .option('-o, --option <name=value>', 'set an option of the job; can be repeated', parseOptions)
     .action(withInstallation((context: CommandContext, flags: ReportFlags) => report(context, job, flags)));
 }
 

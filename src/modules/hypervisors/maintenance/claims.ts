@@ -1,4 +1,4 @@
-/** Claims: hypervisors that a person has reserved for a while, so that Nightshift leaves them alone. */
+/** Claims: hypervisors that an operator has reserved for a while, so that jobs skip them. */
 
 import { z } from 'zod';
 import { formatInstant } from '../../../common/format.ts';

@@ -24,7 +24,7 @@ interface Preview {
 const EFFECTS = {
   live: 'is live-migrated',
   cold: 'is shut down, migrated and started',
-  stop: 'is stopped until the hypervisor is back',
+  stop: 'is stopped until the hypervisor is back in service',
 } as const;
 
 export function effectsOn(
@@ -46,7 +46,7 @@ function effectOn(server: Server, policy: DrainPolicy & { readonly moveStopped?:
   if (decision.does !== 'stays') return EFFECTS[decision.does];
   return policy.moveStopped && whyStoppedStays(server, policy) === undefined
     ? 'is migrated and remains stopped'
-    : `is ${server.status} and stays, with any local disks`;
+    : `is ${server.status} and stays on the hypervisor, with any local disks`;
 }
 
 /** The table of a report; none for an empty hypervisor. */
@@ -60,14 +60,14 @@ export function describePreview(
   { effects, drainSeconds, commands, roles = [] }: Preview,
   zone: string,
 ) {
-  const time = drainSeconds === 0 ? '' : `; draining it takes ${formatEstimate(drainSeconds * 1000)}`;
+  const time = drainSeconds === 0 ? '' : `; draining it will take ${formatEstimate(drainSeconds * 1000)}`;
   return {
     headline: `${hypervisor} has ${formatCount(effects.length, 'server')}${time}.`,
     ...sheetOfEffects(effects),
     lines: [
       ...(roles.length === 0 ? [] : [`Host roles: ${formatRoles(roles)}.`]),
-      ...commands.map((command) => `Once it is empty: ${command}`),
-      `It stays disabled until ${formatEnd(until, zone)}. Then it is checked and enabled.`,
+      ...commands.map((command) => `Command to run once the hypervisor is empty: ${command}`),
+      `The hypervisor will stay disabled until ${formatEnd(until, zone)}. It will then be checked and enabled.`,
     ],
   };
 }
@@ -75,7 +75,7 @@ export function describePreview(
 /** Undefined if no server has stayed. */
 export function formatStaying(staying: readonly string[] = []): string | undefined {
   if (staying.length === 0) return undefined;
-  return `${formatCount(staying.length, 'stopped server is', 'stopped servers are')} still on it, with any local disks: ${formatList(staying, 10)}`;
+  return `${formatCount(staying.length, 'stopped server is', 'stopped servers are')} still on the hypervisor, with any local disks: ${formatList(staying, 10)}`;
 }
 
 /** The status of a hypervisor that is drained, and what can be done next. */
@@ -97,24 +97,31 @@ function describeState(
     staying.length === 0 ? 'drained' : `drained except for ${formatCount(staying.length, 'stopped server')}`;
   const undrain = `nightshift undrain ${hypervisor}`;
   if (state === 'running commands')
-    return { headline: `${hypervisor} is ${drained}, and its commands are running.`, lines: [origin] };
+    return {
+      headline: `${hypervisor} is ${drained}, and the maintenance commands are running.`,
+      lines: [origin],
+    };
   if (state === 'checking')
     return { headline: `${hypervisor} is being checked before it is enabled.`, lines: [origin] };
   if (state === 'needs you')
     return {
-      headline: `${hypervisor} needs you and stays disabled${until === null ? '' : ` until ${formatEnd(until, zone)}`}.`,
+      headline: `${hypervisor} needs attention and stays disabled${until === null ? '' : ` until ${formatEnd(until, zone)}`}.`,
       lines: [
         origin,
         `Problem: ${problem}`,
-        `To check and enable it: ${undrain}`,
+        `To check and enable the hypervisor: ${undrain}`,
         ...(until === null
-          ? [`If its devices or units were meant to change: ${undrain} --accept-changes`]
+          ? [`If the changes to its devices or systemd units are intended: ${undrain} --accept-changes`]
           : []),
       ],
     };
   return {
     headline: `${hypervisor} is ${drained} and stays disabled until ${formatEnd(until, zone)}.`,
-    lines: [origin, `To check and enable it now: ${undrain}`, `To change the end: ${undrain} --at TIME`],
+    lines: [
+      origin,
+      `To check and enable the hypervisor now: ${undrain}`,
+      `To change the end time: ${undrain} --at TIME`,
+    ],
   };
 }
 
@@ -129,5 +136,5 @@ export function describeReminder(
 }
 
 function formatEnd(until: string | null, zone: string): string {
-  return until === null ? 'the commands have ended' : formatInstant(new Date(until), zone);
+  return until === null ? 'the commands have finished' : formatInstant(new Date(until), zone);
 }

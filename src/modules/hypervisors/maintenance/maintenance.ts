@@ -15,9 +15,14 @@ export const MaintenanceSchema = z.object({
   by: z.string(),
   reason: z.string(),
   state: z.enum(['draining', 'running commands', 'empty', 'checking', 'needs you']),
-  until: Timestamp.nullable().describe('When it ends; null if its commands or a person end it'),
-  problem: z.string().nullable().describe('Why it needs a person'),
-  staying: z.array(z.string()).optional().describe('Servers that are not running and have stayed on it'),
+  until: Timestamp.nullable().describe(
+    'When the maintenance ends. Null if it ends when its commands finish or when an operator ends it',
+  ),
+  problem: z.string().nullable().describe('Why the maintenance needs attention from an operator'),
+  staying: z
+    .array(z.string())
+    .optional()
+    .describe('Servers that are not running and have stayed on the hypervisor'),
 });
 export type Maintenance = RecordOf<typeof MaintenanceSchema>;
 

@@ -3,7 +3,7 @@ import { asTyped } from '../../../common/text/shell-quote.ts';
 import type { Handback, Recovery } from '../../../context.ts';
 import type { Json } from '../../../core/engine/job.ts';
 import type { Orphan } from '../../../core/engine/runs/orphan.ts';
-import { wayBack } from '../probe/disable-reason.ts';
+import { enableInstructions } from '../probe/disable-reason.ts';
 import type { FilledCommand } from '../reboot/hold-off.ts';
 import type { RoleName } from '../roles/host-roles.ts';
 
@@ -40,9 +40,9 @@ export function handBackDisabled(
   takenOver?: string,
 ): Promise<void> {
   const caution = takenOver !== undefined && {
-    caution: `Before that, an operator had disabled it: ${takenOver}`,
+    caution: `An operator had already disabled this hypervisor before the run: ${takenOver}`,
   };
-  return handback.write(`hypervisor ${name}`, wayBack(name, reason, takenOver), {
+  return handback.write(`hypervisor ${name}`, enableInstructions(name, reason, takenOver), {
     ...recoveryOf(name, { kind: 'disabled', reason }),
     ...caution,
   });

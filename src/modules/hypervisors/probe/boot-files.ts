@@ -69,27 +69,27 @@ export function bootFilesProbe(kernel: string, { unpack }: { readonly unpack: bo
  * image boots from elsewhere (over the network, or as a container) and always passes.
  */
 export function whyUnbootable(stdout: string, next: string, freeMb: number): string | undefined {
-  const said = parseLines(stdout);
-  const images = said.get('images');
-  const hidden = said.get('hidden');
-  const unchecked = 'so what it needs to boot is not known (option bootFiles)';
+  const fields = parseLines(stdout);
+  const images = fields.get('images');
+  const hidden = fields.get('hidden');
+  const unchecked = 'so it is unknown whether the boot files are complete (option bootFiles)';
   if (images !== 'yes' && images !== 'no')
-    return `${next} boots next; its files cannot be checked, ${unchecked}`;
+    return `the files of the next kernel, ${next}, cannot be checked, ${unchecked}`;
   if (images === 'no') return hidden === undefined ? undefined : `${hidden} cannot be listed, ${unchecked}`;
 
   const lacks = [
-    ...(said.has('image') ? [] : ['its image']),
-    ...(said.has('initramfs') ? [] : [emptyOr(said.get('initramfs_empty'))]),
-    ...(said.has('modules') ? [] : ['its modules']),
+    ...(fields.has('image') ? [] : ['its image']),
+    ...(fields.has('initramfs') ? [] : [emptyOr(fields.get('initramfs_empty'))]),
+    ...(fields.has('modules') ? [] : ['its modules']),
   ];
-  if (lacks.length > 0) return `${next} boots next, and the host lacks ${formatList(lacks)}`;
-  const damaged = said.get('damaged');
+  if (lacks.length > 0) return `the next kernel, ${next}, is missing ${formatList(lacks)}`;
+  const damaged = fields.get('damaged');
   if (damaged !== undefined)
-    return `${next} boots next, but its initramfs cannot be unpacked and may have to be rebuilt (${damaged})`;
-  const free = freeOf(said.get('boot_df') ?? '');
+    return `the initramfs of the next kernel, ${next}, cannot be unpacked and may have to be rebuilt (${damaged})`;
+  const free = freeOf(fields.get('boot_df') ?? '');
   if (free === undefined) return `the free space of /boot cannot be read, ${unchecked}`;
   if (free >= freeMb) return undefined;
-  return `/boot has only ${free} MiB free, less than ${freeMb} (option bootFreeMb): files written last may be truncated`;
+  return `/boot has only ${free} MiB free, less than the required ${freeMb} MiB (option bootFreeMb), so recently written files may be truncated`;
 }
 
 function emptyOr(empty: string | undefined): string {

@@ -23,7 +23,7 @@ export interface Comparison {
 export const ACCEPTED_DIFFERENCES = 'accepted-differences';
 
 export const AcceptanceSchema = z.object({
-  differences: z.array(z.string()).describe('Names of differences; * matches any text'),
+  differences: z.array(z.string()).describe('Names of the accepted differences. * is a wildcard'),
   by: z.string(),
   since: Timestamp,
 });

@@ -6,7 +6,7 @@ import { didYouMean } from '../../../common/text/did-you-mean.ts';
 
 export function findHypervisor(typed: string, names: readonly string[]): string | { readonly fault: string } {
   const matches = names.includes(typed) ? [typed] : names.filter((name) => shortName(name) === typed);
-  if (matches.length > 1) return { fault: `${typed} matches ${formatList(matches)}; give the full name` };
+  if (matches.length > 1) return { fault: `${typed} matches ${formatList(matches)}; use the full name` };
   if (matches[0] !== undefined) return matches[0];
   const meant = didYouMean(typed, [...names, ...names.map(shortName)]);
   return {

@@ -29,12 +29,12 @@ const TOLERATED_LOSS = { share: 0.02, atLeastKib: 256 * 1024 };
 
 /** Parses the probe's output, which may contain other lines. What the host does not report counts as none. */
 export function parseCapacity(text: string): HostCapacity {
-  const said = parseLines(text);
-  const count = (key: string): number => Number(said.get(key)) || 0;
+  const fields = parseLines(text);
+  const count = (key: string): number => Number(fields.get(key)) || 0;
   const pools = text.matchAll(/^\/sys\/kernel\/mm\/hugepages\/hugepages-(\d+kB)\/nr_hugepages:([1-9]\d*)$/gm);
   return {
     libvirtRuns: count('libvirt_daemons') > 0,
-    kvm: said.get('kvm') === 'yes',
+    kvm: fields.get('kvm') === 'yes',
     cpus: count('cpus'),
     memoryKib: count('memory'),
     hugePages: Object.fromEntries([...pools].map(([, size = '', pages]) => [size, Number(pages)])),
@@ -45,17 +45,18 @@ export function parseCapacity(text: string): HostCapacity {
 export function checkLibvirt(guests: HostGuests, before?: HostCapacity, after?: HostCapacity): Check[] {
   const name = 'libvirt';
   if (!guests.known) return [{ name, ok: false, saw: guests.why }];
-  if (guests.notAsked === undefined) return [{ name, ok: true, saw: 'it answers' }];
+  if (guests.notAsked === undefined) return [{ name, ok: true, saw: 'libvirt is responding' }];
   if (!before?.libvirtRuns || after === undefined) return [];
   return after.libvirtRuns
-    ? [{ name, ok: true, saw: `its daemon is running (${guests.notAsked})` }]
-    : [{ name, ok: false, saw: "libvirt's daemon is no longer running" }];
+    ? [{ name, ok: true, saw: `the libvirt daemon is running (${guests.notAsked})` }]
+    : [{ name, ok: false, saw: 'the libvirt daemon is no longer running' }];
 }
 
 /** A failure cannot be accepted, because no guest would start. */
 export function checkKvm(before: HostCapacity, after: HostCapacity): Check[] {
   if (!before.kvm) return [];
-  const lost = 'KVM is no longer available (check the kvm modules, and virtualisation in the firmware)';
+  const lost =
+    'KVM is no longer available (check that the kvm modules are loaded and that virtualisation is enabled in the firmware)';
   return [{ name: 'KVM', ok: after.kvm, saw: after.kvm ? 'available' : lost }];
 }
 
@@ -66,14 +67,14 @@ export function compareCapacity(before: HostCapacity, after: HostCapacity): Comp
 
 function compareCpus({ cpus: had }: HostCapacity, { cpus: has }: HostCapacity): Comparison[] {
   if (had === 0) return [];
-  const text = `it has ${formatCount(has, 'CPU')} online instead of ${had}`;
+  const text = `the host has ${formatCount(has, 'CPU')} online instead of ${had}`;
   return [{ name: 'CPUs', unchanged: `${has} online`, differences: has < had ? [{ id: 'cpus', text }] : [] }];
 }
 
 function compareMemory({ memoryKib: had }: HostCapacity, { memoryKib: has }: HostCapacity): Comparison[] {
   if (had === 0) return [];
   const isLost = had - has > Math.max(had * TOLERATED_LOSS.share, TOLERATED_LOSS.atLeastKib);
-  const text = `it has ${formatGib(has)} of memory instead of ${formatGib(had)}`;
+  const text = `the host has ${formatGib(has)} of memory instead of ${formatGib(had)}`;
   return [{ name: 'memory', unchanged: formatGib(has), differences: isLost ? [{ id: 'memory', text }] : [] }];
 }
 
@@ -89,7 +90,7 @@ function compareHugePages(before: HostCapacity, after: HostCapacity): Comparison
     .filter(({ had, has }) => has < had)
     .map(({ size, had, has }) => ({
       id: `hugepages:${size}`,
-      text: `it has ${formatCount(has, 'huge page')} of ${size} instead of ${had}`,
+      text: `the host has ${formatCount(has, 'huge page')} of ${size} instead of ${had}`,
     }));
   return [{ name: 'huge pages', unchanged, differences }];
 }

@@ -82,7 +82,7 @@ function changedPci(before: HostDevices['pci'], after: HostDevices['pci']): Diff
     // A new kernel may bring a driver for a device that had none.
     const [model] = is?.split(' ') ?? [];
     if (was === is || was === model) return [];
-    const text = `PCI device ${address} (${was}) ${is === undefined ? 'is gone' : `is ${is} now`}`;
+    const text = `PCI device ${address} (${was}) ${is === undefined ? 'is missing' : `has changed to ${is}`}`;
     return [{ id: `${was.split(' ')[0] === model ? 'driver' : 'pci'}:${address}`, text }];
   });
 }
@@ -93,7 +93,7 @@ function lostFunctions(
 ): Difference[] {
   return Object.entries(before).flatMap(([address, had]) => {
     const has = after[address] ?? 0;
-    const text = `${address} has ${formatCount(has, 'virtual function')}, it had ${had}`;
+    const text = `${address} has ${formatCount(has, 'virtual function')} instead of ${had}`;
     return has < had ? [{ id: `vfs:${address}`, text }] : [];
   });
 }
@@ -104,6 +104,6 @@ function gone(kind: string, before: readonly string[], after: readonly string[])
   return before.flatMap((line) => {
     const at = left.indexOf(line);
     if (at >= 0) left.splice(at, 1);
-    return at >= 0 ? [] : [{ id: `${kind}:${line}`, text: `${line} is gone` }];
+    return at >= 0 ? [] : [{ id: `${kind}:${line}`, text: `${line} is missing` }];
   });
 }

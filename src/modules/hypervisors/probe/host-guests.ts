@@ -70,21 +70,22 @@ export function guestsProbe(listDomains: string = LIST_DOMAINS): readonly string
 
 /** Parses the probe's output. If libvirt is out of reach, processes alone decide. If it fails, the guests are unknown. */
 export function parseHostGuests({ exit, stdout, stderr }: CommandResult): HostGuests {
-  const said = parseLines(stdout);
+  const fields = parseLines(stdout);
   const detail = stderr.trim().split('\n').at(-1) || 'no output';
-  const listExit = said.get('domains_exit');
+  const listExit = fields.get('domains_exit');
   if (exit !== 0 || listExit === undefined)
-    return { known: false, why: `its guests cannot be listed: ${detail}` };
+    return { known: false, why: `the guests on the host cannot be listed: ${detail}` };
 
-  const { access, notAsked } = readAccess(said.get('libvirt'), Number(listExit), stderr);
+  const { access, notAsked } = readAccess(fields.get('libvirt'), Number(listExit), stderr);
   if (listExit !== '0' && notAsked === undefined)
     return {
       ...access,
       known: false,
-      why: `libvirt does not list its domains (exit ${listExit}): ${detail}`,
+      why: `libvirt failed to list its domains (exit ${listExit}): ${detail}`,
     };
-  const processes = said.get('processes') ?? '';
-  if (!/^\d+$/.test(processes)) return { ...access, known: false, why: 'its processes cannot be listed' };
+  const processes = fields.get('processes') ?? '';
+  if (!/^\d+$/.test(processes))
+    return { ...access, known: false, why: 'the processes on the host cannot be listed' };
 
   const domains = [...stdout.matchAll(/^domain:(.*)$/gm)].map(([, name = '']) => name.trim());
   const unlisted = unlistedProcesses(stdout, domains);
@@ -112,7 +113,7 @@ function readAccess(
   const access = { place: found, needsSudoRule: true } as const;
   // The rule for the host's own virsh is required. The rules for the other places are optional.
   if (found === 'host') return { access };
-  return { access, notAsked: `sudo does not allow asking libvirt ${LIBVIRT_PLACES[found].where}` };
+  return { access, notAsked: `sudo does not allow querying libvirt ${LIBVIRT_PLACES[found].where}` };
 }
 
 /** libvirt starts QEMU with `-name guest=DOMAIN,…`, and doubles the commas in the name. */

@@ -56,28 +56,29 @@ export function parseState({
   stderr,
   exit,
 }: CommandResult): HostState | { readonly unknown: string } {
-  const said = parseLines(stdout);
+  const fields = parseLines(stdout);
   const detail = stderr.trim().split('\n')[0] || 'no output';
-  if (said.get('state') !== 'told') return { unknown: `its state cannot be read (exit ${exit}): ${detail}` };
-  const listed = said.get('devices_exit');
+  if (fields.get('state') !== 'told')
+    return { unknown: `the state of the host cannot be read (exit ${exit}): ${detail}` };
+  const listed = fields.get('devices_exit');
   if (listed !== undefined && listed !== '0')
-    return { unknown: `the command of option devices failed (exit ${listed}): ${detail}` };
+    return { unknown: `the command in the option "devices" failed (exit ${listed}): ${detail}` };
   const units = [...stdout.matchAll(/^unit:(.+)$/gm)].map(([, unit = '']) => unit);
   return {
     capacity: parseCapacity(stdout),
     devices: parseDevices(stdout, listed),
-    failedUnits: said.get('units_exit') === '0' ? units.toSorted() : null,
-    starting: ['initializing', 'starting'].includes(said.get('system') ?? ''),
-    synchronised: isSynchronised(said),
-    model: said.get('model') || null,
+    failedUnits: fields.get('units_exit') === '0' ? units.toSorted() : null,
+    starting: ['initializing', 'starting'].includes(fields.get('system') ?? ''),
+    synchronised: isSynchronised(fields),
+    model: fields.get('model') || null,
   };
 }
 
-function isSynchronised(said: ReadonlyMap<string, string>): boolean | null {
-  const leap = said.get('leap')?.replace(/^Leap status\s*:\s*/, '');
-  if (said.get('ntp') === 'yes') return true;
+function isSynchronised(fields: ReadonlyMap<string, string>): boolean | null {
+  const leap = fields.get('leap')?.replace(/^Leap status\s*:\s*/, '');
+  if (fields.get('ntp') === 'yes') return true;
   if (leap) return leap !== 'Not synchronised';
-  return said.get('ntp') === 'no' ? false : null;
+  return fields.get('ntp') === 'no' ? false : null;
 }
 
 /** Housekeeping jobs that timers start soon after a boot. They fail without a way to the Internet, and no guest needs them. */
@@ -122,17 +123,16 @@ function compareUnits({ failedUnits: known, starting }: HostState, after: HostSt
     .filter((unit) => !known.includes(unit) && !HARMLESS_UNITS.has(unit))
     .map((unit) => ({ id: `unit:${unit}`, text: `the unit ${unit} has failed` }));
   if (after.failedUnits === null)
-    differences.push({ id: 'systemd', text: 'its failed units cannot be listed' });
+    differences.push({ id: 'systemd', text: 'the failed systemd units cannot be listed' });
   else if (after.starting && !starting)
-    differences.push({ id: 'systemd', text: 'it is still starting its units' });
-  const unchanged =
-    failed.length === 0 ? 'none' : `only harmless ones, or ones that had failed before (${failed.length})`;
+    differences.push({ id: 'systemd', text: 'systemd is still starting units' });
+  const unchanged = failed.length === 0 ? 'none' : `${failed.length}, all harmless or already failed before`;
   return [{ name: 'failed units', unchanged, differences }];
 }
 
 function compareClock(before: HostState, after: HostState): Comparison[] {
   if (before.synchronised !== true) return [];
-  const lost = { id: 'clock', text: 'its clock is not synchronised, it was before' };
+  const lost = { id: 'clock', text: 'the clock is no longer synchronised' };
   return [
     { name: 'clock', unchanged: 'synchronised', differences: after.synchronised === true ? [] : [lost] },
   ];

@@ -50,23 +50,23 @@ else
   ls /boot/vmlinuz-* 2>/dev/null | grep -v rescue | sort -V | sed 's/^/installed:/'
 fi`;
 
-const UNKNOWN = 'it is unknown which kernel boots next';
+const UNKNOWN = 'the kernel that will boot next is unknown';
 
 /** Parses the probe's output, which may contain other lines. */
 export function parseNextKernel({ stdout, stderr }: CommandResult): NextKernel {
-  const said = parseLines(stdout);
-  const loader = said.get('loader');
+  const fields = parseLines(stdout);
+  const loader = fields.get('loader');
   const next =
-    loader === 'ostree' ? fromOstree(stdout) : loader === 'grub' ? fromGrub(stdout) : fromCommand(said);
+    loader === 'ostree' ? fromOstree(stdout) : loader === 'grub' ? fromGrub(stdout) : fromCommand(fields);
   if (next !== undefined) return next;
   const [complaint] = stderr.trim().split('\n');
   return { unknown: `${UNKNOWN} (see option nextKernel)${complaint ? `: ${complaint}` : ''}` };
 }
 
 /** grubby and the commands of sites print a version or the path of an image. */
-function fromCommand(said: ReadonlyMap<string, string>): NextKernel | undefined {
-  const kernel = kernelOf(said.get('next') ?? '');
-  return kernel === '' || /\s/.test(kernel) || said.has('next_failed') ? undefined : { kernel };
+function fromCommand(fields: ReadonlyMap<string, string>): NextKernel | undefined {
+  const kernel = kernelOf(fields.get('next') ?? '');
+  return kernel === '' || /\s/.test(kernel) || fields.has('next_failed') ? undefined : { kernel };
 }
 
 /** ostree lists its deployments in boot order. A reboot discards one that is locked (bootc: "download only"). */
@@ -92,7 +92,9 @@ function fromGrub(stdout: string): NextKernel | undefined {
     return fromGrubSettings(stdout, environment);
   const image = defaultImage(menu, environment);
   if (image !== undefined && /\/vmlinu[xz]-./.test(image)) return { kernel: kernelOf(image) };
-  return { unknown: `${UNKNOWN}: GRUB's default entry names no kernel version (see option nextKernel)` };
+  return {
+    unknown: `${UNKNOWN}: the default GRUB entry does not contain a kernel version (see option nextKernel)`,
+  };
 }
 
 /**
@@ -120,7 +122,9 @@ function fromGrubSettings(stdout: string, environment: GrubEnvironment): NextKer
   if (kernel !== undefined) return { kernel };
   const config = parseLines(stdout).get('grub_config');
   const remedy = `allow "cat ${config}" in sudoers, or set option nextKernel`;
-  return { unknown: `${UNKNOWN}: GRUB's default is "${selection}" and its menu cannot be read; ${remedy}` };
+  return {
+    unknown: `${UNKNOWN}: the default GRUB entry is "${selection}", and the GRUB menu cannot be read; ${remedy}`,
+  };
 }
 
 /** Whether a selection names the entry of this kernel: by title or id in a submenu, or by the id of a blscfg entry. */
@@ -140,9 +144,9 @@ function kernelOf(named: string): string {
 
 /** The command that the probe runs with sudo on this host, for a probe that has asked the boot loader. */
 export function sudoCommandOf({ stdout }: CommandResult): SudoCommand | undefined {
-  const said = parseLines(stdout);
-  if (said.get('loader') === 'ostree') return ['ostree', 'admin status'];
-  if (said.has('next_failed')) return ['grubby', '--default-kernel'];
-  const config = said.get('grub_config');
+  const fields = parseLines(stdout);
+  if (fields.get('loader') === 'ostree') return ['ostree', 'admin status'];
+  if (fields.has('next_failed')) return ['grubby', '--default-kernel'];
+  const config = fields.get('grub_config');
   return config === undefined || linesAfter('grub_menu:', stdout).length > 0 ? undefined : ['cat', config];
 }

@@ -59,14 +59,15 @@ export function parseSnapshot({
       unknown: `snapshotProbe failed (exit ${exit}): ${stderr.trim().split('\n').at(-1) || 'no error output'}`,
     };
   const names = [...new Set(stdout.split('\n').flatMap((line) => line.trim() || []))];
-  if (names.length > 1) return { unknown: `snapshotProbe printed several: ${formatList(names, 3)}` };
+  if (names.length > 1)
+    return { unknown: `snapshotProbe printed more than one snapshot: ${formatList(names, 3)}` };
   return names[0] === undefined ? { unknown: 'snapshotProbe printed nothing' } : { name: names[0] };
 }
 
 /** Undefined if the machine is on the wanted snapshot. */
 export function whyNotOn(locked: LockedSnapshot, wanted: string): string | undefined {
-  if ('unknown' in locked) return `its snapshot is unknown: ${locked.unknown}`;
-  return locked.name === wanted ? undefined : `it is on snapshot ${locked.name}, not ${wanted}`;
+  if ('unknown' in locked) return `the package snapshot of the host is unknown: ${locked.unknown}`;
+  return locked.name === wanted ? undefined : `the host is on snapshot ${locked.name}, not ${wanted}`;
 }
 
 /** Why selecting `wanted` may downgrade the machine. Names have an order only if nothing but their numbers differs. */
@@ -74,5 +75,5 @@ export function whyDowngrade(locked: LockedSnapshot, wanted: string): string | u
   if ('unknown' in locked) return whyNotOn(locked, wanted);
   const shapeOf = (name: string) => name.replaceAll(/\d+/g, '0');
   if (shapeOf(locked.name) !== shapeOf(wanted) || byName(locked.name, wanted) <= 0) return undefined;
-  return `it is on snapshot ${locked.name}, which is newer than ${wanted}`;
+  return `the host is on snapshot ${locked.name}, which is newer than ${wanted}`;
 }

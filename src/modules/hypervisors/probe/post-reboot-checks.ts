@@ -59,17 +59,17 @@ export function evaluateChecks(expected: ExpectedAfterBoot, look: BootObservatio
 }
 
 /** `heard`, plus `heardAt` if it is newer. */
-export function rememberHeard(heard: readonly string[], heardAt: string): readonly string[] {
+export function addHeartbeat(heard: readonly string[], heardAt: string): readonly string[] {
   const last = heard.at(-1);
   return last === undefined || Date.parse(heardAt) > Date.parse(last) ? [...heard, heardAt] : heard;
 }
 
 /** The same for each agent. */
-export function rememberAgents(
+export function addAgentHeartbeats(
   heard: BootObservation['agentsHeard'],
   agents: readonly NetworkAgent[],
 ): BootObservation['agentsHeard'] {
-  const now = agents.map(({ binary, heardAt }) => [binary, rememberHeard(heard[binary] ?? [], heardAt)]);
+  const now = agents.map(({ binary, heardAt }) => [binary, addHeartbeat(heard[binary] ?? [], heardAt)]);
   return { ...heard, ...Object.fromEntries(now) };
 }
 
@@ -85,15 +85,19 @@ export function whyWontRecover(
 
 function checkBoot({ bootId, next }: ExpectedAfterBoot, boot: BootObservation['boot']): Check[] {
   if ('away' in boot) {
-    const saw = `it does not answer: ${boot.away}`;
+    const saw = `the host is not responding: ${boot.away}`;
     return ['answers', 'new boot', 'kernel'].map((name) => ({ name, ok: false, saw }));
   }
-  if (next === undefined) return [{ name: 'answers', ok: true, saw: 'it answers' }];
+  if (next === undefined) return [{ name: 'answers', ok: true, saw: 'the host is responding' }];
   const rebooted = boot.bootId !== bootId;
   const right = boot.running === next;
   return [
-    { name: 'answers', ok: true, saw: 'it answers' },
-    { name: 'new boot', ok: rebooted, saw: rebooted ? `boot id ${boot.bootId}` : 'it has not rebooted yet' },
+    { name: 'answers', ok: true, saw: 'the host is responding' },
+    {
+      name: 'new boot',
+      ok: rebooted,
+      saw: rebooted ? `boot id ${boot.bootId}` : 'the host has not rebooted yet',
+    },
     {
       name: 'kernel',
       ok: right,
@@ -118,7 +122,7 @@ function checkService(
     ok: isIt,
     saw: isIt
       ? `hypervisor ${hypervisorId}`
-      : `Nova now lists it as hypervisor ${service.hypervisorId}, before it was ${hypervisorId}`,
+      : `the hypervisor ID in Nova has changed from ${hypervisorId} to ${service.hypervisorId}`,
   };
   const heartbeats = heard.slice(1);
   const alive = heartbeats.length >= HEARTBEATS;
@@ -129,14 +133,14 @@ function checkService(
       ok: same,
       saw: same
         ? `service ${serviceId}`
-        : `its compute service is now ${service.id}, before it was ${serviceId}`,
+        : `the ID of its compute service has changed from ${serviceId} to ${service.id}`,
     },
     ...(hypervisorId === undefined ? [] : [hypervisor]),
     {
       name: 'heartbeat',
       ok: alive,
       saw: alive
-        ? `heard at ${heartbeats.slice(-HEARTBEATS).join(' and ')}`
+        ? `received at ${heartbeats.slice(-HEARTBEATS).join(' and ')}`
         : whyNotHeard(heartbeats, periodOf(bootId)),
     },
     {
@@ -158,13 +162,13 @@ function checkAgents(
     return [{ name, ok: false, saw: `its network agents cannot be read: ${agents.away}` }];
   const faults = expected.flatMap((binary) => {
     const agent = agents.find((each) => each.binary === binary);
-    if (agent === undefined) return [`${binary} (Neutron has none)`];
+    if (agent === undefined) return [`${binary} (not listed in Neutron)`];
     if (!agent.alive) return [`${binary} (not alive)`];
-    return (agentsHeard[binary] ?? []).length > 1 ? [] : [`${binary} (not heard ${periodOf(bootId)})`];
+    return (agentsHeard[binary] ?? []).length > 1 ? [] : [`${binary} (no heartbeat ${periodOf(bootId)})`];
   });
   const saw =
     faults.length === 0
-      ? `${formatList(expected)} heard again`
+      ? `${formatList(expected)} sent a new heartbeat`
       : `network agents that were alive before are missing: ${formatList(faults)}`;
   return [{ name, ok: faults.length === 0, saw }];
 }
@@ -175,10 +179,10 @@ function periodOf(bootId: string | undefined): string {
 
 function whyNotHeard([once]: readonly string[], period: string): string {
   return once === undefined
-    ? `no heartbeat of its compute service ${period}`
-    : `only one heartbeat of its compute service ${period}, at ${once}, which may have been an edit of its record`;
+    ? `its compute service has not sent a heartbeat ${period}`
+    : `only one heartbeat of its compute service was seen ${period}, at ${once}, and an edit of the service record can look like a heartbeat`;
 }
 
 function wrongKernel(running: string, next: string): string {
-  return `kernel ${running} runs, ${next} was expected`;
+  return `the host is running kernel ${running} instead of ${next}`;
 }

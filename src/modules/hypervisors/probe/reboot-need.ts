@@ -51,7 +51,7 @@ ${SIGNS_PROBE}
 ${SERVICE_PROBE}
 if [ -n "$2" ]; then sh -c "$2" >/dev/null 2>&1; echo "update=$?"; fi`;
 
-const UPDATE_WAITS: RebootSign = { code: 'update', why: 'an update waits (option updateProbe)' };
+const UPDATE_WAITS: RebootSign = { code: 'update', why: 'an update is pending (option updateProbe)' };
 
 /** The command line of the probe. */
 export function needProbe(nextKernel: string, updateProbe = ''): readonly string[] {
@@ -87,14 +87,19 @@ export function parseNeed(answer: CommandResult, demands?: RebootDemands): Reboo
   }
   if (update > LAST_EXIT) return { need: 'unclear', why: `updateProbe failed (exit ${update})` };
   if (doubt !== undefined) return { need: 'unclear', why: doubt };
-  return { need: 'no', why: `${boot.running} runs and ${bootsNext(next)}`, ...known };
+  return { need: 'no', why: `kernel ${boot.running} is running and ${bootsNext(next)}`, ...known };
 }
 
 /** The evidence that a reboot would start something other than what is running. */
 export function signsOfNext(running: string, next: NextKernel): RebootSign[] {
   if ('unknown' in next) return [];
   if (next.kernel !== running)
-    return [{ code: `kernel:${next.kernel}`, why: `${running} runs, ${next.kernel} ${bootsNext(next)}` }];
+    return [
+      {
+        code: `kernel:${next.kernel}`,
+        why: `kernel ${running} is running, but ${next.kernel} ${bootsNext(next)}`,
+      },
+    ];
   return next.isOtherImage
     ? [{ code: 'image', why: 'another image of the operating system boots next' }]
     : [];
@@ -103,9 +108,9 @@ export function signsOfNext(running: string, next: NextKernel): RebootSign[] {
 /** The reason to give when the probe did not run to its end. */
 export function notUnderstood({ exit, stderr }: CommandResult): string {
   const [complaint] = stderr.trim().split('\n');
-  return `its answer is not understood (exit ${exit})${complaint ? `: ${complaint}` : ''}`;
+  return `the host returned unexpected output (exit ${exit})${complaint ? `: ${complaint}` : ''}`;
 }
 
 function bootsNext({ isAssumed }: { readonly isAssumed?: true }): string {
-  return isAssumed ? 'boots next (assumed, as the newest kernel in /boot)' : 'boots next';
+  return isAssumed ? 'boots next (assumed, because it is the newest kernel in /boot)' : 'boots next';
 }

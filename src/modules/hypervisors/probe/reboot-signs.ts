@@ -6,7 +6,7 @@ export interface RebootSigns {
   readonly signs: readonly RebootSign[];
   /** Why a sign may have been missed. */
   readonly doubt?: string;
-  /** dnf has said whether core packages were updated since the boot. */
+  /** dnf has fields whether core packages were updated since the boot. */
   readonly hasAskedDnf: boolean;
 }
 
@@ -32,17 +32,17 @@ fi`;
 
 /** Parses the output of this probe and of `BOOT_PROBE`, which may contain other lines. */
 export function parseSigns(stdout: string): RebootSigns {
-  const said = parseLines(stdout);
-  const required = said.get('required');
-  const dnf = fromNeedsRestarting(said.get('restarting'), linesAfter('restarting:', stdout));
+  const fields = parseLines(stdout);
+  const required = fields.get('required');
+  const dnf = fromNeedsRestarting(fields.get('restarting'), linesAfter('restarting:', stdout));
   const signs = [
     ...(required === undefined
       ? []
       : [{ code: `reboot-required:${required}`, why: `/run/reboot-required${required && `: ${required}`}` }]),
     ...dnf.signs,
-    ...fromEdpm(linesAfter('edpm:', stdout), Number(said.get('booted') ?? 0)),
+    ...fromEdpm(linesAfter('edpm:', stdout), Number(fields.get('booted') ?? 0)),
   ];
-  return { ...dnf, signs, ...(said.has('edpm_hidden') && { doubt: `${EDPM_REQUESTS} cannot be listed` }) };
+  return { ...dnf, signs, ...(fields.has('edpm_hidden') && { doubt: `${EDPM_REQUESTS} cannot be listed` }) };
 }
 
 /** `needs-restarting` exits 1 both for a needed reboot and for an error, so only its words tell them apart. */
@@ -57,7 +57,7 @@ function fromNeedsRestarting(exit: string | undefined, lines: readonly string[])
   if (exit === '0') return { signs: [], hasAskedDnf: true };
   if (text.includes('Reboot is required')) {
     const packages = text.match(/(?<=^ +\* )\S+/gm)?.join(', ');
-    const why = `needs-restarting asks for a reboot${packages ? `: ${packages}` : ''}`;
+    const why = `needs-restarting reports that a reboot is required${packages ? `: ${packages}` : ''}`;
     return { signs: [{ code: 'needs-restarting', why }], hasAskedDnf: true };
   }
   const complaint = lines.findLast((line) => line.trim() !== '')?.trim() ?? 'no output';

@@ -9,7 +9,7 @@ export const RESERVED = 'reserved';
 export type Reserved = {
   /** The run that has disabled it. */
   readonly run: string;
-  /** ISO 8601 in UTC. It is then given back, unless a campaign has taken it over. */
+  /** ISO 8601 in UTC. The hypervisor is then enabled again, unless a campaign has taken it over. */
   readonly until: string;
 };
 
@@ -17,7 +17,7 @@ export type Reservations = Readonly<Record<string, Reserved>>;
 
 /**
  * The reason under which it is disabled meanwhile, because Nova's scheduler does not know our leases. A run that reads
- * back exactly this reason may reboot it or give it back. Within Nova's 255 characters. It must not contain the
+ * back exactly this reason may reboot it or enable it. Within Nova's 255 characters. It must not contain the
  * word "reserved", because Red Hat's Instance HA would take the hypervisor for a spare and enable it.
  */
 export function reservedReason({ run, until }: Reserved): string {

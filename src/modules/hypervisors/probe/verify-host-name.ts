@@ -9,7 +9,7 @@ export const NAMES_PROBE = 'echo "names=$(uname -n) $(hostname -f 2>/dev/null)"'
 export function whyWrongHost({ stdout }: CommandResult, hypervisor: string): string | undefined {
   const [own = 'nothing', ...others] = (parseLines(stdout).get('names') ?? '').split(' ').filter(Boolean);
   if ([own, ...others].some((name) => shortOf(name) === shortOf(hypervisor))) return undefined;
-  return `SSH leads to a machine that calls itself ${own}: correct ssh.addresses, or what ${hypervisor} resolves to`;
+  return `SSH connected to a different machine, whose hostname is ${own}; correct ssh.addresses or the DNS record of ${hypervisor}`;
 }
 
 function shortOf(name: string): string {

@@ -77,13 +77,16 @@ export function commandFor(command: SiteCommand, hypervisor: string): FilledComm
 
 /** Lines for the hand-back file, written before the command runs. */
 export function undoLines({ name, on, after, undo }: SiteCommand, hypervisor: string): string[] {
-  return [`# ${name}: done on ${on} for the reboot of ${hypervisor}; to undo it:`, undo ?? bySsh(on, after)];
+  return [
+    `# ${name}: this command was run on ${on} for the reboot of ${hypervisor}. To undo it:`,
+    undo ?? bySsh(on, after),
+  ];
 }
 
 /** Lines for the hand-back file about the silences of a hypervisor. */
 export function silenceLines(hypervisor: string, until: Date, commands: readonly string[]): string[] {
   const ends = formatInstant(until, 'UTC');
-  return [`# alerts for ${hypervisor} are silenced until ${ends}; to end that now:`, ...commands];
+  return [`# Alerts for ${hypervisor} are silenced until ${ends}. To end the silence now:`, ...commands];
 }
 
 /** The command that failed with the last line of its output; undefined when it succeeded. */

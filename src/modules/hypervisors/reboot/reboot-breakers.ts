@@ -41,7 +41,7 @@ export function openBreakers(
   for (const [name, { kernel, why, at }] of rule.perKernel ? failed : []) {
     const breaker = kernelBreaker(kernel);
     if (open.has(breaker) || !countsFor(breaker, at)) continue;
-    open.set(breaker, { state: 'open', since: at, why: `${name} failed with it: ${why}` });
+    open.set(breaker, { state: 'open', since: at, why: `${name} failed with this kernel: ${why}` });
   }
   return Object.fromEntries(open);
 }

@@ -31,7 +31,7 @@ export function whyFutile(
 ): string | undefined {
   if (known === undefined || need?.need !== 'yes') return undefined;
   if (need.bootId !== known.bootId || signsOf(need) !== signsOf(known)) return undefined;
-  return `it was rebooted on ${formatDay(new Date(known.at), zone)} but still reports that it needs a reboot: ${known.why}`;
+  return `the hypervisor was rebooted on ${formatDay(new Date(known.at), zone)} but still reports that it needs a reboot: ${known.why}`;
 }
 
 function signsOf({ signs, why }: Pick<FutileReboot, 'signs' | 'why'>): string {

@@ -127,7 +127,7 @@ export function whyMonitorsMustStay(answer: CommandResult): string | undefined {
 /** Ceph explains itself on the error output. */
 export function complaintOf(answer: CommandResult): string {
   const said = lastWords({ ...answer, stdout: '' }) ?? lastWords(answer);
-  return said?.replace(/^Error E[A-Z]+: /, '') ?? `no answer (exit code ${answer.exit})`;
+  return said?.replace(/^Error E[A-Z]+: /, '') ?? `no output (exit code ${answer.exit})`;
 }
 
 function formatDown(names: readonly string[]): string {

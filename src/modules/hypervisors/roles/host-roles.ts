@@ -32,21 +32,68 @@ const Word = z.string().min(1);
 
 /** The section `hostRoles` of the configuration. */
 export const RoleSettingsSchema = z.strictObject({
-  handledBySite: z.array(z.enum(ROLE_NAMES)).default([]),
-  recoverWithinMinutes: z.number().positive().default(60),
+  handledBySite: z
+    .array(z.enum(ROLE_NAMES))
+    .default([])
+    .describe(
+      'Roles that Nightshift neither checks nor prepares, because they can go down safely or your own commands handle them',
+    ),
+  recoverWithinMinutes: z
+    .number()
+    .positive()
+    .default(60)
+    .describe(
+      'How long a role may take to recover after a reboot, in minutes. After that, the hypervisor stays disabled',
+    ),
   ceph: z
-    .strictObject({ on: z.array(Word).default([]), command: z.array(Word).min(1).optional() })
-    .prefault({}),
-  routers: z.strictObject({ move: z.boolean().default(false) }).prefault({}),
-  masakari: z.strictObject({ monitorSeconds: z.number().nonnegative().default(60) }).prefault({}),
+    .strictObject({
+      on: z
+        .array(Word)
+        .default([])
+        .describe(
+          'Machines that have the Ceph admin key, on which Nightshift runs the ceph command over SSH. By default, it runs on the hypervisor itself',
+        ),
+      command: z
+        .array(Word)
+        .min(1)
+        .optional()
+        .describe(
+          'The ceph command and its leading arguments, as a list. By default, Nightshift uses ceph or cephadm shell -- ceph, with sudo unless the SSH user is root',
+        ),
+    })
+    .prefault({})
+    .describe('How to run the ceph command'),
+  routers: z
+    .strictObject({
+      move: z
+        .boolean()
+        .default(false)
+        .describe(
+          'Before a reboot, move routers that have no other working L3 agent to another host. This briefly interrupts their traffic',
+        ),
+    })
+    .prefault({})
+    .describe('How to handle Neutron routers'),
+  masakari: z
+    .strictObject({
+      monitorSeconds: z
+        .number()
+        .nonnegative()
+        .default(60)
+        .describe(
+          'The monitoring_interval of the Masakari host monitor, in seconds. Nightshift waits this long after a reboot before it ends the maintenance in Masakari',
+        ),
+    })
+    .prefault({})
+    .describe('How to handle hosts that Masakari monitors'),
 });
 export type RoleSettings = z.output<typeof RoleSettingsSchema>;
 
 export const DEFAULT_ROLE_SETTINGS = RoleSettingsSchema.parse({});
 
 const REMARKS = {
-  declared: 'handled by the site',
-  assumed: 'warning: not checked, and assumed to be handled by the holdOff or gate commands',
+  declared: 'left to you by hostRoles.handledBySite',
+  assumed: 'warning: not checked, and assumed to be handled by your holdOff or gate commands',
 };
 
 /** `Ceph OSDs and a Cinder volume service (handled by the site)` */

@@ -46,7 +46,7 @@ export function initialize(options: InitOptions, tokenHash: string): Initialized
   const file = findConfigFile(options.config, { env, cwd: process.cwd() }) ?? usual;
   if (existsSync(file))
     throw new UserError(
-      `${file} already exists and was left as it is. To check it: nightshift check-config --connect`,
+      `${file} already exists and was not changed. To check it: nightshift check-config --connect`,
     );
   const stateDir = stateDirFor(file);
   const owner = ownerOf(stateDir);
@@ -129,10 +129,10 @@ function chooseCloud(wanted: string | undefined, service: Service): Starter['clo
 
 function cloudAdvice(service: Service): string {
   if (service)
-    return "Put an administrator's clouds.yaml in /etc/openstack, readable by the user of the service.";
+    return 'Put a clouds.yaml with admin credentials in /etc/openstack, and make it readable by the user that runs the Nightshift service.';
   return process.env.OS_AUTH_URL
-    ? 'The cloud is the one in your OS_* variables: source the same openrc file in every new shell.'
-    : "Put an administrator's clouds.yaml in ~/.config/openstack, or source an openrc file.";
+    ? 'Nightshift will use the cloud from your OS_* variables, so source the same openrc file in every new shell.'
+    : 'Put a clouds.yaml with admin credentials in ~/.config/openstack, or source an openrc file.';
 }
 
 /** What `ssh` would log in with; undefined if there is nothing. */
@@ -142,7 +142,7 @@ function chooseLogin(
 ): { key: string } | { agent: string } | undefined {
   if (key !== undefined) {
     if (key.endsWith('.pub') || !statSync(key, { throwIfNoEntry: false })?.isFile())
-      throw new UserError(`--ssh-key: ${key} is not the file of a private key.`);
+      throw new UserError(`--ssh-key: ${key} is not a private key file.`);
     return { key: `file:${resolve(key)}` };
   }
   if (service) return undefined;

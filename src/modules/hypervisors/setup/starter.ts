@@ -34,8 +34,8 @@ jobs:
   reboot-hypervisors:
     armed: false
     window: nightly
-    options: { limit: 1000 }   # as many as fit into the window; rehearse --recommend finds more settings
-    #schedule: "30 22 * * mon-thu"   # once the job is armed, this starts unattended nights
+    options: { limit: 1000 }   # as many as fit into the window; "nightshift rehearse --recommend" suggests more settings
+    #schedule: "30 22 * * mon-thu"   # runs the job on these nights; once armed, it reboots unattended
 `;
 }
 

@@ -16,13 +16,13 @@ import {
 } from './shadow.ts';
 
 const LABELS: Readonly<Record<ShadowVerdict, string>> = {
-  both: 'rebooted by operators, as we would have',
-  sooner: 'rebooted by operators before its turn',
-  left: 'left alone by both',
-  'only we': 'only we would have rebooted',
-  'only they': 'only operators rebooted',
-  open: 'not its turn yet',
-  unseen: 'not reachable, then or since',
+  both: 'rebooted by operators, as Nightshift had planned',
+  sooner: 'rebooted by operators earlier than planned',
+  left: 'neither planned nor rebooted',
+  'only we': 'planned by Nightshift, but not rebooted',
+  'only they': 'rebooted by operators, but not planned',
+  open: 'planned for a later night',
+  unseen: 'unknown because the host was unreachable',
 };
 
 /** Disagreements come first. */
@@ -41,7 +41,7 @@ export function describeShadow({ nights, cases, blind }: ShadowReport, shown: nu
   if (first === undefined)
     return {
       headline:
-        'No nights recorded yet. A campaign records one when it is started by its schedule and is not armed.',
+        'No nights have been recorded yet. A campaign records its plan for a night when it runs on its schedule without being armed.',
       lines: [],
     };
   const counts = countShadow(cases);
@@ -49,19 +49,23 @@ export function describeShadow({ nights, cases, blind }: ShadowReport, shown: nu
   const lines = [
     ...ORDER.flatMap((verdict) => describeVerdict(cases, verdict, shown)),
     ...formatDelays(cases),
-    ...(blind === undefined ? [] : [`compared only up to the last night: ${blind}`]),
+    ...(blind === undefined
+      ? []
+      : [
+          `The comparison ends at the last recorded night, because the current state cannot be read: ${blind}`,
+        ]),
   ];
   const since = `${formatCount(nights.length, 'night')} since ${formatDay(new Date(first.at), 'UTC')}`;
-  return { headline: headlineOf(cases, since), sheet: { columns: ['what', 'count'], rows }, lines };
+  return { headline: headlineOf(cases, since), sheet: { columns: ['outcome', 'count'], rows }, lines };
 }
 
 function headlineOf(cases: readonly ShadowCase[], since: string): string {
   const { agreed, evaluated } = agreementOf(cases);
-  if (cases.length === 0) return `${since}: no reboots needed, and none done.`;
+  if (cases.length === 0) return `${since}: no reboots were needed or performed.`;
   const open = cases.length - evaluated;
-  const rest = open === 0 ? '' : `; ${open} still open`;
-  if (evaluated === 0) return `${since}: ${formatCount(open, 'case')}, all still open.`;
-  return `${since}: ${Math.round((100 * agreed) / evaluated)} % agreed, ${agreed} of ${evaluated}${rest}.`;
+  const rest = open === 0 ? '' : `; ${open} cannot be compared yet`;
+  if (evaluated === 0) return `${since}: ${formatCount(open, 'case')} found, but none can be compared yet.`;
+  return `${since}: Nightshift and the operators agreed in ${agreed} of ${formatCount(evaluated, 'case')} (${Math.round((100 * agreed) / evaluated)} %)${rest}.`;
 }
 
 function describeVerdict(cases: readonly ShadowCase[], verdict: ShadowVerdict, shown: number): string[] {
@@ -71,16 +75,17 @@ function describeVerdict(cases: readonly ShadowCase[], verdict: ShadowVerdict, s
   return [
     `${LABELS[verdict]}  ${found.length}`,
     ...found.slice(0, shown).map((one) => `  ${one.name}  ${formatCase(one)}`),
-    ...(left > 0 ? [`  and ${left} more (option shown)`] : []),
+    ...(left > 0 ? [`  and ${left} more (to list them, raise the option "shown")`] : []),
   ];
 }
 
 function formatCase({ why, seconds, ours, theirs }: ShadowCase): string {
-  const took = seconds === undefined || seconds === 0 ? '' : `, drained in ${formatEstimate(seconds * 1000)}`;
+  const took =
+    seconds === undefined || seconds === 0 ? '' : `, with a drain of ${formatEstimate(seconds * 1000)}`;
   return [
     why,
-    ours === undefined ? '' : `ours ${formatInstant(new Date(ours), 'UTC')}${took}`,
-    theirs === undefined ? '' : `theirs ${formatTheirs(theirs)}`,
+    ours === undefined ? '' : `planned for ${formatInstant(new Date(ours), 'UTC')}${took}`,
+    theirs === undefined ? '' : `rebooted ${formatTheirs(theirs)}`,
     ours === undefined || theirs === undefined ? '' : `${formatDuration(delayOf(ours, theirs))} later`,
   ]
     .filter((part) => part !== '')
@@ -106,6 +111,6 @@ function formatDelays(cases: readonly ShadowCase[]): string[] {
   const median = delays[Math.floor((delays.length - 1) / 2)];
   if (median === undefined) return [];
   return [
-    `operators rebooted ${formatDuration(median)} later than we would have (median), at most ${formatDuration(delays.at(-1)!)}`,
+    `Operators typically rebooted ${formatDuration(median)} later than Nightshift had planned (median). The longest delay was ${formatDuration(delays.at(-1)!)}.`,
   ];
 }

@@ -151,7 +151,7 @@ function recordOpinions(histories: Map<string, BootHistory>, night: ShadowNight)
   for (const { name, why, seconds } of order) record(name, { says: 'do', why, seconds });
   const next = later.filter((name) => !isDone(name));
   for (const [place, name] of next.entries())
-    record(name, { says: place < freed ? 'do' : 'later', why: 'it needed a reboot' });
+    record(name, { says: place < freed ? 'do' : 'later', why: 'the hypervisor needed a reboot' });
   for (const { name, why } of waits) record(name, { says: 'wait', why });
   for (const { name, why } of held) record(name, { says: 'hold', why });
 }
@@ -169,7 +169,7 @@ function closed(
   const theirs = isExact ? { from: bootedAt, to: bootedAt } : { from, to: observation.at };
   if (ours !== undefined) return [{ ...caseOf(name, 'both', ours.opinion), ours: ours.at, theirs }];
   if (last === undefined) {
-    const why = `it needed no reboot, ${running ?? 'its kernel'} was to boot again`;
+    const why = `the hypervisor did not need a reboot, because ${running ?? 'the same kernel'} was set to boot again`;
     return [{ name, verdict: 'only they', why, theirs }];
   }
   const verdict = last.opinion.says === 'later' ? 'sooner' : 'only they';

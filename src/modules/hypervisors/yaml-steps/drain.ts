@@ -38,13 +38,13 @@ const Step = z.strictObject({
 
 export const drain = stepType({
   schema: Step,
-  whyNotInCleanup: 'it is disruptive',
+  whyNotInCleanup: 'draining a hypervisor is disruptive',
   read: ({ drain: { whileEmpty, ...options } }) => ({
     says: [
-      'drain it',
+      'drain the hypervisor',
       ...whileEmpty.map(({ ssh }) => `run \`${asTyped(ssh)}\``),
       ...(options.until === undefined ? [] : [`wait until ${options.until}`]),
-      'check it and return it to service',
+      'check the hypervisor and return it to service',
     ].join(', '),
     effect: 'once',
     needsHost: true,

@@ -11,10 +11,10 @@ const Step = z.strictObject({
 
 export const reboot = stepType({
   schema: Step,
-  whyNotInCleanup: 'it is disruptive',
+  whyNotInCleanup: 'rebooting a hypervisor is disruptive',
   alone: true,
   read: ({ reboot }) => ({
-    says: 'drain it, reboot it if needed, verify it and return it to service',
+    says: 'drain the hypervisor, reboot it if needed, check it and return it to service',
     effect: 'once',
     needsHost: true,
     async work({ ctx, host = '' }) {

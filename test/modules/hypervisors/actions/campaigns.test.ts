@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { STOP_REQUESTS } from '../../../../src/modules/hypervisors/campaign/stop-request.ts';
 import { openTestServer } from '../../../core/http/support/server.ts';
 
-it('records the first request to stop an open campaign, and refuses other runs', async () => {
+it('records only the first request to stop a running campaign, and refuses to stop other runs', async () => {
   const idle = { summary: 'Do nothing', options: z.object({}), run: async () => {} };
   const server = await openTestServer({ jobs: { 'reboot-hypervisors': idle, other: idle } });
   onTestFinished(() => server.close());

@@ -17,7 +17,7 @@ async function audited(): Promise<string[]> {
   return entries.map(([, [, , , act, , by, , why]]) => `${by}: ${act} (${why})`);
 }
 
-it('claims hypervisors, lists them, ends a claim, and audits each change', async () => {
+it('claims hypervisors, lists them, removes a claim, and writes each change to the audit log', async () => {
   const made = await testServer.ask('/api/v1/claims/hv11', { method: 'PUT', body: BODY });
   const again = await testServer.ask('/api/v1/claims/hv12', {
     method: 'PUT',
@@ -42,18 +42,18 @@ it('claims hypervisors, lists them, ends a claim, and audits each change', async
 it.each([
   { what: 'an invalid time', body: { ...BODY, until: 'someday' }, status: 422, path: 'until' },
   { what: 'no reason', body: { until: '3d' }, status: 422, path: 'reason' },
-])('refuses $what', async ({ body, status, path }) => {
+])('rejects a claim with $what', async ({ body, status, path }) => {
   const answer = await testServer.ask('/api/v1/claims/hv13', { method: 'PUT', body });
 
   expect(answer.status).toBe(status);
   expect(answer.json).toMatchObject({ faults: [{ path }] });
 });
 
-it('refuses read-only tokens, and ending a claim that does not exist', async () => {
+it('rejects read-only tokens, and refuses to remove a claim that does not exist', async () => {
   const read = await testServer.ask('/api/v1/claims/hv13', { method: 'PUT', body: BODY, token: READ });
   const none = await testServer.ask('/api/v1/claims/hv13', { method: 'DELETE' });
 
   expect(read.status).toBe(403);
   expect(none.status).toBe(409);
-  expect(none.json.detail).toContain('nobody claims hv13');
+  expect(none.json.detail).toContain('hv13 is not claimed');
 });

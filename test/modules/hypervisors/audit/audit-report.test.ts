@@ -33,7 +33,7 @@ function audit(
   return { ...looked, hypervisors: 2, servers: 30, ...dateFindings(findings, new Map(before), looked) };
 }
 
-it('shows the age of each finding, what is new and what is gone', () => {
+it('shows the age of each audit finding, and which findings are new or resolved', () => {
   const { headline, sheet, lines } = describeAudit(
     audit(
       [
@@ -46,44 +46,44 @@ it('shows the age of each finding, what is new and what is gone', () => {
     20,
   );
 
-  expect(headline).toBe('3 findings on 2 hypervisors with 30 servers: 2 new, 1 gone.');
+  expect(headline).toBe('3 findings on 2 hypervisors with 30 servers: 2 new, 1 resolved.');
   expect(sheet?.rows).toEqual([
     ['server in ERROR', 1, 1, 0],
     ['unconfirmed resize', 1, 1, 0],
-    ['compute services down', 0, 0, 1],
-    ['hypervisor disabled', 1, 0, 0],
+    ['compute services that are down', 0, 0, 1],
+    ['disabled hypervisor', 1, 0, 0],
   ]);
   expect(lines).toEqual([
     '1 server in ERROR',
     '  web-1  web-1 is wrong  [new]',
-    '    look:    openstack server show web-1',
+    '    inspect:   openstack server show web-1',
     '1 unconfirmed resize',
     '  db-1  db-1 is wrong  [since Fri 20 Nov 2026 07:00 UTC, new]',
-    '    repair:  openstack server resize confirm db-1',
-    '1 hypervisor disabled',
+    '    repair:    openstack server resize confirm db-1',
+    '1 disabled hypervisor',
     '  hv1  hv1 is wrong  [seen since Fri 20 Nov 2026 07:00 UTC]',
-    '    first:   ask Kim',
-    'gone since the last audit  1: hv2 (compute service down)',
+    '    do first:  ask Kim',
+    '1 resolved since the last audit: hv2 (compute service that is down)',
   ]);
 });
 
 it.each<[string, Audit, string]>([
-  ['nothing is found', audit([]), 'Nothing found on 2 hypervisors with 30 servers.'],
+  ['nothing is found', audit([]), 'No problems were found on 2 hypervisors with 30 servers.'],
   [
-    'all is as it was',
+    'nothing has changed',
     audit([finding('down', 'hv1')], [known('down', 'hv1')]),
-    '1 finding on 2 hypervisors with 30 servers: as in the last audit.',
+    '1 finding on 2 hypervisors with 30 servers: no change since the last audit.',
   ],
   [
-    'all has gone',
+    'all findings are resolved',
     audit([], [known('down', 'hv1')]),
-    'No findings on 2 hypervisors with 30 servers: 1 gone.',
+    'No findings on 2 hypervisors with 30 servers: 1 resolved.',
   ],
-])('has a headline when %s', (_, given, headline) => {
+])('summarises the audit in its headline when %s', (_, given, headline) => {
   expect(describeAudit(given, 20).headline).toBe(headline);
 });
 
-it('does not report unchecked kinds as gone, and says why they were not checked', () => {
+it('does not report findings as resolved if their check was skipped, and says why it was skipped', () => {
   const given = audit([], [known('kernel', 'hv1'), known('pinned', 'hv2')], {
     kernel: 'askHosts=false',
     pinned: 'askHosts=false',
@@ -93,27 +93,27 @@ it('does not report unchecked kinds as gone, and says why they were not checked'
   expect(given.gone).toEqual([]);
   expect(hasChanged(given)).toBe(false);
   expect(describeAudit(given, 20).lines).toEqual([
-    'not checked  servers in ERROR: a cell is down',
-    'not checked  hypervisors whose next kernel is unclear and hypervisors with servers that cannot move: askHosts=false',
+    'Did not check for servers in ERROR: a cell is down',
+    'Did not check for hypervisors whose next kernel is unknown or unusable and hypervisors with servers that cannot be migrated: askHosts=false',
   ]);
 });
 
-it('truncates a long list and counts the rest', () => {
+it('truncates a long list of findings and counts the rest', () => {
   const many = audit(Array.from({ length: 25 }, (_, n) => finding('error', `web-${n}`)));
 
   expect(describeAudit(many, 20).lines).toHaveLength(22);
-  expect(describeAudit(many, 20).lines.at(-1)).toBe('  and 5 more (option shown)');
+  expect(describeAudit(many, 20).lines.at(-1)).toBe('  and 5 more (to list them, raise the option "shown")');
   expect(auditResult(many)).toMatchObject({ left: 0 });
 });
 
-it('puts the changes in the subject of the mail', () => {
+it('puts the numbers of new and resolved findings in the email subject', () => {
   const { subject, text } = auditMail(audit([finding('error', 'web-1')], [known('down', 'hv1')]), 20);
 
-  expect(subject).toBe('[nightshift] Tue 24 Nov 2026: audit, 1 new finding, 1 gone');
+  expect(subject).toBe('[nightshift] Tue 24 Nov 2026: audit, 1 new finding, 1 resolved');
   expect(text).toContain('1 server in ERROR\n  web-1  web-1 is wrong  [new]\n');
 });
 
-it('truncates the result to the allowed size and counts the rest', () => {
+it('truncates the JSON result of an audit to the size limit and counts the omitted findings', () => {
   const why = 'w'.repeat(400);
   const many = audit(Array.from({ length: 500 }, (_, n) => finding('error', `web-${n}`, { why })));
 
@@ -126,7 +126,7 @@ it('truncates the result to the allowed size and counts the rest', () => {
 const KINDS: AuditKind[] = ['error', 'orphan', 'down', 'kernel'];
 const keys = fc.uniqueArray(fc.tuple(fc.constantFrom(...KINDS), fc.nat(5)), { selector: String });
 
-it('reports nothing new or gone if the cloud has not changed', () => {
+it('reports no new or resolved findings if the cloud has not changed', () => {
   fc.assert(
     fc.property(keys, keys, (old, now) => {
       const findings = now.map(([kind, n]) => finding(kind, `x${n}`));

@@ -60,7 +60,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
     'a server in ERROR on a hypervisor',
     servers(server('a', 'hv1', { status: 'ERROR' })),
     'a a…',
-    /on hv1, where it may still run \(project alpha\)/,
+    /on hv1, where it may still be running \(project alpha\)/,
   ],
   [
     'error',
@@ -71,7 +71,7 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
   ],
   [
     'orphan',
-    'a leftover',
+    'a leftover allocation',
     {
       leftovers: [
         { hypervisor: 'hv1', consumer: 'x', resources: '2 VCPU', why: 'x, which is gone', repair: 'r' },
@@ -82,22 +82,22 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
   ],
   [
     'resize',
-    'a resize that waits for more than a day',
+    'a resize that has been unconfirmed for more than a day',
     { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizes: { a: ago(DAY_MS) } },
     'a a…',
-    /occupies both hv1 and its previous hypervisor/,
+    /uses resources on both hv1 and its previous hypervisor/,
   ],
   [
     'down',
     'a compute service that is down',
     hypervisors(hypervisor('hv1', { up: false })),
     'hv1',
-    /does not report to Nova/,
+    /is not reporting to Nova/,
   ],
   ['undrained', 'a drain that failed', { reboots: { hv1: record('given back') } }, 'hv1', /^web-1 is stuck$/],
   [
     'untouchable',
-    'guests that have no place even in a whole fleet',
+    'servers that fit nowhere even with all hypervisors available',
     {
       fleet: {
         hypervisors: [hypervisor('hv1', full), hypervisor('hv2', full)],
@@ -105,11 +105,11 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
       },
     },
     'hv1',
-    /even with every other hypervisor up and enabled: no other hypervisor has /,
+    /its servers would not fit even if every other hypervisor were up and enabled: no other hypervisor has /,
   ],
   [
     'untouchable',
-    'a hard group as wide as the fleet',
+    'a hard anti-affinity group that spans all hypervisors',
     {
       fleet: {
         servers: [server('a', 'hv1'), server('b', 'hv2', { status: 'SHUTOFF' })],
@@ -121,21 +121,21 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
   ],
   [
     'kernel',
-    'a kernel that cannot be told',
+    'a next kernel that cannot be determined',
     { needs: { hv1: { need: 'unclear', why: 'no image' } } },
     'hv1',
     /^no image$/,
   ],
   [
     'disabled',
-    'a cordon of somebody else',
+    'a hypervisor that somebody else disabled',
     hypervisors(hypervisor('hv1', { disabled: 'disk swap' })),
     'hv1',
     /disabled by somebody else: "disk swap"/,
   ],
   [
     'disabled',
-    'a cordon of ours',
+    'a hypervisor that Nightshift disabled',
     hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot' })),
     'hv1',
     /disabled \(by nightshift r~hv1\)/,
@@ -145,30 +145,30 @@ it.each<[kind: AuditKind, what: string, asked: Asked, subject: string, why: RegE
     'servers that cannot move',
     servers(server('a', 'hv1', { pinned: 'PCI device' }), server('b', 'hv1', { pinned: 'PCI device' })),
     'hv1',
-    /^2 servers can only leave by being deleted: a a… \(PCI device\) and b/,
+    /^2 servers cannot be migrated and will block a drain until deleted: a a… \(PCI device\) and b/,
   ],
-])('reports as %s: %s', (kind, _, asked, subject, why) => {
+])('reports a finding of the kind "%s" for %s', (kind, _, asked, subject, why) => {
   const found = auditCloud(question(asked));
 
   expect(found.map((finding) => [finding.kind, finding.subject])).toEqual([[kind, subject]]);
   expect(found[0]?.why).toMatch(why);
 });
 
-describe('does not report', () => {
+describe('conditions that the audit ignores', () => {
   it.each<[string, Asked]>([
-    ['a cloud at its best', servers(server('a', 'hv1'), server('b', 'hv2', { status: 'SHUTOFF' }))],
+    ['a healthy cloud', servers(server('a', 'hv1'), server('b', 'hv2', { status: 'SHUTOFF' }))],
     [
-      'a fresh resize',
+      'a recent resize',
       { ...servers(server('a', 'hv1', { status: 'VERIFY_RESIZE' })), resizes: { a: ago(DAY_MS - 1) } },
     ],
-    ['a hypervisor that was done', { reboots: { hv1: record('done') } }],
+    ['a hypervisor that was rebooted successfully', { reboots: { hv1: record('done') } }],
     [
-      'a failed drain of one that needs no reboot any more',
+      'a failed drain of a hypervisor that no longer needs a reboot',
       { reboots: { hv1: record('given back') }, needs: { hv1: needsNone() } },
     ],
-    ['a failed drain of one that is gone', { reboots: { hv9: record('given back') } }],
+    ['a failed drain of a hypervisor that was removed', { reboots: { hv9: record('given back') } }],
     [
-      'room that is there once the others are back',
+      'servers that will fit once the other hypervisors are back',
       {
         fleet: {
           hypervisors: [hypervisor('hv1', full), hypervisor('hv2', full), hypervisor('hv3')],
@@ -176,13 +176,13 @@ describe('does not report', () => {
         },
       },
     ],
-    ['kernels that are clear', { needs: { hv1: needsReboot(), hv2: needsNone() } }],
-  ])('%s', (_, asked) => {
+    ['next kernels that are known', { needs: { hv1: needsReboot(), hv2: needsNone() } }],
+  ])('reports no finding for %s', (_, asked) => {
     expect(auditCloud(question(asked))).toEqual([]);
   });
 });
 
-it('does not check servers while some are invisible, and lists the unchecked kinds', () => {
+it('skips the server checks while Nova cannot see some servers, and lists the skipped checks', () => {
   const asked = question({
     ...servers(server('a', 'hv1', { status: 'ERROR' }), server('b', '', { status: 'UNKNOWN' })),
     whyNoNeeds: 'askHosts=false',
@@ -199,7 +199,7 @@ it('does not check servers while some are invisible, and lists the unchecked kin
   });
 });
 
-it('offers a command for problems that one can repair, and otherwise says whom to ask', () => {
+it('suggests a repair command where there is one, and otherwise says whom to ask', () => {
   const found = auditCloud(
     question({
       fleet: {
@@ -213,20 +213,23 @@ it('offers a command for problems that one can repair, and otherwise says whom t
   expect(found.map(({ kind, look, repair, first }) => [kind, look, repair ?? first])).toEqual([
     ['error', 'openstack server show b -c fault -c OS-EXT-STS:power_state', undefined],
     ['resize', undefined, 'openstack server resize confirm a'],
-    ['disabled', undefined, expect.stringContaining('ask whoever disabled it')],
+    ['disabled', undefined, expect.stringContaining('ask the operator who disabled this hypervisor')],
   ]);
 });
 
 it.each([
-  { run: 'is at work on it', ended: [], repair: undefined },
+  { run: 'is still running', ended: [], repair: undefined },
   { run: 'has ended', ended: ['r~hv1'], repair: expect.stringContaining('--enable') as string },
-])('offers to enable a hypervisor disabled by a run only if it $run', ({ ended, repair }) => {
-  const asked = hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot for a new kernel' }));
+])(
+  'suggests enabling a hypervisor that a run disabled only after that run has ended (the run $run)',
+  ({ ended, repair }) => {
+    const asked = hypervisors(hypervisor('hv1', { disabled: 'nightshift r~hv1: reboot for a new kernel' }));
 
-  const [found] = auditCloud({ ...question(asked), ended });
+    const [found] = auditCloud({ ...question(asked), ended });
 
-  expect([found?.look, found?.repair]).toEqual(['nightshift show r~hv1', repair]);
-});
+    expect([found?.look, found?.repair]).toEqual(['nightshift show r~hv1', repair]);
+  },
+);
 
 const STATUSES = ['ACTIVE', 'SHUTOFF', 'ERROR', 'VERIFY_RESIZE', 'PAUSED'];
 const someServer = fc.record({
@@ -236,7 +239,7 @@ const someServer = fc.record({
 });
 const someHypervisor = fc.record({ up: fc.boolean(), disabled: fc.boolean(), unclear: fc.boolean() });
 
-it('reports each problem once, the worst first, for any cloud', () => {
+it('reports each problem once, most serious first, for any cloud', () => {
   const cloud = fc.tuple(
     fc.array(someServer, { maxLength: 20 }),
     fc.array(someHypervisor, { minLength: 3, maxLength: 3 }),

@@ -20,16 +20,31 @@ function advise(disabled: string, known: Known = {}, up = true) {
   );
 }
 
-describe('a disabled hypervisor', () => {
+describe("the audit's advice on disabled hypervisors", () => {
   it.each<[whose: string, reason: string, known: Known, first: RegExp | undefined]>([
-    ['a person', 'disk swap, ask Kim', {}, /^ask whoever disabled it/],
-    ['somebody who gave no reason', '', {}, /^find out who disabled it: no reason/],
-    ['Nova', 'AUTO: Connection to libvirt lost: 1', {}, /^Nova disabled it, and enables it again once/],
-    ['Nova, for good', 'Auto-disabled due to 10 build failures', {}, /^repair what Nova disabled it for/],
-    ['a person who extended our reason', `${OURS}; Kim: wait`, {}, /^ask whoever changed its reason/],
-    ['a run at work', OURS, { ended: [] }, undefined],
-    ['a campaign that it is kept empty for', reservedReason(KEPT), { reserved: { hv1: KEPT } }, undefined],
-  ])('by %s gets no command to enable it', (_, reason, known, first) => {
+    ['an operator', 'disk swap, ask Kim', {}, /^ask the operator who disabled this hypervisor/],
+    ['somebody who gave no reason', '', {}, /^find out who disabled this hypervisor; no reason/],
+    [
+      'Nova',
+      'AUTO: Connection to libvirt lost: 1',
+      {},
+      /^Nova disabled this hypervisor, and will enable it again once/,
+    ],
+    [
+      'Nova after repeated build failures',
+      'Auto-disabled due to 10 build failures',
+      {},
+      /^fix the problem that made Nova disable this hypervisor/,
+    ],
+    [
+      "an operator who added to Nightshift's disable reason",
+      `${OURS}; Kim: wait`,
+      {},
+      /^ask the operator who changed the disable reason/,
+    ],
+    ['a run that is still in progress', OURS, { ended: [] }, undefined],
+    ['a reservation for a campaign', reservedReason(KEPT), { reserved: { hv1: KEPT } }, undefined],
+  ])('does not suggest enabling a hypervisor that was disabled by %s', (_, reason, known, first) => {
     const advice = advise(reason, known);
 
     expect(JSON.stringify(advice)).not.toContain('--enable');
@@ -40,16 +55,17 @@ describe('a disabled hypervisor', () => {
   it.each([
     ['a reboot', OURS],
     ['a reservation', reservedReason(KEPT)],
-  ])('left behind by a run gets a command to enable it: %s', (_, reason) => {
+  ])('suggests enabling a hypervisor that a finished run left disabled after %s', (_, reason) => {
     expect(advise(reason)).toEqual({
       look: expect.stringMatching(/^nightshift show /),
       repair: enableCommand('hv1'),
     });
   });
 
-  it('left for a person must be repaired first', () => {
+  it('advises repairing a hypervisor that failed its reboot before enabling it', () => {
     expect(advise(OURS, { reboots: { hv1: failed } }, false)).toMatchObject({
-      first: 'repair this first: its run failed: it did not come back; its compute service is down',
+      first:
+        'fix this problem: the run that disabled this hypervisor failed: it did not come back; its compute service is down',
       repair: enableCommand('hv1'),
     });
   });

@@ -41,46 +41,54 @@ function tonight(now: string, more: Partial<Admission>, records: Record<string, 
   return admit(queue, all, 9).held.map(({ name, why }) => `${name}: ${why}`);
 }
 
-describe('the window', () => {
+describe('the maintenance window', () => {
   it.each([
-    { when: 'leaves time for both', now: '2026-11-24T22:30:00Z', held: [] },
+    { when: 'leaves time for both hypervisors', now: '2026-11-24T22:30:00Z', held: [] },
     {
-      when: 'is too short for one',
+      when: 'is too short for one hypervisor',
       now: '2026-11-25T02:00:00Z',
       held: ['hv2: it takes ~5 h and would not be finished by 05:00 (window nightly)'],
     },
-    { when: 'is not open: a plan by day is for the night', now: '2026-11-24T12:00:00Z', held: [] },
-    { when: 'takes nothing new: the campaign itself says so', now: '2026-11-25T04:30:00Z', held: [] },
-  ])('holds what would not be back when it $when', ({ now, held }) => {
+    {
+      when: 'has not opened yet, because a daytime plan is for the coming night',
+      now: '2026-11-24T12:00:00Z',
+      held: [],
+    },
+    {
+      when: 'no longer allows new work, which the campaign reports separately',
+      now: '2026-11-25T04:30:00Z',
+      held: [],
+    },
+  ])('plans only hypervisors that would be back in time when the window $when', ({ now, held }) => {
     expect(tonight(now, { window })).toEqual(held);
   });
 });
 
-describe('the budget of a window', () => {
+describe('the reboot budget of a maintenance window', () => {
   const budgets = [{ per: 'window', atMost: 2 } as const];
   const spent = 'hv2: the budget of 2 per window is used up: 1 already attempted, 1 planned before it';
 
   it.each([
     {
-      what: 'what was tried since it opened',
+      what: 'the reboots attempted since the window opened',
       at: '2026-11-24T22:10:00Z',
       now: '2026-11-24T23:00:00Z',
       held: [spent],
     },
     {
-      what: 'nothing of the night before',
+      what: 'no reboots from the previous night',
       at: '2026-11-24T03:00:00Z',
       now: '2026-11-24T23:00:00Z',
       held: [],
     },
-  ])('counts $what', ({ at, now, held }) => {
+  ])('counts $what against the budget', ({ at, now, held }) => {
     expect(tonight(now, { window, budgets }, { hv9: tried(at) })).toEqual(held);
   });
 
   it.each([
-    { what: 'what was tried within a day', at: '2026-11-24T03:00:00Z', held: [spent] },
-    { what: 'nothing older', at: '2026-11-23T22:59:59Z', held: [] },
-  ])('counts $what if there is no window', ({ at, held }) => {
+    { what: 'the reboots attempted in the last 24 hours', at: '2026-11-24T03:00:00Z', held: [spent] },
+    { what: 'no reboots older than 24 hours', at: '2026-11-23T22:59:59Z', held: [] },
+  ])('counts $what against the budget if there is no window', ({ at, held }) => {
     expect(tonight('2026-11-24T23:00:00Z', { budgets }, { hv9: tried(at) })).toEqual(held);
   });
 });

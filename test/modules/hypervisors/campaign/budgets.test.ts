@@ -27,7 +27,7 @@ it.each([
     ],
   },
   {
-    what: 'a rack of a zone',
+    what: 'a rack in a zone',
     budgets: [{ per: 'rack', atMost: 1 } as const, { per: 'zone', atMost: 2 } as const],
     order: ['hv1', 'hv2'],
     held: [
@@ -51,14 +51,14 @@ it.each([
     order: [],
     held: Array(4).fill('the budget of 0 per window is used up'),
   },
-])('a budget of $what', ({ budgets, spent = [], order, held }) => {
+])('applies a reboot budget that limits $what', ({ budgets, spent = [], order, held }) => {
   const admitted = admit(queue, [budgetGate(budgets, spent)], 9);
 
   expect(admitted.order.map(({ name }) => name)).toEqual(order);
   expect(admitted.held.map(({ why }) => why)).toEqual(held);
 });
 
-it('leaves the budget to those that go: what is beyond the limit spends nothing', () => {
+it('does not count hypervisors that are over the limit against the budget', () => {
   const { order, held, later } = admit(queue, [budgetGate([{ per: 'zone', atMost: 1 }], [])], 1);
 
   expect(order.map(({ name }) => name)).toEqual(['hv1']);

@@ -25,19 +25,19 @@ function worked(ends: string) {
 const IN_A_ROW = '3 drains failed in a row, more than maxGivenBack=2';
 
 it.each([
-  { what: 'nothing has ended', ends: '', why: null },
-  { what: 'as many failed as may', ends: 'bb', why: null },
-  { what: 'one more failed', ends: 'dbbb', why: IN_A_ROW },
-  { what: 'others were done between them', ends: 'bbdbbdbb', why: null },
-  { what: 'one that was held between them shows nothing', ends: 'bbhb', why: IN_A_ROW },
-  { what: 'those that failed before fail again', ends: 'kkkkkk', why: null },
-  { what: 'one that failed before is done', ends: 'bbdbb', why: null },
-  { what: 'one that failed before fails among fresh ones', ends: 'bkbkb', why: IN_A_ROW },
-  { what: 'a person has cancelled some', ends: 'bbcc', why: null },
-])('says whether the line stops: $what', ({ ends, why }) => {
+  { what: 'no drain has finished', ends: '', why: null },
+  { what: 'the allowed number of drains failed', ends: 'bb', why: null },
+  { what: 'one drain more than allowed failed', ends: 'dbbb', why: IN_A_ROW },
+  { what: 'drains succeeded between the failures', ends: 'bbdbbdbb', why: null },
+  { what: 'a hypervisor was skipped between the failures', ends: 'bbhb', why: IN_A_ROW },
+  { what: 'hypervisors that failed on earlier nights fail again', ends: 'kkkkkk', why: null },
+  { what: 'a hypervisor that failed on an earlier night succeeds', ends: 'bbdbb', why: null },
+  { what: 'a repeated failure occurs among new failures', ends: 'bkbkb', why: IN_A_ROW },
+  { what: 'an operator has cancelled some drains', ends: 'bbcc', why: null },
+])('decides whether failed drains stop the campaign when $what', ({ ends, why }) => {
   expect(whyNoMoreDrains(worked(ends), 2)).toBe(why);
 });
 
-it('stops at the first where none may fail', () => {
+it('stops the campaign at the first failed drain if no failures are allowed', () => {
   expect(whyNoMoreDrains(worked('b'), 0)).toBe('1 drain failed in a row, more than maxGivenBack=0');
 });

@@ -1,4 +1,4 @@
-/** The health gate's verdict from API latency, queries and alerts, with what each signal showed. */
+/** The health check before each hypervisor: API latency, queries and alerts, with the value that each one showed. */
 import { describe, expect, it } from 'vitest';
 import {
   type Bounds,
@@ -18,13 +18,13 @@ const openStack = (health: Partial<CloudHealth>, tookMs = 300): Readings => ({
 const red = (readings: Readings, more = {}, baseline = NOTHING_WRONG) =>
   formatFailedSignal(evaluateGate(readings, { ...limits, ...more }, baseline));
 
-describe('the gate', () => {
-  it('is green where nothing is asked', () => {
+describe('the health check before each hypervisor', () => {
+  it('passes if no health checks are configured', () => {
     expect(evaluateGate({}, limits, NOTHING_WRONG)).toEqual([]);
     expect(red({})).toBeUndefined();
   });
 
-  it('says of every signal what it saw', () => {
+  it('reports the observed value of every health check', () => {
     expect(
       evaluateGate(
         {
@@ -61,31 +61,31 @@ describe('the gate', () => {
       says: 'ERROR servers is red: 1 more than at the start: a a… on hv4 (allowed: 0)',
     },
     {
-      what: 'one that was in ERROR at the beginning',
+      what: 'a server that was already in ERROR at the start',
       health: { errors: broken('a') },
       at: { errors: broken('a') },
       says: undefined,
     },
     {
-      what: 'one that took the place of another',
+      what: 'a new server in ERROR while another has recovered',
       health: { errors: broken('b') },
       at: { errors: broken('a') },
       says: 'ERROR servers is red: 1 more than at the start: b b… on hv4 (allowed: 0)',
     },
     {
-      what: 'as many as are allowed',
+      what: 'the allowed number of servers in ERROR',
       health: { errors: broken('a', 'b') },
       allowed: { errorServers: 2 },
       says: undefined,
     },
     {
-      what: 'one more than that',
+      what: 'one more server in ERROR than allowed',
       health: { errors: broken('a', 'b', 'c') },
       allowed: { errorServers: 2 },
       says: 'ERROR servers is red: 3 more than at the start: a a… on hv4, b b… on hv4 and c c… on hv4 (allowed: 2)',
     },
     {
-      what: 'one while they are switched off',
+      what: 'a server in ERROR while that check is turned off',
       health: { errors: broken('a') },
       allowed: { errorServers: false },
       says: undefined,
@@ -102,7 +102,7 @@ describe('the gate', () => {
       at: { down: ['neutron-dhcp-agent on cmp3'] },
       says: 'down services and agents is red: 1 more than at the start: neutron-dhcp-agent on cmp4 (allowed: 0)',
     },
-  ])('with $what', ({ health, at = {}, allowed = {}, says }) => {
+  ])('evaluates the health of the cloud with $what', ({ health, at = {}, allowed = {}, says }) => {
     expect(red(openStack(health), allowed, baselineOf({ errors: [], down: [], ...at }))).toBe(says);
   });
 
@@ -110,7 +110,7 @@ describe('the gate', () => {
     { tookMs: 10_000, says: undefined },
     { tookMs: 10_040, says: 'API latency is red: OpenStack answered in 10.0 s (allowed: 10 s)' },
     { tookMs: 12_345, says: 'API latency is red: OpenStack answered in 12.3 s (allowed: 10 s)' },
-  ])('when OpenStack takes $tookMs ms', ({ tookMs, says }) => {
+  ])('evaluates the API response time when OpenStack takes $tookMs ms', ({ tookMs, says }) => {
     expect(red(openStack({}, tookMs))).toBe(says);
   });
 
@@ -126,11 +126,14 @@ describe('the gate', () => {
     { bounds: { below: 5 }, values: [Number.NaN], says: 'q is red: NaN (n=0), must be below 5' },
     { bounds: { above: 5 }, values: [Infinity], says: undefined },
     { bounds: { below: 5 }, values: [], says: 'q is red: Prometheus returned no series' },
-  ])('with a query within $bounds that is $values', ({ bounds, values, says }) => {
-    const answer = values.map((value, n) => ({ labels: { n: String(n) }, value }));
+  ])(
+    'compares a Prometheus query against the bounds $bounds when it returns $values',
+    ({ bounds, values, says }) => {
+      const answer = values.map((value, n) => ({ labels: { n: String(n) }, value }));
 
-    expect(red({ queries: [{ name: 'q', bounds, answer }] })).toBe(says);
-  });
+      expect(red({ queries: [{ name: 'q', bounds, answer }] })).toBe(says);
+    },
+  );
 
   it.each([
     { exit: 0, stdout: '', stderr: '', says: undefined },
@@ -142,11 +145,11 @@ describe('the gate', () => {
     },
     { exit: 2, stdout: '', stderr: 'no cluster\n', says: 'c is red: no cluster (exit 2)' },
     { exit: 1, stdout: '', stderr: '', says: 'c is red: exit 1' },
-  ])('with a command that ends with $exit', ({ says, ...answer }) => {
+  ])('evaluates a health check command that exits with $exit', ({ says, ...answer }) => {
     expect(red({ commands: [{ name: 'c', answer }] })).toBe(says);
   });
 
-  it('names open alerts, the first three of many', () => {
+  it('names the first three firing alerts if there are many', () => {
     const alerts = ['1', '2', '3', '4', '5'].map((n) => ({
       name: 'OsdDown',
       labels: n === '1' ? { alertname: 'OsdDown' } : { alertname: 'OsdDown', instance: `osd${n}` },
@@ -158,7 +161,7 @@ describe('the gate', () => {
     );
   });
 
-  it('takes what cannot be asked for red, and names all that is', () => {
+  it('treats a health check that cannot run as failed, and names all failed checks', () => {
     const trouble = 'no answer within 30 s';
 
     expect(

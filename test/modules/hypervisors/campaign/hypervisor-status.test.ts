@@ -17,11 +17,19 @@ const reboot = (verdict: 'done' | 'failed' | 'given back', at: string) => ({
 });
 
 it.each([
-  ['asks for a reboot', { seen }, ['needs-reboot', 'old', 4]],
-  ['was rebooted since', { seen, reboot: reboot('done', AFTER) }, ['up-to-date', 'new', undefined]],
+  ['needs a reboot', { seen }, ['needs-reboot', 'old', 4]],
+  [
+    'was rebooted since it was last checked',
+    { seen, reboot: reboot('done', AFTER) },
+    ['up-to-date', 'new', undefined],
+  ],
   ['needs another reboot', { seen, reboot: reboot('done', BEFORE) }, ['needs-reboot', 'old', 4]],
   ['was partly drained', { seen, reboot: reboot('given back', AFTER) }, ['needs-reboot', 'old', undefined]],
-  ['failed since', { seen, reboot: reboot('failed', AFTER) }, ['failed', undefined, undefined]],
+  [
+    'has failed since it was last checked',
+    { seen, reboot: reboot('failed', AFTER) },
+    ['failed', undefined, undefined],
+  ],
   ['failed and was repaired', { seen, reboot: reboot('failed', BEFORE) }, ['needs-reboot', 'old', 4]],
   [
     'failed and is still disabled',
@@ -31,8 +39,8 @@ it.each([
   ['was disabled without a reason', { seen: { ...seen, disabled: '' } }, ['disabled', 'old', 4]],
   ['is down', { seen: { ...seen, up: false } }, ['down', 'old', 4]],
   ['is claimed', { seen, claim: { by: 'kim', reason: 'disk' } }, ['claimed', 'old', 4]],
-  ['is held by a run', { seen, holder: 'r' }, ['in-progress', 'old', 4]],
-  ['was never asked', { seen: { ...seen, answer: undefined } }, ['unknown', undefined, 4]],
+  ['is in use by a run', { seen, holder: 'r' }, ['in-progress', 'old', 4]],
+  ['was never checked', { seen: { ...seen, answer: undefined } }, ['unknown', undefined, 4]],
 ] as const)('gives state, kernel and servers of a hypervisor that %s', (_, facts, expected) => {
   const { state, kernel, servers } = hypervisorStatus('hv01', facts);
 
@@ -55,8 +63,16 @@ it.each([
   ['waits for its servers', { seen, holder: 'r', waitingRun: 'r' }, 'blocked'],
   ['is drained after another run has waited', { seen, holder: 'r', waitingRun: 'old' }, 'in-progress'],
   ['could not be drained by the latest plan', { seen, obstacle: blocked }, 'blocked'],
-  ['has booted since that plan', { seen, obstacle: { ...blocked, bootId: 'earlier' } }, 'needs-reboot'],
-  ['was rebooted after that plan', { seen, obstacle: blocked, reboot: reboot('done', AFTER) }, 'rebooted'],
+  [
+    'has booted since a plan found it blocked',
+    { seen, obstacle: { ...blocked, bootId: 'earlier' } },
+    'needs-reboot',
+  ],
+  [
+    'was rebooted by Nightshift after a plan found it blocked',
+    { seen, obstacle: blocked, reboot: reboot('done', AFTER) },
+    'rebooted',
+  ],
   ['is claimed', { seen, claim: { by: 'kim', reason: 'disk' } }, 'skipped'],
   ['is in maintenance', { seen, maintenance, holder: 'm' }, 'in-maintenance'],
   [

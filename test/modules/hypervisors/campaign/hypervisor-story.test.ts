@@ -29,7 +29,7 @@ function why(facts: Parameters<typeof hypervisorStatus>[1], noted?: ReturnType<t
   return { known, lines: renderWhy(known, { zone: 'UTC', width: 100 }) };
 }
 
-it('starts with the present, and dates the note of an unrelated job', () => {
+it('explains the current state of a hypervisor first, and shows the date of a note from an unrelated job', () => {
   const reboot = {
     verdict: 'done',
     at: at('22:30'),
@@ -59,14 +59,14 @@ const unchecked = noteBy('r1', '21:00', {
   lines: ['Add it.'],
 });
 
-it('retires an error once the host has answered, also in JSON', () => {
+it('stops showing a connection error once the host has responded, in the text and in JSON', () => {
   const { known, lines } = why({ seen }, unchecked);
 
   expect(lines[0]).toBe('hv02 needs a reboot: a new kernel waits.');
   expect(JSON.stringify(known)).not.toContain('host key');
 });
 
-it('keeps the details of an error while the host does not answer', () => {
+it('keeps the details of a connection error while the host is not responding', () => {
   const silent = { ...seen, answer: { need: 'unclear', why: 'no key', at: at('21:00') } } as const;
 
   expect(why({ seen: silent }, unchecked).lines.slice(0, 2)).toEqual([
@@ -92,7 +92,7 @@ it('shows the servers that block a hypervisor', () => {
   ]);
 });
 
-it('makes a sentence of the report of a wait, and says once that the host is disabled', () => {
+it('explains in a sentence why a hypervisor is waiting, and mentions only once that it is disabled', () => {
   const disabled = 'nightshift r1: reboot for a new kernel';
   const awaited = {
     server: { id: 'b318', name: 'gpu-a', projectId: 'p' },
@@ -126,8 +126,11 @@ it.each([
   ],
   ['needs-reboot', '21:00', '1 of 2 hypervisors is up to date.'],
   ['blocked', '23:00', '1 of 2 hypervisors is up to date, and 1 is blocked.'],
-] as const)('sums up a fleet with one that is "%s" and a forecast for %s', (label, finish, text) => {
-  const here = { now: new Date(at('22:00')), zone: 'UTC' };
+] as const)(
+  'summarises a fleet that has a hypervisor in the state "%s" and a forecast from %s',
+  (label, finish, text) => {
+    const here = { now: new Date(at('22:00')), zone: 'UTC' };
 
-  expect(formatFleetStatus([{ label: 'rebooted' }, { label }], { finishAt: at(finish) }, here)).toBe(text);
-});
+    expect(formatFleetStatus([{ label: 'rebooted' }, { label }], { finishAt: at(finish) }, here)).toBe(text);
+  },
+);

@@ -23,30 +23,34 @@ function fleetThat(...all: Took[]) {
 
 it.each([
   { what: 'nothing has been measured', records: {}, seconds: 200 + 1800 },
-  { what: 'too few have', records: fleetThat(took(60, [10, 20]), took(70, [10, 20])), seconds: 200 + 1800 },
   {
-    what: 'three have: twice the slowest drain counts',
+    what: 'too few reboots have been measured',
+    records: fleetThat(took(60, [10, 20]), took(70, [10, 20])),
+    seconds: 200 + 1800,
+  },
+  {
+    what: 'three reboots have been measured, using twice the slowest drain',
     records: fleetThat(took(60, [10, 100]), took(60, [25, 100]), took(60, [20, 100])),
     seconds: 50 + 1800,
   },
   {
-    what: 'ten have: the worst but one counts',
+    what: 'ten reboots have been measured, using the second slowest',
     records: fleetThat(...[10, 20, 30, 40, 50, 60, 70, 80, 90, 1000].map((s) => took(s, [s, 100]))),
     seconds: 90 + 90,
   },
   {
-    what: 'its own boots are known: they say more than those of others',
+    what: "the hypervisor's own boot times are known, preferring them to those of others",
     records: {
       ...fleetThat(...Array.from({ length: 10 }, () => took(60, [100, 100]))),
       hv1: { ...ENDED, took: [took(900), took(1200), took(1000)] },
     },
     seconds: 100 + 1200,
   },
-])('predicts the worst of ten when $what', ({ records, seconds }) => {
+])('predicts the 90th percentile of the duration when $what', ({ records, seconds }) => {
   expect(predictSeconds(records, hv1)).toBe(seconds);
 });
 
-it('remembers the last ten durations of a hypervisor, and those also when a reboot fails', () => {
+it('keeps the last ten durations of a hypervisor, even after a failed reboot', () => {
   let record = recordOf(undefined, { ...ENDED, took: took(1) });
   for (let i = 2; i <= 12; i += 1) record = recordOf(record, { ...ENDED, took: took(i) });
   const failed = recordOf(record, { ...ENDED, verdict: 'failed', why: 'it does not come back' });

@@ -1,4 +1,4 @@
-/** Hypervisors that cannot be emptied: over any number of nights they delay no others, and are still tried again. */
+/** Hypervisors that cannot be drained never delay other hypervisors, and are still retried on later nights. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ADMIT_ALL } from '../../../../src/modules/hypervisors/campaign/admission-rules.ts';
@@ -79,42 +79,42 @@ const three = ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name));
 /** hv1 is the cheapest to drain, hv3 the most expensive. */
 const guests = [8, 16, 32].map((gib, i) => server(`s${i}`, `hv${i + 1}`, { size: size(gib) }));
 
-describe('a hypervisor that was given back', () => {
+describe('a hypervisor that was returned to service without a reboot', () => {
   it.each<{ what: string; past: Record<string, readonly End[]>; order: string[] }>([
-    { what: 'goes last', past: { hv1: ['back'] }, order: ['hv2', 'hv3', 'hv1'] },
+    { what: 'is planned last', past: { hv1: ['back'] }, order: ['hv2', 'hv3', 'hv1'] },
     {
-      what: 'goes last also after a night that was cancelled',
+      what: 'is planned last even after a cancelled night',
       past: { hv1: ['back', 'cancelled'] },
       order: ['hv2', 'hv3', 'hv1'],
     },
     {
-      what: 'goes last also when it was left to a person since',
+      what: 'is planned last even if a later attempt left it disabled',
       past: { hv1: ['back', 'failed'] },
       order: ['hv2', 'hv3', 'hv1'],
     },
     {
-      what: 'has its old turn once it was done',
+      what: 'returns to its normal position once it has been rebooted',
       past: { hv1: ['back', 'done'] },
       order: ['hv1', 'hv2', 'hv3'],
     },
     {
-      what: 'keeps its turn where a person had cancelled it',
+      what: 'keeps its position if an operator had cancelled the drain',
       past: { hv1: ['cancelled'] },
       order: ['hv1', 'hv2', 'hv3'],
     },
-  ])('$what', ({ past, order }) => {
+  ])('a hypervisor whose drain failed $what', ({ past, order }) => {
     const records = Object.fromEntries(Object.entries(past).map(([name, ends]) => [name, historyOf(ends)]));
 
     expect(names(plan({ hypervisors: three, servers: guests, past: records }).order)).toEqual(order);
   });
 
-  it('goes before those that were given back after it', () => {
+  it('orders hypervisors with failed drains by the time of the failure, oldest first', () => {
     const past = { hv1: historyOf(['back'], 0), hv2: historyOf(['back'], -3), hv3: historyOf(['back'], -1) };
 
     expect(names(plan({ hypervisors: three, servers: guests, past }).order)).toEqual(['hv2', 'hv3', 'hv1']);
   });
 
-  it('has its old turn once somebody else has rebooted it', () => {
+  it('restores the normal position of a hypervisor with a failed drain once somebody else has rebooted it', () => {
     const past = { hv1: historyOf(['back']) };
     const needs = Object.fromEntries(names(three).map((name) => [name, needIn('boot-2')]));
 
@@ -125,7 +125,7 @@ describe('a hypervisor that was given back', () => {
     ]);
   });
 
-  it('says why it goes last', () => {
+  it('explains why a hypervisor with a failed drain is planned last', () => {
     const { order } = plan({ hypervisors: three, servers: guests, past: { hv1: historyOf(['back']) } });
 
     expect(order.at(-1)).toMatchObject({
@@ -135,7 +135,7 @@ describe('a hypervisor that was given back', () => {
     });
   });
 
-  it('is waited for after others, whose servers cannot be moved either, and says why', () => {
+  it('waits for other blocked hypervisors before one whose earlier wait failed, and says why', () => {
     const pinned = ['hv1', 'hv2'].map((name) => server(`gpu-${name}`, name, { pinned: 'PCI device' }));
     const asked = { hypervisors: three, servers: pinned };
 
@@ -151,7 +151,7 @@ describe('a hypervisor that was given back', () => {
     ]);
   });
 
-  it('goes behind the one that Nightshift itself runs on', () => {
+  it('plans a hypervisor with a failed drain after the hypervisor that Nightshift runs on', () => {
     const past = { hv2: historyOf(['back']) };
 
     const { order } = plan({ hypervisors: three, servers: guests, past, self: 's0' });
@@ -159,7 +159,7 @@ describe('a hypervisor that was given back', () => {
     expect(names(order)).toEqual(['hv3', 'hv1', 'hv2']);
   });
 
-  it('goes last even if it is reserved, and does not count as room for earlier ones', () => {
+  it('plans a hypervisor with a failed drain last even if it is reserved, and does not count its capacity for earlier drains', () => {
     const kept = { run: 'defragment-hypervisors~1', until: '2026-11-26T05:00:00Z' };
     const reserved = { hv2: kept };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
@@ -178,7 +178,7 @@ describe('a hypervisor that was given back', () => {
     ]);
   });
 
-  it('holds up no later ring once another one of its ring is done', () => {
+  it('does not let a failed drain delay later rings once another hypervisor in the same ring is rebooted', () => {
     const canary = { aggregates: ['canary'] };
     const hypervisors = [hypervisor('hv1', canary), hypervisor('hv2', canary), hypervisor('hv3')];
     const ofCanary = { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all' as const], ringDays: 1 };
@@ -192,7 +192,7 @@ describe('a hypervisor that was given back', () => {
     expect(names(plan({ hypervisors, needs, holds, admission: last }).order)).toEqual(['hv2']);
   });
 
-  it('is never before one that could go and was not, whatever the past, wherever it stands', () => {
+  it('never plans a hypervisor with a failed drain before an eligible hypervisor without one, for any history', () => {
     const end = fc.constantFrom<End>('done', 'back', 'cancelled', 'failed');
     const one = fc.record({
       ends: fc.array(end, { maxLength: 5 }),
@@ -235,7 +235,7 @@ describe('a campaign over many nights', () => {
   const tries = fc.constantFrom(0, 0, 0, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 1, 2);
   const one = fc.record({ fails: tries, gib: fc.integer({ min: 0, max: 30 }) });
 
-  it('brings each night one further, or learns of one that cannot go, until all are done that can be', () => {
+  it('makes progress every night until all hypervisors that can be drained are rebooted', () => {
     fc.assert(
       fc.property(
         fc.array(one, { minLength: 1, maxLength: 14 }),

@@ -41,15 +41,15 @@ describe('a hypervisor whose guests have drain preferences', () => {
       'a a… has an owner who wants to be asked first (nightshift:drain = ask)',
     ],
     [
-      'never, as its project',
+      'never, inherited from its project',
       server('a', 'hv1', { projectId: 'beta' }),
       'a a… has an owner who does not want it touched (project beta: never)',
     ],
-  ])('is held for %s', (_, guest, why) => {
+  ])('does not plan a hypervisor with a server whose drain preference is %s', (_, guest, why) => {
     expect(plan([guest]).held).toEqual([{ name: 'hv1', why: `1 server cannot leave now: ${why}` }]);
   });
 
-  it('needs room for those that move, cold or live, and none for those that stop', () => {
+  it('requires spare capacity for servers that are migrated, but not for servers that are stopped', () => {
     const large = { size: size(64) };
     const stays = server('stop', 'hv1', { ...wish('stop'), ...large });
     const moves = server('cold', 'hv1', { ...wish('cold'), ...large });
@@ -61,7 +61,7 @@ describe('a hypervisor whose guests have drain preferences', () => {
     expect(plan([moves], {}).order).toMatchObject([{ name: 'hv1', guests: 1, ramMb: 65_536 }]);
   });
 
-  it('does not wait for a server with a device that may be stopped', () => {
+  it('does not wait for a server with a passthrough device if the server may be stopped', () => {
     const gpu = { pinned: 'PCI device of class gpu' };
 
     expect(plan([server('a', 'hv1', { ...wish('stop'), ...gpu })])).toMatchObject({
@@ -72,7 +72,7 @@ describe('a hypervisor whose guests have drain preferences', () => {
   });
 });
 
-describe('a server with a device that is to be migrated cold', () => {
+describe('a server with a passthrough device that prefers cold migration', () => {
   const gpu = server('a', 'hv1', { ...wish('cold'), pinned: 'PCI device of class gpu' });
   const own = {
     hypervisor: 'hv1',
@@ -84,7 +84,7 @@ describe('a server with a device that is to be migrated cold', () => {
   };
   const other = { ...own, hypervisor: 'spare', provider: 'p2', bookedBy: {} };
 
-  it('is waited for where no device is free, and says so', () => {
+  it('waits for a server if no other hypervisor has a free device for it, and says so', () => {
     const devices = [own, { ...other, bookedBy: { someone: 1 } }];
 
     expect(plan([gpu], { devices })).toMatchObject({
@@ -98,19 +98,19 @@ describe('a server with a device that is to be migrated cold', () => {
     });
   });
 
-  it('goes where one is free, and where devices are not tracked', () => {
+  it('plans the cold migration if a device is free elsewhere, or if devices are not tracked', () => {
     expect(plan([gpu], { devices: [own, other] }).order).toMatchObject([{ name: 'hv1', guests: 1 }]);
     expect(plan([gpu]).order).toMatchObject([{ name: 'hv1', guests: 1 }]);
   });
 });
 
-describe('an owner who does not agree to a stop', () => {
+describe('an owner who refuses to have a server stopped', () => {
   const why = 'kim noted that its owner does not agree to a stop: a long job';
   const gpu = { pinned: 'PCI device of class gpu' };
   const holds = { ...NO_HOLDS, now: new Date('2026-11-26T22:00:00Z') };
   const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
 
-  it('holds the hypervisor for a month, or until another word of theirs', () => {
+  it('blocks the hypervisor for a month after an owner refuses, or until the owner replies again', () => {
     const notice = refused('2026-11-24T22:00:00Z');
     const policy = { projects: {}, classes: [], allow: { cold: true, stop: false }, owners: { ask: true } };
 
@@ -129,7 +129,7 @@ describe('an owner who does not agree to a stop', () => {
   });
 });
 
-it('reckons with what was measured on a hypervisor', () => {
+it('estimates the drain time from the migration speed measured on that hypervisor', () => {
   const guests = [server('a', 'hv1', { size: { ramMb: 10_000, diskGb: 0, vcpus: 1 } })];
   const drainSeconds = (measured: RebootQuestion['measured']) =>
     plan(guests, measured && { measured }).order[0]?.drainSeconds;

@@ -26,7 +26,7 @@ const roomy = hypervisor('roomy');
 const onlyHv1: Partial<RebootQuestion> = { needs: { hv1: needsReboot() } };
 
 describe('planReboots', () => {
-  it('takes empty hypervisors first, then the cheapest drain, then the name as people count', () => {
+  it('plans empty hypervisors first, then sorts by drain cost, then by name in natural order', () => {
     const hypervisors = ['hv1', 'hv2', 'hv3', 'hv10'].map((name) => hypervisor(name));
     const servers = [server('big', 'hv1', { size: size(64) }), server('small', 'hv2', { size: size(8) })];
 
@@ -45,7 +45,7 @@ describe('planReboots', () => {
     });
   });
 
-  it('takes what is reserved for it before any other empty one', () => {
+  it('plans hypervisors reserved for the campaign before other empty hypervisors', () => {
     const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
 
@@ -55,7 +55,7 @@ describe('planReboots', () => {
     expect(held).toEqual([]);
   });
 
-  it('holds what is disabled for another reason than the one under which it was reserved', () => {
+  it('does not plan a reserved hypervisor whose disable reason has changed', () => {
     const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
     const hypervisors = [hypervisor('hv1', { disabled: 'disk swap, ask Kim' })];
 
@@ -64,7 +64,7 @@ describe('planReboots', () => {
     expect(held).toEqual([{ name: 'hv1', why: 'disabled by somebody else: "disk swap, ask Kim"' }]);
   });
 
-  it('counts what is reserved as room for those that come after it', () => {
+  it('counts a reserved hypervisor as spare capacity for the drains that follow its reboot', () => {
     const kept = { run: 'defragment-hypervisors~1', until: '2026-11-25T05:00:00Z' };
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2', { disabled: reservedReason(kept) })];
 
@@ -73,13 +73,13 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['hv2', 'hv1']);
   });
 
-  it('counts a hypervisor with stopped guests only as empty', () => {
+  it('treats a hypervisor that has only stopped servers as empty', () => {
     const { order } = planReboots(question([hypervisor('hv1')], [server('s', 'hv1', { status: 'SHUTOFF' })]));
 
     expect(order[0]).toMatchObject({ guests: 0, drainSeconds: 0 });
   });
 
-  it('leaves what exceeds the limit for later, in order', () => {
+  it('postpones the hypervisors that exceed the limit, and keeps their order', () => {
     const plan = planReboots(
       question(
         ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)),
@@ -92,7 +92,7 @@ describe('planReboots', () => {
     expect(plan.later).toEqual(['hv2', 'hv3']);
   });
 
-  it('takes only hypervisors that need it', () => {
+  it('plans only hypervisors that need a reboot', () => {
     expect(planReboots(question([hypervisor('hv1')], [], { needs: { hv1: needsNone() } }))).toEqual({
       order: [],
       waits: [],
@@ -139,7 +139,7 @@ describe('planReboots', () => {
       why: 'no other hypervisor has 200 GiB of memory, 50 vCPU, 10 GiB of disk free for huge',
       guests: [server('huge', 'hv1', { size: size(200) })],
     },
-  ])('holds a hypervisor: $why', ({ why, is, guests, more }) => {
+  ])('leaves a hypervisor out of the plan with the reason: $why', ({ why, is, guests, more }) => {
     const plan = planReboots(question([hypervisor('hv1', is), roomy], guests, { ...onlyHv1, ...more }));
 
     expect(plan.held).toEqual([{ name: 'hv1', why }]);
@@ -148,16 +148,16 @@ describe('planReboots', () => {
 
   it.each<{ what: string; is?: Partial<Hypervisor>; more?: Partial<RebootQuestion>; held: object }>([
     {
-      what: 'with what others may have in common',
+      what: 'with a cause that other hosts may share',
       held: { why: 'hv1 cannot be reached', unchecked: 'the host cannot be reached' },
     },
     {
-      what: 'also where it is not armed',
+      what: 'even if the job is not armed for it',
       more: { armed: false },
       held: { why: 'hv1 cannot be reached', unchecked: 'the host cannot be reached' },
     },
     {
-      what: 'with what may be why it does not answer',
+      what: 'with a possible reason why it does not respond',
       is: { disabled: 'disk swap' },
       held: {
         why: 'disabled by somebody else: "disk swap"',
@@ -165,7 +165,7 @@ describe('planReboots', () => {
       },
     },
   ])(
-    'distinguishes one that could not be checked from those that need a reboot, $what',
+    'lists a hypervisor that could not be checked separately from those that need a reboot, $what',
     ({ is, more, held }) => {
       const needs = { hv1: { need: 'unclear', why: 'hv1 cannot be reached' } } as const;
       const plan = planReboots(question([hypervisor('hv1', is), roomy], [], { needs, ...more }));
@@ -181,7 +181,7 @@ describe('planReboots', () => {
       server(hv === 'hv1' ? 'gpu' : 'gpu2', hv, { pinned: 'PCI device' }),
     );
 
-    it('are waited for, on as many hypervisors as may be out of service for it', () => {
+    it('waits for unmovable servers on at most the allowed number of hypervisors', () => {
       const { waits, held } = planReboots(question([hypervisor('hv1'), hypervisor('hv2')], gpus));
 
       expect(waits).toEqual([{ name: 'hv1', why }]);
@@ -193,7 +193,7 @@ describe('planReboots', () => {
       ]);
     });
 
-    it('are not waited for where the site does not want it', () => {
+    it('does not wait for unmovable servers if waiting is turned off', () => {
       const { waits, held } = planReboots(question([hypervisor('hv1')], gpus, { maxWaiting: 0 }));
 
       expect(waits).toEqual([]);
@@ -205,7 +205,7 @@ describe('planReboots', () => {
       ]);
     });
 
-    it('are waited for first where the devices are likely to stand idle for the shortest time', () => {
+    it('waits first on the hypervisor whose devices are likely to be idle for the shortest time', () => {
       const now = new Date('2026-11-24T22:00:00Z');
       const born = (days: number) => new Date(now.getTime() - days * 86_400_000).toISOString();
       const short = server('short', 'hv2', { pinned: 'PCI device', projectId: 'beta', createdAt: born(0) });
@@ -240,7 +240,7 @@ describe('planReboots', () => {
       expect(held.map(({ name }) => name)).toEqual(['hv1']);
     });
 
-    it('are waited for by the run that does so already, and count for the others', () => {
+    it('leaves a wait to the run that started it, and counts it against the limit for other runs', () => {
       const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
       const out = hypervisor('hv1', { disabled: rebootReason(RUN) });
 
@@ -250,7 +250,7 @@ describe('planReboots', () => {
       expect(held.map(({ name }) => name)).toEqual(['hv2']);
     });
 
-    it('are no longer waited for if somebody else has disabled the hypervisor since', () => {
+    it('stops waiting for unmovable servers if somebody else has disabled the hypervisor', () => {
       const waiting = { hv1: { run: RUN, since: '2026-11-23T23:00:00Z' } };
       const theirs = hypervisor('hv1', { disabled: 'disk swap, ask Kim' });
 
@@ -261,7 +261,7 @@ describe('planReboots', () => {
     });
   });
 
-  it('takes the one that Nightshift itself runs on last, also after those that cost more', () => {
+  it('plans the hypervisor that Nightshift runs on last, even after hypervisors with longer drains', () => {
     const servers = [server('own', 'hv1', { size: size(1) }), server('big', 'hv2', { size: size(64) })];
     const hypervisors = [hypervisor('hv1'), hypervisor('hv2'), roomy];
 
@@ -270,7 +270,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['roomy', 'hv2', 'hv1']);
   });
 
-  it('begins to wait for servers on a hypervisor only when its ring has come', () => {
+  it('starts waiting for the servers of a hypervisor only when its ring is due', () => {
     const rings = { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all' as const] };
     const gpu = server('gpu', 'hv2', { pinned: 'PCI device' });
 
@@ -284,7 +284,7 @@ describe('planReboots', () => {
     ]);
   });
 
-  it('takes a hypervisor that the asking run has disabled itself', () => {
+  it('plans a hypervisor that the current run has disabled itself', () => {
     const mine = 'nightshift reboot-hypervisors~1~hv1: reboot for a new kernel';
 
     const { order } = planReboots(question([hypervisor('hv1', { disabled: mine })], [], { mine }));
@@ -292,7 +292,7 @@ describe('planReboots', () => {
     expect(order.map(({ name }) => name)).toEqual(['hv1']);
   });
 
-  it('takes a hypervisor of an armed aggregate', () => {
+  it('plans a hypervisor in an aggregate for which the job is armed', () => {
     const canary = hypervisor('hv1', { aggregates: ['rack-a', 'canary'] });
 
     const plan = planReboots(question([canary, roomy], [], { armed: { aggregates: ['canary'] } }));

@@ -1,4 +1,4 @@
-/** Reports and mails about a reboot plan and a night's work, with what needs a person first. */
+/** Reports and emails about a reboot plan and its results. Problems that need attention come first. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RebootPlan } from '../../../../src/modules/hypervisors/campaign/reboot-plan.ts';
@@ -49,7 +49,7 @@ const night: CampaignResult = {
 };
 
 describe('describePlan', () => {
-  it('shows what is done tonight, what is held and why, and what is left for later', () => {
+  it('shows which hypervisors are rebooted tonight, which are blocked and why, and which are postponed', () => {
     expect(describePlan(plan, 2)).toEqual({
       headline: '5 hypervisors need a reboot. Tonight 2, held 1, not tonight 2.',
       sheet: {
@@ -66,14 +66,14 @@ describe('describePlan', () => {
     });
   });
 
-  it('says in one line that there is nothing to do', () => {
+  it('says in one line that no hypervisor needs a reboot', () => {
     const nothing = { order: [], waits: [], held: [], later: [] };
 
     expect(describePlan(nothing, 2)).toEqual({ headline: 'No hypervisor needs a reboot.', lines: [] });
   });
 });
 
-describe('hypervisors that could not be asked', () => {
+describe('hypervisors that could not be checked', () => {
   const away = ['hv21', 'hv22'].map((name) => ({
     name,
     why: `${name} cannot be reached`,
@@ -82,7 +82,7 @@ describe('hypervisors that could not be asked', () => {
   const some: RebootPlan = { ...plan, held: [...plan.held, ...away] };
   const line = 'not checked  2: hv21 and hv22  the host cannot be reached';
 
-  it('are not counted as needing a reboot, and have one line for one cause', () => {
+  it('does not count unchecked hypervisors as needing a reboot, and prints one line for each cause', () => {
     const { headline, lines } = describePlan(some, 2);
 
     expect(headline).toBe(
@@ -91,14 +91,14 @@ describe('hypervisors that could not be asked', () => {
     expect(lines).toContain(line);
   });
 
-  it('are not counted in the report of the night either', () => {
+  it('does not count unchecked hypervisors as needing a reboot in the morning report', () => {
     const { headline, lines } = describeNight({ ...night, plan: some });
 
     expect(headline).toBe('5 needed a reboot: 2 done, 1 held, 2 not tonight. 2 could not be checked.');
     expect(lines).toContain(line);
   });
 
-  it('leave open whether all is well where no other needs one', () => {
+  it('does not claim that everything is up to date if some hypervisors could not be checked', () => {
     const { headline } = describePlan({ order: [], waits: [], held: away, later: [] }, 2);
 
     expect(headline).toBe('No hypervisor that could be checked needs a reboot. 2 could not be checked.');
@@ -119,8 +119,8 @@ describe('nightMail', () => {
     });
   });
 
-  it('begins with what needs a person, and the commands for it', () => {
-    const why = 'failed 1 of 6 checks: kernel 6.1.0-18 runs, 6.1.0-28 was expected';
+  it('starts the morning report with the problems that need attention and the commands to fix them', () => {
+    const why = 'failed 1 of 6 checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28';
     const mail = nightMail({
       ...night,
       outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03` }],
@@ -139,8 +139,8 @@ describe('nightMail', () => {
     expect(mail?.text).toContain('not tonight  1 (nothing was rebooted after hv03): hv07');
   });
 
-  it('says of a cancelled night that it was, and what to do where a run cannot be resumed', () => {
-    const why = '1 server broken after the drain: a a… is in ERROR';
+  it('reports that a night was cancelled, and what to do about a run that cannot be resumed', () => {
+    const why = 'the drain left 1 server broken: a a… is in ERROR';
     const mail = nightMail({
       ...night,
       outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03`, cancelled: true }],
@@ -156,7 +156,7 @@ describe('nightMail', () => {
     expect(mail?.text).toContain('not tonight  1 (cancelled by kim: wrong night): hv07');
   });
 
-  it('is not written for a night in which nothing was touched', () => {
+  it('writes no morning report for a night in which nothing was changed', () => {
     const outcomes = [{ name: 'hv03', verdict: 'held', why: 'no room', run: `${RUN}~hv03` } as const];
 
     expect(nightMail({ ...night, outcomes })).toBeUndefined();
@@ -167,7 +167,7 @@ describe('describeNight', () => {
   it.each([
     { names: ['hv03'], says: '1 hypervisor needed a reboot and needs you.' },
     { names: ['hv03', 'hv07'], says: '2 hypervisors needed a reboot and need you.' },
-  ])('says $says', ({ names, says }) => {
+  ])('writes the headline "$says"', ({ names, says }) => {
     const order = plan.order.filter(({ name }) => names.includes(name));
     const outcomes = names.map((name) => ({ name, verdict: 'failed', why: 'x', run: RUN }) as const);
 

@@ -57,17 +57,17 @@ function tonight({ verified = {}, is = {}, servers = [], records = {}, rings = R
   };
 }
 
-describe('rings', () => {
+describe('rollout rings', () => {
   it.each<{ what: string; given: Case; go: string[]; why?: Record<string, string> }>([
-    { what: 'hold none if there are no rings', given: { rings: [] }, go: NAMES },
+    { what: 'block no hypervisor if none are configured', given: { rings: [] }, go: NAMES },
     {
-      what: 'begin with one',
+      what: 'start with one hypervisor',
       given: {},
       go: ['hv1'],
       why: { hv2: `a later ring of kernel ${K}: ring 1 (1 hypervisor) comes first` },
     },
     {
-      what: 'hold the second for a day',
+      what: 'delay the second ring for a day',
       given: { verified: { hv1: 0.5 } },
       go: [],
       why: {
@@ -75,46 +75,50 @@ describe('rings', () => {
         hv5: `ring 2 of kernel ${K} begins Wed 25 Nov 2026, when ring 1 has run it for 1 day`,
       },
     },
-    { what: 'continue with the second after it', given: { verified: { hv1: 1 } }, go: ['hv2', 'hv3'] },
     {
-      what: 'fill a ring that was begun another night',
+      what: 'continue with the second ring after the delay',
+      given: { verified: { hv1: 1 } },
+      go: ['hv2', 'hv3'],
+    },
+    {
+      what: 'complete a ring that was started on an earlier night',
       given: { verified: { hv1: 3, hv2: 1.5 } },
       go: ['hv3'],
       why: { hv4: `a later ring of kernel ${K}: ring 2 (2 hypervisors) comes first` },
     },
     {
-      what: 'take an aggregate whole',
+      what: 'can consist of a whole aggregate',
       given: { verified: { hv1: 5, hv2: 3, hv3: 3 } },
       go: ['hv5', 'hv6'],
       why: { hv4: `a later ring of kernel ${K}: ring 3 (aggregate canary) comes first` },
     },
     {
-      what: 'end with all',
+      what: 'can end with all remaining hypervisors',
       given: { verified: { hv1: 9, hv2: 7, hv3: 7, hv5: 2, hv6: 2 } },
       go: ['hv4', 'hv7'],
     },
     {
-      what: 'count a member of the aggregate that went in an earlier ring',
+      what: 'count a member of the aggregate that was rebooted in an earlier ring',
       given: { verified: { hv5: 9, hv2: 7, hv6: 7 } },
       go: ['hv1', 'hv3', 'hv4', 'hv7'],
     },
     {
-      what: 'take none after the last',
+      what: 'include no further hypervisors after the last ring',
       given: { rings: [{ hypervisors: 1 }], verified: { hv1: 2 } },
       go: [],
       why: { hv2: `no ring of kernel ${K} includes it; the last is ring 1` },
     },
     {
-      what: 'do not count one that was verified with another kernel',
+      what: 'do not count a hypervisor that was rebooted into another kernel',
       given: { verified: { hv1: 9 }, records: { hv1: { kernel: '6.1.0-18' } } },
       go: ['hv2'],
     },
     {
-      what: 'do not count one that was given back',
+      what: 'do not count a hypervisor that was returned to service without a reboot',
       given: { verified: { hv1: 9 }, records: { hv1: { verdict: 'given back' } } },
       go: ['hv2'],
     },
-  ])('$what', ({ given, go, why = {} }) => {
+  ])('rollout rings $what', ({ given, go, why = {} }) => {
     const answer = tonight(given);
 
     expect(answer.go).toEqual(go);
@@ -142,14 +146,14 @@ describe('rings', () => {
       given: { servers: [server('a', 'hv1', { status: 'ERROR' })] },
       sick: 'hv1 has 1 server in ERROR, 0 before (ring 1)',
     },
-  ])('hold all later ones when of the first $what', ({ given, sick }) => {
+  ])('blocks all later rings if a hypervisor in the first ring has a problem: $what', ({ given, sick }) => {
     const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
 
     expect(go).toEqual([]);
     expect(why.hv2).toBe(`ring 2 of kernel ${K} is held: ${sick}`);
   });
 
-  it('continue despite servers that were already in ERROR', () => {
+  it('continues with the next ring despite servers that were already in ERROR', () => {
     const servers = [server('a', 'hv1', { status: 'ERROR' })];
 
     expect(tonight({ servers, verified: { hv1: 9 }, records: { hv1: { errors: 1 } } }).go).toEqual([
@@ -158,7 +162,7 @@ describe('rings', () => {
     ]);
   });
 
-  it('never let a kernel onto more hypervisors than the rings that are done and the next one', () => {
+  it('never rolls a kernel out beyond the finished rings and the next ring', () => {
     const days = fc.constantFrom(0.2, 0.9, 1, 2, 30);
     fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...NAMES), days), (verified) => {

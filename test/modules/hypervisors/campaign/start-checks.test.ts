@@ -36,7 +36,7 @@ it.each([
   ['alone', 1, 'hv01'],
   ['in parallel', 2, 'hv01, round 1'],
 ])(
-  'checks stop requests and the window again after an approval when it drains %s',
+  'rechecks stop requests and the maintenance window after an approval when the campaign drains %s',
   async (_, hypervisors, label) => {
     const site = await openSite();
 
@@ -52,7 +52,7 @@ it.each([
   },
 );
 
-it('checks a second try in the same order, without asking again', async () => {
+it('runs the same checks before retrying a hypervisor, without asking for approval again', async () => {
   const site = await openSite();
   site.world.state.faults.rules.push({ what: 'no valid host', when: { nth: 1 } });
 
@@ -66,7 +66,7 @@ it('checks a second try in the same order, without asking again', async () => {
   ]);
 });
 
-it('starts no wait if somebody has asked to stop while the approval was open', async () => {
+it('does not start waiting for servers if the campaign was stopped while an approval was pending', async () => {
   const site = await openSite();
   Object.assign(guestsOn(site.world, 'hv01')[0], { flavor: 't1.vtpm' });
 

@@ -44,19 +44,23 @@ it.each([
 
     expect(missing.at(-1)).toMatchObject({ name: 'right to reboot', result: 'failed' });
     expect(await check({ libvirt, sudoRules })).toEqual([
-      { name: 'guests', result: 'ok', detail: 'hv01 runs no guests' },
-      { name: 'libvirt', result: 'ok', detail: `answers ${where}` },
-      { name: 'next kernel', result: 'ok', detail: expect.stringMatching(/^hv01 boots 6\.1\.\S+ next$/) },
+      { name: 'guests', result: 'ok', detail: 'hv01 is running no guests' },
+      { name: 'libvirt', result: 'ok', detail: `responds ${where}` },
+      {
+        name: 'next kernel',
+        result: 'ok',
+        detail: expect.stringMatching(/^hv01 will boot kernel 6\.1\.\S+ next$/),
+      },
       {
         name: 'right to reboot',
         result: 'ok',
-        detail: 'nightshift may reboot hv01; no reboot was requested',
+        detail: 'nightshift is allowed to reboot hv01; no reboot was requested',
       },
     ]);
   },
 );
 
-it("fails without the rule for the host's own virsh, but not without the rule for a container", async () => {
+it('fails the connection check without a sudo rule for virsh on the host, but not for virsh in a container', async () => {
   expect(await check({ sudoRules: [REBOOT] })).toMatchObject([
     { result: 'failed' },
     { result: 'ok' },
@@ -70,7 +74,7 @@ it("fails without the rule for the host's own virsh, but not without the rule fo
   ]);
 });
 
-it("does not judge a site's own command for the reboot", async () => {
+it('skips the check of a custom reboot command', async () => {
   const checks = await check({ sudoRules: [] }, { reboot: 'sudo /usr/local/sbin/kexec-reboot' });
 
   expect(checks.at(-1)).toMatchObject({ name: 'right to reboot', result: 'skipped' });
@@ -84,7 +88,7 @@ it.each([
     'ok',
     'loader=grub\ngrub_config=/boot/grub/grub.cfg\ninstalled:/boot/vmlinuz-6.1.0-28\n',
   ],
-])('names the missing rule for %s, with the result %s', async (command, result, answer) => {
+])('names the missing sudo rule for %s, and reports the check as %s', async (command, result, answer) => {
   const checks = await check({ sudoRules: [REBOOT] }, {}, answer);
 
   expect(checks.find(({ name }) => name === 'next kernel')).toMatchObject({

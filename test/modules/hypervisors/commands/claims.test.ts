@@ -17,7 +17,7 @@ it('claim reserves a hypervisor, claims lists it, and unclaim ends it', async ()
   const after = await site.nightshift('claims');
 
   expect(made.out).toBe(
-    'hv11 is claimed by kim until Fri 27 Nov 2099 17:00 UTC: disk swap. Jobs leave it alone until then.\n',
+    'hv11 is claimed by kim until Fri 27 Nov 2099 17:00 UTC: disk swap. Jobs will skip it until then.\n',
   );
   expect(made.exit).toBe(0);
   expect(listed.out).toMatch(/hv11\s+kim\s+Fri 27 Nov 2099 17:00 UTC\s+disk swap/);
@@ -46,6 +46,6 @@ it('unclaim lists the existing claims if the given hypervisor is not claimed', a
 
   const { err, exit } = await site.nightshift('unclaim', 'hv12');
 
-  expect(err).toContain('nobody claims hv12; claimed are hv11');
+  expect(err).toContain('hv12 is not claimed; the claimed hypervisors are hv11');
   expect(exit).toBe(2);
 });

@@ -46,7 +46,9 @@ afterAll(async () => {
 it('previews a drain, returns when the hypervisor is empty, and enables it on request', async () => {
   const { world } = cloud.simulator;
   const preview = await site.nightshift(...DRAIN, '--exec', 'uname -r');
-  expect(preview.out).toMatch(/^Dry run.*is live-migrated.*uname -r.*until Thu 1 Jan 2099 12:00 UTC/s);
+  expect(preview.out).toMatch(
+    /^This is a dry run.*is live-migrated.*uname -r.*until Thu 1 Jan 2099 12:00 UTC/s,
+  );
   expect(world.log).toEqual([]);
 
   const drained = await site.nightshift(...DRAIN, '--go');
@@ -63,10 +65,10 @@ it.each([
   ['drain hv01 --reason x', 2, '--until: is required'],
   ['drain hv01 --reason x --until soon', 2, '"soon" is not a valid time'],
   ['drain hv001 --reason x --until 2h', 1, 'did you mean hv01?'],
-  ['undrain hv03', 2, 'does not name a hypervisor in maintenance'],
+  ['undrain hv03', 2, 'hv03 is not in maintenance'],
   ['reboot accept hv03', 2, '--difference'],
-  ['reboot withdraw hv03', 2, 'no reboot is requested'],
-])('refuses `%s`', async (line, code, why) => {
+  ['reboot withdraw hv03', 2, 'there is no reboot request'],
+])('rejects the command `%s` with an explanation', async (line, code, why) => {
   const { exit, out, err } = await site.nightshift(...line.split(' '));
 
   expect([exit, out + err]).toEqual([code, expect.stringContaining(why)]);
@@ -92,7 +94,7 @@ it('shows a requested reboot in the plan, until it is withdrawn', async () => {
   expect(await site.json('reboot', 'list')).toEqual([]);
 });
 
-it('adds accepted differences to those that were accepted before', async () => {
+it('adds newly accepted differences to those that were accepted before', async () => {
   await site.nightshift('reboot', 'accept', 'hv03', '--difference', 'memory');
 
   const accepted = await site.json(
@@ -121,7 +123,7 @@ it('runs the commands of a YAML step while the hypervisor is empty', async () =>
   expect(steps.map(({ key }) => key).join()).toMatch(/migrate.*check that it is empty.*command 1.*uncordon/);
 });
 
-it('starts a drain with a token for that job alone, as a preview unless `go` is set', async () => {
+it('starts a drain with an API token that is limited to that job, as a preview unless `go` is set', async () => {
   const jobs = ON_DEMAND_JOBS as never;
   const api = await openTestServer({
     jobs,

@@ -24,12 +24,12 @@ it('audit prints findings, without a note about dry runs', async () => {
   expect(exit).toBe(0);
 });
 
-it('audit without SSH checks only the data of the cloud', async () => {
+it('audit checks only the OpenStack data if SSH is not configured', async () => {
   const { exit, out } = await site.nightshift('audit');
 
   expect(out).toContain('3 findings on 8 hypervisors with 40 servers');
   expect(out).toMatch(
-    /not checked {2}hypervisors whose next kernel is unclear: \d+ hypervisors could not be checked: .*`ssh` is not configured/,
+    /Did not check for hypervisors whose next kernel is unknown or unusable: \d+ hypervisors could not be checked: .*`ssh` is not configured/,
   );
   expect(exit).toBe(0);
 });
@@ -56,11 +56,11 @@ it('audit --json prints the run with its findings', async () => {
   });
 });
 
-it('shadow report accepts a day, and says that no night is recorded', async () => {
+it('shadow report accepts a date, and says when no nights have been recorded', async () => {
   const { exit, out } = await site.nightshift('shadow', 'report', '--since', '2026-11-24');
 
   expect(out).toBe(
-    'No nights recorded yet. A campaign records one when it is started by its schedule and is not armed.\n',
+    'No nights have been recorded yet. A campaign records its plan for a night when it runs on its schedule without being armed.\n',
   );
   expect(exit).toBe(0);
   const [run] = await site.json<RunRecord[]>('runs', '--job', 'shadow-report');
@@ -70,7 +70,7 @@ it('shadow report accepts a day, and says that no night is recorded', async () =
 it.each([
   [['shadow', 'report', '--since', 'yesterday'], /options\.since: /],
   [['audit', '-o', 'askHost=false'], /did you mean `askHosts`/],
-])('%j is rejected with a message', async (words, why) => {
+])('rejects the arguments %j with an error message', async (words, why) => {
   const { exit, err } = await site.nightshift(...words);
 
   expect(err).toMatch(why);

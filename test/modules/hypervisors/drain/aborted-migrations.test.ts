@@ -1,4 +1,4 @@
-/** Telling an aborted live migration from one that failed. */
+/** How an aborted live migration is distinguished from a failed one. */
 import { expect, it } from 'vitest';
 import { withAbortsMarked } from '../../../../src/modules/hypervisors/drain/aborted-migrations.ts';
 
@@ -14,10 +14,13 @@ it.each([
     ['failed', 'cancelled'],
   ],
   [['completed'], [ABORT, ASK], ['completed']],
-])('migrations that ended as %j after the actions %j count as %j', (statuses, names, expected) => {
-  const common = { serverId: 'a', kind: 'live-migration', from: 'hv1', createdAt: '', updatedAt: '' };
-  const migrations = statuses.map((status, i) => ({ ...common, id: `${i}`, uuid: `${i}`, status }));
-  const actions = names.map((action, i) => ({ id: `${i}`, action, ours: true }));
+])(
+  'classifies migrations that ended as %j after the server actions %j as %j',
+  (statuses, names, expected) => {
+    const common = { serverId: 'a', kind: 'live-migration', from: 'hv1', createdAt: '', updatedAt: '' };
+    const migrations = statuses.map((status, i) => ({ ...common, id: `${i}`, uuid: `${i}`, status }));
+    const actions = names.map((action, i) => ({ id: `${i}`, action, ours: true }));
 
-  expect(withAbortsMarked(migrations, actions).map(({ status }) => status)).toEqual(expected);
-});
+    expect(withAbortsMarked(migrations, actions).map(({ status }) => status)).toEqual(expected);
+  },
+);

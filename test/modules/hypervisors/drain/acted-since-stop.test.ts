@@ -8,30 +8,40 @@ const our = (action: string, id = action): ServerAction => ({ id, action, ours: 
 const their = (action: string, id = action): ServerAction => ({ id, action, ours: false });
 
 it.each<[string, ServerAction[], string | null, object]>([
-  ['nothing since', [create], 'r1', { is: 'nobody' }],
-  ['nothing at all', [], null, { is: 'nobody' }],
-  ['we stopped it', [our('stop'), create], 'r1', { is: 'we', started: false }],
-  ['we stopped and started it', [our('start'), our('stop'), create], 'r1', { is: 'we', started: true }],
+  ['nothing has happened since the stop request', [create], 'r1', { is: 'nobody' }],
+  ['the server has no recorded actions', [], null, { is: 'nobody' }],
+  ['Nightshift stopped it', [our('stop'), create], 'r1', { is: 'we', started: false }],
+  [
+    'Nightshift stopped and started it',
+    [our('start'), our('stop'), create],
+    'r1',
+    { is: 'we', started: true },
+  ],
   ['its owner stopped it', [their('stop'), create], 'r1', { is: 'somebody', action: 'stop' }],
   [
-    'its owner started it after us',
+    'its owner started it after Nightshift stopped it',
     [their('start'), our('stop'), create],
     'r1',
     { is: 'somebody', action: 'start' },
   ],
   [
-    'its owner stopped it again after our start',
+    'its owner stopped it again after Nightshift started it',
     [their('stop', 's2'), our('start'), our('stop'), create],
     'r1',
     { is: 'somebody', action: 'stop' },
   ],
   [
-    'our user did something else',
+    "Nightshift's OpenStack user performed another action",
     [our('rebuild'), our('stop'), create],
     'r1',
     { is: 'somebody', action: 'rebuild' },
   ],
-  ['what we knew is gone', [our('stop'), create], 'r0', { is: 'somebody', action: 'create' }],
-])('%s', (_, actions, before, acted) => {
+  [
+    'the last known action is no longer listed',
+    [our('stop'), create],
+    'r0',
+    { is: 'somebody', action: 'create' },
+  ],
+])('determines who last acted on a stopped server when %s', (_, actions, before, acted) => {
   expect(actionSinceStop(actions, before)).toEqual(acted);
 });

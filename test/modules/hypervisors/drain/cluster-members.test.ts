@@ -13,33 +13,33 @@ describe('clusterOf', () => {
   it.each([
     ['an amphora', server('amphora-3f2a', 'hv1'), 'amphora of project alpha'],
     [
-      'a master of Magnum',
+      'a Magnum master',
       server('k8s-prod-ngvi5qr4jxdj-master-0', 'hv1'),
       'magnum k8s-prod-ngvi5qr4jxdj of project alpha',
     ],
     [
-      'a node of Magnum',
+      'a Magnum node',
       server('k8s-prod-ngvi5qr4jxdj-node-12', 'hv1'),
       'magnum k8s-prod-ngvi5qr4jxdj of project alpha',
     ],
-    ['a node of something else', server('web-node-1', 'hv1'), undefined],
+    ['a node that does not belong to Magnum', server('web-node-1', 'hv1'), undefined],
     [
-      'a control plane of Cluster API',
+      'a Cluster API control plane node',
       server('prod-control-plane-x7k2p', 'hv1'),
       'cluster-api prod of project alpha',
     ],
     [
-      'a member of what its owner calls a cluster',
+      'a server that its owner has marked as a cluster member',
       server('q1', 'hv1', { metadata: { 'nightshift:cluster': 'quorum' } }),
       'cluster quorum of project alpha',
     ],
-    ['any other', server('web-1', 'hv1'), undefined],
-    ['one whose name only contains a pattern', server('my-amphora-1', 'hv1'), undefined],
-  ])('of %s', (_, member, cluster) => {
+    ['an ordinary server', server('web-1', 'hv1'), undefined],
+    ['a server whose name only contains a pattern', server('my-amphora-1', 'hv1'), undefined],
+  ])('identifies the cluster, if any, of %s', (_, member, cluster) => {
     expect(clusterOf(member, USUAL_CLASSES)).toBe(cluster);
   });
 
-  it('knows members by a tag', () => {
+  it('recognises cluster members by a tag', () => {
     const classes = [{ class: 'etcd', tag: 'role-etcd*', oneAtATime: true as const }];
 
     expect(clusterOf(server('n1', 'hv1', { tags: ['prod', 'role-etcd-1'] }), classes)).toBe(
@@ -49,14 +49,14 @@ describe('clusterOf', () => {
     expect(clusterOf(server('n3', 'hv1'), classes)).toBeUndefined();
   });
 
-  it('takes a pattern literally but for its stars', () => {
+  it('treats only * as special in a cluster pattern', () => {
     const classes = [{ class: 'db', name: 'db.*-(a|b)', oneAtATime: true as const }];
 
     expect(clusterOf(server('db.1-(a|b)', 'hv1'), classes)).toBe('db of project alpha');
     expect(clusterOf(server('dbx1-a', 'hv1'), classes)).toBeUndefined();
   });
 
-  it('wants every pattern to fit', () => {
+  it('requires all patterns of a cluster rule to match', () => {
     const classes = [{ class: 'db', name: 'db-*', project: 'beta', oneAtATime: true as const }];
 
     expect(clusterOf(server('db-1', 'hv1'), classes)).toBeUndefined();
@@ -68,14 +68,14 @@ describe('whyNotItsTurn', () => {
   const node = (name: string, more: object = {}) => server(name, 'hv2', { metadata: K8S, ...more });
 
   it.each<[string, object, string | undefined]>([
-    ['the others run', {}, undefined],
-    ['one is stopped', { status: 'SHUTOFF' }, 'n2 n2… is SHUTOFF'],
-    ['one moves', { status: 'MIGRATING', task: 'migrating' }, 'n2 n2… is migrating'],
-    ['one is in ERROR', { status: 'ERROR' }, 'n2 n2… is ERROR'],
-    ['one is in another cluster', { metadata: {}, status: 'ERROR' }, undefined],
-    ['one is in another project', { projectId: 'beta', status: 'ERROR' }, undefined],
-    ['one is deleted', { status: 'SOFT_DELETED' }, undefined],
-  ])('of a node when %s', (_, is, why) => {
+    ['the other nodes are running', {}, undefined],
+    ['another node is stopped', { status: 'SHUTOFF' }, 'n2 n2… is SHUTOFF'],
+    ['another node is migrating', { status: 'MIGRATING', task: 'migrating' }, 'n2 n2… is migrating'],
+    ['another node is in ERROR', { status: 'ERROR' }, 'n2 n2… is ERROR'],
+    ['the other node is in a different cluster', { metadata: {}, status: 'ERROR' }, undefined],
+    ['the other node is in a different project', { projectId: 'beta', status: 'ERROR' }, undefined],
+    ['another node is deleted', { status: 'SOFT_DELETED' }, undefined],
+  ])('decides whether a cluster node can be migrated when %s', (_, is, why) => {
     const servers = [node('n1'), node('n2', is), server('web-1', 'hv1', { status: 'ERROR' })];
 
     expect(whyMustWait(servers[0]!, servers, USUAL_CLASSES)).toBe(
@@ -85,9 +85,9 @@ describe('whyNotItsTurn', () => {
 
   it.each<[string, object, boolean]>([
     ['moves', { status: 'MIGRATING', task: 'migrating' }, false],
-    ['is built', { status: 'BUILD' }, false],
+    ['is being built', { status: 'BUILD' }, false],
     ['has been in ERROR', { status: 'ERROR' }, true],
-  ])('of an amphora while another %s', (_, is, itsTurn) => {
+  ])('decides whether an amphora can be migrated while another amphora %s', (_, is, itsTurn) => {
     const servers = [server('amphora-1', 'hv1'), server('amphora-2', 'hv2', is)];
 
     expect(whyMustWait(servers[0]!, servers, USUAL_CLASSES) === undefined).toBe(itsTurn);

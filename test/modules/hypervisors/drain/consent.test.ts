@@ -62,8 +62,8 @@ function asking(
   ];
 }
 
-describe('a question', () => {
-  it('waits a little for others to the same owner, which then go with it, however young', () => {
+describe("a request for the owner's consent", () => {
+  it('delays a consent request briefly, and then sends all pending requests for that owner together', () => {
     const young = open('b', { question: { run: 'r2', hypervisor: 'hv2', at: '2026-11-24T23:09:59.000Z' } });
 
     expect(asking([open('a'), young], '2026-11-24T23:09:59Z')).toEqual([]);
@@ -72,7 +72,7 @@ describe('a question', () => {
     ]);
   });
 
-  it('takes no other owner along, but one whose address is written otherwise', () => {
+  it('groups consent requests by owner, even if the email address is written differently', () => {
     const same = open('b', { owner: { ...ALICE, email: 'Alice@Alpha.example' } });
 
     expect(asking([open('a'), same, open('c', { owner: BOB })], '2026-11-25T00:00:00Z')).toEqual([
@@ -81,7 +81,7 @@ describe('a question', () => {
     ]);
   });
 
-  it('waits for a day after an earlier mail of whatever kind', () => {
+  it('delays a consent request until a day after any earlier email to that owner', () => {
     const mails = { [ALICE.email]: { at: '2026-11-24T12:00:00Z', run: 'another' } };
 
     expect(asking([open('a')], '2026-11-25T11:59:59Z', { mails })).toEqual([]);
@@ -90,18 +90,18 @@ describe('a question', () => {
 
   it.each<[string, Wish, string[]]>([
     [
-      'is put also to who has agreed already, because nothing is done without a notice',
+      'asks even an owner who has already agreed, because a notice is always required',
       { answer: YES },
       ['a'],
     ],
-    ['is not put to who has refused already', { answer: NO }, []],
-    ['is not put twice', { notice: TOLD }, []],
+    ['does not ask an owner who has already refused', { answer: NO }, []],
+    ['does not ask an owner twice', { notice: TOLD }, []],
   ])('%s', (_, more, asked) => {
     const said = asking([open('a', more)], '2026-11-25T00:00:00Z');
     expect(said).toEqual(asked.map((id) => `alice@alpha.example: asked ${id}, reminded `));
   });
 
-  it('is reported at once when there is no known owner', () => {
+  it('reports a consent request immediately if the server has no known owner', () => {
     expect(asking([open('a', { owner: undefined })], AT)).toEqual(['nobody: a']);
     expect(asking([open('a', { owner: undefined, notice: { ...TOLD, email: null, by: null } })], AT)).toEqual(
       [],
@@ -114,25 +114,40 @@ describe('a reminder', () => {
   const DUE = '2026-12-04T07:00:00Z';
 
   it.each<[string, OpenQuestion, string, boolean]>([
-    ['is not sent before its time', told(), '2026-12-04T06:59:59Z', false],
-    ['is sent when a third of the time is left', told(), DUE, true],
-    ['is sent once', told({ notice: { ...TOLD, remindedAt: DUE } }), '2026-12-06T07:00:00Z', false],
-    ['is not sent to who has agreed', told({ answer: YES }), DUE, false],
-    ['is not sent to who has refused', told({ answer: NO }), DUE, false],
-    ['is not sent after the deadline', told(), '2026-12-08T23:00:00Z', false],
-    ['is not sent where the site wants none', told({ question: { remindAt: null } }), DUE, false],
-    ['is not sent to nobody', told({ notice: { ...TOLD, email: null, by: null } }), DUE, false],
+    ['does not send a reminder before it is due', told(), '2026-12-04T06:59:59Z', false],
+    ['sends a reminder when a third of the time is left', told(), DUE, true],
+    [
+      'sends a reminder only once',
+      told({ notice: { ...TOLD, remindedAt: DUE } }),
+      '2026-12-06T07:00:00Z',
+      false,
+    ],
+    ['does not remind an owner who has agreed', told({ answer: YES }), DUE, false],
+    ['does not remind an owner who has refused', told({ answer: NO }), DUE, false],
+    ['does not send a reminder after the deadline', told(), '2026-12-08T23:00:00Z', false],
+    [
+      'does not send a reminder if reminders are turned off',
+      told({ question: { remindAt: null } }),
+      DUE,
+      false,
+    ],
+    [
+      'does not send a reminder if the owner is unknown',
+      told({ notice: { ...TOLD, email: null, by: null } }),
+      DUE,
+      false,
+    ],
   ])('%s', (_, question, at, isSent) => {
     expect(asking([question], at)).toEqual(isSent ? ['alice@alpha.example: asked , reminded a'] : []);
   });
 
-  it('goes in the mail with a new question, and takes along one that would still wait', () => {
+  it('combines pending reminders and a new consent request in one email', () => {
     const fresh = open('b', { question: { hypervisor: 'hv2', at: DUE } });
 
     expect(asking([told(), fresh], DUE)).toEqual(['alice@alpha.example: asked b, reminded a']);
   });
 
-  it('comes a third of the time before the deadline, or when the site says', () => {
+  it('sends a reminder when a third of the time is left, or at the configured time', () => {
     const deadline = new Date('2026-12-08T23:00:00Z');
 
     expect(remindAt(deadline, { deadlineDays: 6 })).toEqual(new Date('2026-12-06T23:00:00Z'));
@@ -143,7 +158,7 @@ describe('a reminder', () => {
   });
 });
 
-it('says of a mail that nothing is done before the latest notice in it is old enough', () => {
+it('states in the email that nothing happens until the notice period of its newest request has passed', () => {
   const reminded = [open('a', { notice: TOLD })];
   const asked = [open('b', { question: { noticeHours: 24 } })];
 
@@ -158,17 +173,27 @@ it('says of a mail that nothing is done before the latest notice in it is old en
 
 const DEC_4 = '2026-12-04T07:00:00.000Z';
 
-describe('an answer', () => {
+describe("an owner's answer", () => {
   const noted = (answer: 'yes' | 'no') => ({ answer, by: 'kim', why: 'on the phone' });
 
   it.each<[string, string | undefined, 'yes' | 'no' | undefined, string | undefined]>([
-    ['is none where nobody said anything', undefined, undefined, undefined],
-    ['is a yes on the server itself', 'stop', undefined, 'yes by owner'],
-    ['is a yes on the server itself, whatever was noted', 'stop', 'no', 'yes by owner'],
-    ['is what an operator noted', undefined, 'yes', 'yes by operator'],
-    ['is the no that an operator noted', undefined, 'no', 'no by operator'],
-    ['is what an operator noted of who wants to be asked', 'ask', 'no', 'no by operator'],
-    ['is none where the server says another thing than was noted', 'never', 'yes', undefined],
+    ['finds no answer if nobody has replied', undefined, undefined, undefined],
+    ['reads consent that is set on the server itself', 'stop', undefined, 'yes by owner'],
+    [
+      'prefers consent on the server itself to an answer that an operator recorded',
+      'stop',
+      'no',
+      'yes by owner',
+    ],
+    ['uses the answer that an operator recorded', undefined, 'yes', 'yes by operator'],
+    ['uses a refusal that an operator recorded', undefined, 'no', 'no by operator'],
+    ['uses the recorded answer of an owner who wants to be asked', 'ask', 'no', 'no by operator'],
+    [
+      'ignores a recorded answer if the preference on the server has changed since',
+      'never',
+      'yes',
+      undefined,
+    ],
   ])('%s', (_, wish, said, expected) => {
     const metadata: Record<string, string> = wish === undefined ? {} : { 'nightshift:drain': wish };
     const answer = answerOf({ metadata }, said && noted(said));
@@ -176,29 +201,39 @@ describe('an answer', () => {
   });
 
   it.each<[string, Parameters<typeof standingOf>[0], string, ConsentStatus['is']]>([
-    ['is awaited', { answer: undefined, notice: TOLD, refusal: undefined }, DEC_4, 'open'],
     [
-      'counts once the notice is old enough',
+      'keeps waiting while the owner has not answered',
+      { answer: undefined, notice: TOLD, refusal: undefined },
+      DEC_4,
+      'open',
+    ],
+    [
+      'acts on consent once the notice period has passed',
       { answer: YES, notice: TOLD, refusal: undefined },
       DEC_4,
       'agreed',
     ],
-    ['counts no sooner', { answer: YES, notice: TOLD, refusal: undefined }, '2026-11-26T22:59:59Z', 'open'],
     [
-      'counts not before its owner was told',
+      'does not act on consent before the notice period has passed',
+      { answer: YES, notice: TOLD, refusal: undefined },
+      '2026-11-26T22:59:59Z',
+      'open',
+    ],
+    [
+      'does not act on consent before the owner has been notified',
       { answer: YES, notice: undefined, refusal: undefined },
       DEC_4,
       'open',
     ],
-    ['that is no counts at once', { answer: NO, notice: undefined, refusal: undefined }, AT, 'refused'],
+    ['acts on a refusal immediately', { answer: NO, notice: undefined, refusal: undefined }, AT, 'refused'],
     [
-      'to another run counts',
+      'accepts an answer that was given to another run',
       { answer: undefined, notice: undefined, refusal: { why: 'no', at: AT } },
       AT,
       'refused',
     ],
     [
-      'of its owner is newer than a no',
+      "prefers the owner's newer consent to an earlier refusal",
       { answer: YES, notice: TOLD, refusal: { why: 'no', at: AT } },
       DEC_4,
       'agreed',

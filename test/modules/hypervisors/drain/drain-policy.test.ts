@@ -39,21 +39,21 @@ describe('decideDrain', () => {
     ['ERROR', 'held'],
     ['UNKNOWN', 'held'],
     ['A_STATUS_OF_2031', 'held'],
-  ])('%s %s', (status, does) => {
+  ])('maps a server in the status %s to the drain decision "%s"', (status, does) => {
     expect(decideDrain(server('web-1', 'hv1', { status })).does).toBe(does);
   });
 
   it.each([
-    { what: 'a locked server that runs', is: { locked: true }, does: 'held', why: 'is locked' },
+    { what: 'a running server that is locked', is: { locked: true }, does: 'held', why: 'is locked' },
     { what: 'a locked server that is stopped', is: { locked: true, status: 'SHUTOFF' }, does: 'stays' },
     {
-      what: 'a pinned server that runs',
+      what: 'a running server that cannot be migrated',
       is: { pinned: 'PCI device of class gpu' },
       does: 'pinned',
       why: 'cannot be moved (PCI device of class gpu)',
     },
     {
-      what: 'a pinned server that is stopped',
+      what: 'a stopped server that cannot be migrated',
       is: { pinned: 'PCI device', status: 'SHUTOFF' },
       does: 'stays',
     },
@@ -64,7 +64,7 @@ describe('decideDrain', () => {
       why: 'is busy (powering-on)',
     },
     {
-      what: 'a running server that is being snapshot',
+      what: 'a running server with a snapshot in progress',
       is: { task: 'image_snapshot' },
       does: 'waits',
       why: 'is busy (image_snapshot)',
@@ -75,7 +75,7 @@ describe('decideDrain', () => {
       does: 'held',
       why: 'has a resize that nobody has confirmed',
     },
-  ])('$what $does', ({ is, does, why }) => {
+  ])('maps $what to the drain decision $does', ({ is, does, why }) => {
     const decision = decideDrain(server('web-1', 'hv1', is));
 
     expect(decision).toEqual(why === undefined ? { does } : { does, why, ...becauseOf(decision) });
@@ -84,75 +84,96 @@ describe('decideDrain', () => {
 
 describe('decideDrain, with drain preferences', () => {
   it.each<[string, object, Partial<DrainPolicy>, string, string?]>([
-    ['live', { metadata: { [KEY]: 'live' } }, {}, 'live'],
-    ['cold, which the site allows', { metadata: { [KEY]: 'cold' } }, {}, 'cold'],
+    ['follows the preference live', { metadata: { [KEY]: 'live' } }, {}, 'live'],
+    ['follows the preference cold if cold migration is allowed', { metadata: { [KEY]: 'cold' } }, {}, 'cold'],
     [
-      'cold, which the site does not allow',
+      'handles the preference cold if cold migration is not allowed',
       { metadata: { [KEY]: 'cold' } },
       { allow: { cold: false, stop: true } },
       'held',
       'is only to be migrated cold (nightshift:drain = cold), which this site does not allow (allow.cold)',
     ],
-    ['stop, which the site allows', { metadata: { [KEY]: 'stop' } }, {}, 'stop'],
+    ['follows the preference stop if stopping is allowed', { metadata: { [KEY]: 'stop' } }, {}, 'stop'],
     [
-      'stop, which the site does not allow',
+      'handles the preference stop if stopping is not allowed',
       { metadata: { [KEY]: 'stop' } },
       { allow: { cold: true, stop: false } },
       'held',
       'is only to be stopped (nightshift:drain = stop), which this site does not allow (allow.stop)',
     ],
-    ['stop, of a server with a device', { metadata: { [KEY]: 'stop' }, pinned: 'PCI device' }, {}, 'stop'],
     [
-      'live, of a server with a device',
+      'handles the preference stop for a server with a device',
+      { metadata: { [KEY]: 'stop' }, pinned: 'PCI device' },
+      {},
+      'stop',
+    ],
+    [
+      'handles the preference live for a server with a device',
       { metadata: { [KEY]: 'live' }, pinned: 'PCI device' },
       {},
       'pinned',
       'cannot be moved (PCI device)',
     ],
     [
-      'to be asked',
+      'handles a server whose owner wants to be asked',
       { metadata: { [KEY]: 'ask' } },
       {},
       'held',
       'has an owner who wants to be asked first (nightshift:drain = ask)',
     ],
     [
-      'never',
+      'handles the preference never',
       { metadata: { [KEY]: 'never' } },
       {},
       'held',
       'has an owner who does not want it touched (nightshift:drain = never)',
     ],
     [
-      'a word that is no wish',
+      'handles an unknown drain preference',
       { metadata: { [KEY]: 'Live' } },
       {},
       'held',
       'has an unknown drain preference (nightshift:drain = Live); valid are live, cold, stop, ask and never',
     ],
-    ['nothing, and its project stop', {}, { projects: { alpha: 'stop' } }, 'stop'],
     [
-      'live, and its project never',
+      "uses the project's preference stop if the server has none",
+      {},
+      { projects: { alpha: 'stop' } },
+      'stop',
+    ],
+    [
+      'handles the preference live on a server whose project prefers never',
       { metadata: { [KEY]: 'live' } },
       { projects: { alpha: 'never' } },
       'live',
     ],
     [
-      'nothing, its class never and its project live',
+      'handles a server without a preference whose class prefers never and whose project prefers live',
       { name: 'db-1' },
       { projects: { alpha: 'live' }, classes: [{ class: 'db', name: 'db-*', drain: 'never' }] },
       'held',
       'has an owner who does not want it touched (class db: never)',
     ],
     [
-      'to be stopped, while it is paused',
+      'handles the preference stop for a paused server',
       { metadata: { [KEY]: 'stop' }, status: 'PAUSED' },
       {},
       'held',
       'is to be stopped (nightshift:drain = stop), which Nova refuses while it is paused',
     ],
-    ['never, while it is stopped already', { metadata: { [KEY]: 'never' }, status: 'SHUTOFF' }, {}, 'stays'],
-    ['to be stopped, and is locked', { metadata: { [KEY]: 'stop' }, locked: true }, {}, 'held', 'is locked'],
+    [
+      'handles the preference never for a server that is already stopped',
+      { metadata: { [KEY]: 'never' }, status: 'SHUTOFF' },
+      {},
+      'stays',
+    ],
+    [
+      'handles the preference stop for a locked server',
+      { metadata: { [KEY]: 'stop' }, locked: true },
+      {},
+      'held',
+      'is locked',
+    ],
   ])('%s', (_, is, policy, does, why) => {
     const decision = decideDrain(server('web-1', 'hv1', is), { ...EVERYTHING, ...policy });
 
@@ -180,7 +201,7 @@ describe('decideDrain, where owners are asked', () => {
     ['ask', 'pinned'],
     ['never', 'held'],
     ['cold', 'held'],
-  ])('waits for a pinned server with the preference %s: %s', (wish, does) => {
+  ])('maps an unmovable server with the preference %s to the drain decision "%s"', (wish, does) => {
     expect(decideDrain(gpu(wish), asking).does).toBe(does);
   });
 
@@ -192,11 +213,14 @@ describe('decideDrain, where owners are asked', () => {
     ['operator', undefined, 'stop'],
     ['operator', 'ask', 'stop'],
     ['operator', 'never', 'held'],
-  ] as const)('respects what the %s has agreed to while the wish is %s: %s', (by, wish, does) => {
-    expect(decideDrain(gpu(wish), { ...asking, agreed: { gpu: by } }).does).toBe(does);
-  });
+  ] as const)(
+    'combines consent from the %s with the preference %s into the drain decision "%s"',
+    (by, wish, does) => {
+      expect(decideDrain(gpu(wish), { ...asking, agreed: { gpu: by } }).does).toBe(does);
+    },
+  );
 
-  it('does not stop locked or paused servers, whoever has agreed', () => {
+  it('does not stop locked or paused servers, even with consent', () => {
     const agreed: DrainPolicy = { ...asking, agreed: { gpu: 'operator' } };
     expect(decideDrain({ ...gpu(), locked: true }, agreed).does).toBe('held');
     expect(decideDrain({ ...gpu(), status: 'PAUSED' }, agreed).does).toBe('held');
@@ -207,13 +231,16 @@ it.each([
   { movable: ['PCI device of class gpu-vf'], does: 'live' },
   { movable: ['virtual GPU', 'PCI device of class gpu-*'], does: 'live' },
   { movable: ['PCI device of class gpu'], does: 'pinned' },
-])('a device that a site calls movable ($movable) leaves its server $does', ({ movable, does }) => {
-  const policy = { projects: {}, classes: [], allow: { cold: false, stop: false }, movable };
+])(
+  'maps a server whose devices are configured as movable ($movable) to the drain decision $does',
+  ({ movable, does }) => {
+    const policy = { projects: {}, classes: [], allow: { cold: false, stop: false }, movable };
 
-  expect(decideDrain(server('a', 'hv1', { pinned: 'PCI device of class gpu-vf' }), policy).does).toBe(does);
-});
+    expect(decideDrain(server('a', 'hv1', { pinned: 'PCI device of class gpu-vf' }), policy).does).toBe(does);
+  },
+);
 
-describe('the table of the drain', () => {
+describe('all combinations of server state and drain policy', () => {
   const statuses = [
     'ACTIVE',
     'PAUSED',
@@ -268,7 +295,7 @@ describe('the table of the drain', () => {
     return decideDrain(server('web-1', 'hv1', is), { projects: {}, classes, allow });
   }
 
-  it('answers for every row, and says why wherever it neither moves the server nor lets it be', () => {
+  it('returns a drain decision for every combination, with a reason whenever the server blocks the drain', () => {
     const without = rows.filter((row) => {
       const decision = decide(row);
       return ['waits', 'held', 'pinned'].includes(decision.does)
@@ -282,32 +309,32 @@ describe('the table of the drain', () => {
 
   it.each<[string, string[], (row: (typeof rows)[number]) => boolean]>([
     [
-      'touched, only what runs, idle and unlocked',
+      'moves or stops only servers that are running, idle and unlocked',
       ['live', 'cold', 'stop'],
       (row) => row.status === 'ACTIVE' || row.status === 'PAUSED',
     ],
-    ['touched, nothing busy', ['live', 'cold', 'stop'], ({ task }) => task === undefined],
-    ['touched, nothing locked', ['live', 'cold', 'stop'], ({ locked }) => !locked],
+    ['never moves or stops a busy server', ['live', 'cold', 'stop'], ({ task }) => task === undefined],
+    ['never moves or stops a locked server', ['live', 'cold', 'stop'], ({ locked }) => !locked],
     [
-      'cold or stopped, only by a wish that is allowed',
+      'cold-migrates or stops a server only if it has that preference and the preference is allowed',
       ['cold', 'stop'],
       ({ own, ofClass, allowed }) => allowed && ['cold', 'stop'].includes(own ?? ofClass ?? ''),
     ],
     [
-      'live, only where nothing else is wished',
+      'live-migrates a server only if it has no other preference',
       ['live', 'pinned'],
       ({ own, ofClass }) => (own ?? ofClass ?? 'live') === 'live',
     ],
-    ['live, never off a device', ['live'], ({ pinned }) => pinned === undefined],
+    ['never live-migrates a server that is tied to a device', ['live'], ({ pinned }) => pinned === undefined],
     [
-      'left aboard, only what rests',
+      'leaves only servers that are not running on the hypervisor',
       ['stays'],
       ({ status, task }) =>
         /^(SHUTOFF|SUSPENDED|SHELVED|SHELVED_OFFLOADED|SOFT_DELETED|DELETED)$/.test(status) &&
         task === undefined,
     ],
     [
-      'waited for, only what is busy',
+      'waits only for servers that are busy',
       ['waits'],
       ({ status, task }) =>
         task !== undefined ||
@@ -320,7 +347,7 @@ describe('the table of the drain', () => {
   });
 
   it.each(['A_STATUS_OF_2031', 'constructor', '', 'UNKNOWN'])(
-    'holds "%s" whatever else is said',
+    'blocks the drain of a server with the unknown status "%s", regardless of other settings',
     (status) => {
       const others = rows.filter((row) => row.status === status && decide(row).does !== 'held');
 
@@ -339,10 +366,10 @@ describe('decideDrain, with devices that Placement counts', () => {
   });
 
   it.each<[string, DrainPolicy['coldPlaces'], DrainDecision]>([
-    ['moves cold where one is free', { 'gpu-1': { to: 'hv2' } }, { does: 'cold' }],
-    ['moves cold where nobody has looked', undefined, { does: 'cold' }],
+    ['cold-migrates a server if a device is free elsewhere', { 'gpu-1': { to: 'hv2' } }, { does: 'cold' }],
+    ['cold-migrates a server if free devices have not been looked up', undefined, { does: 'cold' }],
     [
-      'is waited for where none is',
+      'waits for a server if no device is free',
       { 'gpu-1': { why: 'no device of class VGPU is free elsewhere (0 of 6)' } },
       {
         does: 'pinned',
@@ -354,7 +381,7 @@ describe('decideDrain, with devices that Placement counts', () => {
     expect(decideDrain(gpu, policy(places))).toEqual(decision);
   });
 
-  it('asks nothing of a site whose devices move along', () => {
+  it('does not look for a free device if the device is configured as live-migratable', () => {
     const places = { 'gpu-1': { why: 'none is free' } };
 
     expect(decideDrain(gpu, { ...policy(places), movable: ['virtual GPU'] })).toEqual({ does: 'cold' });

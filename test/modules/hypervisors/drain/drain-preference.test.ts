@@ -14,25 +14,25 @@ it.each([
   [['notify'], {}, 'ask'],
   [['poweroff', 'notify'], {}, 'ask'],
   [['notify'], { 'nightshift:drain': 'stop' }, 'stop'],
-])('the tags %j with the metadata %j mean %s', (actions, metadata, preference) => {
+])('reads the tags %j and the metadata %j as the drain preference %s', (actions, metadata, preference) => {
   expect(ownPreferenceOf({ tags: ['prod', ...actions.map(tag)], metadata })?.preference).toBe(preference);
 });
 
-it('a misspelt tag holds the server', () => {
+it('blocks the drain of a server that has a misspelt tag', () => {
   expect(decideDrain(server('a', 'hv1', { tags: [tag('poweroff'), tag('notfy')] }), POLICY)).toEqual({
     does: 'held',
     why: `has an unknown drain preference (tag ${tag('notfy')}); valid are notify, live_migrate and poweroff`,
   });
 });
 
-it('the tag poweroff is consent to a stop', () => {
+it('treats the tag poweroff as consent to stop the server', () => {
   expect(answerOf({ metadata: {}, tags: [tag('poweroff')] }, undefined)).toMatchObject({
     is: 'yes',
     by: 'owner',
   });
 });
 
-it('a server stays pinned by the reasons that `movable` does not cover', () => {
+it('keeps a server unmovable if `movable` does not cover all of its devices', () => {
   const both = server('a', 'hv1', { pinned: 'virtual GPU and vTPM' });
 
   expect(decideDrain(both, { ...POLICY, movable: ['virtual*'] })).toMatchObject({
@@ -45,9 +45,12 @@ it.each([
   [{ pinned: 'virtual GPU' }, 'cold', true],
   [{ pinned: 'vTPM', coldMigration: 'possible' }, 'cold', false],
   [{ pinned: 'Manila share', coldMigration: 'refused' }, 'pinned', false],
-] as const)('with the preference cold, %j is %s; needs a device: %s', (obstacles, does, needsDevice) => {
-  const guest = server('a', 'hv1', { ...obstacles, metadata: { 'nightshift:drain': 'cold' } });
+] as const)(
+  'maps the server %j with the preference cold to the drain decision "%s" (needs a device: %s)',
+  (obstacles, does, needsDevice) => {
+    const guest = server('a', 'hv1', { ...obstacles, metadata: { 'nightshift:drain': 'cold' } });
 
-  expect(decideDrain(guest, POLICY).does).toBe(does);
-  expect(needsDeviceElsewhere(guest, POLICY)).toBe(needsDevice);
-});
+    expect(decideDrain(guest, POLICY).does).toBe(does);
+    expect(needsDeviceElsewhere(guest, POLICY)).toBe(needsDevice);
+  },
+);

@@ -37,7 +37,7 @@ it.each<[string, string[], string | undefined]>([
     ['web hv1 a one-target', 'web hv1 b one-target', 'web hv1 c one-target'],
     'drain-keeps-failing',
   ],
-])('decides whether a server is stubborn after %s', (_, failures, code) => {
+])('decides whether a server repeatedly fails to migrate after %s', (_, failures, code) => {
   const known: Record<string, FailedDeparture> = {};
   for (const failure of failures) {
     const [id = '', from = '', run = '', how] = failure.split(' ');
@@ -65,7 +65,7 @@ it.each<[string, Partial<DrainPolicy>, string]>([
   ],
   ['is stopped once its owner has agreed', { agreed: { web: 'link' } }, 'stop'],
   ['is tried again where the site says so', { movable: ['live migration keeps failing'] }, 'live'],
-])('a stubborn server %s', (_, site, does) => {
+])('a server that repeatedly fails to migrate %s', (_, site, does) => {
   const policy = {
     projects: {},
     classes: [],
@@ -80,7 +80,7 @@ it.each<[string, Partial<DrainPolicy>, string]>([
 });
 
 it.each([1, 2])(
-  'tries a server that has failed before ahead of all others, with %i at once',
+  'migrates a server that has failed before ahead of all others, with %i migrations at once',
   async (servers) => {
     const ctx = {
       now: () => new Date(0),

@@ -31,13 +31,13 @@ function row(id: string, status: string, task?: string): Occupancy['servers'][nu
 }
 
 describe('checkEmpty', () => {
-  it('calls a hypervisor empty on which all four find nothing', () => {
+  it('treats a hypervisor as empty if the host, Nova, Placement and the migration list all show nothing', () => {
     expect(checkEmpty({ occupancy: nothingThere, host: nothingRuns, tookMs: 900 })).toEqual({
       empty: true,
     });
   });
 
-  it('lets stopped guests and their allocations stay', () => {
+  it('treats a hypervisor as empty if it has only stopped servers and their allocations', () => {
     const servers = ['SHUTOFF', 'SUSPENDED', 'SHELVED'].map((status) => row(status.toLowerCase(), status));
     const allocations = servers.map(({ id }) => ({ consumer: id, resources: '2 VCPU' }));
     const occupancy = { ...nothingThere, servers, allocations };
@@ -53,17 +53,17 @@ describe('checkEmpty', () => {
     why: string[];
   }>([
     {
-      what: 'a domain runs although Nova lists nothing: its cell is down',
+      what: 'a domain is running but Nova lists nothing because its cell is down',
       host: { known: true, domains: ['instance-0001'], processes: 1 },
       why: ['1 domain active on the host: instance-0001'],
     },
     {
-      what: 'a process runs that libvirt does not know',
+      what: 'a QEMU process is running that libvirt does not list',
       host: { known: true, domains: [], processes: 2 },
       why: ['2 virtual machine processes on the host, unknown to libvirt'],
     },
     {
-      what: 'the host cannot say',
+      what: 'the host cannot list its guests',
       host: { known: false, why: 'its guests cannot be listed: connection refused' },
       why: ['its guests cannot be listed: connection refused'],
     },
@@ -86,29 +86,32 @@ describe('checkEmpty', () => {
       why: ['Nova cannot see 2 servers: a cell is down'],
     },
     {
-      what: 'Placement holds something for a server that Nova does not list',
+      what: 'Placement has an allocation for a server that Nova does not list',
       occupancy: { allocations: [{ consumer: '3f2a-server', resources: '2 VCPU, 8192 MEMORY_MB' }] },
       why: [
         'Placement holds 2 VCPU, 8192 MEMORY_MB for 3f2a-server, which is not a server here: either Nova does not list it, or the allocation is stale (if `openstack server show 3f2a-server` finds no server: `openstack resource provider allocation delete 3f2a-server`)',
       ],
     },
     {
-      what: 'a resize off it is not confirmed',
+      what: 'a resize away from it is not confirmed',
       occupancy: { migrations: [resize], allocations: [{ consumer: 'm42-uuid', resources: '2 VCPU' }] },
       why: ['resize 42 of 3f2a… from hv03 to hv04 is not over (finished)'],
     },
     {
-      what: 'the picture was taken over too long a time',
+      what: 'collecting the evidence took too long',
       tookMs: 60_000,
       why: ['the check took 60 s, too long for a consistent result (30 s)'],
     },
-  ])('refuses when $what', ({ occupancy, host = nothingRuns, tookMs = 900, why }) => {
-    const verdict = checkEmpty({ occupancy: { ...nothingThere, ...occupancy }, host, tookMs });
+  ])(
+    'does not treat a hypervisor as empty when $what',
+    ({ occupancy, host = nothingRuns, tookMs = 900, why }) => {
+      const verdict = checkEmpty({ occupancy: { ...nothingThere, ...occupancy }, host, tookMs });
 
-    expect(verdict).toEqual({ empty: false, reasons: why });
-  });
+      expect(verdict).toEqual({ empty: false, reasons: why });
+    },
+  );
 
-  it('is empty exactly when there is no reason against it, whatever else is on it', () => {
+  it('treats a hypervisor as empty exactly when no check finds an obstacle, for any input', () => {
     fc.assert(
       fc.property(pictures, ({ occupancy, host, tookMs }) => {
         const stopped = new Set(

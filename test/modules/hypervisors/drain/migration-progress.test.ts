@@ -11,7 +11,7 @@ import { historyOf, PATIENCE, type Report } from '../../../support/migration-rep
 describe('a running migration', () => {
   it.each<[string, Report[], number]>([
     [
-      'whose remainder falls',
+      'whose remaining data is decreasing',
       [
         { at: 1, memory: 200 },
         { at: 100, memory: 90 },
@@ -19,7 +19,7 @@ describe('a running migration', () => {
       200,
     ],
     [
-      'whose memory has more left than the last report on its disk',
+      'that has more memory left to copy than it last had disk left',
       [
         { at: 16, disk: 8 },
         { at: 52, disk: 0, memory: 192 },
@@ -45,26 +45,26 @@ describe('a running migration', () => {
       200,
     ],
     ['that has copied much and has nothing left', [{ at: 100, memory: 0, sent: 1000 }], 900],
-    ['without any report', [{ at: 100 }], 900],
-  ])('%s may continue', (_, reports, at) => {
+    ['that has not reported any progress yet', [{ at: 100 }], 900],
+  ])('does not abort a migration %s', (_, reports, at) => {
     expect(whyGetsNowhere(historyOf(reports), at * 1000, PATIENCE)).toBeUndefined();
   });
 
   it.each<[string, Report[], number, string]>([
     [
-      'stalls on its disk',
+      'stalls while copying its disk',
       [{ at: 10, disk: 8 }],
       160,
       'no progress for 3 min, with 8.0 MiB of its disk left to copy',
     ],
     [
-      'stalls between disk and memory',
+      'stalls between copying its disk and its memory',
       [{ at: 10, disk: 0 }],
       160,
       'no progress for 3 min, after its disk was copied',
     ],
     [
-      'stalls on its memory after the disk was seen at 0',
+      'stalls while copying its memory after the disk copy has finished',
       [
         { at: 5, disk: 0 },
         { at: 10, disk: 0, memory: 100 },
@@ -85,7 +85,7 @@ describe('a running migration', () => {
       'no progress for 3 min, with 20 MiB of its memory left to copy',
     ],
     [
-      'copies its memory over and over after the disk was seen at 0',
+      'copies its memory over and over after the disk copy has finished',
       [
         { at: 5, disk: 0 },
         { at: 100, disk: 0, memory: 30, sent: 690 },
@@ -93,11 +93,11 @@ describe('a running migration', () => {
       100,
       'its memory was copied 3.1 times, and 30 MiB are still left: the guest writes faster than it can be copied',
     ],
-  ])('that %s gets nowhere', (_, reports, at, why) => {
+  ])('detects the lack of progress in a migration that %s', (_, reports, at, why) => {
     expect(whyGetsNowhere(historyOf(reports), at * 1000, PATIENCE)).toBe(why);
   });
 
-  it('is stalled exactly when neither its disk nor its memory has advanced for the configured time', () => {
+  it('treats a migration as stalled exactly when neither its disk nor its memory copy has advanced for the configured time', () => {
     const falling = (most: number) =>
       fc
         .uniqueArray(fc.integer({ min: 1, max: most }), { minLength: 1 })
@@ -120,8 +120,8 @@ describe('a running migration', () => {
   });
 });
 
-describe('the amount sent', () => {
-  it('counts disk and memory between the first sightings of two reports', () => {
+describe('the amount of data that a migration has sent', () => {
+  it('measures the disk and memory data sent between two progress reports', () => {
     const reports = [
       { at: 4, disk: 20 },
       { at: 44, disk: 0, memory: 160 },
@@ -131,7 +131,7 @@ describe('the amount sent', () => {
     expect(amountSent(historyOf(reports))).toEqual({ mb: 80, seconds: 40 });
   });
 
-  it('is unknown after a single report', () => {
+  it('cannot measure the data sent from a single progress report', () => {
     expect(
       amountSent(
         historyOf([

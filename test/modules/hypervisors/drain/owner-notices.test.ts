@@ -22,7 +22,7 @@ function early(at: string, notices: Readonly<Record<string, MaintenanceNotice>> 
   return whyTooEarly([db], { notices, noticeHours, now: new Date(at) });
 }
 
-it('lets nothing be done before the notice is old enough', () => {
+it('does not act on a server before the notice period has passed', () => {
   expect(early('2026-11-26T22:59:59Z')).toEqual({
     why: 'too early to stop or cold-migrate db db… (a@alpha.example was notified Tue 24 Nov 2026 23:00 UTC, so not before Thu 26 Nov 2026 23:00 UTC)',
     tell: [],
@@ -30,16 +30,16 @@ it('lets nothing be done before the notice is old enough', () => {
   expect(early('2026-11-26T23:00:00Z')).toBeUndefined();
 });
 
-it('names servers whose owners were not notified, but none if the site requires no notice', () => {
+it('lists servers whose owners were not notified, unless no notice is required', () => {
   expect(early('2026-11-26T23:00:00Z', {})?.tell).toEqual(['db']);
   expect(early('2026-11-26T23:00:00Z', {}, 0)).toBeUndefined();
 });
 
-it('is not held by an unknown owner', () => {
+it('does not block a drain because the owner of a server is unknown', () => {
   expect(early('2026-11-24T23:00:01Z', { db: { ...NOTICE, email: null, by: null } })).toBeUndefined();
 });
 
-it('forgets a notice after a month, and takes an answer to one run for no answer to another', () => {
+it('lets a notice expire after a month, and does not apply an answer for one run to another run', () => {
   const now = new Date('2026-11-25T00:00:00Z');
   expect(standingNotice(TOLD, 'db', { now, run: 'r1' })).toBe(NOTICE);
   expect(standingNotice(TOLD, 'db', { now, run: 'r2' })).toBeUndefined();
@@ -47,7 +47,7 @@ it('forgets a notice after a month, and takes an answer to one run for no answer
   expect(standingNotice(TOLD, 'db', { now: new Date('2026-12-24T23:00:00Z') })).toBeUndefined();
 });
 
-it('allows one mail a day, however the address is written', () => {
+it('allows one email per owner and day, even if the address is written differently', () => {
   const last = { at: '2026-11-24T23:00:00Z', run: 'r1' };
   expect(nextMailAt(last, new Date('2026-11-25T22:59:59Z'))).toEqual(new Date('2026-11-25T23:00:00Z'));
   expect(nextMailAt(last, new Date('2026-11-25T23:00:00Z'))).toBeUndefined();

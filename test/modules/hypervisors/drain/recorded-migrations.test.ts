@@ -34,12 +34,12 @@ it.each([1, 10])(
   },
 );
 
-it('the speed of a migration that was throttled to 2 MiB/s is measured as about that', async () => {
+it('measures about 2 MiB/s for a migration that was throttled to that speed', async () => {
   const { mb, seconds } = amountSent((await follow('local-disk')).history)!;
 
   expect(mb / seconds).toBeCloseTo(2, 0);
 });
 
-it('a guest that never converges is detected', async () => {
+it('detects a migration that never converges', async () => {
   expect((await follow('never-converges')).trouble).toMatch(/^its memory was copied 3\.2 times/);
 });

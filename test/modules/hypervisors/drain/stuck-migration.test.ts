@@ -20,12 +20,15 @@ it.each<[MigrationState['phase'], number, number | undefined, string | undefined
   ['queued', 3599, undefined, undefined],
   ['runs', 3600, 3590, 'not moved within 1 h'],
   ['queued', 3600, undefined, 'not moved within 1 h'],
-])('in phase %s after %i s, having last advanced at %s s, the trouble is: %s', (phase, seconds, at, why) => {
-  const watch = historyOf(at === undefined ? [] : [{ at, memory: 100 }]);
-  const state = { phase, watch, sinceMs: 0, nowMs: seconds * 1000, withinMs: 300_000, atMostMs: 3_600_000 };
+])(
+  'checks a migration in the phase "%s" after %i s, with its last progress at %s s, and reports: %s',
+  (phase, seconds, at, why) => {
+    const watch = historyOf(at === undefined ? [] : [{ at, memory: 100 }]);
+    const state = { phase, watch, sinceMs: 0, nowMs: seconds * 1000, withinMs: 300_000, atMostMs: 3_600_000 };
 
-  expect(whyStuck(state, PATIENCE)).toBe(why);
-});
+    expect(whyStuck(state, PATIENCE)).toBe(why);
+  },
+);
 
 it.each([
   ['runs', true, true, 'another target'],
@@ -36,7 +39,7 @@ it.each([
   ['queued', true, true, 'give up'],
   ['forced', true, true, 'give up'],
 ] as const)(
-  'in phase %s, with another target (%s) and leave to force (%s), the next action is: %s',
+  'handles a stuck migration in the phase "%s" (another target exists: %s, forcing is allowed: %s) with the action: %s',
   (phase, elsewhere, mayForce, action) => {
     expect(nextAction({ phase, elsewhere, mayForce })).toBe(action);
   },

@@ -1,4 +1,4 @@
-/** The note about a hypervisor that waits for servers to end. */
+/** The report on a hypervisor that is waiting for its servers to be deleted or stopped. */
 import { expect, it } from 'vitest';
 import { type Awaited, describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
 
@@ -30,7 +30,7 @@ const QUESTION = {
   disabled: 'nightshift r1~hv19: reboot for a new kernel',
 };
 
-it('has a row for each server, with its owner, its kind and its answer', () => {
+it("lists each server that blocks a hypervisor with its owner, its kind and the owner's answer", () => {
   expect(describeWait(QUESTION)).toEqual({
     why: 'for 2 servers to end, or their owners to agree to a stop; they cannot be moved (PCI device of class gpu)',
     since: '2026-11-24T22:58:00.000Z',
@@ -73,6 +73,6 @@ it('omits the answers if owners are not asked, and lists the devices if they dif
 it.each([
   ['', 'It is disabled by somebody else, who gave no reason, so no new servers are placed on it.'],
   [undefined, 'It is no longer disabled, so new servers may be placed on it.'],
-])('says who has it disabled: %j', (disabled, line) => {
+])('says who disabled the waiting hypervisor when the disable reason is %j', (disabled, line) => {
   expect(describeWait({ ...QUESTION, disabled }).lines[0]).toBe(line);
 });

@@ -79,12 +79,12 @@ function forecast({ options: given, holds, servers = [], lives = {}, waiting = {
 
 describe('the forecast', () => {
   it.each<[string, Given, string]>([
-    ['the window', {}, '25T22:40'],
+    ['the maintenance window', {}, '25T22:40'],
     ['the limit', { options: { limit: 3 } }, '26T22:20'],
     ['budgets', { options: { budgets: [{ per: 'zone', atMost: 1 }] } }, '27T22:20'],
     ['rings', { options: { rings: [{ hypervisors: 1 }, 'all'] } }, '27T22:30'],
     ['parallel drains', { options: { parallel: { hypervisors: 4 } } }, '24T22:40'],
-    ['batches of empty ones', { options: { parallelEmpty: { atOnce: 4, perZone: 2 } } }, '24T22:20'],
+    ['batches of empty hypervisors', { options: { parallelEmpty: { atOnce: 4, perZone: 2 } } }, '24T22:20'],
     [
       'a claim',
       { holds: { claims: { hv0: { by: 'kim', reason: '', since: '', until: iso('28T12:00') } } } },
@@ -98,11 +98,11 @@ describe('the forecast', () => {
       },
       '27T22:10',
     ],
-  ])('follows %s', (_, given, finish) => {
+  ])('takes %s into account in the forecast', (_, given, finish) => {
     expect(forecast({ ...given, by: '30T12:00' })).toMatchObject({ finishAt: iso(finish), onTime: true });
   });
 
-  it('says by how much the deadline is missed, and what would meet it', () => {
+  it('says by how much the deadline will be missed, and which changes would meet it', () => {
     const { headline, lines } = forecast({});
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
@@ -116,7 +116,7 @@ describe('the forecast', () => {
     `);
   });
 
-  it('combines changes if none is enough alone, and names the owners who are in the way', () => {
+  it('suggests a combination of changes if no single change meets the deadline, and names the owners of blocking servers', () => {
     const { headline, lines } = forecast({
       options: { limit: 4 },
       servers: [server('gpu', 'hv0', { pinned: 'virtual GPU' })],
@@ -138,7 +138,7 @@ describe('the forecast', () => {
     `);
   });
 
-  it('does not call the campaign done if owners can unblock only some hypervisors', () => {
+  it('does not predict that the campaign will finish if owners can unblock only some hypervisors', () => {
     const servers = [
       server('gpu', 'hv0', { pinned: 'virtual GPU' }),
       server('new', 'hv1', { status: 'ERROR' }),
@@ -181,25 +181,28 @@ describe('the forecast', () => {
   it.each([
     ['done', '25T22:48', /late\.$/],
     ['failed', '26T22:48', /late\. If drains are slow or fail, it may take until Thu 26 Nov 2026\.$/],
-  ] as const)('gives a range once reboots are known, of which one has %s', (verdict, latest, headline) => {
-    const took = [{ drainSeconds: 0, plannedSeconds: 0, bootSeconds: 600 }];
-    const record = {
-      at: iso('20T23:00'),
-      verdict: 'done',
-      why: '',
-      kernel: '',
-      run: '',
-      errors: 0,
-      took,
-    } as const;
+  ] as const)(
+    'forecasts a range of dates from past reboots, one of which ended as "%s"',
+    (verdict, latest, headline) => {
+      const took = [{ drainSeconds: 0, plannedSeconds: 0, bootSeconds: 600 }];
+      const record = {
+        at: iso('20T23:00'),
+        verdict: 'done',
+        why: '',
+        kernel: '',
+        run: '',
+        errors: 0,
+        took,
+      } as const;
 
-    const made = forecast({ holds: { records: { a: record, b: { ...record, verdict } } } });
+      const made = forecast({ holds: { records: { a: record, b: { ...record, verdict } } } });
 
-    expect(made).toMatchObject({ finishAt: iso('25T22:40'), latestFinishAt: iso(latest) });
-    expect(made.headline).toMatch(headline);
-  });
+      expect(made).toMatchObject({ finishAt: iso('25T22:40'), latestFinishAt: iso(latest) });
+      expect(made.headline).toMatch(headline);
+    },
+  );
 
-  it('starts drains in parallel only as rebooted hypervisors have room, if servers are to move once', () => {
+  it('forecasts parallel drains only as rebooted hypervisors provide capacity, if servers should move only once', () => {
     const size = { vcpus: 1, ramMb: 1024, diskGb: 0 };
     const servers = Array.from({ length: 8 }, (_, i) => server(`s${i}`, `hv${i}`, { size }));
     const finishWith = (moveOnce: boolean) =>
@@ -208,13 +211,13 @@ describe('the forecast', () => {
     expect(finishWith(true)).toBeGreaterThan(finishWith(false));
   });
 
-  it('promises nothing if the deadline comes before the next run', () => {
+  it('does not predict that the deadline will be met if it comes before the next run', () => {
     expect(forecast({ by: '24T12:00' }).lines[0]).toBe(
       'No change that was tried is enough; this comes closest:',
     );
   });
 
-  it('gives no date while the breaker is open', () => {
+  it('forecasts no end date while the circuit breaker is open', () => {
     const breakers = {
       'reboot-hypervisors': { state: 'open', since: iso('23T23:00'), why: 'hv9 failed' },
     } as const;
@@ -228,7 +231,7 @@ describe('the forecast', () => {
   });
 });
 
-it('counts a reboot by somebody else from its boot time, and once only', () => {
+it('counts a manual reboot once, at its boot time', () => {
   const surveys = [
     { hv1: needsReboot(), hv2: { need: 'unclear', why: 'no answer' } as const },
     { hv1: { ...needsNone(), bootedAt: iso('24T15:00') }, hv2: needsNone() },
@@ -243,18 +246,18 @@ it('counts a reboot by somebody else from its boot time, and once only', () => {
   expect(progress).toEqual({ due: {}, done: ['hv1'], lastAt: at('24T15:00') });
 });
 
-describe('an advisory', () => {
+describe('a security advisory', () => {
   it.each([
     ['Date: 2026-11-07\n\nHosts MUST be patched or\ndisabled by 2026-11-15, 00:00 UTC.', ['15T00:00']],
     ['<p>They <b>must</b> be patched<br />by <em>2026-11-15</em>&nbsp; 17:00 UTC</p>', ['15T17:00']],
     ['**Due date**: 2026-11-20. Deadline: 2026-11-15', ['15T00:00', '20T00:00']],
     ['Sites must patch within 7 days. Fixed by 2026-11-01.', []],
     ['Deadline: 2026-11-31', []],
-  ])('states its deadlines: %j', (page, times) => {
+  ])('extracts the deadlines from the advisory text %j', (page, times) => {
     expect(deadlinesIn(page).map(Number)).toEqual(times.map(at));
   });
 
-  it('is named by its id or its URL', () => {
+  it('identifies an advisory by its ID or its URL', () => {
     expect(
       ['egi-svg-2026-30', 'https://example.org/a', 'ftp://example.org/a', '8d'].map(advisoryAddress),
     ).toEqual([

@@ -41,13 +41,13 @@ describe('the summary of a reboot', () => {
   it.each<[string, Step[], boolean, string]>([
     ['waits for owners', [CORDON], false, 'done pending pending pending pending'],
     [
-      'is between two moves',
+      'is between two migrations',
       [CORDON, look(1, 'a', 'b'), MOVED],
       false,
       'done running pending pending pending',
     ],
     [
-      'gave up its drain',
+      'abandoned its drain',
       [CORDON, look(1, 'a', 'b'), MOVED, UNCORDON],
       true,
       'done failed skipped skipped done',
@@ -59,13 +59,13 @@ describe('the summary of a reboot', () => {
       'done done skipped skipped done',
     ],
     [
-      'is booting',
+      'is waiting for the host to boot',
       [...REBOOTING, { key: 'prove hv1', state: 'begun' }],
       false,
       'done done running running pending',
     ],
     [
-      'never came back',
+      'waited for a host that never came back',
       [...REBOOTING, { key: 'prove hv1', state: 'failed', details: { checks: [] } }],
       true,
       'done done failed skipped skipped',
@@ -77,12 +77,12 @@ describe('the summary of a reboot', () => {
       'done done done failed skipped',
     ],
     [
-      'was killed in a move',
+      'was killed during a migration',
       [CORDON, look(1, 'a'), { ...MOVED, state: 'begun' }],
       true,
       'done failed skipped skipped skipped',
     ],
-  ])('has the right phases if the run %s', (_, steps, isOver, states) => {
+  ])('shows the right reboot phases if the run %s', (_, steps, isOver, states) => {
     const { phases } = rebootStory(journalOf(...steps), isOver);
     expect(
       Object.values(phases)
@@ -113,7 +113,7 @@ describe('the summary of a reboot', () => {
     [{ key: MOVED.key, value: { how: 'late' } }, 'stayed'],
     [{ key: MOVED.key, state: 'failed' }, 'failed'],
     [{ key: MOVED.key, state: 'begun' }, 'running'],
-  ])('reads the step %j as %s, and the next server as pending', (step, outcome) => {
+  ])('shows the server of the step %j as %s, and the next server as pending', (step, outcome) => {
     expect(rebootStory(journalOf(CORDON, look(1, 'a', 'b'), step), false).moves).toMatchObject([
       { name: 'web-a', outcome },
       { name: 'web-b', outcome: 'pending' },
@@ -127,7 +127,7 @@ describe('the summary of a reboot', () => {
     ['migrate a off hv1, look 2', 'Live-migrate web-a'],
     ['migrate cold a off hv1', 'Cold-migrate web-a'],
     ['a step of a site', undefined],
-  ])('labels the step "%s"', (key, label) => {
+  ])('gives the step "%s" a readable label', (key, label) => {
     expect(stepLabels('reboot-hypervisor', journalOf(look(1, 'a')))(key)).toBe(label);
   });
 });
@@ -178,11 +178,11 @@ describe('a night', () => {
     ['2026-11-25T04:59:00Z', 'UTC', '2026-11-24'],
     ['2026-11-25T12:00:00Z', 'UTC', '2026-11-25'],
     ['2026-11-25T10:00:00Z', 'Pacific/Auckland', '2026-11-25'],
-  ])('at %s in %s has the date %s', (instant, zone, date) => {
+  ])('assigns the time %s in the time zone %s to the night of %s', (instant, zone, date) => {
     expect(nightOf(instant, zone)).toBe(date);
   });
 
-  it('counts each hypervisor once, although two campaigns name it', () => {
+  it('counts each hypervisor once per night, even if two campaigns include it', () => {
     const campaign = (endedAt: string, names: string[]): NightEntry => ({
       kind: 'campaign',
       run: endedAt,
@@ -202,7 +202,7 @@ describe('a night', () => {
     expect(summary.moves).toEqual({ migrated: 1 });
   });
 
-  it('keeps names from outside as text in the HTML mail, and has no link without an address', () => {
+  it('escapes user-supplied names in the HTML email, and omits links if no public URL is set', () => {
     const notRebooted = [{ names: ['<b>'], state: 'failed', why: '<i>' }] as const;
     const night = { date: '2026-11-24', rebooted: ['<u>'], inProgress: [], notRebooted, moves: {} };
 
@@ -235,11 +235,14 @@ describe('a night', () => {
 it.each([
   ['22:00', 'hv2'],
   ['23:00', 'hv1'],
-])('places a server that was listed on hv1 at %s and moved at 22:30 on %s', (listedAt, hypervisor) => {
-  const times = { startedAt: at('22:29'), endedAt: at('22:30') };
-  const move = { name: 'a', how: 'live', from: 'hv1', to: 'hv2', run: 'r', ...times } as const;
-  expect(whereIs({ hypervisor: 'hv1', at: at(listedAt) }, [move]).hypervisor).toBe(hypervisor);
-});
+])(
+  'shows a server that was listed on hv1 at %s and migrated at 22:30 as being on %s',
+  (listedAt, hypervisor) => {
+    const times = { startedAt: at('22:29'), endedAt: at('22:30') };
+    const move = { name: 'a', how: 'live', from: 'hv1', to: 'hv2', run: 'r', ...times } as const;
+    expect(whereIs({ hypervisor: 'hv1', at: at(listedAt) }, [move]).hypervisor).toBe(hypervisor);
+  },
+);
 
 it.each([
   ['2026-11-24', '3 more should be done by Fri 27 Nov 2026.'],

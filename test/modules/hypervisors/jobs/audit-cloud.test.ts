@@ -69,10 +69,10 @@ function mails() {
 }
 
 describe('an audit', () => {
-  it('finds nothing on a healthy cloud, and changes nothing', async () => {
+  it('finds no problems in a healthy cloud, and changes nothing', async () => {
     const { headline, lines } = await audit();
 
-    expect(headline).toBe('Nothing found on 2 hypervisors with 1 server.');
+    expect(headline).toBe('No problems were found on 2 hypervisors with 1 server.');
     expect(lines).toEqual([]);
     expect(cloud.calls).toEqual([]);
   });
@@ -81,7 +81,7 @@ describe('an audit', () => {
     [
       'an allocation without an owner',
       () => cloud.allocations.set('c0ffee', { on: 'hv1', size: { vcpus: 2, ramMb: 1, diskGb: 1 } }),
-      /1 orphan allocation\n {2}c0ffee on hv1 {2}Placement has 2 VCPU, 1 MEMORY_MB, 1 DISK_GB allocated for c0ffee, which is neither a server nor an open migration {2}\[new\]\n.*\n {4}repair: {2}openstack resource provider allocation delete c0ffee$/,
+      /1 orphaned allocation\n {2}c0ffee on hv1 {2}Placement has 2 VCPU, 1 MEMORY_MB, 1 DISK_GB allocated for c0ffee, which is neither a server nor an open migration {2}\[new\]\n.*\n {4}repair: {4}openstack resource provider allocation delete c0ffee$/,
     ],
     [
       'an allocation that a server left behind',
@@ -95,21 +95,21 @@ describe('an audit', () => {
       () => {
         cloud.servers.get('a')!.status = 'ERROR';
       },
-      /^1 server in ERROR\n {2}a a… {2}it is on hv1/,
+      /^1 server in ERROR\n {2}a a… {2}the server is on hv1/,
     ],
     [
       'a hypervisor that somebody disabled',
       () => {
         cloud.hosts.get('hv2')!.disabled = 'disk swap';
       },
-      /^1 hypervisor disabled\n {2}hv2 {2}disabled by somebody else: "disk swap"/,
+      /^1 disabled hypervisor\n {2}hv2 {2}disabled by somebody else: "disk swap"/,
     ],
     [
-      'a host that does not answer',
+      'a host that does not respond',
       () => {
         cloud.hosts.get('hv2')!.fault = 'unreachable';
       },
-      /^1 hypervisor whose next kernel is unclear\n {2}hv2 {2}hv2 did not answer over SSH/,
+      /^1 hypervisor whose next kernel is unknown or unusable\n {2}hv2 {2}hv2 did not respond over SSH/,
     ],
     [
       'guests that fit nowhere else',
@@ -117,23 +117,23 @@ describe('an audit', () => {
         cloud.add(server('b', 'hv2'));
         cloud.groups.push(group('db', ['a', 'b']));
       },
-      /^2 hypervisors that can never be emptied\n {2}hv1 {2}even with every other hypervisor up and enabled: server group db/,
+      /^2 hypervisors that can never be emptied\n {2}hv1 {2}its servers would not fit even if every other hypervisor were up and enabled: server group db/,
     ],
     [
       'servers that cannot move',
       () => {
         cloud.add(server('gpu', 'hv2', { pinned: 'PCI device of class gpu' }));
       },
-      /^1 hypervisor with servers that cannot move\n {2}hv2 {2}1 server can only leave by being deleted: gpu gpu…/,
+      /^1 hypervisor with servers that cannot be migrated\n {2}hv2 {2}1 server cannot be migrated and will block a drain until deleted: gpu gpu…/,
     ],
     [
       'servers that Nova cannot see',
       () => {
         cloud.cellDown.set('hv1', 'unknown');
       },
-      /^1 cell that is down\n {2}a cell {2}Nova cannot see 1 server[^]*\nnot checked {2}servers in ERROR, /,
+      /^1 cell that is down\n {2}a cell {2}Nova cannot see 1 server[^]*\nDid not check for servers in ERROR, /,
     ],
-  ])('tells of %s', async (_, arrange, words) => {
+  ])('reports %s in the audit', async (_, arrange, words) => {
     arrange();
 
     const { lines } = await audit();
@@ -148,7 +148,7 @@ describe('an audit', () => {
 
     const { headline } = await audit();
 
-    expect(headline).toBe('Nothing found on 2 hypervisors with 2 servers.');
+    expect(headline).toBe('No problems were found on 2 hypervisors with 2 servers.');
   });
 
   it('reports a resize that has waited for a day', async () => {
@@ -158,7 +158,7 @@ describe('an audit', () => {
     const { lines } = await audit({ askHosts: false });
 
     expect(lines.slice(0, 3).join('\n')).toMatch(
-      /^1 unconfirmed resize\n {2}r r… .* \[since Tue 24 Nov 2026 22:41 UTC, new\]\n {4}repair: {2}openstack server resize confirm r$/,
+      /^1 unconfirmed resize\n {2}r r… .* \[since Tue 24 Nov 2026 22:41 UTC, new\]\n {4}repair: {4}openstack server resize confirm r$/,
     );
   });
 
@@ -187,10 +187,10 @@ describe('an audit', () => {
     const done = await audit();
 
     expect(failed.lines.slice(0, 3).join('\n')).toMatch(
-      /^1 hypervisor that could not be drained\n {2}hv1 {2}.*a.*\[since .*, new\]\n {4}look: {4}nightshift show reboot-hypervisor~1$/,
+      /^1 hypervisor that could not be drained\n {2}hv1 {2}.*a.*\[since .*, new\]\n {4}inspect: {3}nightshift show reboot-hypervisor~1$/,
     );
     expect(done.lines.at(-1)).toBe(
-      'gone since the last audit  1: hv1 (hypervisor that could not be drained)',
+      '1 resolved since the last audit: hv1 (hypervisor that could not be drained)',
     );
   });
 
@@ -209,34 +209,34 @@ describe('an audit', () => {
 
     expect(silent.headline).toBe('1 finding: 1 new.');
     expect(silent.lines[1]).toMatch(/Nova gets no response from a cell with 2 hosts: cmp1 and cmp2/);
-    expect(after.headline).toBe('1 finding on 2 hypervisors with 1 server: 1 gone.');
+    expect(after.headline).toBe('1 finding on 2 hypervisors with 1 server: 1 resolved.');
     expect(after.lines[1]).toMatch(/\[seen since /);
   });
 
-  it('reports that hosts were not asked if askHosts is false', async () => {
+  it('reports that the hosts were not checked if askHosts is false', async () => {
     cloud.hosts.get('hv2')!.fault = 'unreachable';
 
     const { lines } = await audit({ askHosts: false });
 
     expect(lines).toEqual([
-      'not checked  hypervisors whose next kernel is unclear: no host was asked (askHosts=false)',
+      'Did not check for hypervisors whose next kernel is unknown or unusable: the hosts were not contacted, because the option askHosts is false',
     ]);
   });
 
-  it('reports a cause that all hosts share only once', async () => {
+  it('reports a connection error that all hosts share only once', async () => {
     for (const host of cloud.hosts.values()) host.fault = 'unreachable';
 
     const { headline, lines } = await audit();
 
-    expect(headline).toBe('Nothing found on 2 hypervisors with 1 server.');
+    expect(headline).toBe('No problems were found on 2 hypervisors with 1 server.');
     expect(lines).toEqual([
       expect.stringMatching(
-        /^not checked {2}hypervisors .*: \d+ hypervisors could not be checked: the host did not answer over SSH/,
+        /^Did not check for hypervisors .*: \d+ hypervisors could not be checked: the host did not respond over SSH/,
       ),
     ]);
   });
 
-  it('returns its findings for programs', async () => {
+  it('returns the audit findings as JSON', async () => {
     cloud.servers.get('a')!.status = 'ERROR';
 
     const { result } = await audit();
@@ -252,7 +252,7 @@ describe('an audit', () => {
 });
 
 describe('consecutive audits', () => {
-  it('report the age of a finding, and when it is resolved', async () => {
+  it('reports the age of a finding across audits, and when it is resolved', async () => {
     cloud.hosts.get('hv2')!.disabled = 'disk swap';
     const first = await audit();
     cloud.servers.get('a')!.status = 'ERROR';
@@ -264,12 +264,12 @@ describe('consecutive audits', () => {
     expect(first.headline).toMatch(/: 1 new\.$/);
     expect(second.headline).toMatch(/^2 findings .*: 1 new\.$/);
     expect(second.lines.join('\n')).toMatch(/hv2 .*\[seen since [^\]]+\]/);
-    expect(third.headline).toMatch(/^1 finding .*: 1 gone\.$/);
-    expect(third.lines.at(-1)).toBe('gone since the last audit  1: hv2 (hypervisor disabled)');
-    expect(fourth.headline).toMatch(/: as in the last audit\.$/);
+    expect(third.headline).toMatch(/^1 finding .*: 1 resolved\.$/);
+    expect(third.lines.at(-1)).toBe('1 resolved since the last audit: hv2 (disabled hypervisor)');
+    expect(fourth.headline).toMatch(/: no change since the last audit\.$/);
   });
 
-  it('mail operators only on request, and only if something has changed', async () => {
+  it('emails operators only if the option mail is set and a finding is new or resolved', async () => {
     cloud.servers.get('a')!.status = 'ERROR';
     await audit();
     const unasked = mails().length;
@@ -284,7 +284,7 @@ describe('consecutive audits', () => {
   });
 });
 
-it('has the same result wherever in the journal its process dies', async () => {
+it('gives the same audit result if the process crashes at any step', async () => {
   const boundaries: string[] = [];
   const auditDying = async (at: number) => {
     place += 1;

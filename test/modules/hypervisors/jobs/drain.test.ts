@@ -47,7 +47,7 @@ function said({ run }: Worked, subject = 'hypervisor hv1'): string | undefined {
 describe('a stuck live migration', () => {
   const PATIENT = { stalledAfterSeconds: 0.2 };
 
-  it('is aborted and repeated to another target', async () => {
+  it('aborts a stuck migration and retries it with another target', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.faults.set('a', 'stuck at first');
 
@@ -66,7 +66,7 @@ describe('a stuck live migration', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('is aborted again if the first request was lost', async () => {
+  it('aborts a stuck migration again if the first abort request was lost', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.faults.set('a', 'stuck at first');
     cloud.lostAborts = 2;
@@ -78,7 +78,7 @@ describe('a stuck live migration', () => {
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv3' });
   });
 
-  it('is given up after two targets, without effects on other hypervisors', async () => {
+  it('gives up on a stuck migration after two targets, without affecting other hypervisors', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.faults.set('a', 'stuck');
 
@@ -99,7 +99,7 @@ describe('a stuck live migration', () => {
     expect(cloud.state.allocations).toEqual({ a: 'hv1' });
   });
 
-  it('is forced in the end if the site allows it', async () => {
+  it('forces a stuck migration to complete as a last resort if that is allowed', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.faults.set('a', 'rewritten');
 
@@ -117,7 +117,7 @@ describe('a stuck live migration', () => {
     ]);
   });
 
-  it('is never forced with a device that is migrated, too', async () => {
+  it('never forces a migration to complete if a device is migrated with the server', async () => {
     cloud.add(server('a', 'hv1', { pinned: 'PCI device of class gpu-vf' }));
     cloud.migratableDevices.add('PCI device of class gpu-vf');
     cloud.faults.set('a', 'rewritten');
@@ -135,7 +135,7 @@ describe('a stuck live migration', () => {
     ]);
   });
 
-  it('is not repeated if there is no other target', async () => {
+  it('does not retry a stuck migration if there is no other target', async () => {
     cloud = new FakeCloud(
       ['hv1', 'hv2'].map((name) => hypervisor(name)),
       [server('a', 'hv1')],
@@ -160,7 +160,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     for (const name of ['hv1', 'hv3']) cloud.gpus.set(name, 2);
   });
 
-  it('is migrated to a named hypervisor with a free device', async () => {
+  it('cold-migrates a server with a device to a hypervisor that has a free device', async () => {
     const worked = await reboot(options);
 
     expect(said(worked)).toMatch(/^done: /);
@@ -174,7 +174,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('holds its hypervisor if no device is free and the run does not wait', async () => {
+  it('does not drain the hypervisor if no device is free and the run is not set to wait', async () => {
     for (const id of ['b', 'c']) cloud.add(server(id, 'hv3', { pinned: gpu.pinned }));
 
     const worked = await reboot({ ...options, wait: false });
@@ -183,7 +183,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('waits until a device is free', async () => {
+  it('waits with the cold migration until a device is free', async () => {
     for (const id of ['b', 'c']) cloud.add(server(id, 'hv3', { pinned: gpu.pinned }));
     cloud.onCall = (call) => {
       if (call !== 'cordon hv1') return;
@@ -198,7 +198,7 @@ describe('a guest with a device and a preference for cold migration', () => {
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv3', b: 'ACTIVE on hv3' });
   });
 
-  it('is not migrated if Placement does not count devices', async () => {
+  it('does not cold-migrate a server with a device if Placement does not track devices', async () => {
     cloud.gpus.clear();
 
     const worked = await reboot({ ...options, wait: false });
@@ -213,7 +213,7 @@ describe('a guest with a device and a preference for cold migration', () => {
 describe('a guest with a preference for cold migration', () => {
   beforeEach(() => cloud.add(server('a', 'hv1', wish('cold'))));
 
-  it('is migrated and confirmed', async () => {
+  it('cold-migrates a server that prefers it, and confirms the migration', async () => {
     const worked = await reboot({ allow: { cold: true } });
 
     expect(said(worked)).toMatch(/^done: /);
@@ -223,7 +223,7 @@ describe('a guest with a preference for cold migration', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('holds its hypervisor if the site does not allow it', async () => {
+  it('does not drain the hypervisor if a server prefers cold migration and that is not allowed', async () => {
     const worked = await reboot();
 
     expect(said(worked)).toBe(
@@ -232,7 +232,7 @@ describe('a guest with a preference for cold migration', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('is not confirmed if somebody else has migrated it', async () => {
+  it('does not confirm a cold migration that somebody else started', async () => {
     cloud.onCall = (call) => {
       if (call !== 'cordon hv1') return;
       void cloud.coldMigrate('a');
@@ -246,7 +246,7 @@ describe('a guest with a preference for cold migration', () => {
     expect(cloud.calls).not.toContain('reboot hv1');
   });
 
-  it('stays when Nova finds no place for it', async () => {
+  it('leaves a server on its hypervisor if Nova finds no target for its cold migration', async () => {
     cloud.faults.set('a', 'refused');
 
     const worked = await reboot({ allow: { cold: true } });
@@ -257,7 +257,7 @@ describe('a guest with a preference for cold migration', () => {
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
   });
 
-  it('is completed even if the run is cancelled, because Nova cannot abort it', async () => {
+  it('completes a cold migration even if the run is cancelled, because Nova cannot abort it', async () => {
     const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
     const options = { ...QUICK, allow: { cold: true } };
     const trigger = { kind: 'cli', by: 'kim' } as const;
@@ -280,11 +280,11 @@ describe('a guest with a preference for cold migration', () => {
   });
 });
 
-describe('a guest with a preference for a stop', () => {
+describe('a guest that prefers to be stopped', () => {
   const ALLOWED = { allow: { stop: true } };
   beforeEach(() => cloud.add(server('a', 'hv1', wish('stop'))));
 
-  it('is stopped, and started again on the same hypervisor before that is enabled', async () => {
+  it('stops a server that prefers it, and starts it again before the hypervisor is enabled', async () => {
     const waysBack: string[][] = [];
     cloud.onCall = (call) => {
       if (call === 'stop a') waysBack.push([...(world.handback.get('server a a') ?? [])]);
@@ -304,7 +304,7 @@ describe('a guest with a preference for a stop', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('is left alone if somebody has started and stopped it since', async () => {
+  it('does not start a stopped server if somebody else has started and stopped it in the meantime', async () => {
     cloud.onCall = (call) => {
       if (call !== 'reboot hv1') return;
       cloud.note('a', 'start', { ours: false });
@@ -320,7 +320,7 @@ describe('a guest with a preference for a stop', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('is not started if its owner had stopped it before', async () => {
+  it('does not start a server that its owner had stopped before the drain', async () => {
     cloud.onCall = (call) => {
       if (call === 'cordon hv1') cloud.power('a', 'SHUTOFF', { ours: false });
     };
@@ -332,7 +332,7 @@ describe('a guest with a preference for a stop', () => {
     expect(cloud.state.servers).toEqual({ a: 'SHUTOFF on hv1' });
   });
 
-  it('is started again if another guest cannot be moved', async () => {
+  it('starts a stopped server again if another server cannot be migrated', async () => {
     cloud.add(server('b', 'hv1'));
     cloud.faults.set('b', 'refused');
 
@@ -343,18 +343,18 @@ describe('a guest with a preference for a stop', () => {
     expect(cloud.state.servers).toMatchObject({ a: 'ACTIVE on hv1' });
   });
 
-  it('keeps its hypervisor disabled if it does not start again, and is named in the report', async () => {
+  it('keeps the hypervisor disabled if a stopped server fails to start, and names the server in the report', async () => {
     cloud.faults.set('a', 'does not start');
 
     const worked = await reboot(ALLOWED);
 
     expect(worked.outcome).toBe('failed');
-    expect(said(worked)).toMatch(/^needs you: rebooted in .*; a a… is in ERROR$/);
+    expect(said(worked)).toMatch(/^needs you: rebooted into kernel .*; a a… is in ERROR$/);
     expect(cloud.calls).not.toContain('uncordon hv1');
     expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a a']);
   });
 
-  it('is named if the reboot failed, and started when a person resumes the run', async () => {
+  it('names the stopped server if the reboot fails, and starts it when an operator resumes the run', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
     const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
     const trigger = { kind: 'cli', by: 'kim' } as const;
@@ -377,7 +377,7 @@ describe('a guest with a preference for a stop', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
   });
 
-  it('is started again if the run is cancelled while it is stopping', async () => {
+  it('starts a server again if the run is cancelled while the server is stopping', async () => {
     const process = await openProcess(testBed, REBOOT_JOBS, world, { place: `drain-${place}` });
     const options = { ...QUICK, ...ALLOWED };
     const trigger = { kind: 'cli', by: 'kim' } as const;
@@ -404,7 +404,7 @@ describe('a member of a cluster', () => {
   const node = (name: string, on: string) =>
     server(name, on, { metadata: { 'nightshift:cluster': 'quorum' } });
 
-  it('waits until the other members are healthy', async () => {
+  it('waits to migrate a cluster member until the other members are healthy', async () => {
     cloud.add(node('a', 'hv1'));
     cloud.add(node('b', 'hv2'));
     cloud.onCall = (call) => {
@@ -430,7 +430,7 @@ describe('a member of a cluster', () => {
     expect(migrated[0]).toBeGreaterThan(120);
   });
 
-  it('is not moved while another member is permanently down', async () => {
+  it('does not migrate a cluster member while another member is permanently down', async () => {
     cloud.add(node('a', 'hv1'));
     cloud.add(node('b', 'hv2'));
     cloud.servers.get('b')!.status = 'ERROR';
@@ -447,20 +447,20 @@ describe('a member of a cluster', () => {
 describe('hypervisors about to be drained', () => {
   beforeEach(() => cloud.add(server('a', 'hv1')));
 
-  it('are not used as targets while there is room elsewhere', async () => {
+  it('does not migrate servers to hypervisors that will be drained soon if there is capacity elsewhere', async () => {
     await reboot({ avoid: ['hv2'] });
 
     expect(cloud.calls).toContain('migrate a to hv3');
   });
 
-  it('are used as targets if there is no other room', async () => {
+  it('migrates servers to hypervisors that will be drained soon if there is no other capacity', async () => {
     await reboot({ avoid: ['hv2', 'hv3'] });
 
     expect(cloud.calls).toContain('migrate a');
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv2' });
   });
 
-  it('are used as targets if the scheduler rejects all others', async () => {
+  it('migrates servers to hypervisors that will be drained soon if the scheduler rejects all others', async () => {
     const migrations: (string | undefined)[] = [];
     const liveMigrate = cloud.liveMigrate.bind(cloud);
     cloud.liveMigrate = async (id, target) => {
@@ -481,7 +481,7 @@ describe('stale records in Nova and Placement', () => {
   const lose = (consumer: string) =>
     cloud.allocations.set(consumer, { on: 'hv1', size: server('x', 'hv1').size });
 
-  it('do not prevent a reboot if they existed before the first check, but are noted', async () => {
+  it('reboots despite stale records that existed before the first check, and reports them', async () => {
     lose('gone');
 
     const worked = await reboot();
@@ -492,7 +492,7 @@ describe('stale records in Nova and Placement', () => {
     );
   });
 
-  it('hold their hypervisor if they are new, with the command that removes them', async () => {
+  it('does not drain a hypervisor with new stale records, and shows the command that removes them', async () => {
     cloud.faults.set('a', 'refused');
     cloud.add(server('a', 'hv1'));
     await reboot();
@@ -509,7 +509,7 @@ describe('stale records in Nova and Placement', () => {
     expect(said(done)).toMatch(/^done: /);
   });
 
-  it('prevent the reboot if they appear during the drain', async () => {
+  it('does not reboot a hypervisor if stale records appear during the drain', async () => {
     cloud.onCall = (call) => {
       if (call === 'cordon hv1') lose('gone');
     };
@@ -522,7 +522,7 @@ describe('stale records in Nova and Placement', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 
-  it('do not hide an old unconfirmed resize, for which no other guest is moved', async () => {
+  it('does not treat an old unconfirmed resize as a stale record, and migrates no other server', async () => {
     cloud.add(server('a', 'hv1'));
     cloud.leaveResize(server('resized', 'hv3'), 'hv1');
 

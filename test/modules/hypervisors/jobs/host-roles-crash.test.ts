@@ -1,4 +1,4 @@
-/** The roles of a hypervisor are prepared and restored in the same way wherever the owner of the run dies. */
+/** Host roles are prepared and restored in the same way if the daemon crashes at any step. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -74,7 +74,7 @@ const END = {
   left: [],
 };
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('gives the same result for host roles if the daemon crashes at any step', async () => {
   const whole = await reboot('whole');
 
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
@@ -87,7 +87,7 @@ it('has the same result wherever in the journal its owner dies', async () => {
 });
 
 it.each(END.calls.filter((call) => /router|maintenance/.test(call)))(
-  'has the same result if its owner dies during "%s"',
+  'gives the same result for host roles if the daemon crashes during "%s"',
   async (call) => {
     expect((await reboot(call, { call })).end).toEqual(END);
   },

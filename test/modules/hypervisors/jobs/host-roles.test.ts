@@ -64,16 +64,18 @@ function said({ notes }: RunRecord, name = 'hv1'): string {
 }
 
 describe('hypervisors with Ceph OSDs', () => {
-  it('are shown with their role in a dry run, which changes nothing', async () => {
+  it('shows the Ceph role in a dry run, and changes nothing', async () => {
     const ceph = site.addCeph();
 
     const { report } = await campaign({}, false);
 
-    expect(report?.sheet?.rows[0]).toContain('6.1.0-18 runs, 6.1.0-28 boots next; host roles: Ceph OSDs');
+    expect(report?.sheet?.rows[0]).toContain(
+      'kernel 6.1.0-18 is running, but 6.1.0-28 boots next; host roles: Ceph OSDs',
+    );
     expect([...ceph.noout, ...site.cloud.calls]).toEqual([]);
   });
 
-  it('lose their flags when a hypervisor that a killed maintenance left behind is returned', async () => {
+  it('clears the noout flag when a hypervisor left by a killed maintenance run is returned to service', async () => {
     const ceph = site.addCeph();
     recoveries.clear();
     const { id, control, finish } = await create('drain-hypervisor', {
@@ -99,7 +101,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([state, [...ceph.noout], site.cloud.calls.at(-1)]).toEqual(['succeeded', [], 'uncordon hv1']);
   });
 
-  it('are explained with their role by `why` after a dry run', async () => {
+  it('shows the Ceph role in the output of `why` after a dry run', async () => {
     site.addCeph();
     const { engine, finish } = await create('reboot-hypervisors', {}, false);
     await finish();
@@ -115,7 +117,7 @@ describe('hypervisors with Ceph OSDs', () => {
   it.each([
     ['one at a time', {}],
     ['in a parallel campaign', TOGETHER],
-  ])('each wait until Ceph has recovered from the previous one, %s', async (_, options) => {
+  ])('waits for Ceph to recover between reboots when hypervisors are drained %s', async (_, options) => {
     const ceph = site.addCeph();
     site.cloud.mayBeOut = 3;
 
@@ -125,7 +127,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
   });
 
-  it('are not touched while an OSD is down', async () => {
+  it('does not touch a Ceph host while an OSD is down', async () => {
     site.addCeph().broken.add('hv2');
 
     const run = await campaign();
@@ -136,7 +138,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect(site.cloud.calls).toEqual([]);
   });
 
-  it('are not touched if Ceph says that they must not stop', async () => {
+  it('does not touch a Ceph host if ok-to-stop refuses', async () => {
     site.addCeph().spare = 0;
 
     expect(said(await campaign())).toBe(
@@ -144,7 +146,7 @@ describe('hypervisors with Ceph OSDs', () => {
     );
   });
 
-  it('are not rebooted if another OSD fails after everything was prepared', async () => {
+  it('does not reboot a Ceph host if another OSD fails just before the reboot', async () => {
     const ceph = site.addCeph();
     site.addMasakari();
     site.onCall = (call) => call.startsWith('begin maintenance') && ceph.broken.add('hv3');
@@ -161,7 +163,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
   });
 
-  it('keep a noout flag that somebody else has set', async () => {
+  it('keeps a noout flag that somebody else has set', async () => {
     const ceph = site.addCeph();
     ceph.noout.add('hv1');
 
@@ -170,7 +172,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([site.reboots, [...ceph.noout]]).toEqual([['hv1', 'hv2'], ['hv1']]);
   });
 
-  it('stay disabled without the flag if their OSD does not return, and are enabled by resuming once it has', async () => {
+  it('clears noout and keeps the host disabled if its OSD stays down, and enables it when the run is resumed after the repair', async () => {
     const ceph = site.addCeph();
     site.settings = { recoverWithinMinutes: 0.02 };
     site.onCall = (call) => call === 'reboot hv1' && ceph.broken.add('hv1');
@@ -186,7 +188,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect(said(await finish())).toMatch(/^done: .*; host roles: Ceph OSDs$/);
   });
 
-  it('have the flag cleared through another hypervisor if they do not come back', async () => {
+  it('clears the noout flag through another hypervisor if the host does not come back', async () => {
     const ceph = site.addCeph();
     site.settings = { ceph: { command: ['ceph'] } };
     for (const [name, host] of site.cloud.hosts)
@@ -202,14 +204,14 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([...ceph.noout, ...site.handback.keys()]).toEqual(['hypervisor hv1']);
   });
 
-  it('go down together only as far as Ceph allows', async () => {
+  it('takes Ceph hosts down at the same time only if Ceph allows it', async () => {
     site.addCeph().spare = 2;
     site.cloud.mayBeOut = 3;
 
     expect((await campaign(TOGETHER)).report?.headline).toBe('3 needed a reboot: 3 done.');
   });
 
-  it('have the flag cleared, and are not rebooted, if the run is cancelled', async () => {
+  it('clears the noout flag and does not reboot if the run is cancelled', async () => {
     const ceph = site.addCeph();
     const { id, control, finish } = await createReboot();
     const cancelling = async (argv: readonly string[]) => {
@@ -225,7 +227,7 @@ describe('hypervisors with Ceph OSDs', () => {
     ]);
   });
 
-  it('have the flag while they are drained for maintenance', async () => {
+  it('keeps the noout flag set while a host is drained for maintenance', async () => {
     const ceph = site.addCeph();
     const flagged: string[] = [];
     site.cloud.hosts.get('hv1')!.onUpdate = () => {
@@ -241,7 +243,7 @@ describe('hypervisors with Ceph OSDs', () => {
     expect([run.state, flagged, [...ceph.noout]]).toEqual(['succeeded', ['hv1'], []]);
   });
 
-  it('are not drained for maintenance while an OSD is down', async () => {
+  it('does not drain a Ceph host for maintenance while an OSD is down', async () => {
     site.addCeph().broken.add('hv2');
 
     const run = await (
@@ -252,21 +254,21 @@ describe('hypervisors with Ceph OSDs', () => {
     expect(site.cloud.calls).toEqual([]);
   });
 
-  describe('whose cluster cannot be asked', () => {
+  describe('when Ceph cannot be queried', () => {
     beforeEach(() => {
       site.cloud.hosts.get('hv1')!.services.push('ceph-osd');
       const stderr = '[errno 2] RADOS object not found (error connecting to the cluster)\n';
       site.machines.set('ceph1', { run: async () => ({ exit: 1, stdout: '', stderr }) });
     });
 
-    it('are blocked, and the reason names the setting', async () => {
+    it('blocks the reboot if Ceph cannot be queried, and names the setting that fixes it', async () => {
       expect(said(await campaign())).toMatch(
-        /^held: Ceph cannot be asked .*error connecting.*set hostRoles.ceph.on/,
+        /^held: Ceph cannot be queried .*error connecting.*set hostRoles.ceph.on/,
       );
       expect(site.reboots).toEqual(['hv2', 'hv3']);
     });
 
-    it('are rebooted with a warning if the job has commands of its own', async () => {
+    it('reboots with a warning if Ceph cannot be queried but the job has custom commands', async () => {
       site.machines.set('admin', new FakeSite());
       const holdOff = [
         { name: 'noout', on: 'admin', before: ['flag', 'set', 'a'], after: ['flag', 'unset', 'a'] },
@@ -277,10 +279,10 @@ describe('hypervisors with Ceph OSDs', () => {
   });
 });
 
-describe('hypervisors that Masakari watches', () => {
+describe('hypervisors that Masakari monitors', () => {
   beforeEach(() => site.addMasakari());
 
-  it('are in maintenance for the reboot, and afterwards in the state that they had before', async () => {
+  it('puts a host into maintenance in Masakari for the reboot, and restores its previous state afterwards', async () => {
     site.cloud.watched.set('hv2', true);
     const handback: string[] = [];
     site.onCall = (call) =>
@@ -297,21 +299,21 @@ describe('hypervisors that Masakari watches', () => {
     expect(handback).toContain('openstack segment host update --on_maintenance False segment-1 hv1');
   });
 
-  it('are blocked while it handles a failure in their segment', async () => {
+  it('blocks the reboot while Masakari is handling a failure in the same segment', async () => {
     site.cloud.recovering = ['hv3'];
 
     expect(said(await campaign())).toBe('held: Masakari is handling a failure of hv3 in segment compute');
   });
 
-  it('are blocked while it does not answer', async () => {
+  it('blocks the reboot while Masakari is not responding', async () => {
     site.cloud.failoverHosts = () => Promise.reject(new Error('connection refused'));
 
     expect(said(await campaign())).toBe(
-      'held: Masakari cannot be asked about its hosts (connection refused); to do without it, add masakari to hostRoles.handledBySite',
+      'held: Masakari cannot be queried for its hosts (connection refused); to skip this check, add masakari to hostRoles.handledBySite',
     );
   });
 
-  it('are prepared again if a run is resumed at its reboot, and restored again afterwards', async () => {
+  it('puts a host into maintenance in Masakari again if the run is resumed at the reboot, and restores it afterwards', async () => {
     const host = site.cloud.hosts.get('hv1')!;
     host.fault = 'refuses to reboot';
     const { id, control, finish } = await createReboot();
@@ -331,7 +333,7 @@ describe('hypervisors that Masakari watches', () => {
 });
 
 describe('a hypervisor that something else disables during its reboot', () => {
-  it('counts as a failure and stops the campaign', async () => {
+  it('stops the campaign with a failure if another system disables a hypervisor during its reboot', async () => {
     site.onCall = (call) =>
       call === 'reboot hv1' && site.cloud.hosts.get('hv1')!.updateService('Masakari detected host failed.');
 
@@ -345,17 +347,17 @@ describe('a hypervisor that something else disables during its reboot', () => {
 });
 
 describe('hypervisors with routers', () => {
-  it('are blocked if they carry the only copy of one, but not if another agent has it too', async () => {
+  it('blocks a host that runs the only instance of a router, but not if another agent also runs the router', async () => {
     site.addAgents(HOSTS);
     site.cloud.routers.set('lonely', ['l3-hv1']).set('paired', ['l3-hv1', 'l3-hv2']);
 
     expect(said(await campaign())).toBe(
-      'held: it carries the only working copy of 1 router (lonely); set hostRoles.routers.move to let Nightshift move routers',
+      'held: the host runs the only working instance of 1 router (lonely); set hostRoles.routers.move to let Nightshift move routers',
     );
     expect(site.reboots).toEqual(['hv2', 'hv3']);
   });
 
-  it('never take the last copy down, even in parallel, where the site lets routers move', async () => {
+  it('never takes down the last instance of a router if routers may be moved, even with parallel drains', async () => {
     site.addAgents(HOSTS);
     site.cloud.routers.set('a', ['l3-hv1']).set('b', ['l3-hv1']).set('c', ['l3-hv2']);
     site.cloud.mayBeOut = 3;
@@ -373,13 +375,13 @@ describe('hypervisors with routers', () => {
     expect([...site.cloud.routers.values()].map(({ length }) => length)).toEqual([1, 1, 1]);
   });
 
-  it('are blocked as the last OVN gateway to a physical network', async () => {
+  it('blocks a host that is the last OVN gateway to a physical network', async () => {
     site.addAgents(['hv1'], { kind: 'gateway', physicalNetworks: ['public', 'lab'] });
     site.addAgents(['hv2'], { kind: 'gateway', physicalNetworks: ['public'] });
     site.cloud.routers.set('edge', []);
 
     expect(said(await campaign())).toBe(
-      'held: it is the last working OVN gateway to lab, and 1 router (edge) may depend on it',
+      'held: the host is the last working OVN gateway to lab, and 1 router (edge) may depend on it',
     );
     expect(site.reboots).toEqual(['hv2', 'hv3']);
   });
@@ -391,41 +393,44 @@ describe('hypervisors with control services', () => {
     ['mariadbd', 'database'],
     ['beam.smp', 'message-queue'],
     ['kube-apiserver', 'kubernetes'],
-  ])('are skipped because of %s, and the reason names the setting for %s', async (process, role) => {
+  ])('blocks a host that runs %s, and names the setting for the role %s', async (process, role) => {
     site.cloud.hosts.get('hv1')!.services.push(process);
 
     expect(said(await campaign({}, false))).toContain(`add ${role} to hostRoles.handledBySite`);
   });
 
-  it('are rebooted if the site handles the role', async () => {
+  it('reboots a host with a control service if its role is listed in handledBySite', async () => {
     site.cloud.hosts.get('hv1')!.services.push('cinder-volume');
     site.settings = { handledBySite: ['cinder-volume'] };
 
     expect(said(await campaign({ limit: 1 }))).toMatch(
-      /^done: .*a Cinder volume service \(handled by the site\)$/,
+      /^done: .*a Cinder volume service \(left to you by hostRoles.handledBySite\)$/,
     );
   });
 
   it.each([
     ['Synced', /^done: .*host roles: a database$/],
     ['Donor/Desynced', /^held: the cluster db is unhealthy on hv3 \(Donor\/Desynced\)$/],
-  ])('follow the quorum check of roll-services when another member is %s', async (state, outcome) => {
-    site.clusters = { db: { kind: 'galera', units: ['mariadb'], members: HOSTS } };
-    for (const name of HOSTS) {
-      const status = {
-        cluster_size: 3,
-        cluster_status: 'Primary',
-        local_state_comment: name === 'hv3' ? state : 'Synced',
-        ready: 'ON',
-      };
-      const lines = Object.entries(status).map(([key, value]) => `kind:wsrep_${key}\t${value}\n`);
-      const answer = { exit: 0, stdout: `names=${name}\nkind=0\n${lines.join('')}told=\n`, stderr: '' };
-      site.machines.set(name, {
-        run: async (argv, options) =>
-          argv.includes('member') ? answer : site.cloud.host(name).run(argv, options),
-      });
-    }
+  ])(
+    'applies the quorum check of roll-services when another database member is %s',
+    async (state, outcome) => {
+      site.clusters = { db: { kind: 'galera', units: ['mariadb'], members: HOSTS } };
+      for (const name of HOSTS) {
+        const status = {
+          cluster_size: 3,
+          cluster_status: 'Primary',
+          local_state_comment: name === 'hv3' ? state : 'Synced',
+          ready: 'ON',
+        };
+        const lines = Object.entries(status).map(([key, value]) => `kind:wsrep_${key}\t${value}\n`);
+        const answer = { exit: 0, stdout: `names=${name}\nkind=0\n${lines.join('')}told=\n`, stderr: '' };
+        site.machines.set(name, {
+          run: async (argv, options) =>
+            argv.includes('member') ? answer : site.cloud.host(name).run(argv, options),
+        });
+      }
 
-    expect(said(await campaign({ hosts: ['hv1'] }))).toMatch(outcome);
-  });
+      expect(said(await campaign({ hosts: ['hv1'] }))).toMatch(outcome);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-/** A maintenance, a reset and the return of an orphan have the same result wherever the owner of the run dies. */
+/** A maintenance, a reset and the return of an orphaned hypervisor give the same result if the daemon crashes at any step. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -112,7 +112,7 @@ it.each([
   ['drain-hypervisor', ['cordon hv1', 'migrate a', 'update hv1', 'uncordon hv1']],
   ['reset-hypervisor', ['reset hv2']],
   ['return-orphan', ['uncordon hv2']],
-] as const)('%s makes each change once', async (job, calls) => {
+] as const)('the job %s makes each change only once if the daemon crashes', async (job, calls) => {
   const whole = await play(job);
   expect(whole.end).toMatchObject({ state: 'succeeded', calls, left: [] });
 
@@ -127,9 +127,9 @@ it.each([
 
 it.each([
   ['its owner', {}, 'waiting'],
-  ['Nova, because it crashed', { byNova: true }, 'failed'],
+  ['Nova after the server crashed', { byNova: true }, 'failed'],
 ] as const)(
-  'tells a lost server from a stopped one after a takeover: stopped by %s',
+  'distinguishes a lost server from a stopped server after a daemon crash, when it was stopped by %s',
   async (place, by, state) => {
     const world = openWorld();
     const a = Object.assign(world.cloud.servers.get('a')!, { addresses: ['192.0.2.1'] });

@@ -27,28 +27,31 @@ async function open(options: NightlySettings['options'], servers = 0, clients: P
   };
 }
 
-it.each([1, 2])('stops on request after the %i under way', async (hypervisors) => {
-  const site = await open({ parallel: { hypervisors } });
-  once(site.world, { what: 'booted', to: 'hv01' }, () => {
-    void site.control.setRow({ table: STOP_REQUESTS, key: ID, value: KIM }, KIM);
-  });
+it.each([1, 2])(
+  'stops a campaign on request after finishing the hypervisors in progress (%i at a time)',
+  async (hypervisors) => {
+    const site = await open({ parallel: { hypervisors } });
+    once(site.world, { what: 'booted', to: 'hv01' }, () => {
+      void site.control.setRow({ table: STOP_REQUESTS, key: ID, value: KIM }, KIM);
+    });
 
-  const { state, report } = await site.run();
+    const { state, report } = await site.run();
 
-  expect([state, ...site.disabled()]).toEqual(['succeeded']);
-  expect(report?.lines?.at(-1)).toContain(
-    `not tonight  ${6 - hypervisors} (stopped by kim: storage is slow)`,
-  );
-});
+    expect([state, ...site.disabled()]).toEqual(['succeeded']);
+    expect(report?.lines?.at(-1)).toContain(
+      `not tonight  ${6 - hypervisors} (stopped by kim: storage is slow)`,
+    );
+  },
+);
 
 describe('a parallel campaign', () => {
   const parallel = { hypervisors: 2, servers: 2 };
 
-  it('keeps every rule despite faults', async () => {
+  it('keeps a parallel campaign within all of its rules despite injected faults', async () => {
     expect(await seededCampaign(2)).toMatchObject({ atOnce: 3, violations: [] });
   });
 
-  it('finishes what is under way after a failure, and starts nothing more', async () => {
+  it('finishes the hypervisors in progress after a failure, and starts no new ones', async () => {
     const site = await open({ parallel });
     site.world.state.faults.reboots.hv01 = 'old kernel';
 
@@ -58,7 +61,7 @@ describe('a parallel campaign', () => {
     expect(site.disabled()).toEqual(['hv01']);
   });
 
-  it('gives every hypervisor back when it is cancelled', async () => {
+  it('returns every hypervisor to service when a parallel campaign is cancelled', async () => {
     const site = await open({ parallel, hosts: ['hv01', 'hv02', 'hv04'] }, 18);
     site.world.state.faults.rules.push({ what: 'slow', seconds: 100 });
     once(site.world, { what: 'cordoned', to: 'hv04' }, () => void site.control.cancel(ID, KIM));
@@ -69,7 +72,7 @@ describe('a parallel campaign', () => {
     expect(report?.headline).toBe('3 needed a reboot: 2 given back, 1 not tonight.');
   });
 
-  it('moves no server that was not checked', async () => {
+  it('migrates only the servers that the parallel scheduler has checked', async () => {
     const site = await open({ parallel, hosts: ['hv01'] }, 18);
     site.world.state.faults.rules.push({ what: 'server lands', seconds: 1 });
 
@@ -80,7 +83,7 @@ describe('a parallel campaign', () => {
     );
   });
 
-  it('does not abort migrations that Nova queues behind each other', async () => {
+  it("does not abort migrations that are waiting in Nova's queue", async () => {
     const site = await open({ parallel: { servers: 4 }, hosts: ['hv01'], mbPerSecond: 1000 }, 30);
     site.world.state.faults.rules.push({ what: 'slow', seconds: 250 });
     expect(guestsOn(site.world, 'hv01').length).toBeGreaterThan(2);
@@ -95,7 +98,7 @@ describe('a parallel campaign', () => {
 describe('a deadline', () => {
   const advisory = (body: string) => ({ http: async () => ({ status: 200, body }) });
 
-  it('is reported on daily with the current settings, and the forecasts are compared with the outcome', async () => {
+  it('reports on a deadline daily using the current settings, and compares the forecasts with the outcome', async () => {
     const site = await open(
       { limit: 2, by: 'EGI-SVG-2026-40' },
       0,
@@ -128,7 +131,7 @@ describe('a deadline', () => {
   });
 
   it.each([{ by: '2d' }, {}])(
-    'is not needed for a second try after a failed migration: %j',
+    'retries a hypervisor after a failed migration, with or without a deadline: %j',
     async (deadline) => {
       const site = await open({ hosts: ['hv01'] }, 18);
       site.world.state.faults.rules.push({ what: 'no valid host', when: { nth: 1 } });
@@ -146,7 +149,7 @@ describe('a deadline', () => {
     expect((await site.run({ by: '2d' })).report?.headline).toBe('1 needed a reboot: 1 given back.');
   });
 
-  it('that is unusable stops a run by hand, but not a configured one', async () => {
+  it('fails a manual run that is given an invalid deadline, but not a run whose configured deadline is invalid', async () => {
     const site = await open({ limit: 1, by: '2026-01-01' }, 0, advisory('Patch soon.'));
 
     expect((await site.run({ by: 'EGI-SVG-2026-40' })).error).toContain(

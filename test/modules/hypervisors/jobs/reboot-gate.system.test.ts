@@ -1,4 +1,4 @@
-/** The health gate of a campaign, with a real Prometheus, a real Alertmanager and commands by real SSH. */
+/** The health check before each hypervisor, with a real Prometheus, a real Alertmanager and commands over real SSH. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../../../src/core/engine/job.ts';
 import { sshHosts } from '../../../../src/core/hosts/ssh/ssh.ts';
@@ -51,7 +51,7 @@ async function noteOnGate(gate: Record<string, Json>): Promise<string | undefine
 }
 
 describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
-  'a gate of real monitoring (prometheus and prometheus-alertmanager are installed)',
+  'health checks against real monitoring (needs prometheus and prometheus-alertmanager)',
   () => {
     let alertmanager: Awaited<ReturnType<typeof startAlertmanager>>;
     let prometheus: Awaited<ReturnType<typeof startPrometheus>>;
@@ -75,7 +75,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
       });
     };
 
-    it('names the query, the command and the alert that are red', async () => {
+    it('names the query, the command and the alert that fail the health check', async () => {
       const sshd = await startSshd();
       try {
         const { user, userKey, port } = sshd;
@@ -105,7 +105,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
       }
     });
 
-    it('is red while its Prometheus does not answer', async () => {
+    it('fails the health check while Prometheus is not responding', async () => {
       world = { ...world, monitoring: { prometheus: openPrometheus({ url: 'http://127.0.0.1:1' }) } };
 
       const note = await noteOnGate({ prometheus: [{ name: 'q', query: '1', above: 0 }] });

@@ -1,4 +1,4 @@
-/** The health gate of a campaign, which is checked before each hypervisor. */
+/** The health check that a campaign runs before each hypervisor. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -76,8 +76,8 @@ const afterFirst = (act: () => void) => {
   };
 };
 
-describe('the gate before each hypervisor', () => {
-  it('is checked once before each of them', async () => {
+describe('the health check before each hypervisor', () => {
+  it('runs the health check once before each hypervisor', async () => {
     const { outcome, run } = await night();
 
     expect(outcome).toBe('succeeded');
@@ -89,7 +89,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('starts nothing more if a server has gone into ERROR, and names it in all reports', async () => {
+  it('starts no further hypervisor if a server has gone into ERROR, and names the server in all reports', async () => {
     afterFirst(() => {
       cloud.servers.get('a')!.status = 'ERROR';
     });
@@ -112,7 +112,7 @@ describe('the gate before each hypervisor', () => {
     expect(mails[0]?.text).toContain(`nothing started: ${why}`);
   });
 
-  it('mails operators even if it is red from the beginning and nothing was started', async () => {
+  it('emails operators even if the first health check fails and nothing was started', async () => {
     site.flags.add('degraded');
     const process = await open();
     const before = testBed.sent.length;
@@ -139,7 +139,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('is red for a compute service that has gone down since', async () => {
+  it('fails the health check if a compute service has gone down since the campaign started', async () => {
     afterFirst(() => losesAgent('hv3'));
 
     const worked = await night(AT_ONCE);
@@ -150,7 +150,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1']);
   });
 
-  it('is red for a network agent that has gone down since, not for one that was down before', async () => {
+  it('fails the health check if a network agent has gone down during the campaign, but not if it was already down', async () => {
     const host = cloud.hosts.get('hv3')!;
     host.agents = ['neutron-dhcp-agent', 'neutron-openvswitch-agent'];
     host.deadAgents.add('neutron-dhcp-agent');
@@ -164,7 +164,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1']);
   });
 
-  it('tolerates what the site allows', async () => {
+  it('passes the health check while problems stay within the configured tolerance', async () => {
     afterFirst(() => {
       cloud.servers.get('a')!.status = 'ERROR';
     });
@@ -174,7 +174,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('waits without a worker until a red signal is green, then continues', async () => {
+  it('waits without occupying a worker until a failing health check passes, then continues', async () => {
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'ok-{{ hypervisor }}'], on: 'ceph1' }];
     site.flags.add('ok-hv1');
     const process = await open();
@@ -195,7 +195,7 @@ describe('the gate before each hypervisor', () => {
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  it('gives up after its time limit, and reports what was red last', async () => {
+  it('stops waiting for the health check after the timeout, and reports the last failure', async () => {
     const commands = [{ name: 'osds', run: ['flag', 'is', 'well'], on: 'ceph1' }];
     site.faults.set('is well', { exit: 2, says: '3 of 12 down' });
     const process = await open();
@@ -212,7 +212,7 @@ describe('the gate before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('is also checked by a run for one hypervisor, which then starts nothing', async () => {
+  it('also runs the health check when rebooting a single hypervisor, and starts nothing if it fails', async () => {
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
 
     const worked = await night({ ...AT_ONCE, commands }, { job: 'reboot-hypervisor', hypervisor: 'hv1' });
@@ -222,7 +222,7 @@ describe('the gate before each hypervisor', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('is checked after the wait of a hypervisor, which is then given back', async () => {
+  it('runs the health check after waiting for servers, and returns the hypervisor to service if it fails', async () => {
     cloud.add(server('gpu', 'hv1', { pinned: 'PCI device' }));
     const commands = [{ name: 'ok-to-stop', run: ['flag', 'is', 'well'], on: 'ceph1' }];
     const gate = { ...AT_ONCE, commands };
@@ -248,7 +248,7 @@ describe('the gate before each hypervisor', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 
-  it('checks nothing if the site disables it', async () => {
+  it('runs no health checks if they are turned off', async () => {
     const { run } = await night({ errorServers: false, services: false, apiSeconds: false });
 
     expect(run.steps.map(({ key }) => key).filter((key) => /gate|baseline/.test(key))).toEqual([]);
@@ -268,7 +268,7 @@ describe('the gate before each hypervisor', () => {
       silences: [{ matchers: { instance: '{{ hypervisor }}' } }],
       why: '`silences` needs `alertmanager`, which is not configured; nothing was started',
     },
-  ])('says at once that $why', async ({ gate, why, ...more }) => {
+  ])('fails immediately with the error: $why', async ({ gate, why, ...more }) => {
     for (const acting of [true, false]) {
       place += 1;
       const { outcome, run } = await night(gate, { ...more, acting });
@@ -286,13 +286,13 @@ describe('the gate before each hypervisor', () => {
     },
     {
       gate: { commands: [{ name: 'c', run: 'true', on: 'a' }] },
-      fault: /must be a command as a list of words/,
+      fault: /must be a list of the command and its arguments/,
     },
     {
       gate: { commands: ['a', 'b'].map((on) => ({ name: 'c', run: ['true'], on })) },
       fault: /the name c is already used/,
     },
-  ])('refuses $gate', async ({ gate, fault }) => {
+  ])('rejects the invalid health check settings $gate', async ({ gate, fault }) => {
     await expect(open().then((process) => create(process, gate))).rejects.toThrow(fault);
   });
 });

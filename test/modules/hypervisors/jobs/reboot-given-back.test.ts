@@ -1,4 +1,4 @@
-/** A hypervisor that was given back goes last in later nights. */
+/** A hypervisor that was returned to service without a reboot is planned last on later nights. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { PermanentError } from '../../../../src/common/errors.ts';
 import type { Clients } from '../../../../src/context.ts';
@@ -49,10 +49,10 @@ async function planned(): Promise<readonly unknown[]> {
   return (run.report?.sheet?.rows ?? []).map((row) => [row[1], row[3]]);
 }
 
-const KERNELS = '6.1.0-18 runs, 6.1.0-28 boots next';
+const KERNELS = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
 
-describe('a hypervisor that was given back', () => {
-  it('goes last the next night, and the plan says why', async () => {
+describe('a hypervisor that was returned to service without a reboot', () => {
+  it('plans a hypervisor whose drain failed last on the next night, and says why', async () => {
     cloud.faults.set('a', 'refused');
 
     await night(4);
@@ -68,13 +68,13 @@ describe('a hypervisor that was given back', () => {
       [
         'hv1',
         expect.stringMatching(
-          /^6\.1\.0-18 runs, .* next; given back on \w{3} \d+ \w{3} \d{4}: a a….*; tried last$/,
+          /^kernel 6\.1\.0-18 is running, .* next; given back on \w{3} \d+ \w{3} \d{4}: a a….*; tried last$/,
         ),
       ],
     ]);
   });
 
-  it('goes last even if Nova could not disable it', async () => {
+  it('plans a hypervisor last on the next night if Nova could not disable it', async () => {
     const disable = cloud.cordon.bind(cloud);
     cloud.cordon = async (name, reason) => {
       if (name === 'hv1') throw new PermanentError('Policy does not allow it');
@@ -90,7 +90,7 @@ describe('a hypervisor that was given back', () => {
     });
   });
 
-  it('goes last even if its own run held it because of stale records that a person has to repair', async () => {
+  it('plans a hypervisor last on the next night if stale records blocked its drain', async () => {
     const first = await create('reboot-hypervisors~20261123T224100Z');
     cloud.faults.set('a', 'stuck');
     cloud.onCall = (call) => {
@@ -113,7 +113,7 @@ describe('a hypervisor that was given back', () => {
     });
   });
 
-  it('keeps its turn if a person cancelled the campaign', async () => {
+  it('keeps the position of a hypervisor in the plan if an operator cancelled the campaign', async () => {
     const id = await create('reboot-hypervisors~20261124T224100Z');
     cloud.faults.set('a', 'stuck');
     cloud.onCall = (call) => {

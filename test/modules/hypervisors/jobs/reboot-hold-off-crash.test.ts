@@ -1,4 +1,4 @@
-/** Silences and site commands have the same result wherever the owner of the run dies. */
+/** Alert silences and holdOff commands give the same result if the daemon crashes at any step. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -124,7 +124,7 @@ it.each<{ fault?: HostFault; verdict: string; left: string[] }>([
   { verdict: 'done', left: [] },
   { fault: 'comes back with its old kernel', verdict: 'needs you', left: ['hypervisor hv1'] },
 ])(
-  'has the same result wherever in the journal its owner dies: $verdict',
+  'ends with the same result ($verdict) for silences and holdOff commands if the daemon crashes at any step',
   async ({ fault, verdict, left }) => {
     const how = fault === undefined ? {} : { fault };
     const whole = await night({ place: `whole ${verdict}`, ...how });
@@ -156,7 +156,7 @@ it.each<{ fault?: HostFault; verdict: string; left: string[] }>([
 );
 
 it.each(['is shared', 'set shared', 'set of-hv1', 'unset of-hv1', 'unset shared'])(
-  'has the same result if its owner dies during "flag %s"',
+  'gives the same result if the daemon crashes during the holdOff command "flag %s"',
   async (command) => {
     const whole = await night({ place: `beside ${command}` });
 

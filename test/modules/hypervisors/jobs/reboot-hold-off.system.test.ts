@@ -1,4 +1,4 @@
-/** Other actors are held off during a reboot, with a real Alertmanager and commands by real SSH. */
+/** Alert silences and holdOff commands during a reboot, with a real Alertmanager and real SSH. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -27,57 +27,60 @@ async function reboot(world: World, options: Record<string, Json>): Promise<Work
   return work(process, id);
 }
 
-describe.skipIf(!HAS_ALERTMANAGER)('a real Alertmanager, and commands by real SSH', () => {
-  it('have a silence and a file only while the hypervisor reboots', async () => {
-    const [monitor, sshd] = await Promise.all([startAlertmanager(), startSshd()]);
-    try {
-      const { user, userKey, port, dir } = sshd;
-      const hosts = sshHosts({ user, key: userKey, port, knownHosts: [sshd.knownHosts()] });
-      const alertmanager = openAlertmanager({ url: monitor.url });
-      const file = join(dir, 'noout');
-      const states = async () => {
-        const silences = (await (await fetch(`${monitor.url}/api/v2/silences`)).json()) as {
-          status: { state: string };
-          matchers: { value: string }[];
-        }[];
-        return silences.map(({ status, matchers }) => `${status.state} ${matchers[0]?.value}`);
-      };
-      const during: unknown[] = [];
-      const local = hosts.host('127.0.0.1');
-      const watched: ReturnType<Clients['host']> = {
-        run: async (argv, options) => {
-          during.push(await states());
-          return local.run(argv, options);
-        },
-      };
-      const cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2')], [server('a', 'hv1')]);
-      cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
-      const world: World = {
-        cloud,
-        handback: new Map(),
-        armed: true,
-        monitoring: { alertmanager },
-        site: new Map([['127.0.0.1', watched]]),
-      };
-      const filesAtReboot: boolean[] = [];
-      cloud.onCall = (call) => {
-        if (call === 'reboot hv1') filesAtReboot.push(existsSync(file));
-      };
+describe.skipIf(!HAS_ALERTMANAGER)(
+  'silences in a real Alertmanager, and holdOff commands over real SSH',
+  () => {
+    it('keeps the alert silence and the effect of the holdOff command only while the hypervisor reboots', async () => {
+      const [monitor, sshd] = await Promise.all([startAlertmanager(), startSshd()]);
+      try {
+        const { user, userKey, port, dir } = sshd;
+        const hosts = sshHosts({ user, key: userKey, port, knownHosts: [sshd.knownHosts()] });
+        const alertmanager = openAlertmanager({ url: monitor.url });
+        const file = join(dir, 'noout');
+        const states = async () => {
+          const silences = (await (await fetch(`${monitor.url}/api/v2/silences`)).json()) as {
+            status: { state: string };
+            matchers: { value: string }[];
+          }[];
+          return silences.map(({ status, matchers }) => `${status.state} ${matchers[0]?.value}`);
+        };
+        const during: unknown[] = [];
+        const local = hosts.host('127.0.0.1');
+        const watched: ReturnType<Clients['host']> = {
+          run: async (argv, options) => {
+            during.push(await states());
+            return local.run(argv, options);
+          },
+        };
+        const cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2')], [server('a', 'hv1')]);
+        cloud.hosts.get('hv2')!.kernel = '6.1.0-28';
+        const world: World = {
+          cloud,
+          handback: new Map(),
+          armed: true,
+          monitoring: { alertmanager },
+          site: new Map([['127.0.0.1', watched]]),
+        };
+        const filesAtReboot: boolean[] = [];
+        cloud.onCall = (call) => {
+          if (call === 'reboot hv1') filesAtReboot.push(existsSync(file));
+        };
 
-      const { run } = await reboot(world, {
-        silences: [{ matchers: { instance: '{{ hypervisor }}(:.*)?' } }],
-        holdOff: [{ name: 'noout', on: '127.0.0.1', before: ['touch', file], after: ['rm', '-f', file] }],
-      });
-      hosts.close();
+        const { run } = await reboot(world, {
+          silences: [{ matchers: { instance: '{{ hypervisor }}(:.*)?' } }],
+          holdOff: [{ name: 'noout', on: '127.0.0.1', before: ['touch', file], after: ['rm', '-f', file] }],
+        });
+        hosts.close();
 
-      expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('done');
-      expect(filesAtReboot).toEqual([true]);
-      expect(during).toEqual([['active hv1(:.*)?'], ['active hv1(:.*)?']]);
-      expect(existsSync(file)).toBe(false);
-      expect(await states()).toEqual(['expired hv1(:.*)?']);
-    } finally {
-      sshd.stop();
-      await monitor.stop();
-    }
-  });
-});
+        expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('done');
+        expect(filesAtReboot).toEqual([true]);
+        expect(during).toEqual([['active hv1(:.*)?'], ['active hv1(:.*)?']]);
+        expect(existsSync(file)).toBe(false);
+        expect(await states()).toEqual(['expired hv1(:.*)?']);
+      } finally {
+        sshd.stop();
+        await monitor.stop();
+      }
+    });
+  },
+);

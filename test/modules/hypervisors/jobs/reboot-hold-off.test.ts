@@ -1,4 +1,4 @@
-/** Other actors are held off only between the drain and the checks after the reboot. */
+/** Alert silences and holdOff commands are in effect only from the end of the drain until the post-reboot checks. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Clients } from '../../../../src/context.ts';
 import type { Json } from '../../../../src/core/engine/job.ts';
@@ -78,14 +78,14 @@ const said = ({ run }: Worked) => {
   return note && `${note.verdict}: ${note.why}`;
 };
 
-describe('other actors', () => {
-  it('are silenced by the address of the hypervisor where targets are labelled that way', async () => {
+describe('alert silences and holdOff commands', () => {
+  it('silences alerts by the IP address of the hypervisor if the matchers use it', async () => {
     await go({ silences: [{ matchers: { instance: '{{ address }}:.*' } }] });
 
     expect(manager.silences.map(({ matchers }) => matchers)).toEqual([{ instance: '192\\.0\\.2\\.1:.*' }]);
   });
 
-  it('are held off after the drain, and released before the hypervisor is enabled', async () => {
+  it('applies silences and holdOff commands after the drain, and undoes them before the hypervisor is enabled', async () => {
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
 
     expect(said(worked)).toMatch(/^done: /);
@@ -115,7 +115,7 @@ describe('other actors', () => {
     ]);
   });
 
-  it('are silenced only for that hypervisor and for a limited time', async () => {
+  it('silences alerts only for the rebooting hypervisor and for a limited time', async () => {
     await go({ silences: SILENCES, backWithinMinutes: 20 });
 
     const [silence] = manager.silences;
@@ -127,7 +127,7 @@ describe('other actors', () => {
     expect(minutes).toBeLessThanOrEqual(50);
   });
 
-  it('are listed with the commands that release them before they are held off', async () => {
+  it('writes the undo commands to the hand-back file before applying silences and holdOff commands', async () => {
     const listed: unknown[] = [];
     const watched = {
       run: (argv: readonly string[]) => {
@@ -147,19 +147,19 @@ describe('other actors', () => {
 
     const silences = {
       'silences for hv1': [
-        expect.stringMatching(/^# alerts for hv1 are silenced until .* UTC; to end that now:$/),
+        expect.stringMatching(/^# Alerts for hv1 are silenced until .* UTC. To end the silence now:$/),
         `end the silences of nightshift ${ID}: hv1 reboots`,
       ],
     };
     const noout = {
       'noout for hv1': [
-        '# noout: done on ceph1 for the reboot of hv1; to undo it:',
+        '# noout: this command was run on ceph1 for the reboot of hv1. To undo it:',
         'ssh root@ceph1 flag unset noout-hv1',
       ],
     };
     const masakari = {
       'masakari for hv1': [
-        '# masakari: done on ceph1 for the reboot of hv1; to undo it:',
+        '# masakari: this command was run on ceph1 for the reboot of hv1. To undo it:',
         "ssh ceph1 -- 'flag unset calm'",
       ],
     };
@@ -172,7 +172,7 @@ describe('other actors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('are left alone if nothing is rebooted', async () => {
+  it('applies no silences or holdOff commands if nothing is rebooted', async () => {
     cloud.faults.set('a', 'refused');
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT] });
@@ -183,13 +183,13 @@ describe('other actors', () => {
     );
   });
 
-  it('prevent a reboot if one cannot be held off; the hypervisor is given back', async () => {
+  it('returns the hypervisor to service without a reboot if a holdOff command fails', async () => {
     site.faults.set('set calm', { exit: 3, says: 'no quorum' });
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
 
     expect(said(worked)).toBe(
-      'given back: not rebooted: masakari is not held off: `flag set calm` on ceph1 failed with exit code 3: no quorum',
+      'given back: not rebooted: the holdOff command "masakari" failed: `flag set calm` on ceph1 failed with exit code 3: no quorum',
     );
     expect(worked.outcome).toBe('succeeded');
     expect(seen.at(-1)).toBe('uncordon hv1');
@@ -197,16 +197,18 @@ describe('other actors', () => {
     expect(worked.run.steps.map(({ key }) => key)).not.toContain('let go masakari for hv1');
   });
 
-  it('prevent a reboot if the host of a command cannot be reached', async () => {
+  it('does not reboot if the host of a holdOff command is unreachable', async () => {
     site.faults.set('set noout-hv1', 'unreachable');
 
     const worked = await go({ holdOff: [NOOUT] });
 
-    expect(said(worked)).toBe('given back: not rebooted: noout is not held off: ceph1: connection refused');
+    expect(said(worked)).toBe(
+      'given back: not rebooted: the holdOff command "noout" failed: ceph1: connection refused',
+    );
     expect(world.handback).toEqual(new Map());
   });
 
-  it('are not touched if somebody else has already held them off', async () => {
+  it('skips a holdOff command if somebody else has already made its change', async () => {
     site.flags.add('calm');
 
     const worked = await go({ holdOff: [{ ...MASAKARI, unless: ['flag', 'is', 'calm'] }] });
@@ -220,7 +222,7 @@ describe('other actors', () => {
     });
   });
 
-  it('leave a hypervisor disabled for a person if one cannot be released; a resume tries that again', async () => {
+  it('keeps the hypervisor disabled if a holdOff command cannot be undone, and retries when the run is resumed', async () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
@@ -232,7 +234,7 @@ describe('other actors', () => {
     const resumed = await work(process, id);
 
     const why =
-      'rebooted and verified; noout was not undone: `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
+      'rebooted and verified; the holdOff command "noout" could not be undone: `flag unset noout-hv1` on ceph1 failed with exit code 1: mon is down';
     expect(failed.outcome).toBe('failed');
     expect(said(failed)).toBe(`needs you: ${why}`);
     expect(heldThen).toEqual(['noout-hv1', 'hypervisor hv1', 'noout for hv1']);
@@ -241,7 +243,7 @@ describe('other actors', () => {
     expect([...site.flags, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('do not prevent the start of stopped servers if one cannot be released', async () => {
+  it('starts stopped servers even if a holdOff command cannot be undone', async () => {
     site.faults.set('unset noout-hv1', { exit: 1, says: 'mon is down' });
     cloud.add(server('b', 'hv1', { metadata: { 'nightshift:drain': 'stop' } }));
     const process = await open();
@@ -253,23 +255,25 @@ describe('other actors', () => {
     await process.engine.control.resume(id, KIM);
     const resumed = await work(process, id);
 
-    expect(said(failed)).toMatch(/^needs you: rebooted and verified; noout was not undone/);
+    expect(said(failed)).toMatch(
+      /^needs you: rebooted and verified; the holdOff command "noout" could not be undone/,
+    );
     expect(cloud.calls.filter((call) => call.endsWith(' b'))).toEqual(['stop b', 'start b']);
     expect(runsThen).toBe('ACTIVE on hv1');
     expect(said(resumed)).toMatch(/^done: /);
   });
 
-  it('are released if the checks fail', async () => {
+  it('undoes silences and holdOff commands if the post-reboot checks fail', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
     const worked = await go({ silences: SILENCES, holdOff: [NOOUT] });
 
-    expect(said(worked)).toMatch(/^needs you: it failed its checks: kernel /);
+    expect(said(worked)).toMatch(/^needs you: the hypervisor failed its checks: the host is running kernel /);
     expect([...site.flags, ...manager.living]).toEqual([]);
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
   });
 
-  it('are held off again if a failed reboot is resumed', async () => {
+  it('applies silences and holdOff commands again if a failed reboot is resumed', async () => {
     cloud.hosts.get('hv1')!.fault = 'refuses to reboot';
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT] });
@@ -280,14 +284,14 @@ describe('other actors', () => {
     await process.engine.control.resume(id, KIM);
     const resumed = await work(process, id);
 
-    expect(said(failed)).toBe('needs you: hv1 refuses to reboot (exit 1): Access denied');
+    expect(said(failed)).toBe('needs you: the reboot command failed on hv1 (exit 1): Access denied');
     expect(heldThen).toEqual([]);
     expect(said(resumed)).toMatch(/^done: /);
     expect(seen).toContain('reboot hv1 noout-hv1 silence');
     expect([...site.flags, ...manager.living, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('are released if the run is cancelled', async () => {
+  it('undoes silences and holdOff commands if the run is cancelled', async () => {
     const process = await open();
     const id = await create(process, { silences: SILENCES, holdOff: [NOOUT, MASAKARI] });
     const cancelling = Promise.withResolvers<string>();
@@ -310,7 +314,7 @@ describe('other actors', () => {
     expect([...site.flags, ...manager.living, ...world.handback.keys()]).toEqual([]);
   });
 
-  it('are held off until the last of several hypervisors is back if these share a command', async () => {
+  it('undoes a holdOff command shared by several hypervisors only when the last of them is back', async () => {
     cloud.servers.clear();
     cloud.allocations.clear();
     cloud.mayBeOut = 2;
@@ -359,9 +363,9 @@ describe('other actors', () => {
     { options: { holdOff: [MASAKARI, MASAKARI] }, fault: /the name masakari is already used/ },
     {
       options: { holdOff: [{ ...MASAKARI, before: 'flag set calm' }] },
-      fault: /must be a command as a list of words/,
+      fault: /must be a list of the command and its arguments/,
     },
-  ])('are refused as $options', async ({ options, fault }) => {
+  ])('rejects the invalid options $options', async ({ options, fault }) => {
     await expect(open().then((process) => create(process, options))).rejects.toThrow(fault);
   });
 });

@@ -67,7 +67,7 @@ describe('a claim', () => {
 
   beforeEach(() => begin(fleetOf('hv1', 'hv2')));
 
-  it('holds its hypervisor, and the campaign reports by whom, until when and why', async () => {
+  it('skips a claimed hypervisor, and reports who claimed it, until when and why', async () => {
     await claim(process.engine.control, KIM, new Date());
 
     const worked = await night();
@@ -78,7 +78,7 @@ describe('a claim', () => {
     expect(rebooted()).toEqual(['hv2']);
   });
 
-  it('holds a hypervisor that is claimed between plan and turn', async () => {
+  it('skips a hypervisor that is claimed after the plan was made', async () => {
     cloud.onCall = (call) => {
       if (call === 'cordon hv1')
         void claim(process.engine.control, { ...KIM, hypervisor: 'hv2' }, new Date());
@@ -90,7 +90,7 @@ describe('a claim', () => {
     expect(rebooted()).toEqual(['hv1']);
   });
 
-  it('on an unknown hypervisor is reported as having no effect', async () => {
+  it('reports that a claim on an unknown hypervisor has no effect', async () => {
     await claim(process.engine.control, { ...KIM, hypervisor: 'hv11' }, new Date());
 
     const worked = await night();
@@ -100,12 +100,12 @@ describe('a claim', () => {
   });
 });
 
-describe('the breaker', () => {
+describe('the circuit breaker', () => {
   beforeEach(() => begin(fleetOf('hv1', 'hv2', 'hv3', 'hv4')));
   const open = async () =>
     (await listBreakers(process.engine.control)).filter(({ state }) => state === 'open');
 
-  it('opens if too many hypervisors fail; then campaigns only plan until a person resets it', async () => {
+  it('opens the circuit breaker if too many hypervisors fail, so that campaigns only plan until an operator resets it', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
 
     const first = await night();
@@ -137,7 +137,7 @@ describe('the breaker', () => {
     expect(await open()).toEqual([]);
   });
 
-  it('opens if too many have failed within several days, even if few fail each night', async () => {
+  it('opens the circuit breaker if too many hypervisors fail within several days, even if few fail each night', async () => {
     const options = { maxFailed: 9, breaker: { failures: 2 } };
     for (const name of ['hv1', 'hv2']) cloud.hosts.get(name)!.fault = 'comes back with its old kernel';
 
@@ -151,7 +151,7 @@ describe('the breaker', () => {
     ]);
   });
 
-  it('does not count a hypervisor that a person has repaired and whose run was resumed', async () => {
+  it('does not count a hypervisor towards the circuit breaker once it is repaired and its run is resumed', async () => {
     const [hv1, hv2] = [cloud.hosts.get('hv1')!, cloud.hosts.get('hv2')!];
     const options = { maxFailed: 9, breaker: { failures: 2 } };
     hv1.fault = hv2.fault = 'comes back with its old kernel';
@@ -168,7 +168,7 @@ describe('the breaker', () => {
     expect(await open()).toEqual([]);
   });
 
-  it('does not prevent a person from rebooting a single hypervisor', async () => {
+  it('lets an operator reboot a single hypervisor while the circuit breaker is open', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
     await night();
     const id = 'reboot-hypervisor~20261125T090000Z';
@@ -181,11 +181,11 @@ describe('the breaker', () => {
   });
 });
 
-describe('rings', () => {
+describe('rollout rings', () => {
   const options = { rings: [{ hypervisors: 1 }, 'all'] };
   beforeEach(() => begin(fleetOf('hv1', 'hv2', 'hv3')));
 
-  it('let one hypervisor run a new kernel for a day before the others do', async () => {
+  it('runs a new kernel on one hypervisor for a day before rebooting the others', async () => {
     const first = await night(options);
     const second = await night(options);
     const third = await night({ ...options, ringDays: 0 });
@@ -201,7 +201,7 @@ describe('rings', () => {
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3']);
   });
 
-  it('stop a bad kernel before the second ring, until a person resets its breaker', async () => {
+  it('keeps a bad kernel from reaching the second ring until an operator resets its circuit breaker', async () => {
     cloud.hosts.get('hv1')!.fault = 'comes back with its old kernel';
     const lax = { ...options, ringDays: 0, maxFailed: 9 };
 
@@ -210,7 +210,7 @@ describe('rings', () => {
 
     expect(rebooted()).toEqual(['hv1']);
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: the breaker "kernel 6\.1\.0-28" has been open since .* \(hv1 failed with it: .*\); to reset it: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
+      /^held: the breaker "kernel 6\.1\.0-28" has been open since .* \(hv1 failed with this kernel: .*\); to reset it: nightshift reset-breaker 'kernel 6\.1\.0-28'/,
     );
     const name = 'kernel 6.1.0-28';
     await resetBreaker(process.engine.control, { name, by: 'kim', why: 'a DIMM' }, new Date());
@@ -220,7 +220,7 @@ describe('rings', () => {
 });
 
 describe('budgets', () => {
-  it('count attempts of earlier campaigns in the window, including failed ones', async () => {
+  it('counts the reboot attempts of earlier campaigns in the same window against the budget, including failed attempts', async () => {
     await begin(
       new FakeCloud([
         ...['a1', 'a2', 'a3'].map((name) => hypervisor(name, { zone: 'a' })),
@@ -243,7 +243,7 @@ describe('budgets', () => {
 describe('empty hypervisors', () => {
   const parallelEmpty = { atOnce: 2, perZone: 9, perRack: 1 };
 
-  it('are rebooted in parallel within the limits; drains wait until all are back', async () => {
+  it('reboots empty hypervisors in parallel within the limits, and starts drains only when all are back', async () => {
     await begin(
       new FakeCloud(
         [
@@ -280,7 +280,7 @@ describe('empty hypervisors', () => {
     ]);
   });
 
-  it('that get a guest in the meantime are still drained one at a time', async () => {
+  it('drains hypervisors one at a time if they were empty in the plan but have since received a server', async () => {
     await begin(fleetOf('hv1', 'hv2', 'room'));
     cloud.hosts.get('room')!.kernel = '6.1.0-28';
     let looks = 0;
@@ -298,7 +298,7 @@ describe('empty hypervisors', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('that fail in a wave are all counted, and stop the campaign after it', async () => {
+  it('counts every failure in a batch of empty hypervisors, and stops the campaign after that batch', async () => {
     await begin(fleetOf('hv1', 'hv2', 'hv3'));
     cloud.mayBeOut = 2;
     for (const name of ['hv1', 'hv2']) cloud.hosts.get(name)!.fault = 'comes back with its old kernel';
@@ -313,7 +313,7 @@ describe('empty hypervisors', () => {
 });
 
 describe('the hypervisor that Nightshift itself runs on', () => {
-  it('goes last, whatever its drain costs', async () => {
+  it('reboots the hypervisor that Nightshift runs on last, regardless of its drain time', async () => {
     const servers = [
       server('nightshift', 'hv1', { size: size(1) }),
       server('big', 'hv2', { size: size(64) }),
@@ -333,7 +333,7 @@ describe('the hypervisor that Nightshift itself runs on', () => {
 });
 
 describe('headroom', () => {
-  it('holds hypervisors whose reboot would leave too little capacity for a failure', async () => {
+  it('blocks a reboot that would leave too little spare capacity to survive a host failure', async () => {
     const servers = ['hv2', 'hv3'].map((hv) => server(`on-${hv}`, hv, { size: size(100) }));
     await begin(
       new FakeCloud(

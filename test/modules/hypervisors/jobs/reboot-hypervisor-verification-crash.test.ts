@@ -1,4 +1,4 @@
-/** Update, checks, canary and soak have the same result wherever the owner of the run dies. */
+/** The update, the checks, the canary server and the observation period give the same result after a crash at any step. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -90,7 +90,7 @@ async function way(place: string, { boundary, call }: { boundary?: number; call?
   };
 }
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('gives the same result for the update and the canary server if the daemon crashes at any step', async () => {
   const whole = await way('whole');
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, end } = await way(`boundary-${boundary}`, { boundary });
@@ -114,7 +114,7 @@ it('has the same result wherever in the journal its owner dies', async () => {
 });
 
 it.each(['update hv1', `create ${CANARY} on hv1`, `delete ${CANARY}`])(
-  'has the same result if its owner dies during "%s"',
+  'gives the same result if the daemon crashes during "%s"',
   async (call) => {
     const whole = await way(`beside ${call}`);
 

@@ -67,23 +67,23 @@ function outcomeOf({ run }: Worked): string | undefined {
 describe('the kernel that boots next', () => {
   it.each<{ what: string; options: Record<string, Json>; bootFiles?: RegExp; why: string }>([
     {
-      what: 'is not on the list',
+      what: 'is not on the list of allowed kernels',
       options: { kernels: ['6.1.0-18', '6.1.0-27*'] },
-      why: "held: 6.1.0-28 boots next, which is not on the site's list (option kernels)",
+      why: 'held: the next kernel, 6.1.0-28, is not on the list of allowed kernels (option kernels)',
     },
     {
       what: 'has no initramfs',
       options: {},
       bootFiles: /^initramfs=.*\n/m,
-      why: 'held: 6.1.0-28 boots next, and the host lacks its initramfs',
+      why: 'held: the next kernel, 6.1.0-28, is missing its initramfs',
     },
     {
-      what: 'cannot be looked at',
+      what: 'cannot be checked',
       options: {},
       bootFiles: /^[^]*$/,
-      why: 'held: 6.1.0-28 boots next; its files cannot be checked, so what it needs to boot is not known (option bootFiles)',
+      why: 'held: the files of the next kernel, 6.1.0-28, cannot be checked, so it is unknown whether the boot files are complete (option bootFiles)',
     },
-  ])('keeps a hypervisor from being touched when it $what', async ({ options, bootFiles, why }) => {
+  ])('does not touch a hypervisor whose next kernel $what', async ({ options, bootFiles, why }) => {
     if (bootFiles) hv1().bootFiles = hv1().bootFiles.replace(bootFiles, '');
 
     const worked = await reboot(options);
@@ -94,9 +94,13 @@ describe('the kernel that boots next', () => {
   });
 
   it.each<{ what: string; options: Record<string, Json>; bootFiles: RegExp }>([
-    { what: 'is on the list', options: { kernels: '6.0.*, 6.1.0-28' }, bootFiles: /$^/ },
-    { what: 'has files nobody asks for', options: { bootFiles: false }, bootFiles: /^[^]*$/ },
-  ])('is booted when it $what', async ({ options, bootFiles }) => {
+    { what: 'is on the list of allowed kernels', options: { kernels: '6.0.*, 6.1.0-28' }, bootFiles: /$^/ },
+    {
+      what: 'has incomplete files while that check is turned off',
+      options: { bootFiles: false },
+      bootFiles: /^[^]*$/,
+    },
+  ])('reboots a hypervisor whose next kernel $what', async ({ options, bootFiles }) => {
     hv1().bootFiles = hv1().bootFiles.replace(bootFiles, '');
 
     expect(outcomeOf(await reboot(options))).toMatch(/^done: /);
@@ -104,7 +108,7 @@ describe('the kernel that boots next', () => {
   });
 });
 
-it('does not query Nova about a hypervisor while that is down', async () => {
+it('does not query Nova about a hypervisor while the host is down', async () => {
   const asked: boolean[] = [];
   const service = cloud.service.bind(cloud);
   cloud.service = async (name) => {
@@ -118,49 +122,51 @@ it('does not query Nova about a hypervisor while that is down', async () => {
   expect(asked).not.toContain(true);
 });
 
-describe('a hypervisor that comes back', () => {
+describe('the checks after a reboot', () => {
   const failures: { what: string; was: string | RegExp; is: string; why: string }[] = [
     {
       what: 'lost a device',
       was: /^.*0000:3b:00\.0.*\n/gm,
       is: '',
-      why: 'PCI device 0000:3b:00.0 (10de:20b5 nvidia) is gone',
+      why: 'PCI device 0000:3b:00.0 (10de:20b5 nvidia) is missing',
     },
     {
-      what: 'has a unit failed',
+      what: 'has a failed systemd unit',
       was: 'units_exit=0\n',
       is: 'units_exit=0\nunit:ovs.service\n',
       why: 'the unit ovs.service has failed',
     },
     {
-      what: 'has lost the time',
+      what: 'has lost clock synchronisation',
       was: 'ntp=yes',
       is: 'ntp=no',
-      why: 'its clock is not synchronised, it was before',
+      why: 'the clock is no longer synchronised',
     },
   ];
-  it.each(failures)('stays disabled when it $what', async ({ was, is, why }) => {
+  it.each(failures)('keeps a rebooted hypervisor disabled if it $what', async ({ was, is, why }) => {
     hv1().stateAfter = hv1().state.replaceAll(was, is);
 
     const worked = await reboot({ backWithin: { 'PowerEdge*': 1 / 60, default: 30 } });
 
     expect(worked.outcome).toBe('failed');
-    expect(outcomeOf(worked)).toContain(`needs you: it failed its checks: ${why}; if that is intended`);
+    expect(outcomeOf(worked)).toContain(
+      `needs you: the hypervisor failed its checks: ${why}; if that is intended`,
+    );
     expect(hv1()).toMatchObject({ reboots: 1, disabled: `nightshift ${ID}: reboot for a new kernel` });
   });
 
-  it('stays disabled if Nova registers it as another hypervisor', async () => {
+  it('keeps a rebooted hypervisor disabled if Nova registers it under a new ID', async () => {
     hv1().fault = 'registers a second hypervisor';
 
     const worked = await reboot({ backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
-      'needs you: it failed its checks: Nova now lists it as hypervisor hv1-2, before it was hv1-1',
+      'needs you: the hypervisor failed its checks: the hypervisor ID in Nova has changed from hv1-1 to hv1-2',
     );
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('stays disabled if a network agent does not come back, and names it', async () => {
+  it('keeps a rebooted hypervisor disabled if a network agent does not come back, and names the agent', async () => {
     hv1().agents = ['neutron-dhcp-agent', 'neutron-openvswitch-agent'];
     cloud.onCall = (call) => {
       if (call === 'reboot hv1') hv1().deadAgents.add('neutron-dhcp-agent');
@@ -169,53 +175,57 @@ describe('a hypervisor that comes back', () => {
     const worked = await reboot({ backWithinMinutes: 1 / 60 });
 
     expect(outcomeOf(worked)).toBe(
-      'needs you: it failed its checks: network agents that were alive before are missing: neutron-dhcp-agent (not alive)',
+      'needs you: the hypervisor failed its checks: network agents that were alive before are missing: neutron-dhcp-agent (not alive)',
     );
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('may lack an agent that was down before the drain', async () => {
+  it('ignores a network agent that was already down before the drain', async () => {
     hv1().agents = ['neutron-dhcp-agent', 'neutron-openvswitch-agent'];
     hv1().deadAgents.add('neutron-dhcp-agent');
 
     const { run } = await reboot();
 
     expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/^done: /);
-    expect(run.notes[0]?.evidence).toContain('; network agents: neutron-openvswitch-agent heard again; ');
+    expect(run.notes[0]?.evidence).toContain(
+      '; network agents: neutron-openvswitch-agent sent a new heartbeat; ',
+    );
   });
 
-  it('need not have any agents', async () => {
+  it('enables a rebooted hypervisor that has no network agents', async () => {
     hv1().agents = [];
 
-    expect(outcomeOf(await reboot())).toMatch(/, 11 of 11 checks$/);
+    expect(outcomeOf(await reboot())).toMatch(/, all 11 checks passed$/);
   });
 
-  it('reports the result of each check', async () => {
+  it('reports the result of each post-reboot check', async () => {
     const { run } = await reboot({ checks: { ceph: 'exit 0' } });
 
     const [note] = run.notes;
     expect(note?.evidence).toMatch(
-      /^answers: it answers; new boot: boot id hv1-boot-2; kernel: 6\.1\.0-28; /,
+      /^answers: the host is responding; new boot: boot id hv1-boot-2; kernel: 6\.1\.0-28; /,
     );
     expect(note?.evidence).toContain('; PCI devices: 1 as before; failed units: none; clock: synchronised; ');
     expect(note?.evidence).toContain('; check ceph: exit 0');
-    expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, 13 of 13 checks$/);
+    expect(outcomeOf({ outcome: 'succeeded', run })).toMatch(/, all 13 checks passed$/);
   });
 
-  it('stays disabled when a check of the site fails', async () => {
+  it('keeps a rebooted hypervisor disabled if a custom check fails', async () => {
     const worked = await reboot({ checks: { ceph: 'exit 1' }, backWithinMinutes: 1 / 60 });
 
-    expect(outcomeOf(worked)).toBe('needs you: it failed its checks: check ceph failed (exit 1): exit 1');
+    expect(outcomeOf(worked)).toBe(
+      'needs you: the hypervisor failed its checks: check ceph failed (exit 1): exit 1',
+    );
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('is given back without a reboot if its state cannot be read before', async () => {
+  it('returns a hypervisor to service without a reboot if its state cannot be recorded beforehand', async () => {
     hv1().state = 'devices_exit=9\n';
 
     const worked = await reboot({ devices: 'nvidia-smi -L' });
 
     expect(outcomeOf(worked)).toBe(
-      'given back: not rebooted: the command of option devices failed (exit 9): no output',
+      'given back: not rebooted: the command in the option "devices" failed (exit 9): no output',
     );
     expect(hv1()).toMatchObject({ reboots: 0, disabled: undefined });
   });
@@ -224,7 +234,7 @@ describe('a hypervisor that comes back', () => {
 describe('an update', () => {
   const options = { update: UPDATE, updateProbe: UPDATE_PROBE };
 
-  it('runs once the hypervisor is empty, and determines the expected kernel', async () => {
+  it('runs the update once the hypervisor is empty, and expects the kernel that the update installed', async () => {
     hv1().onUpdate = () => {
       hv1().next = '6.1.0-30';
       return { exit: 0, stdout: 'unpacking\ndone\n', stderr: '' };
@@ -232,12 +242,12 @@ describe('an update', () => {
 
     const worked = await reboot({ ...options, kernels: ['6.1.0-30'] });
 
-    expect(outcomeOf(worked)).toMatch(/^done: rebooted in .*, 6\.1\.0-30, /);
+    expect(outcomeOf(worked)).toMatch(/^done: rebooted into kernel 6\.1\.0-30 in /);
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a', 'update hv1', 'reboot hv1', 'uncordon hv1']);
     expect(hv1().kernel).toBe('6.1.0-30');
   });
 
-  it('is a sufficient reason for a reboot', async () => {
+  it('reboots a hypervisor only because an update is pending', async () => {
     hv1().kernel = hv1().next;
 
     const worked = await reboot(options);
@@ -246,7 +256,7 @@ describe('an update', () => {
     expect(outcomeOf(worked)).toMatch(/^done: /);
   });
 
-  it('is skipped if its probe reports nothing to do', async () => {
+  it('skips the update if updateProbe reports that none is pending', async () => {
     hv1().isUpdated = true;
 
     const worked = await reboot(options);
@@ -257,18 +267,18 @@ describe('an update', () => {
 
   it.each([
     {
-      what: 'that the site does not allow',
+      what: 'that is not allowed',
       next: '6.6.1',
       bootFiles: /$^/,
-      why: "6.6.1 boots next, which is not on the site's list (option kernels)",
+      why: 'the next kernel, 6.6.1, is not on the list of allowed kernels (option kernels)',
     },
     {
       what: 'without an initramfs',
       next: '6.1.0-30',
       bootFiles: /^initramfs=.*\n/m,
-      why: '6.1.0-30 boots next, and the host lacks its initramfs',
+      why: 'the next kernel, 6.1.0-30, is missing its initramfs',
     },
-  ])('that leaves a kernel $what is not booted', async ({ next, bootFiles, why }) => {
+  ])('does not reboot if the update installs a kernel $what', async ({ next, bootFiles, why }) => {
     hv1().onUpdate = () => {
       hv1().next = next;
       hv1().bootFiles = hv1().bootFiles.replace(bootFiles, '');
@@ -277,11 +287,11 @@ describe('an update', () => {
 
     const worked = await reboot({ ...options, kernels: '6.1.0-*' });
 
-    expect(outcomeOf(worked)).toBe(`given back: updated, not rebooted: ${why}`);
+    expect(outcomeOf(worked)).toBe(`given back: updated but not rebooted: ${why}`);
     expect(hv1()).toMatchObject({ reboots: 0, disabled: undefined });
   });
 
-  it('that fails leaves the hypervisor disabled for a person, and reports its output', async () => {
+  it('keeps the hypervisor disabled if the update fails, and reports the output', async () => {
     hv1().onUpdate = () => ({ exit: 100, stdout: 'unpacking\nE: dpkg was interrupted\n', stderr: '' });
 
     const worked = await reboot(options);
@@ -293,7 +303,7 @@ describe('an update', () => {
     expect(hv1().disabled).toContain('nightshift');
   });
 
-  it('continues where it stopped after a person has repaired it', async () => {
+  it('continues from a failed update after an operator has fixed the problem', async () => {
     hv1().onUpdate = () => ({ exit: 100, stdout: '', stderr: '' });
     await reboot(options);
     const process = await open();
@@ -307,11 +317,11 @@ describe('an update', () => {
   });
 });
 
-describe('a canary', () => {
+describe('a canary server', () => {
   const canary = { flavor: 'm1.tiny', image: 'cirros', timeoutSeconds: 30 };
   const called = `nightshift-canary-${ID}`;
 
-  it('starts on the hypervisor once that is enabled, and is deleted afterwards', async () => {
+  it('starts a canary server once the hypervisor is enabled, and deletes it afterwards', async () => {
     const worked = await reboot({ canary });
 
     expect(outcomeOf(worked)).toMatch(/^done: /);
@@ -324,34 +334,37 @@ describe('a canary', () => {
   it.each<{ fault: HostFault; why: string; timeoutSeconds: number }>([
     {
       fault: 'fails new servers',
-      why: 'it is in ERROR: fails new servers',
+      why: 'the server is in ERROR: fails new servers',
       timeoutSeconds: 30,
     },
     {
       fault: 'hangs on new servers',
-      why: 'it is still not running after 50 ms (BUILD)',
+      why: 'the server is still not running after 50 ms (BUILD)',
       timeoutSeconds: 0.05,
     },
-  ])('that dies takes the hypervisor out again at once: $fault', async ({ fault, why, timeoutSeconds }) => {
-    hv1().fault = fault;
+  ])(
+    'disables the hypervisor again immediately if the canary server fails (injected fault: $fault)',
+    async ({ fault, why, timeoutSeconds }) => {
+      hv1().fault = fault;
 
-    const worked = await reboot({ canary: { ...canary, timeoutSeconds } });
+      const worked = await reboot({ canary: { ...canary, timeoutSeconds } });
 
-    expect(worked.outcome).toBe('failed');
-    expect(outcomeOf(worked)).toMatch(/^needs you: rebooted in .*; its canary /);
-    expect(outcomeOf(worked)).toContain(`; its canary ${called} failed: ${why}`);
-    expect(cloud.calls.slice(-4)).toEqual([
-      'uncordon hv1',
-      `create ${called} on hv1`,
-      'cordon hv1',
-      `delete ${called}`,
-    ]);
-    expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
-    expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
-    expect(cloud.servers.has(called)).toBe(false);
-  });
+      expect(worked.outcome).toBe('failed');
+      expect(outcomeOf(worked)).toMatch(/^needs you: rebooted into kernel .*; the canary server /);
+      expect(outcomeOf(worked)).toContain(`; the canary server ${called} failed: ${why}`);
+      expect(cloud.calls.slice(-4)).toEqual([
+        'uncordon hv1',
+        `create ${called} on hv1`,
+        'cordon hv1',
+        `delete ${called}`,
+      ]);
+      expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
+      expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
+      expect(cloud.servers.has(called)).toBe(false);
+    },
+  );
 
-  it('that cannot be deleted disables the hypervisor again', async () => {
+  it('disables the hypervisor again if the canary server cannot be deleted', async () => {
     cloud.deletes = false;
 
     const worked = await reboot({ canary: { ...canary, timeoutSeconds: 0.05 } });
@@ -361,7 +374,7 @@ describe('a canary', () => {
     expect(cloud.calls.at(-1)).toBe('cordon hv1');
   });
 
-  it('is repeated after a person has repaired the hypervisor', async () => {
+  it('retries the canary server after an operator has repaired the hypervisor', async () => {
     hv1().fault = 'fails new servers';
     await reboot({ canary });
     hv1().fault = undefined;
@@ -376,7 +389,7 @@ describe('a canary', () => {
     expect(cloud.servers.has(called)).toBe(false);
   });
 
-  it('is not started if somebody else has disabled the hypervisor', async () => {
+  it('does not start a canary server if somebody else has disabled the hypervisor', async () => {
     cloud.onCall = (call) => {
       if (call === 'reboot hv1') hv1().disabled = 'disk swap, ask Kim';
     };
@@ -388,10 +401,10 @@ describe('a canary', () => {
   });
 });
 
-describe('a soak', () => {
+describe('the observation period after a reboot (soakMinutes)', () => {
   const soakMinutes = 0.01;
 
-  it('parks the run, and succeeds if nothing happens', async () => {
+  it('suspends the run during the observation period, and succeeds if the hypervisor stays healthy', async () => {
     const worked = await reboot({ soakMinutes });
 
     expect(outcomeOf(worked)).toMatch(/^done: /);
@@ -399,7 +412,7 @@ describe('a soak', () => {
     expect(worked.run.steps.map(({ key }) => key)).toContain('soak of hv1');
   });
 
-  it('continues after a person has repaired it', async () => {
+  it('continues from a failed observation period after an operator has repaired the hypervisor', async () => {
     const process = await open();
     await create(process, { soakMinutes: 0.05 });
     await work(process, ID);
@@ -415,7 +428,7 @@ describe('a soak', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('ends if the run is cancelled, and leaves the hypervisor enabled', async () => {
+  it('ends the observation period if the run is cancelled, and leaves the hypervisor enabled', async () => {
     const process = await open();
     await create(process, { soakMinutes: 60 });
     await work(process, ID);
@@ -423,11 +436,13 @@ describe('a soak', () => {
     await process.engine.control.cancel(ID, { by: 'kim', why: 'enough' });
     const worked = await workToEnd(process);
 
-    expect(outcomeOf(worked)).toMatch(/^done: .*; soak not completed: cancelled by kim/);
+    expect(outcomeOf(worked)).toMatch(
+      /^done: .*; the observation period \(soakMinutes\) was cut short: cancelled by kim/,
+    );
     expect(hv1().disabled).toBeUndefined();
   });
 
-  it('ends if somebody else disables the hypervisor', async () => {
+  it('ends the observation period if somebody else disables the hypervisor', async () => {
     const process = await open();
     await create(process, { soakMinutes: 0.05 });
     await work(process, ID);
@@ -446,14 +461,14 @@ describe('a soak', () => {
       why: '1 server on it went into ERROR: late late…',
     },
     {
-      what: 'its service dies',
+      what: 'its compute service goes down',
       happens: () => {
         hv1().isDead = true;
         for (let second = 0; second < 20; second += 1) cloud.tick();
       },
       why: 'its compute service is down',
     },
-  ])('takes the hypervisor out again when $what', async ({ happens, why }) => {
+  ])('disables the hypervisor again if, during the observation period, $what', async ({ happens, why }) => {
     const process = await open();
     await create(process, { soakMinutes: 0.05 });
     expect(await work(process, ID)).toMatchObject({ outcome: 'waiting' });
@@ -461,8 +476,8 @@ describe('a soak', () => {
 
     const worked = await workToEnd(process);
 
-    expect(outcomeOf(worked)).toMatch(/^needs you: rebooted in /);
-    expect(outcomeOf(worked)).toContain(`; it became unhealthy after its reboot: ${why}`);
+    expect(outcomeOf(worked)).toMatch(/^needs you: rebooted into kernel /);
+    expect(outcomeOf(worked)).toContain(`; the hypervisor became unhealthy after its reboot: ${why}`);
     expect(hv1().disabled).toBe(`nightshift ${ID}: reboot for a new kernel`);
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
   });

@@ -1,4 +1,4 @@
-/** A reboot campaign has the same result wherever its process dies, and never reboots under a guest. */
+/** A reboot campaign gives the same result after a crash at any step, and never reboots a host with a running guest. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isOver } from '../../../../src/core/engine/runs/runs.ts';
@@ -135,7 +135,7 @@ function timeless(value: unknown): string {
   return JSON.stringify(value).replaceAll(/\d+ m?s\b/g, 'a while');
 }
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('gives the same campaign result if the daemon crashes at any step', async () => {
   const whole = await night({ place: 'whole', wishes: true });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const place = `boundary-${boundary}`;
@@ -173,7 +173,7 @@ it.each([
   'reboot hv1',
   'start stop',
   'uncordon hv1',
-])('ends as the run that nobody killed when its owner dies in the middle of "%s"', async (call) => {
+])('ends like an uninterrupted run if the daemon crashes in the middle of the step "%s"', async (call) => {
   const whole = await night({ place: `beside ${call}`, wishes: true });
 
   const { violations, end } = await night({ place: `amid ${call}`, call, wishes: true });
@@ -198,7 +198,7 @@ it('moves a guest that was started while no daemon was running', async () => {
   expect(violations).toEqual([]);
 });
 
-it('does not reboot under a guest that was started after the drain', async () => {
+it('does not reboot a hypervisor on which a guest was started after the drain', async () => {
   const { end } = await night({
     place: 'late',
     boundary: 'before begin-step reboot hv1',
@@ -209,7 +209,7 @@ it('does not reboot under a guest that was started after the drain', async () =>
   expect(end.notes).toContain('not rebooted: 1 domain active on the host: stopped');
 });
 
-it('does not give back a hypervisor that may be about to reboot, when its run is cancelled', async () => {
+it('does not enable a hypervisor that may be about to reboot when its run is cancelled', async () => {
   const { end } = await night({
     place: 'in doubt',
     boundary: 'after begin-step reboot hv1',

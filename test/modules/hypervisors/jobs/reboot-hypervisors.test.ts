@@ -14,7 +14,7 @@ import { openProcess, type Worked, type World, work } from '../../../support/run
 const ID = 'reboot-hypervisors~20261124T224100Z';
 const KIM = { by: 'kim', why: 'looked at it' };
 const QUICK = { pollMs: 1, migrateAtLeastSeconds: 20, stopWithinSeconds: 20 };
-const kernels = '6.1.0-18 runs, 6.1.0-28 boots next';
+const kernels = 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next';
 
 async function create(
   process: TestEngine<Clients>,
@@ -72,7 +72,7 @@ describe('reboot-hypervisors', () => {
     return work(process, await create(process, options));
   }
 
-  it('drains, reboots, verifies and enables one hypervisor after another, the empty one first', async () => {
+  it('drains, reboots, checks and enables one hypervisor after another, starting with the empty one', async () => {
     const { outcome, run } = await night();
 
     expect(outcome).toBe('succeeded');
@@ -102,7 +102,7 @@ describe('reboot-hypervisors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('mails operators once what was done', async () => {
+  it('sends operators one email with the results', async () => {
     const process = await open();
     const before = testBed.sent.length;
 
@@ -116,7 +116,7 @@ describe('reboot-hypervisors', () => {
     expect(mails[0]?.text).toContain('done  2: hv2 and hv1');
   });
 
-  it('writes the handback file before it disables a hypervisor', async () => {
+  it('writes the hand-back file before it disables a hypervisor', async () => {
     const held: [string, readonly string[]][] = [];
     cloud.onCall = (call) => {
       if (call.startsWith('cordon')) held.push([call, [...world.handback.values()].flat()]);
@@ -156,7 +156,7 @@ describe('reboot-hypervisors', () => {
     });
   });
 
-  it('fails if no hypervisor answers, and asks them again when it is resumed', async () => {
+  it('fails if no hypervisor responds, and checks them again when the run is resumed', async () => {
     for (const name of ['hv1', 'hv2', 'hv3']) hostOf(name).fault = 'unreachable';
     const process = await open();
     const id = await create(process, {}, false);
@@ -167,12 +167,12 @@ describe('reboot-hypervisors', () => {
     const resumed = await work(process, id);
 
     expect(failed.outcome).toBe('failed');
-    expect(failed.run.error).toMatch(/3 hypervisors could not be checked: the host did not answer over SSH/);
+    expect(failed.run.error).toMatch(/3 hypervisors could not be checked: the host did not respond over SSH/);
     expect(whyOf(failed, 'hv2')).toMatch(/^not checked: /);
     expect(resumed.run.report?.headline).toMatch(/^2 hypervisors need a reboot\./);
   });
 
-  it('reports one that does not answer as unchecked, and continues with the others', async () => {
+  it('reports a hypervisor that does not respond as not checked, and continues with the others', async () => {
     hostOf('hv2').fault = 'unreachable';
     const process = await open();
 
@@ -198,7 +198,7 @@ describe('reboot-hypervisors', () => {
     expect(testBed.sent).toHaveLength(before);
   });
 
-  it('leaves alone what somebody else has disabled', async () => {
+  it('skips a hypervisor that somebody else has disabled', async () => {
     hostOf('hv2').disabled = 'disk swap, ask Kim';
 
     const worked = await night();
@@ -209,7 +209,7 @@ describe('reboot-hypervisors', () => {
     expect(hostOf('hv1').reboots).toBe(1);
   });
 
-  it('holds a hypervisor that somebody disables between plan and turn', async () => {
+  it('skips a hypervisor that somebody disables after the plan was made', async () => {
     cloud.onCall = (call) => {
       if (call === 'uncordon hv2') hostOf('hv1').disabled = 'ask Kim';
     };
@@ -220,7 +220,7 @@ describe('reboot-hypervisors', () => {
     expect(hostOf('hv1').reboots).toBe(0);
   });
 
-  it('holds a hypervisor whose guests lose their room between plan and turn', async () => {
+  it('does not drain a hypervisor if the capacity for its servers is used up after the plan was made', async () => {
     cloud.onCall = (call) => {
       if (call !== 'uncordon hv2') return;
       hostOf('hv3').disabled = 'ask Kim';
@@ -235,18 +235,18 @@ describe('reboot-hypervisors', () => {
     expect(cloud.calls).toEqual(['cordon hv2', 'reboot hv2', 'uncordon hv2']);
   });
 
-  it('skips a hypervisor that somebody rebooted between plan and turn', async () => {
+  it('skips a hypervisor that somebody rebooted after the plan was made', async () => {
     cloud.onCall = (call) => {
       if (call === 'uncordon hv2') hostOf('hv1').kernel = '6.1.0-28';
     };
 
     const worked = await night();
 
-    expect(whyOf(worked, 'hv1')).toBe('skipped: 6.1.0-28 runs and boots next');
+    expect(whyOf(worked, 'hv1')).toBe('skipped: kernel 6.1.0-28 is running and boots next');
     expect(cloud.calls).not.toContain('cordon hv1');
   });
 
-  it('acts within its aggregate only', async () => {
+  it('reboots only hypervisors in the aggregate for which the job is armed', async () => {
     cloud = new FakeCloud([hypervisor('hv1', { aggregates: ['canary'] }), hypervisor('hv2')]);
     world = { ...world, cloud, armed: { aggregates: ['canary'] } };
 
@@ -256,7 +256,7 @@ describe('reboot-hypervisors', () => {
     expect(whyOf(worked, 'hv2')).toBe('held: not armed (outside aggregate canary)');
   });
 
-  describe('gives a hypervisor back at once, and continues with the others, if', () => {
+  describe('a drain that fails', () => {
     beforeEach(() => {
       cloud.add(server('c', 'hv2'));
     });
@@ -290,25 +290,28 @@ describe('reboot-hypervisors', () => {
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
       ],
-    )('a migration is $fault', async ({ fault, why, tries = 1, settings }) => {
-      cloud.faults.set('a', fault);
+    )(
+      'returns the hypervisor to service and continues if a migration fails (injected fault: $fault)',
+      async ({ fault, why, tries = 1, settings }) => {
+        cloud.faults.set('a', fault);
 
-      const worked = await night({ ...settings, maxWaiting: 0 });
+        const worked = await night({ ...settings, maxWaiting: 0 });
 
-      expect(worked.outcome).toBe('succeeded');
-      expect(whyOf(worked, 'hv1')).toEqual(
-        typeof why === 'string' ? `given back: ${why}` : expect.stringMatching(why),
-      );
-      expect(cloud.state.hosts).toMatchObject({
-        hv1: '6.1.0-18, enabled, 0 reboots',
-        hv2: '6.1.0-28, enabled, 1 reboots',
-      });
-      expect(cloud.calls.filter((call) => call === 'cordon hv1')).toHaveLength(tries);
-      expect(world.handback).toEqual(new Map());
-      expect(cloud.violations).toEqual([]);
-    });
+        expect(worked.outcome).toBe('succeeded');
+        expect(whyOf(worked, 'hv1')).toEqual(
+          typeof why === 'string' ? `given back: ${why}` : expect.stringMatching(why),
+        );
+        expect(cloud.state.hosts).toMatchObject({
+          hv1: '6.1.0-18, enabled, 0 reboots',
+          hv2: '6.1.0-28, enabled, 1 reboots',
+        });
+        expect(cloud.calls.filter((call) => call === 'cordon hv1')).toHaveLength(tries);
+        expect(world.handback).toEqual(new Map());
+        expect(cloud.violations).toEqual([]);
+      },
+    );
 
-    it('its cell does not answer, so that Nova calls it empty', async () => {
+    it('returns the hypervisor to service if it looks empty only because its cell is not responding', async () => {
       cloud.cellDown.set('hv1', 'silent');
 
       const worked = await night();
@@ -323,7 +326,7 @@ describe('reboot-hypervisors', () => {
       expect(hostOf('hv1').disabled).toBeUndefined();
     });
 
-    it('a resize off it is not confirmed', async () => {
+    it('returns the hypervisor to service if a resize away from it is not confirmed', async () => {
       cloud = new FakeCloud(['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name)));
       hostOf('hv3').kernel = '6.1.0-28';
       cloud.leaveResize(server('resized', 'hv3'), 'hv1');
@@ -337,16 +340,16 @@ describe('reboot-hypervisors', () => {
       expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1', 'cordon hv2', 'reboot hv2', 'uncordon hv2']);
     });
 
-    it('its libvirt cannot list its guests', async () => {
+    it('returns the hypervisor to service if libvirt cannot list its guests', async () => {
       hostOf('hv1').fault = 'has a libvirt that fails';
 
       const worked = await night();
 
-      expect(whyOf(worked, 'hv1')).toMatch(/^given back: not rebooted: libvirt does not list its domains/);
+      expect(whyOf(worked, 'hv1')).toMatch(/^given back: not rebooted: libvirt failed to list its domains/);
       expect(hostOf('hv1')).toMatchObject({ disabled: undefined, reboots: 0 });
     });
 
-    it('a server that was being built when it was disabled never becomes ready', async () => {
+    it('returns the hypervisor to service if a server on it never finishes building', async () => {
       cloud.onCall = (call) => {
         if (call === 'cordon hv1') cloud.add(server('late', 'hv1', { status: 'BUILD', task: 'spawning' }));
       };
@@ -357,7 +360,7 @@ describe('reboot-hypervisors', () => {
       expect(cloud.calls).not.toContain('reboot hv1');
     });
 
-    it('an owner locks a server during the drain', async () => {
+    it('returns the hypervisor to service if an owner locks a server during the drain', async () => {
       cloud.onCall = (call) => {
         if (call === 'cordon hv1') cloud.servers.get('b')!.locked = true;
       };
@@ -368,7 +371,7 @@ describe('reboot-hypervisors', () => {
     });
   });
 
-  it('stops if too many drains fail', async () => {
+  it('stops the campaign if too many drains fail', async () => {
     cloud.faults.set('a', 'refused');
     cloud.add(server('c', 'hv2', { size: { ramMb: 64, vcpus: 1, diskGb: 1 } }));
     cloud.faults.set('c', 'refused');
@@ -381,7 +384,7 @@ describe('reboot-hypervisors', () => {
     );
   });
 
-  it('keeps a hypervisor disabled whose drain left a server in ERROR, and stops', async () => {
+  it('keeps a hypervisor disabled and stops the campaign if the drain left a server in ERROR', async () => {
     cloud.faults.set('a', 'left in ERROR');
     cloud.add(server('c', 'hv2', { size: { ramMb: 64_000, vcpus: 1, diskGb: 100 } }));
 
@@ -389,50 +392,56 @@ describe('reboot-hypervisors', () => {
 
     expect(worked.outcome).toBe('failed');
     expect(whyOf(worked, 'hv1')).toBe(
-      'needs you: a a… did not leave hv1: its migration 1 to hv3 ended as failed; the cause is in the logs of nova-compute and libvirt on hv1 or hv3; 1 server broken after the drain: a a… is in ERROR',
+      'needs you: a a… did not leave hv1: its migration 1 to hv3 ended as failed; the cause is in the logs of nova-compute and libvirt on hv1 or hv3; the drain left 1 server broken: a a… is in ERROR',
     );
     expect(hostOf('hv1').disabled).toContain('nightshift');
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a to hv3']);
   });
 
-  describe('leaves a hypervisor disabled for a person, and stops, if it', () => {
+  describe('a reboot that fails', () => {
     it.each<{ fault: HostFault; why: RegExp; settings?: Record<string, Json> }>([
       {
         fault: 'comes back with its old kernel',
-        why: /^needs you: it failed its checks: kernel 6.1.0-18 runs, 6.1.0-28 was expected$/,
+        why: /^needs you: the hypervisor failed its checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28$/,
       },
       {
         fault: 'registers a second service',
-        why: /^needs you: it failed its checks: its compute service is now service-hv2-2, before it was service-hv2$/,
+        why: /^needs you: the hypervisor failed its checks: the ID of its compute service has changed from service-hv2 to service-hv2-2$/,
         settings: { backWithinMinutes: 1 / 60 },
       },
       {
         fault: 'never comes back',
-        why: /^needs you: it failed its checks: it does not answer: connection refused; .*no heartbeat/,
+        why: /^needs you: the hypervisor failed its checks: the host is not responding: connection refused; .*has not sent a heartbeat/,
         settings: { backWithinMinutes: 1 / 60 },
       },
       {
         fault: 'answers and never reboots',
-        why: /^needs you: it failed its checks: it answers but has not rebooted; something on it may have blocked the request \(molly-guard\?\), or it needs longer than stopWithinSeconds/,
+        why: /^needs you: the hypervisor failed its checks: the host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds/,
         settings: { stopWithinSeconds: 0.5 },
       },
-      { fault: 'refuses to reboot', why: /^needs you: hv2 refuses to reboot \(exit 1\): Access denied$/ },
-    ])('$fault', async ({ fault, why, settings }) => {
-      hostOf('hv2').fault = fault;
+      {
+        fault: 'refuses to reboot',
+        why: /^needs you: the reboot command failed on hv2 \(exit 1\): Access denied$/,
+      },
+    ])(
+      'keeps the hypervisor disabled and stops the campaign (injected fault: $fault)',
+      async ({ fault, why, settings }) => {
+        hostOf('hv2').fault = fault;
 
-      const worked = await night(settings);
+        const worked = await night(settings);
 
-      expect(worked.outcome).toBe('failed');
-      expect(whyOf(worked, 'hv2')).toMatch(why);
-      expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: reboot for a new kernel`);
-      expect(cloud.calls).not.toContain('cordon hv1');
-      expect(worked.run.report?.headline).toBe('2 needed a reboot: 1 not tonight, 1 needs you.');
-      expect([...world.handback.keys()]).toEqual(['hypervisor hv2']);
-      expect(cloud.violations).toEqual([]);
-    });
+        expect(worked.outcome).toBe('failed');
+        expect(whyOf(worked, 'hv2')).toMatch(why);
+        expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: reboot for a new kernel`);
+        expect(cloud.calls).not.toContain('cordon hv1');
+        expect(worked.run.report?.headline).toBe('2 needed a reboot: 1 not tonight, 1 needs you.');
+        expect([...world.handback.keys()]).toEqual(['hypervisor hv2']);
+        expect(cloud.violations).toEqual([]);
+      },
+    );
 
-    it('continues as often as maxFailed allows', async () => {
+    it('continues after as many failed reboots as maxFailed allows', async () => {
       hostOf('hv2').fault = 'comes back with its old kernel';
 
       const worked = await night({ maxFailed: 1 });
@@ -442,7 +451,7 @@ describe('reboot-hypervisors', () => {
       expect(hostOf('hv1')).toMatchObject({ kernel: '6.1.0-28', disabled: undefined });
     });
 
-    it('continues where it stopped after a repair, and the next campaign continues with the others', async () => {
+    it('resumes a failed reboot after a repair, and the next campaign reboots the remaining hypervisors', async () => {
       hostOf('hv2').fault = 'comes back with its old kernel';
       const process = await open();
       const id = await create(process);
@@ -537,7 +546,7 @@ describe('reboot-hypervisors', () => {
     expect(cloud.calls.filter((call) => call === 'migrate b')).toHaveLength(1);
   });
 
-  it('ignores a guest that is deleted before its turn', async () => {
+  it('ignores a server that is deleted before it is migrated', async () => {
     cloud.onCall = (call) => {
       if (call === 'migrate a') {
         cloud.servers.delete('b');
@@ -554,7 +563,7 @@ describe('reboot-hypervisors', () => {
     expect(step).toMatchObject({ state: 'skipped', why: 'it was deleted in the meantime' });
   });
 
-  it('leaves a hypervisor alone if somebody has changed the reason in the meantime', async () => {
+  it('does not enable a hypervisor if somebody has changed its disable reason in the meantime', async () => {
     cloud.onCall = (call) => {
       if (call === 'reboot hv2') hostOf('hv2').disabled = 'ask Kim before enabling';
     };
@@ -568,7 +577,7 @@ describe('reboot-hypervisors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('holds a hypervisor if a server group prevents the migration of its guest', async () => {
+  it('does not drain a hypervisor if a server group prevents the migration of one of its servers', async () => {
     cloud.groups.push(group('db-quorum', ['a', 'x', 'y']));
     cloud.add(server('x', 'hv2', { status: 'SHUTOFF' }));
     cloud.add(server('y', 'hv3', { status: 'SHUTOFF' }));
@@ -580,7 +589,7 @@ describe('reboot-hypervisors', () => {
     );
   });
 
-  it('cleans up and ends if it is cancelled during a drain', async () => {
+  it('cleans up and ends if the run is cancelled during a drain', async () => {
     const process = await open();
     const id = await create(process);
     cloud.faults.set('b', 'stuck');
@@ -619,7 +628,7 @@ describe('reboot-hypervisors', () => {
     expect(mail?.text).toContain('a cancelled run cannot be resumed');
   });
 
-  it('aborts a running migration on a halt, and requests it again after the thaw', async () => {
+  it('aborts a running migration when all work is halted, and restarts it after the freeze is lifted', async () => {
     const process = await open();
     const id = await create(process);
     cloud.faults.set('b', 'stuck');
@@ -640,7 +649,7 @@ describe('reboot-hypervisors', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('does not request a halted migration again if the window has closed before the thaw', async () => {
+  it('does not restart a halted migration if the maintenance window closed during the freeze', async () => {
     world = {
       ...world,
       clients: { window: { name: 'nightly', zone: 'UTC', times: openAround(new Date()) } },
@@ -662,7 +671,7 @@ describe('reboot-hypervisors', () => {
     expect(whyOf(worked, 'hv1')).toMatch(/^given back: not drained any further: outside the window/);
   });
 
-  it('does nothing the second time', async () => {
+  it('does nothing when the campaign runs a second time', async () => {
     await night();
     const { length } = cloud.calls;
     place += 1;
@@ -674,7 +683,7 @@ describe('reboot-hypervisors', () => {
     expect(run.steps.map(({ key }) => key)).toEqual(['remember lives', 'needs', 'plan']);
   });
 
-  it('refuses an option that it does not have', async () => {
+  it('rejects an unknown option', async () => {
     const process = await open();
 
     await expect(create(process, { limt: 1 })).rejects.toThrow(/limt/);
@@ -684,6 +693,6 @@ describe('reboot-hypervisors', () => {
     const { outcome, run } = await night({ hosts: ['hv1', 'hv9'] });
 
     expect(outcome).toBe('failed');
-    expect(run.error).toBe('no hypervisor is called hv9; there are hv1, hv2, hv3');
+    expect(run.error).toBe('there is no hypervisor named hv9; the hypervisors are hv1, hv2, hv3');
   });
 });

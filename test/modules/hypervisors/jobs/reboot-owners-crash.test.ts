@@ -109,7 +109,7 @@ async function killEverywhere(answer: 'yes' | 'no') {
   return { whole, others };
 }
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('gives the same result for owner consent if the daemon crashes at any step', async () => {
   const { whole, others } = await killEverywhere('yes');
 
   expect(others).toEqual([]);
@@ -130,7 +130,7 @@ it('has the same result wherever in the journal its owner dies', async () => {
   expect(whole.boundaries.length).toBeGreaterThan(60);
 });
 
-it('has the same result if an owner refuses', async () => {
+it('gives the same result after a daemon crash if an owner refuses', async () => {
   const { whole, others } = await killEverywhere('no');
 
   expect(others).toEqual([]);

@@ -91,7 +91,7 @@ function noteOf(
 describe('servers that cannot be moved', () => {
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
 
-  it('are stopped and started again once their owners agree, each asked by one mail', async () => {
+  it('stops and restarts unmovable servers once their owners agree, and sends each owner one email', async () => {
     await campaign({ owners });
     const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
     const asked = await mails();
@@ -127,7 +127,7 @@ describe('servers that cannot be moved', () => {
     expect(await mails()).toHaveLength(2);
   });
 
-  it('are left alone until all owners have answered; the hypervisor is given back at the deadline', async () => {
+  it('stops no server until all owners have answered, and returns the hypervisor to service at the deadline', async () => {
     cloud.onCall = () => {
       agree('gpu-a');
       agree('gpu-b', 'never');
@@ -142,7 +142,7 @@ describe('servers that cannot be moved', () => {
     expect(why).toContain('(bob@beta.example was notified');
   });
 
-  it('are not stopped before the notice is old enough', async () => {
+  it('does not stop a server before the notice period has passed', async () => {
     for (const id of ['gpu-a', 'gpu-b', 'gpu-c']) agree(id);
     await campaign({ owners: { ...owners, noticeHours: 48, deadlineDays: 0.00002 } });
     const { notes } = await until('its end', CHILD, (run) => isOver(run.state));
@@ -151,7 +151,7 @@ describe('servers that cannot be moved', () => {
     expect(noteOf({ notes }, 'hypervisor hv1')).toContain('the notice period is not over');
   });
 
-  it('need a person if the owner is unknown', async () => {
+  it('asks an operator to decide if the owner of an unmovable server is unknown', async () => {
     cloud.users.clear();
     await campaign({ owners });
     const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
@@ -160,7 +160,7 @@ describe('servers that cannot be moved', () => {
     expect(noteOf(waiting, 'server gpu-a')).toMatch(/^needs you: no known owner to notify/);
   });
 
-  it('cause at most one mail per owner and day, across campaigns', async () => {
+  it('sends at most one email per owner and day, across campaigns', async () => {
     const value = { at: new Date().toISOString(), run: 'another' };
     await process.engine.control.setRow({ table: 'owner-mails', key: 'alice@alpha.example', value }, KIM);
     await campaign({ owners });
@@ -172,7 +172,7 @@ describe('servers that cannot be moved', () => {
     );
   });
 
-  it('cause no mail in a dry run, or if owners are not asked', async () => {
+  it('sends no email to owners in a dry run, or if asking owners is turned off', async () => {
     await campaign({ owners }, CAMPAIGN, false);
     await campaign({}, 'reboot-hypervisors~20261125T224100Z');
 
@@ -200,7 +200,7 @@ describe('an operator who records a reply', () => {
   const WHY = 'kim noted that its owner does not agree to a stop: bob runs a long job';
   const NEXT = 'reboot-hypervisors~20261125T224100Z';
 
-  it('ends the wait with a no: the hypervisor is given back at once, and not waited for again', async () => {
+  it('ends the wait when an operator records a refusal, returns the hypervisor to service, and does not wait for it again', async () => {
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await process.engine.control.approve(CHILD, NO);
@@ -219,7 +219,7 @@ describe('an operator who records a reply', () => {
     expect(await mails()).toHaveLength(2);
   });
 
-  it('may let the run wait for the end of that server anyway', async () => {
+  it('lets an operator record a refusal but keep waiting for the server to be deleted', async () => {
     await campaign({ owners: { ...owners, otherwise: 'wait' } });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await process.engine.control.approve(CHILD, NO);
@@ -236,11 +236,11 @@ describe('an operator who records a reply', () => {
   });
 });
 
-describe('a wait', () => {
+describe('the report on a waiting hypervisor', () => {
   const NOTED = 'kim noted that its owner agrees to a stop: alice said so on the phone';
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
 
-  it('is explained for each server: owner, notice, kind, and answer', async () => {
+  it('shows the owner, notice, kind and answer for each server that a hypervisor is waiting for', async () => {
     cloud.projects.set('beta', 'Project Beta');
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
@@ -270,7 +270,7 @@ describe('a wait', () => {
     expect([held?.run, queue]).toEqual([CHILD, []]);
   });
 
-  it('is explained even if nobody is asked', async () => {
+  it('explains why a hypervisor is waiting even if owners are not asked', async () => {
     await campaign({});
     const { notes } = await until('the wait', CHILD, ({ state }) => state === 'waiting');
 
@@ -283,7 +283,7 @@ describe('a wait', () => {
     ]);
   });
 
-  it('reports more details than a campaign that finds it', async () => {
+  it('shows the detailed report of the waiting run instead of the shorter note from a later campaign', async () => {
     await campaign({ owners });
     await until('the wait', CHILD, ({ state }) => state === 'waiting');
     await campaign({ owners }, 'reboot-hypervisors~20261125T224100Z');
@@ -309,7 +309,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
     return (await mails()).map(({ to, text }) => `${to.join()} ${about(text)}`).toSorted();
   }
 
-  it('cause one mail about both, without servers of other owners', async () => {
+  it('sends an owner one email about both hypervisors, without the servers of other owners', async () => {
     const owners = { ask: true, noticeHours: 0, gatherMinutes: 0.003 };
     await campaign({ owners, maxWaiting: 2 });
     const waiting = await eventually('all to be told', async () => {
@@ -328,7 +328,7 @@ describe('two hypervisors that wait for servers of one owner', () => {
     expect(waiting.map((run) => noteOf(run, 'server gpu-d')?.slice(0, 5))).toEqual([undefined, 'told:']);
   });
 
-  it('cause one reminder, only to owners who have not answered', async () => {
+  it('sends one reminder, only to owners who have not answered', async () => {
     const owners = {
       ask: true,
       noticeHours: 0,
@@ -377,7 +377,7 @@ describe('servers that prefer a stop or a cold migration', () => {
     cloud.add(server('web', 'hv1', { metadata: { 'nightshift:drain': 'cold' } }));
   });
 
-  it('hold their hypervisor until the notice period of their owners has passed', async () => {
+  it('does not drain a hypervisor until the notice period for stopping or cold-migrating its servers has passed', async () => {
     const first = await campaign({ allow, owners: { noticeHours: 48 } });
 
     expect(noteOf(first, 'hypervisor hv1')).toMatch(/^held: too early to stop or cold-migrate db/);
@@ -396,8 +396,8 @@ describe('servers that prefer a stop or a cold migration', () => {
   });
 });
 
-describe('live moves', () => {
-  it('are announced to the contact of each project if that is enabled', async () => {
+describe('live migrations', () => {
+  it('announces live migrations to the contact of each project if that is enabled', async () => {
     cloud.servers.clear();
     cloud.allocations.clear();
     cloud.add(server('a', 'hv1'));

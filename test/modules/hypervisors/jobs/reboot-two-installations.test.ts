@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => testBed.close());
 
 it.each([0, 10, 30, 100])(
-  '%i ms apart never enable a hypervisor that the other one is working on',
+  'two installations that start %i ms apart never enable a hypervisor that the other is working on',
   async (apartMs) => {
     const cloud = new FakeCloud(
       ['hv1', 'hv2'].map((name) => hypervisor(name)),

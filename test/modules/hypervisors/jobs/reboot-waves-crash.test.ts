@@ -86,7 +86,7 @@ async function night(place: string, boundary = Number.POSITIVE_INFINITY) {
   };
 }
 
-it('has the same result whenever the owner of a wave of empty hypervisors dies', async () => {
+it('gives the same result if the daemon crashes at any step of a batch of empty hypervisors', async () => {
   const whole = await night('waves-whole');
   const others = await everywhere(
     Array.from({ length: Math.floor(whole.seen / EVERY) }, (_, i) => (i + 1) * EVERY),

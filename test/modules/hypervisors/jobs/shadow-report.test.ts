@@ -67,7 +67,7 @@ async function operatorsReboot(name: string): Promise<void> {
   while (host.kernel !== host.next) cloud.tick();
 }
 
-it('compares the nights of an unarmed campaign with later reboots', async () => {
+it('compares the plans of an unarmed campaign with later manual reboots', async () => {
   await night(4);
   await operatorsReboot('hv2');
   await operatorsReboot('hv3');
@@ -75,30 +75,32 @@ it('compares the nights of an unarmed campaign with later reboots', async () => 
 
   const { headline, lines, result } = await report(1);
 
-  expect(headline).toMatch(/^2 nights since .*: 33 % agreed, 1 of 3; 1 still open\.$/);
-  expect(lines.map((line) => line.replace(/(; |, )?(ours|theirs) .*/, ''))).toEqual([
-    'only operators rebooted  1',
+  expect(headline).toMatch(
+    /^2 nights since .*: Nightshift and the operators agreed in 1 of 3 cases \(33 %\); 1 cannot be compared yet\.$/,
+  );
+  expect(lines.map((line) => line.replace(/; (planned for|rebooted) .*/, ''))).toEqual([
+    'rebooted by operators, but not planned  1',
     '  hv3  disabled by somebody else: "disk swap"',
-    'only we would have rebooted  1',
-    expect.stringMatching(/^ {2}hv4 {2}6\.1\.0-18 runs, 6\.1\.0-28 boots next$/),
-    'rebooted by operators, as we would have  1',
-    expect.stringMatching(/^ {2}hv2 {2}6\.1\.0-18 runs, 6\.1\.0-28 boots next$/),
-    'not its turn yet  1',
-    '  hv1  it needed a reboot',
-    expect.stringMatching(/^operators rebooted /),
+    'planned by Nightshift, but not rebooted  1',
+    expect.stringMatching(/^ {2}hv4 {2}kernel 6\.1\.0-18 is running, but 6\.1\.0-28 boots next$/),
+    'rebooted by operators, as Nightshift had planned  1',
+    expect.stringMatching(/^ {2}hv2 {2}kernel 6\.1\.0-18 is running, but 6\.1\.0-28 boots next$/),
+    'planned for a later night  1',
+    '  hv1  the hypervisor needed a reboot',
+    expect.stringMatching(/^Operators typically rebooted /),
   ]);
   expect(result).toMatchObject({ nights: 2, agreed: 1, judged: 3 });
   expect(cloud.calls).toEqual(['reboot hv2', 'reboot hv3']);
 });
 
-it('compares only nights from a given day on', async () => {
+it('compares only nights on or after a given date', async () => {
   await night(4);
 
   expect((await report(1, { since: '2000-01-01' })).headline).toMatch(/^1 night since /);
-  expect((await report(2, { since: '2100-01-01' })).headline).toMatch(/^No nights recorded/);
+  expect((await report(2, { since: '2100-01-01' })).headline).toMatch(/^No nights have been recorded/);
 });
 
-it('ignores campaigns that acted or were started by a person', async () => {
+it('leaves campaigns that were armed or started by hand out of the shadow report', async () => {
   await run('reboot-hypervisors', 'reboot-hypervisors~asked');
   world = { ...world, armed: true };
   process = await openProcess(testBed, JOBS, world, { place: `shadow-${place}` });
@@ -108,10 +110,10 @@ it('ignores campaigns that acted or were started by a person', async () => {
     options: { pollMs: 1, limit: 1 },
   });
 
-  expect((await report(1)).headline).toMatch(/^No nights recorded/);
+  expect((await report(1)).headline).toMatch(/^No nights have been recorded/);
 });
 
-it('records a night once, even if its process dies afterwards', async () => {
+it('records a night only once, even if the process crashes afterwards', async () => {
   const options = { place: `shadow-${place}`, takeoverMs: 300 };
   let begun = false;
   const first = await openProcess(testBed, JOBS, world, {
@@ -135,13 +137,15 @@ it('records a night once, even if its process dies afterwards', async () => {
   expect((await report(1)).result).toMatchObject({ nights: 1 });
 });
 
-it('compares up to the last night if the hosts do not answer now', async () => {
+it('compares up to the last recorded night if the hosts are not responding now', async () => {
   await night(4);
   await night(5);
   cloud.fleet = () => Promise.reject(Object.assign(new Error('Nova is away'), { retryable: false }));
 
   const { headline, lines } = await report(1);
 
-  expect(headline).toMatch(/% agreed/);
-  expect(lines.at(-1)).toBe('compared only up to the last night: Nova is away');
+  expect(headline).toMatch(/operators agreed in/);
+  expect(lines.at(-1)).toBe(
+    'The comparison ends at the last recorded night, because the current state cannot be read: Nova is away',
+  );
 });

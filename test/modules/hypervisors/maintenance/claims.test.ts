@@ -1,4 +1,4 @@
-/** A claim holds its hypervisor until it expires, and claims that match no hypervisor are reported. */
+/** Jobs skip a claimed hypervisor until the claim expires, and claims that match no hypervisor are reported. */
 import { describe, expect, it } from 'vitest';
 import {
   type Claim,
@@ -15,8 +15,8 @@ function claim(until: string): Claim {
 describe('whyClaimed', () => {
   it.each([
     { what: 'its hostname', key: 'hv11.example.org' },
-    { what: 'the short name that people say', key: 'hv11' },
-  ])('finds the claim on a hypervisor under $what, with its person, end and reason', ({ key }) => {
+    { what: 'its short hostname', key: 'hv11' },
+  ])('finds the claim on a hypervisor by $what, with its operator, expiry time and reason', ({ key }) => {
     const claims = { [key]: claim('2026-11-27T17:00:00Z') };
 
     expect(whyClaimed(claims, 'hv11.example.org', WHEN)).toBe(
@@ -25,11 +25,11 @@ describe('whyClaimed', () => {
   });
 
   it.each([
-    { what: 'is of another hypervisor', claims: { hv12: claim('2026-11-27T17:00:00Z') } },
-    { what: 'is over', claims: { hv11: claim('2026-11-24T22:40:59Z') } },
-    { what: 'ends at this moment', claims: { hv11: claim('2026-11-24T22:41:00Z') } },
-    { what: 'is none', claims: {} },
-  ])('holds nothing when the claim $what', ({ claims }) => {
+    { what: 'is for another hypervisor', claims: { hv12: claim('2026-11-27T17:00:00Z') } },
+    { what: 'has expired', claims: { hv11: claim('2026-11-24T22:40:59Z') } },
+    { what: 'expires at this moment', claims: { hv11: claim('2026-11-24T22:41:00Z') } },
+    { what: 'does not exist', claims: {} },
+  ])('does not skip a hypervisor when the claim $what', ({ claims }) => {
     expect(whyClaimed(claims, 'hv11', WHEN)).toBeUndefined();
   });
 });

@@ -53,7 +53,7 @@ function found(run: RunRecord): string[] {
   return findings.map(({ kind, subject }) => `${kind}: ${subject}`);
 }
 
-it('finds all injected problems, and reports them as gone after the repair', async () => {
+it('finds all injected problems, and reports them as resolved after the repair', async () => {
   const { simulator, cloud } = world;
   const { state } = simulator.world;
   const before = found(await audit());
@@ -106,10 +106,10 @@ it('finds all injected problems, and reports them as gone after the repair', asy
   const repaired = await audit();
 
   expect(found(repaired)).toEqual(before);
-  expect(repaired.report?.headline).toMatch(/: 5 gone\.$/);
+  expect(repaired.report?.headline).toMatch(/: 5 resolved\.$/);
 });
 
-it('reports a cell that is down, and nothing else as gone', async () => {
+it('reports a cell that is down, and does not report other findings as resolved', async () => {
   const { simulator } = world;
   simulator.faults.cells['cell1'] = 'refused';
 
@@ -120,10 +120,10 @@ it('reports a cell that is down, and nothing else as gone', async () => {
   expect(blind.state).toBe('succeeded');
   expect(found(blind)).toEqual(['cell down: a cell']);
   expect(blind.report?.headline).toBe('1 finding: 1 new.');
-  expect(seeing.report?.headline).toMatch(/: 1 gone\.$/);
+  expect(seeing.report?.headline).toMatch(/: 1 resolved\.$/);
 });
 
-it('fails with the reason if the cloud cannot be reached', async () => {
+it('fails the audit with the reason if the cloud cannot be reached', async () => {
   const { simulator } = world;
   simulator.faults.api.push({ service: 'compute', answer: 403 });
 

@@ -36,32 +36,36 @@ async function night(
 }
 
 describe.each(PLACES)('a hypervisor with libvirt in $libvirt', ({ libvirt, rules }) => {
-  it('is rebooted, and libvirt is asked if sudo allows that', async () => {
+  it('reboots the hypervisor, and queries libvirt if sudo allows it', async () => {
     const { says, evidence } = await night({ libvirt, sudoRules: [...BASIC_RULES, ...rules] });
 
     expect(says('hv01')).toMatch(/^done/);
-    expect(evidence).toContain('libvirt: it answers');
+    expect(evidence).toContain('libvirt: libvirt is responding');
   });
 
-  it('is rebooted with only the basic sudo rules, and the report says that libvirt was not asked', async () => {
+  it('reboots the hypervisor with only the basic sudo rules, and reports that libvirt was not queried', async () => {
     const { says, evidence } = await night({ libvirt, sudoRules: BASIC_RULES });
 
     expect(says('hv01')).toMatch(/^done/);
-    expect(evidence).toContain('libvirt: its daemon is running (sudo does not allow asking libvirt in ');
+    expect(evidence).toContain(
+      'libvirt: the libvirt daemon is running (sudo does not allow querying libvirt in ',
+    );
   });
 });
 
-describe('a hypervisor whose libvirt cannot be asked', () => {
+describe('a hypervisor whose libvirt cannot be queried', () => {
   const setup = { libvirt: 'docker', sudoRules: BASIC_RULES } as const;
 
-  it("stays disabled if libvirt's daemon does not come back", async () => {
+  it('keeps the hypervisor disabled if the libvirt daemon does not come back', async () => {
     const { says, hv01 } = await night(setup, { rules: [{ what: 'no libvirt' }] });
 
-    expect(says('hv01')).toBe("needs you: it failed its checks: libvirt's daemon is no longer running");
+    expect(says('hv01')).toBe(
+      'needs you: the hypervisor failed its checks: the libvirt daemon is no longer running',
+    );
     expect(hv01.disabled).toBe(true);
   });
 
-  it('is neither drained nor rebooted while a renamed QEMU process runs that Nova does not know', async () => {
+  it('neither drains nor reboots a hypervisor that runs a renamed QEMU process unknown to Nova', async () => {
     const { says, log } = await night({ ...setup, setProcessName: true, strayGuests: ['handmade'] });
 
     expect(says('hv01')).toMatch(
@@ -83,7 +87,7 @@ describe('a difference after the reboot', () => {
       { by: 'lee', why: 'not needed' },
     ] as const;
 
-  it('can be accepted for all hypervisors', async () => {
+  it('lets an operator accept a post-reboot difference for all hypervisors', async () => {
     const options = { acceptDifferences: ['unit:openvswitch-*'] };
 
     const { says, evidence } = await night({}, { rules: rules(), options });
@@ -92,7 +96,7 @@ describe('a difference after the reboot', () => {
     expect(evidence).toContain('the unit openvswitch-switch.service has failed (accepted)');
   });
 
-  it('can be accepted once, which does not apply to the next reboot', async () => {
+  it('lets an operator accept a difference for one reboot, without affecting the next reboot', async () => {
     const { run, rehearsal, hv01, world } = await night({}, { rules: rules() });
     const { control } = rehearsal;
     const id = `${run.id}~hv01`;

@@ -80,7 +80,7 @@ it('reboots the hypervisor and enables it again', () => {
   expect(handback).toEqual(new Map());
 });
 
-it('has migrated the server cold whose owner prefers that, and confirmed it', async () => {
+it('cold-migrates the server whose owner prefers that, and confirms the migration', async () => {
   const server = await world.cloud.server(cold.id);
 
   expect(server).toMatchObject({ status: 'ACTIVE' });
@@ -89,7 +89,7 @@ it('has migrated the server cold whose owner prefers that, and confirmed it', as
   expect(await world.cloud.allocatedOn(cold.id)).toEqual([server?.hypervisor]);
 });
 
-it('has stopped the server whose owner prefers that, and started it again on its hypervisor', async () => {
+it('stops the server whose owner prefers that, and starts it again on the same hypervisor', async () => {
   expect(await world.cloud.server(stopped.id)).toMatchObject({ status: 'ACTIVE', hypervisor: HV });
   expect((await world.cloud.actions(stopped.id)).slice(0, 2)).toMatchObject([
     { action: 'start', ours: true },
@@ -98,7 +98,7 @@ it('has stopped the server whose owner prefers that, and started it again on its
   expect(written).toContain(`openstack server start ${stopped.id}`);
 });
 
-it('has tried two targets for the busy server, and then forced completion', async () => {
+it('tries two targets for the busy server, and then forces the migration to complete', async () => {
   const migrations = await world.cloud.migrations(busy.id);
 
   expect(migrations.map(({ status }) => status)).toEqual(['completed', 'cancelled']);

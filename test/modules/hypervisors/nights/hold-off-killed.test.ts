@@ -10,7 +10,7 @@ import { openTestSimulator, type TestSimulator } from '../../../support/simulato
 const HV = 'hv01.site.example';
 const OPTIONS = `{ hypervisor: ${HV}, pollMs: 20, silences: [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }] }`;
 
-describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification', () => {
+describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silencing alerts and checking the host', () => {
   let world: TestSimulator;
   let monitor: Awaited<ReturnType<typeof startAlertmanager>>;
   let site: Site;
@@ -49,7 +49,7 @@ describe.skipIf(!HAS_ALERTMANAGER)('a SIGKILL between silence and verification',
   };
   const handback = () => readdirSync(join(site.dir, 'state/handback'));
 
-  it('is survived: another daemon verifies the hypervisor and ends the silence', async () => {
+  it('lets another daemon check the hypervisor and end the silence after a SIGKILL', async () => {
     const first = site.start('run', 'reboot-hypervisor', '--go');
     await eventually('the hypervisor to be down', async () => machine().power === 'off');
     first.child.kill('SIGKILL');

@@ -64,7 +64,9 @@ it('a server that its owner starts just before the reboot keeps running', async 
     }),
   });
 
-  expect(says('hv01')).toBe('given back: not rebooted: a server was started on it at the last moment');
+  expect(says('hv01')).toBe(
+    'given back: not rebooted: a server was started on the hypervisor just before the reboot',
+  );
   expect(all('reboot asked')).toEqual([]);
   expect(world.server(started)?.domain?.running).toBe(true);
 });
@@ -85,19 +87,19 @@ it('a hypervisor in a boot loop does not count as back, even if it responds in b
   const { world } = rehearsal.simulator;
 
   expect(run.notes[0]).toMatchObject({ subject: 'hypervisor hv01', verdict: 'needs you' });
-  expect(run.notes[0]?.why).toMatch(/it has rebooted 1\d times since$/);
+  expect(run.notes[0]?.why).toMatch(/the host has booted 1\d times during the checks$/);
   expect(hv(world, 'hv01').disabled).toBe(true);
 });
 
 it.each<{ how: string; rules: FaultRule[]; why: string }>([
   { how: 'and comes back', rules: [], why: 'it has rebooted, but not by this run' },
   {
-    how: 'for good',
+    how: 'and stays down',
     rules: [{ what: 'never back' }],
     why: 'it no longer answers (connect ECONNREFUSED)',
   },
 ])(
-  'a hypervisor that goes down during the drain $how is not reported as "as before"',
+  'does not report a hypervisor as unchanged if it goes down during the drain $how',
   async ({ rules, why }) => {
     rehearsal = await openNight({
       rules,
@@ -113,7 +115,7 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
   },
 );
 
-it('ten minutes without Nova cost one drain, and leave no hypervisor disabled', async () => {
+it('a ten-minute Nova outage fails one drain and leaves no hypervisor disabled', async () => {
   const { says, world, run } = await night({
     needs: ['hv01', 'hv02'],
     servers: 6,
@@ -131,7 +133,7 @@ it('ten minutes without Nova cost one drain, and leave no hypervisor disabled', 
   expect([run.state, hv(world, 'hv01').disabled]).toEqual(['succeeded', false]);
 });
 
-it('a killed run has cleaned up nothing, which its campaign reports, and it starts no other', async () => {
+it('a campaign reports that a killed run has not cleaned up, and starts no further hypervisor', async () => {
   const { says, all, run } = await night({
     needs: ['hv01', 'hv02'],
     prepare: (w) =>
@@ -156,7 +158,7 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
 
   expect(second.run.report?.headline).toBe('No hypervisor needed a reboot.');
   expect(second.says('hv01')).toMatch(
-    /^needs you: left on Tue 24 Nov 2026: it failed its checks: the unit \S+ has failed/,
+    /^needs you: left on Tue 24 Nov 2026: the hypervisor failed its checks: the unit \S+ has failed/,
   );
   expect(mail?.subject).toBe(first?.subject);
   expect(mail?.text).toContain(`nightshift resume ${RUN}~hv01`);
@@ -165,7 +167,7 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
 it.each<{ what: string; rules: FaultRule[]; options: object }>([
   { what: 'a reboot', rules: [{ when: { nth: 1 }, what: 'denied' }], options: {} },
   { what: 'an update', rules: [], options: { update: 'systemctl is-active ovn-controller' } },
-])('resuming $what by day works by day', async ({ rules, options }) => {
+])('an operator can resume $what outside the maintenance window', async ({ rules, options }) => {
   const agent = (w: World) => networkAgents(hv(w, 'hv01'))[0]!;
   const prepare = (w: World) => stopNetworkAgent(w, agent(w));
   rehearsal = await openNight({ rules, prepare, site: () => ({ window: NIGHTLY }) });
@@ -177,11 +179,11 @@ it.each<{ what: string; rules: FaultRule[]; options: object }>([
   await control.resume(id, { by: 'kim', why: 'may go on now' });
   const { report } = await goOn(id);
 
-  expect(report?.headline).toMatch(/^hv01: done, rebooted in /);
+  expect(report?.headline).toMatch(/^hv01 is back in service: rebooted into kernel /);
   expect(simulator.world.now).toBeGreaterThan(Date.parse('2026-11-25T10:00Z'));
 });
 
-it('a hypervisor that still needs a reboot after one is rebooted only once', async () => {
+it('a hypervisor that still reports a need to reboot afterwards is not rebooted again', async () => {
   const { says, again } = await night({
     site: (host) => ({
       host: (name) => ({
@@ -196,14 +198,16 @@ it('a hypervisor that still needs a reboot after one is rebooted only once', asy
   });
   const second = await again();
 
-  expect(says('hv01')).toMatch(/^done: .*; it still reports that it needs a reboot: needs-restarting asks/);
+  expect(says('hv01')).toMatch(
+    /^done: .*; the host still reports that it needs a reboot: needs-restarting reports/,
+  );
   expect(second.says('hv01')).toMatch(
-    /^held: it was rebooted on Tue 24 Nov 2026 but still reports that it needs a reboot/,
+    /^held: the hypervisor was rebooted on Tue 24 Nov 2026 but still reports that it needs a reboot/,
   );
   expect(second.log).toEqual([]);
 });
 
-it('a hypervisor that a person enables during a wait keeps its servers', async () => {
+it('a waiting hypervisor is not drained after an operator enables it', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, pass, goOn, simulator } = rehearsal;
   const { world } = simulator;
@@ -216,12 +220,12 @@ it('a hypervisor that a person enables during a wait keeps its servers', async (
   const { report } = await goOn(`${RUN}~hv07`);
 
   expect(report?.headline).toBe(
-    'hv07: given back, it was enabled in the meantime, so new servers may be placed on it.',
+    'hv07 was returned to service: the hypervisor was enabled in the meantime, so new servers may be placed on it.',
   );
   expect(world.log.slice(log)).toEqual([]);
 });
 
-it('a wait ends with its killed run', async () => {
+it('a hypervisor no longer counts as waiting once its run is killed', async () => {
   rehearsal = await openNight({ hypervisors: 8, servers: 40, needs: ['hv07'] });
   const { play, control } = rehearsal;
   await play('reboot-hypervisors', {});
@@ -249,7 +253,7 @@ it('a drain that takes all night is not followed by a reboot in the morning', as
   expect(guestsOn(world, 'hv01')).toHaveLength(1);
 });
 
-it('a decision made while a run waits applies when it continues', async () => {
+it("an operator's decision made while a run is waiting takes effect when the run continues", async () => {
   rehearsal = await openNight({});
   const { control, play, goOn, pass, simulator } = rehearsal;
   const kim = { by: 'kim', why: 'looks into it' };
@@ -267,12 +271,14 @@ it('a decision made while a run waits applies when it continues', async () => {
   const { report } = await goOn(id);
 
   expect(state).toBe('waiting');
-  expect(report?.headline).toBe('hv01: held, claimed by kim until Wed 25 Nov 2026 10:30 UTC: disks.');
+  expect(report?.headline).toBe(
+    'hv01 was not rebooted: claimed by kim until Wed 25 Nov 2026 10:30 UTC: disks.',
+  );
   expect(simulator.world.log).toEqual([]);
 });
 
 it.each(['suspended', 'shelved', 'soft-delete'] as const)(
-  'a server whose state is %s stays where it is, and keeps nobody from the reboot',
+  'a server in the state %s stays on its hypervisor and does not block the reboot',
   async (vmState) => {
     const { says } = await night({
       prepare: (w) => {
@@ -282,11 +288,11 @@ it.each(['suspended', 'shelved', 'soft-delete'] as const)(
       },
     });
 
-    expect(says('hv01')).toMatch(/^done: rebooted in /);
+    expect(says('hv01')).toMatch(/^done: rebooted into kernel /);
   },
 );
 
-it('if a name resolves to another machine, neither is touched', async () => {
+it('no machine is touched if the name of a hypervisor resolves to another machine', async () => {
   const { says, log, world } = await night({
     needs: ['hv01', 'hv03'],
     prepare: (w) => takeOut(w, 'hv03'),
@@ -294,7 +300,7 @@ it('if a name resolves to another machine, neither is touched', async () => {
   });
 
   expect(says('hv01')).toBe(
-    'not checked: SSH leads to a machine that calls itself hv03: correct ssh.addresses, or what hv01 resolves to',
+    'not checked: SSH connected to a different machine, whose hostname is hv03; correct ssh.addresses or the DNS record of hv01',
   );
   expect(log).toEqual([]);
   expect(hv(world, 'hv03').boots).toBe(0);

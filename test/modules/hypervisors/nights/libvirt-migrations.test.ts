@@ -26,14 +26,14 @@ function attempts({ state }: World): string[] {
   return state.migrations.map(({ to, status }) => `${to} ${status}`);
 }
 
-describe('a guest with a thin local disk, on a link that is much slower than configured,', () => {
+describe('a guest with a thin local disk on a link that is much slower than configured', () => {
   const options = { pollMs: 5000 };
   function prepare(world: World): void {
     Object.assign(world.state.pace, { mbPerSecond: 10 });
     for (const guest of guestsOn(world, 'hv01')) Object.assign(guest, { localDisk: true, diskUsedMb: 240 });
   }
 
-  it('is moved at the first attempt, and the speed is learned from the bytes that were copied', async () => {
+  it('completes a slow migration at the first attempt, and learns the speed from the bytes copied', async () => {
     const { says, world } = await night({ prepare, options });
     const speeds = (await rehearsal.control.rows(BANDWIDTH)).get('hv01') as number[];
 
@@ -46,7 +46,7 @@ describe('a guest with a thin local disk, on a link that is much slower than con
     expect(speeds.map(Math.round)).toEqual([10, 10, 10]);
   });
 
-  it('is not aborted while it advances, even if it takes longer than estimated', async () => {
+  it('does not abort a migration that is making progress, even if it takes longer than estimated', async () => {
     const { says } = await night({
       prepare,
       options: { ...options, mbPerSecond: 1000, migrateAtLeastSeconds: 60 },
@@ -55,7 +55,7 @@ describe('a guest with a thin local disk, on a link that is much slower than con
     expect(says('hv01')).toMatch(/^done/);
   });
 
-  it('is aborted at the hard limit', async () => {
+  it('aborts a slow migration at the hard time limit', async () => {
     const limits = { migrateAtLeastSeconds: 60, migrateAtMostSeconds: 120 };
     const { says } = await night({ prepare, options: { ...options, ...limits } });
 
@@ -64,7 +64,7 @@ describe('a guest with a thin local disk, on a link that is much slower than con
     );
   });
 
-  it('is aborted if it never converges, although its disk was reported as complete', async () => {
+  it('aborts a migration that never converges, even though its disk copy was reported as complete', async () => {
     const { says } = await night({ prepare, rules: [{ what: 'never converges' }] });
 
     expect(says('hv01')).toMatch(
@@ -72,7 +72,7 @@ describe('a guest with a thin local disk, on a link that is much slower than con
     );
   });
 
-  it('does not make the migrations that Nova has queued behind it time out', async () => {
+  it('does not time out migrations that Nova has queued behind a slow migration', async () => {
     const estimate = { mbPerSecond: 1000, migrateAtLeastSeconds: 60 };
     const { says, world } = await night({
       prepare,
@@ -92,7 +92,7 @@ describe('a target whose libvirt cannot be reached', () => {
     rules: [{ when: { hypervisor: 'hv03' }, what: 'unreachable' }],
   });
 
-  it('is replaced by another one, and reported after two failures', async () => {
+  it('replaces an unreachable migration target, and reports it after two failures', async () => {
     const { says, world, mails } = await night(brokenTarget());
     const told = (await mails()).filter(({ subject }) => subject.includes('keep failing'));
 
@@ -115,7 +115,7 @@ describe('a target whose libvirt cannot be reached', () => {
     `);
   });
 
-  it('is avoided by the next campaign', async () => {
+  it('avoids an unreachable migration target in the next campaign', async () => {
     const { world, again } = await night(brokenTarget());
     const before = world.state.migrations.length;
     hv(world, 'hv02').kernels = [...hv(world, 'hv02').kernels, '6.1.0-30-amd64'];
@@ -124,7 +124,7 @@ describe('a target whose libvirt cannot be reached', () => {
     expect(new Set(attempts(world).slice(before))).toEqual(new Set(['hv01 completed']));
   });
 
-  it('is named with the logs to read if there is no other, and is used again after its repair', async () => {
+  it('names the logs to read if the only target is unreachable, and uses the target again after its repair', async () => {
     const { says, world, again } = await night({ ...brokenTarget(), prepare: (w) => takeOut(w, 'hv02') });
 
     expect(says('hv01')).toMatch(
@@ -137,7 +137,7 @@ describe('a target whose libvirt cannot be reached', () => {
     expect((await rehearsal.control.rows('failed-arrivals')).size).toBe(0);
   });
 
-  it('is followed by only one other target in each of the two drains', async () => {
+  it('tries only one other target after an unreachable target, in each of two drains', async () => {
     const { says, world } = await night({ hypervisors: 6, servers: 12, rules: [{ what: 'unreachable' }] });
     const [first, second] = world.state.migrations.slice(-2).map(({ to }) => to);
 

@@ -45,8 +45,8 @@ async function open({ rules = {}, ...wish }: Omit<Wish, 'rules'> & { rules?: obj
   };
 }
 
-describe('a drain on demand', () => {
-  it('empties the hypervisor, reminds operators, and enables it at the end', async () => {
+describe('a drain for maintenance', () => {
+  it('empties the hypervisor, reminds operators, and enables it when the maintenance ends', async () => {
     const { drain, world, hv01, wait, show, subjects, all, engine, handback } = await open();
     const guests = guestsOn(world, 'hv01').length;
 
@@ -76,29 +76,38 @@ describe('a drain on demand', () => {
     ['vTPM', (world) => void Object.assign(guestsOn(world, 'hv01')[0], { flavor: 't1.vtpm' })],
     ['--stop-servers', (world) => void (guestsOn(world, 'hv01')[0].metadata['nightshift:drain'] = 'stop')],
     ['not armed', () => {}, { armed: { aggregates: ['elsewhere'] } }],
-  ])('changes nothing and says why: %s', async ([why, prepare, site = {}]) => {
-    const { drain, show, world } = await open({
-      prepare,
-      rules: { allow: { stop: true } },
-      site: () => site,
-    });
+  ])(
+    'refuses to drain and changes nothing, with a reason that contains "%s"',
+    async ([why, prepare, site = {}]) => {
+      const { drain, show, world } = await open({
+        prepare,
+        rules: { allow: { stop: true } },
+        site: () => site,
+      });
 
-    expect((await show(await drain({}, false))).report?.headline).toContain(why);
-    expect(await show(await drain())).toMatchObject({ state: 'failed', error: expect.stringContaining(why) });
-    expect(world.log).toEqual([]);
-  });
+      expect((await show(await drain({}, false))).report?.headline).toContain(why);
+      expect(await show(await drain())).toMatchObject({
+        state: 'failed',
+        error: expect.stringContaining(why),
+      });
+      expect(world.log).toEqual([]);
+    },
+  );
 
-  it.each(['budget', 'breaker'])('keeps to the %s of campaigns unless told otherwise', async (limit) => {
-    const budgets = [{ per: 'zone', atMost: limit === 'budget' ? 0 : 1 }];
-    const { drain, show, control } = await open({ rules: { budgets } });
-    const value = { state: 'open', since: '2026-11-24T20:00:00Z', why: 'a server was lost' };
-    if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
+  it.each(['budget', 'breaker'])(
+    "applies the campaign's %s to a maintenance drain unless it is overridden",
+    async (limit) => {
+      const budgets = [{ per: 'zone', atMost: limit === 'budget' ? 0 : 1 }];
+      const { drain, show, control } = await open({ rules: { budgets } });
+      const value = { state: 'open', since: '2026-11-24T20:00:00Z', why: 'a server was lost' };
+      if (limit === 'breaker') await control.setRow({ table: BREAKERS, key: ALL_REBOOTS, value }, LEE);
 
-    expect((await show(await drain())).error).toMatch(RegExp(`the ${limit}.*--ignore-limits`));
-    expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
-  });
+      expect((await show(await drain())).error).toMatch(RegExp(`the ${limit}.*--ignore-limits`));
+      expect((await show(await drain({ ignoreLimits: true }))).state).toBe('waiting');
+    },
+  );
 
-  it('keeps to the window of campaigns unless told otherwise', async () => {
+  it("applies the campaign's maintenance window to a maintenance drain unless it is overridden", async () => {
     const times = { open: '06:00', startBy: '08:00', backBy: '09:00', days: ['wed'], except: [] } as const;
     const window = { name: 'mornings', times, zone: 'UTC' };
     const { drain, show } = await open({ site: () => ({ scheduleOf: () => ({ armed: true, window }) }) });
@@ -107,7 +116,7 @@ describe('a drain on demand', () => {
     expect((await show(await drain({ outsideWindow: true }))).state).toBe('waiting');
   });
 
-  it('announces a stop to owners only if the operator has accepted it', async () => {
+  it('notifies owners that a server will be stopped only if the operator has allowed the stop', async () => {
     const { drain, show, world, control } = await open({
       rules: { allow: { stop: true }, owners: { noticeHours: 24 } },
     });
@@ -135,7 +144,7 @@ describe('a drain on demand', () => {
     expect((await show(await drain())).state).toBe('waiting');
   });
 
-  it('keeps alerts silenced and flags set when it is extended, while a campaign passes it by', async () => {
+  it('keeps silences and flags in place when a maintenance is extended, and campaigns skip the hypervisor', async () => {
     const [ceph, alertmanager] = [new FakeSite(), new FakeAlertmanager()];
     const flag = (verb: string) => ['flag', verb, 'noout'];
     const holdOff = [{ name: 'noout', on: 'ceph', before: flag('set'), after: flag('unset') }];
@@ -159,14 +168,14 @@ describe('a drain on demand', () => {
     expect([hv01.disabled, ceph.flags.size, alertmanager.silences[0]?.ended]).toEqual([false, 0, true]);
   });
 
-  it('stays disabled while devices are missing, until somebody accepts that', async () => {
+  it('keeps the hypervisor disabled after maintenance while devices are missing, until an operator accepts the change', async () => {
     const { drain, undrain, hv01, subjects, engine } = await open();
     await drain();
     hv01.boot = { ...hv01.boot, id: 'another', fault: 'no devices' };
 
     await undrain();
     expect(await listMaintenances(engine)).toMatchObject([{ state: 'needs you', until: null }]);
-    expect((await subjects()).at(-1)).toBe('hv01 needs you and stays disabled');
+    expect((await subjects()).at(-1)).toBe('hv01 needs attention and stays disabled');
     expect(hv01.disabled).toBe(true);
 
     await undrain({ acceptChanges: true });
@@ -174,7 +183,7 @@ describe('a drain on demand', () => {
   });
 
   it.each(['no libvirt', 'no KVM'] as const)(
-    'stays disabled with %s, even if changes are accepted',
+    'keeps a hypervisor with %s disabled after maintenance, even if changes are accepted',
     async (fault) => {
       const { drain, undrain, hv01, engine } = await open();
       await drain();
@@ -189,7 +198,7 @@ describe('a drain on demand', () => {
     },
   );
 
-  it('stays disabled beyond its end after a failed command, and runs no further one', async () => {
+  it('keeps the hypervisor disabled past the end time if a maintenance command fails, and runs no further commands', async () => {
     const { drain, undrain, wait, hv01, show, all } = await open();
 
     const run = await drain({ commands: [{ run: ['false'] }, { run: ['systemctl', 'reboot'] }] });
@@ -207,18 +216,21 @@ describe('a drain on demand', () => {
   it.each([
     ['on', false],
     ['off', true],
-  ] as const)('checks the host when it is cancelled: power %s, disabled %s', async (power, disabled) => {
-    const { drain, control, wait, hv01, engine } = await open();
-    const run = await drain();
-    hv01.power = power;
+  ] as const)(
+    'checks the host when the maintenance is cancelled (power: %s, stays disabled: %s)',
+    async (power, disabled) => {
+      const { drain, control, wait, hv01, engine } = await open();
+      const run = await drain();
+      hv01.power = power;
 
-    await control.cancel(run, LEE);
-    await wait(10);
+      await control.cancel(run, LEE);
+      await wait(10);
 
-    expect([hv01.disabled, await listMaintenances(engine)]).toEqual([disabled, []]);
-  });
+      expect([hv01.disabled, await listMaintenances(engine)]).toEqual([disabled, []]);
+    },
+  );
 
-  it('leaves a hypervisor that somebody has taken over', async () => {
+  it('ends the maintenance without enabling a hypervisor that somebody else has taken over', async () => {
     const { drain, goOn, world, hv01 } = await open();
     const run = await drain();
 
@@ -228,7 +240,7 @@ describe('a drain on demand', () => {
     expect(hv01.disabled).toBe(true);
   });
 
-  it('starts no server while somebody else keeps it disabled', async () => {
+  it('starts no stopped server while somebody else keeps the hypervisor disabled', async () => {
     const { drain, goOn, world, hv01, control, wait } = await open({ rules: { allow: { stop: true } } });
     const [server] = guestsOn(world, 'hv01');
     server.metadata['nightshift:drain'] = 'stop';
@@ -244,7 +256,7 @@ describe('a drain on demand', () => {
     expect(server.vmState).toBe('active');
   });
 
-  it('does not test, and so never disables, a hypervisor that somebody has enabled', async () => {
+  it('does not run a canary server on a hypervisor that somebody has enabled, so it is never disabled again', async () => {
     const canary = { flavor: 'unknown', image: 'unknown' };
     const { drain, goOn, hv01 } = await open({ rules: { canary } });
     const run = await drain();
@@ -254,7 +266,7 @@ describe('a drain on demand', () => {
     expect([(await goOn(run)).state, hv01.disabled]).toEqual(['succeeded', false]);
   });
 
-  it('warns once if an owner starts a server on it, and still ends on time', async () => {
+  it('warns once if an owner starts a server during the maintenance, and still ends on time', async () => {
     const { drain, world, hv01, wait, subjects, engine } = await open();
     const [server] = guestsOn(world, 'hv01');
     setRunning(server, false);
@@ -267,11 +279,11 @@ describe('a drain on demand', () => {
     ]);
     await wait(125);
 
-    expect((await subjects()).filter((subject) => subject.includes('needs you'))).toHaveLength(1);
+    expect((await subjects()).filter((subject) => subject.includes('needs attention'))).toHaveLength(1);
     expect(hv01.disabled).toBe(false);
   });
 
-  it('is given back without its commands if its end passes during the drain', async () => {
+  it('returns the hypervisor to service without running the commands if the end time passes during the drain', async () => {
     const { drain, hv01, show, world, control, wait, all } = await open({
       rules: { migrateAtLeastSeconds: 7200 },
     });
@@ -282,11 +294,13 @@ describe('a drain on demand', () => {
     await control.setMode('', LEE);
     await wait(90);
 
-    expect((await show(run)).error).toMatch(/^hv01 was not drained: .*was to end on Wed 25 Nov 2026 02:00/);
+    expect((await show(run)).error).toMatch(
+      /^hv01 was not drained: .*was scheduled to end on Wed 25 Nov 2026 02:00/,
+    );
     expect([hv01.disabled, all('reboot asked')]).toEqual([false, []]);
   });
 
-  it('delays the forecast of a campaign, but does not block it', async () => {
+  it('delays the forecast of a campaign for a hypervisor in maintenance, but does not count it as blocked', async () => {
     const { drain, start, show } = await open();
     await drain({ until: 'Thu 12:00' });
 
@@ -295,7 +309,7 @@ describe('a drain on demand', () => {
     expect(report?.lines?.join()).toContain('is on track: 1 hypervisor should be done Thu 26 Nov');
   });
 
-  it('is undone by undrain before all servers have moved', async () => {
+  it('cancels a drain with undrain before all servers have moved', async () => {
     const { drain, undrain, hv01, show, world, control, wait } = await open({
       servers: 8,
       rules: { migrateAtLeastSeconds: 7200 },
@@ -305,13 +319,13 @@ describe('a drain on demand', () => {
     await control.setMode('freeze', LEE);
     await wait(5);
 
-    await expect(undrain({ at: '3d' })).rejects.toThrow('busy (draining)');
+    await expect(undrain({ at: '3d' })).rejects.toThrow('current state (draining)');
     await undrain();
 
     expect([hv01.disabled, (await show(run)).state]).toEqual([false, 'cancelled']);
   });
 
-  it('starts stopped servers again at the end', async () => {
+  it('starts stopped servers again when the maintenance ends', async () => {
     const { drain, undrain, world } = await open({ rules: { allow: { stop: true } } });
     const [server] = guestsOn(world, 'hv01');
     server.metadata['nightshift:drain'] = 'stop';
@@ -324,7 +338,7 @@ describe('a drain on demand', () => {
 });
 
 describe('a campaign', () => {
-  it('reboots by name, by uptime and for firmware, each once', async () => {
+  it('reboots hypervisors on request, for their uptime and for new firmware, each only once', async () => {
     const { world, control, play, all } = await open({ needs: [], hypervisors: 4, servers: 0 });
     for (const one of Object.values(world.state.hypervisors))
       one.boot = { ...one.boot, at: world.now - (one.name === 'hv02' ? 181 : 179) * 86_400_000 };
@@ -346,7 +360,7 @@ describe('a campaign', () => {
   });
 
   it.each([1, 2])(
-    'with %i at a time asks before each hypervisor: yes, no, and no answer',
+    'asks for approval before each hypervisor (%i at a time), and handles yes, no and no answer',
     async (hypervisors) => {
       const { start, show, control, wait, goOn, all, world } = await open({
         needs: ['hv01', 'hv02', 'hv03'],
@@ -374,7 +388,7 @@ describe('a campaign', () => {
     },
   );
 
-  it('ends at once if it is stopped while it waits for an approval', async () => {
+  it('ends a campaign immediately if it is stopped while waiting for an approval', async () => {
     const scene = await open();
     const run = await scene.start('reboot-hypervisors', { ...QUICK, approveEach: true });
 
@@ -387,7 +401,7 @@ describe('a campaign', () => {
     expect(report?.lines?.join()).toContain('the campaign was stopped (Ceph is degraded)');
   });
 
-  it('assigns no targets while a drain on demand waits to begin', async () => {
+  it('assigns no migration targets while a maintenance drain is waiting to start', async () => {
     const { drain, start, show, engine } = await open({
       hypervisors: 5,
       needs: ['hv02', 'hv03'],

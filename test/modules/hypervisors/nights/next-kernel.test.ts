@@ -6,7 +6,7 @@ import { hv, type Night, once, openNight, playNight, type Wish } from '../../../
 import type { Rehearsal } from '../../../support/rehearsal.ts';
 
 const [NEW, NEWER] = ['6.1.0-28-amd64', '6.12.200-amd64'];
-const DAMAGED = `${NEW} boots next, but its initramfs cannot be unpacked and may have to be rebuilt (lsinitramfs /boot/initrd.img-${NEW}: cpio: premature end of archive)`;
+const DAMAGED = `the initramfs of the next kernel, ${NEW}, cannot be unpacked and may have to be rebuilt (lsinitramfs /boot/initrd.img-${NEW}: cpio: premature end of archive)`;
 
 let rehearsal: Rehearsal | undefined;
 afterEach(() => rehearsal?.close());
@@ -23,7 +23,7 @@ function change(world: World, how: (hypervisor: SimulatedHypervisor) => Partial<
 
 const installNewer = ({ kernels }: SimulatedHypervisor) => ({ kernels: [...kernels, NEWER] });
 
-it('a hypervisor that is pinned to its running kernel is left alone', async () => {
+it('a hypervisor that is pinned to its running kernel is not rebooted', async () => {
   const { log } = await night({ prepare: (w) => change(w, ({ boot }) => ({ pinnedKernel: boot.kernel })) });
 
   expect(log).toEqual([]);
@@ -51,7 +51,7 @@ it.each([
     what: 'a forbidden kernel is installed',
     how: installNewer,
     kernels: ['6.1.*'],
-    why: `${NEWER} boots next, which is not on the site's list (option kernels)`,
+    why: `the next kernel, ${NEWER}, is not on the list of allowed kernels (option kernels)`,
   },
   {
     what: 'another kernel is installed',
@@ -73,7 +73,7 @@ it.each([
   },
 );
 
-it('a busy hypervisor that takes a minute to name its next kernel is rebooted', async () => {
+it('a busy hypervisor that takes a minute to report its next kernel is still rebooted', async () => {
   const { says } = await night({ options: { nextKernel: `sleep 60; echo ${NEW}`, hosts: ['hv01'] } });
 
   expect(says('hv01')).toMatch(/^done: /);

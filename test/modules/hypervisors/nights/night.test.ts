@@ -73,7 +73,7 @@ describe('a night on the simulated cloud', () => {
     ]);
   });
 
-  it('reboots into the new kernel, except for the one with the injected fault', () => {
+  it('reboots all hypervisors into the new kernel, except the one with the injected fault', () => {
     expect(kernels().filter((line) => line.endsWith(NEW))).toEqual([
       `hv01.site.example ${NEW}`,
       `hv03.site.example ${NEW}`,
@@ -86,7 +86,7 @@ describe('a night on the simulated cloud', () => {
     expect(mostOut).toBe(1);
   });
 
-  it('stops no server', async () => {
+  it('does not stop any server during the night', async () => {
     const after = await world.cloud.fleet();
     const states = ({ servers }: Fleet) => servers.map(({ id, status }) => `${id} ${status}`);
 
@@ -96,7 +96,7 @@ describe('a night on the simulated cloud', () => {
     );
   });
 
-  it('leaves only failed hypervisors and those disabled by others disabled', async () => {
+  it('leaves a hypervisor disabled only if it failed or somebody else disabled it', async () => {
     const { hypervisors } = await world.cloud.fleet();
 
     expect(

@@ -73,8 +73,8 @@ async function openMaintenance() {
 
 const ALL_HELD = [true, 'stopped', 1, false];
 
-describe('what a run holds', () => {
-  it('is orphaned only while the run is killed', async () => {
+describe('changes that a run has not undone yet', () => {
+  it('treats the changes of a run as orphaned only while that run is in the killed state', async () => {
     const { list, kill, control, engine, sync } = await openMaintenance();
     expect(await list()).toEqual([]);
 
@@ -86,7 +86,7 @@ describe('what a run holds', () => {
     expect(await recordedOrphans(engine)).toEqual([]);
   });
 
-  it('is listed with one command for the hypervisor, and with instructions for anything else', async () => {
+  it('lists an orphaned hypervisor with one recovery command, and other orphaned changes with instructions', async () => {
     const { list, kill, handback, start, show } = await openMaintenance();
     await handback.write('package locks', [
       '# packages are locked on db1',
@@ -107,7 +107,7 @@ describe('what a run holds', () => {
 });
 
 describe('an orphaned hypervisor', () => {
-  it('is returned to service with its server, silence and flag, even during a freeze', async () => {
+  it('returns an orphaned hypervisor to service, starts its server and clears its silence and flag, even during a freeze', async () => {
     const { kill, giveBack, held, control, sync, files, list } = await openMaintenance();
     await kill();
     await control.setMode('freeze', LEE);
@@ -115,13 +115,13 @@ describe('an orphaned hypervisor', () => {
 
     const { report } = await giveBack();
 
-    expect(report?.headline).toMatch(/^hv01 is back in service: it passed all \d+ checks/);
+    expect(report?.headline).toMatch(/^hv01 is back in service: all \d+ checks passed/);
     expect(held()).toEqual([false, 'active', 0, true]);
     await sync();
     expect([files(), await list()]).toEqual([[], []]);
   });
 
-  it('is not orphaned again by an answer of Nova that was given before its return', async () => {
+  it('does not orphan a returned hypervisor again because of an outdated response from Nova', async () => {
     const { engine, stateDir, kill, giveBack, files } = await openMaintenance();
     await kill();
     async function disableReasons() {
@@ -139,7 +139,7 @@ describe('an orphaned hypervisor', () => {
     expect(files()).not.toContain('hypervisor-hv01.txt');
   });
 
-  it('stays as it is if it fails a check', async () => {
+  it('keeps an orphaned hypervisor disabled if it fails a check', async () => {
     const { kill, giveBack, held, world, list } = await openMaintenance();
     await kill();
     hv(world, 'hv01').forcedDown = true;
@@ -149,7 +149,7 @@ describe('an orphaned hypervisor', () => {
     expect(await list()).toHaveLength(4);
   });
 
-  it('stays as it is if somebody has taken it over', async () => {
+  it('does not touch an orphaned hypervisor that somebody else has taken over', async () => {
     const { kill, giveBack, held, world } = await openMaintenance();
     await kill();
     takeOut(world, 'hv01');

@@ -34,7 +34,7 @@ async function wait(wish: Record<string, string>) {
   }
 }
 
-it('is asked once; the agreed action happens two days later and is reverted after the reboot', async () => {
+it('asks the owner once, performs the agreed action two days later, and reverts it after the reboot', async () => {
   const { state, whys, booted, uncordoned } = await wait({ 'nightshift:drain': 'stop' });
 
   expect(state).toBe('succeeded');
@@ -44,7 +44,7 @@ it('is asked once; the agreed action happens two days later and is reverted afte
   expect(uncordoned).toEqual([2]);
 });
 
-it('has five days to answer; then the hypervisor is enabled again unchanged', async () => {
+it('gives the owner five days to answer, then enables the hypervisor without a reboot', async () => {
   const { whys, booted, uncordoned } = await wait({});
 
   expect(whys[`server ${SERVER}`]).toMatch(/^told: bob@beta\.example was notified .*, and asked to agree/);
@@ -94,14 +94,14 @@ describe('a server with a device and the preference "cold"', () => {
     }
   }
 
-  it('goes to the hypervisor with a free device', async () => {
+  it('cold-migrates a server to the hypervisor that has a free device', async () => {
     const { state, said, moves } = await play(['gpu-39']);
 
     expect(moves).toEqual([`${HV} to ${OTHER}`]);
     expect([state, said]).toEqual(['succeeded', expect.stringMatching(/^done: rebooted/)]);
   });
 
-  it('is waited for, and stays where it is, while all devices are in use', async () => {
+  it('waits without moving the server while all devices are in use', async () => {
     const { said, moves } = await play([]);
 
     expect(moves).toEqual([]);
@@ -110,7 +110,7 @@ describe('a server with a device and the preference "cold"', () => {
   });
 });
 
-it('does not block other waits after its own has timed out', async () => {
+it('waits for other hypervisors after the wait for one hypervisor has timed out', async () => {
   const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
   try {
     serve(rehearsal.simulator.world);
@@ -127,7 +127,7 @@ it('does not block other waits after its own has timed out', async () => {
   }
 });
 
-it('is asked once for all hypervisors that wait for their servers, and reminded once', async () => {
+it('asks an owner once about all hypervisors that are waiting for their servers, and reminds them once', async () => {
   const rehearsal = await openRehearsal(REBOOT_JOBS, SEED);
   try {
     const { world } = rehearsal.simulator;

@@ -20,7 +20,7 @@ describe('a server whose live migration always fails', () => {
   }
 
   it.each([1, 2])(
-    'gets a second try and then counts as blocked, with %i drains at once',
+    'retries a failing migration once and then marks the hypervisor as blocked, with %i drains at once',
     async (hypervisors) => {
       const site = await openWith({ maxWaiting: 0, parallel: { hypervisors, perZone: hypervisors } });
 
@@ -36,7 +36,7 @@ describe('a server whose live migration always fails', () => {
     },
   );
 
-  it('is sent to other targets in the second try', async () => {
+  it('uses other targets when it retries a failing migration', async () => {
     const site = await openWith({ hosts: ['hv1'] });
     site.faults.migrations['hv1-s1'] = 'fail';
     delete site.faults.migrations[STUBBORN];
@@ -72,7 +72,7 @@ describe('a server whose live migration always fails', () => {
     expect(['gpu1', 'hv1'].map((name) => site.world.named(name).disabled)).toEqual([true, false]);
   });
 
-  it('is migrated cold after a notice where the site allows that', async () => {
+  it('cold-migrates a server whose live migration keeps failing, after a notice, if that is allowed', async () => {
     const site = await openWith({ allow: { cold: true }, owners: { noticeHours: 12 } });
 
     await site.passDays(2);
@@ -83,7 +83,7 @@ describe('a server whose live migration always fails', () => {
     expect(site.world.server(STUBBORN)?.host).not.toBe('hv1');
   });
 
-  it('leads to one request for a decision if its owner never replies', async () => {
+  it('asks operators once for a decision if the owner never replies', async () => {
     const site = await openWith({ hosts: ['hv1'], owners: { ask: true, noticeHours: 1, deadlineDays: 0.2 } });
 
     await site.passDays(2);
@@ -129,8 +129,8 @@ describe('a drain for which Nova finds no valid host', () => {
   });
 });
 
-describe('targets', () => {
-  it('are hypervisors that have been rebooted, as soon as there is one', async () => {
+describe('migration targets', () => {
+  it('migrates servers to already rebooted hypervisors as soon as one exists', async () => {
     const site = await open(smallFleet({ hypervisors: 6 }), { limit: 2 });
 
     await site.passDays(3);
@@ -143,7 +143,7 @@ describe('targets', () => {
     expect(twice.map(({ from }) => from)).toEqual(['hv1', 'hv1', 'hv1']);
   });
 
-  it('are not looked for in an isolated aggregate', async () => {
+  it('does not choose migration targets in an isolated aggregate', async () => {
     const fleet = smallFleet({ hypervisors: 3, each: 7, gpus: [1, 1, 1] });
     const site = await open(fleet, { isolatedAggregates: ['gpu'], maxWaiting: 0 });
 
@@ -200,7 +200,7 @@ describe('targets', () => {
     expect(await site.why('hv1')).toContain('Unacceptable CPU info');
   });
 
-  it('must have the traits that a flavor requires', async () => {
+  it('chooses only migration targets that have the traits that the flavor requires', async () => {
     const { hypervisors, servers, ...rest } = smallFleet();
     const traits = ['CUSTOM_LICENSED'];
     const fleet = {
@@ -228,7 +228,7 @@ it('learns during the night that drains are quicker than assumed', async () => {
 });
 
 describe('the wait for a GPU node', () => {
-  it('starts although the night is too short for all drains', async () => {
+  it('starts waiting for a GPU node even if the night is too short for all drains', async () => {
     const times = { ...EVERY_NIGHT, startBy: '22:35' };
     const site = await open(smallFleet({ each: 1, gpus: [1] }), {}, { times });
 
@@ -238,20 +238,23 @@ describe('the wait for a GPU node', () => {
     expect(await site.why('gpu1')).toMatch(/^waits: /);
   });
 
-  it.each([{}, { owners: { ask: true } }])('ends when an operator enables the node: %j', async (options) => {
-    const site = await open(smallFleet({ hypervisors: 0, gpus: [1, 2] }), options);
-    await site.passDays(1);
+  it.each([{}, { owners: { ask: true } }])(
+    'stops waiting for a GPU node when an operator enables it: %j',
+    async (options) => {
+      const site = await open(smallFleet({ hypervisors: 0, gpus: [1, 2] }), options);
+      await site.passDays(1);
 
-    uncordon(site.world, site.world.named('gpu1'));
-    await site.passDays(0.1);
-    expect(await site.why('gpu1')).toMatch(/^given back: it was enabled in the meantime/);
-    await site.passDays(0.4);
+      uncordon(site.world, site.world.named('gpu1'));
+      await site.passDays(0.1);
+      expect(await site.why('gpu1')).toMatch(/^given back: the hypervisor was enabled in the meantime/);
+      await site.passDays(0.4);
 
-    const waiting = await site.engine.runs.list({ state: 'waiting', limit: 10 });
-    expect(waiting.map(({ id }) => id.split('~').at(-1))).toEqual(['gpu2']);
-  });
+      const waiting = await site.engine.runs.list({ state: 'waiting', limit: 10 });
+      expect(waiting.map(({ id }) => id.split('~').at(-1))).toEqual(['gpu2']);
+    },
+  );
 
-  it('ends when an operator reboots the node', async () => {
+  it('stops waiting for a GPU node when an operator reboots it', async () => {
     const site = await open(smallFleet({ hypervisors: 0, gpus: [1] }), {});
     await site.passDays(0.5);
     const node = site.world.named('gpu1');

@@ -13,7 +13,7 @@ import { guestsOn, hv, setRunning, takeOut } from '../../../support/play-night.t
 const UUID = '4c4c4544-0042-3510-8052-b4c04f4d4d32';
 const LEE = { by: 'lee', why: 'checked' };
 
-describe('a hypervisor that hangs in its reboot', () => {
+describe('a hypervisor that hangs during its reboot', () => {
   /** Half an hour into the reboot, ten minutes before it counts as hung. */
   async function hang(options: object = {}, uuidProbe = ['echo', UUID]) {
     const machine = { uuid: UUID, boots: true, resets: 0, address: '' };
@@ -45,7 +45,7 @@ describe('a hypervisor that hangs in its reboot', () => {
     return { ...scene, machine, run, hv01: hv(scene.world, 'hv01') };
   }
 
-  it('is reset, checked and enabled, but not during a freeze', async () => {
+  it('resets, checks and enables a hung hypervisor, but not during a freeze', async () => {
     const { goOn, run, machine, hv01, control, wait } = await hang();
     await control.setMode('freeze', LEE);
     await wait(30);
@@ -53,15 +53,17 @@ describe('a hypervisor that hangs in its reboot', () => {
 
     await control.setMode('', LEE);
 
-    expect((await goOn(run)).report?.headline).toMatch(/done, .* after a reset through its BMC, 6.1.0-28/);
+    expect((await goOn(run)).report?.headline).toMatch(
+      /in service: .*6.1.0-28.* after a reset through its BMC/,
+    );
     expect([machine.resets, hv01.disabled]).toEqual([1, false]);
   });
 
-  it('is reset only once, even if its run is resumed', async () => {
+  it('resets a hung hypervisor only once, even if its run is resumed', async () => {
     const { goOn, run, machine, hv01, control, wait } = await hang();
     machine.boots = false;
 
-    expect((await goOn(run)).report?.headline).toContain('needs you, it hung and was reset');
+    expect((await goOn(run)).report?.headline).toContain('needs attention: the host hung and was reset');
     await control.resume(run, LEE);
     await wait(90);
 
@@ -70,7 +72,10 @@ describe('a hypervisor that hangs in its reboot', () => {
 
   it.for<[string, (scene: Awaited<ReturnType<typeof hang>>) => unknown]>([
     ['controls the machine', ({ machine }) => (machine.uuid = UUID.replace('32', '33'))],
-    ['also the BMC of hv02', ({ machine }) => Object.assign(machine, { uuid: '', address: 'node-1' })],
+    [
+      'same address as the BMC of hv02',
+      ({ machine }) => Object.assign(machine, { uuid: '', address: 'node-1' }),
+    ],
     ['disabled by somebody else', ({ world }) => takeOut(world, 'hv01')],
     [
       'Placement holds',
@@ -93,8 +98,8 @@ describe('a hypervisor that hangs in its reboot', () => {
         hv01.power = 'off';
       },
     ],
-    ['it does not answer', ({ control, run }) => control.cancel(run, LEE)],
-  ])('is not reset: %s', async ([why, interfere]) => {
+    ['the host is not responding', ({ control, run }) => control.cancel(run, LEE)],
+  ])('refuses to reset a hung hypervisor, with a reason that contains "%s"', async ([why, interfere]) => {
     const scene = await hang();
 
     await interfere(scene);
@@ -103,14 +108,14 @@ describe('a hypervisor that hangs in its reboot', () => {
     expect([scene.machine.resets, scene.hv01.disabled]).toEqual([0, true]);
   });
 
-  it('is not reset if only its BMC has a UUID', async () => {
+  it('does not reset a hypervisor if the BMC reports a UUID but the host did not', async () => {
     const { goOn, run, machine } = await hang({}, ['false']);
 
     expect((await goOn(run)).error).toContain('the UUID of hv01 could not be read');
     expect(machine.resets).toBe(0);
   });
 
-  it('is not reset by hand if its run failed before the reboot', async () => {
+  it('refuses a manual reset if the run failed before the reboot', async () => {
     const { start, show, machine, world, wait } = await hang({ update: 'false' });
     world.plan(0, 'host stop', 'hv01');
     hv(world, 'hv01').rebootFault = 'never back';
@@ -119,21 +124,23 @@ describe('a hypervisor that hangs in its reboot', () => {
     const { error } = await show(await start('reset-hypervisor', { hypervisor: 'hv01' }));
 
     expect(machine.resets).toBe(0);
-    expect(error).toContain('is not known to have been empty');
+    expect(error).toContain('may not have been empty');
   });
 
-  it('is reset only by hand if it may be installing firmware', async () => {
+  it('does not reset a hypervisor automatically if it may be installing firmware', async () => {
     const { goOn, run, machine, hv01, start, show, control, wait } = await hang({ firmwareProbe: 'false' });
     const reset = async (hypervisor: string, acting = true) =>
       show(await start('reset-hypervisor', { hypervisor }, acting));
 
-    expect((await reset('hv01')).error).toContain('has not ended');
+    expect((await reset('hv01')).error).toContain('has not finished');
     expect((await goOn(run)).error).toContain('may still be installing firmware');
     expect((await reset('hv02')).error).toContain('hv02 is enabled');
     expect((await reset('hv01', false)).report?.headline).toContain('would be reset');
     expect(machine.resets).toBe(0);
 
-    expect((await reset('hv01')).report?.lines).toEqual([`To check and enable it: nightshift resume ${run}`]);
+    expect((await reset('hv01')).report?.lines).toEqual([
+      `To check and enable the hypervisor, run: nightshift resume ${run}`,
+    ]);
     await control.resume(run, LEE);
     await wait(10);
     expect([machine.resets, hv01.disabled]).toEqual([1, false]);
@@ -141,32 +148,35 @@ describe('a hypervisor that hangs in its reboot', () => {
 });
 
 it.each([
-  ['is empty', false, /^hv01: done/],
-  ['has a running server', true, /^hv01: given back, not rebooted: 1 domain active/],
-])('looks again when it is resumed after its cell was down: it %s', async (_, isRunning, headline) => {
-  const { world, start, goOn, control } = await openScene({ servers: 8 });
-  const [sleeper, ...others] = guestsOn(world, 'hv01');
-  setRunning(sleeper, false);
-  let frozen: Promise<void> | undefined;
-  world.watch(() => {
-    if (others.every(({ host }) => host !== 'hv01')) frozen ??= control.setMode('freeze', LEE);
-  });
-  const run = await start('reboot-hypervisor', { hypervisor: 'hv01', pollMs: 20_000 });
-  world.state.faults.cells.cell1 = 'refused';
-  await control.setMode('', LEE);
-  expect((await goOn(run)).report?.headline).toMatch(
-    /needs you, not rebooted: its records .* cannot be read/,
-  );
+  ['is empty', false, /^hv01 is back in service/],
+  ['has a running server', true, /^hv01 was returned to service: not rebooted: 1 domain active/],
+])(
+  'checks a hypervisor again when the run is resumed after a cell outage, and finds that it %s',
+  async (_, isRunning, headline) => {
+    const { world, start, goOn, control } = await openScene({ servers: 8 });
+    const [sleeper, ...others] = guestsOn(world, 'hv01');
+    setRunning(sleeper, false);
+    let frozen: Promise<void> | undefined;
+    world.watch(() => {
+      if (others.every(({ host }) => host !== 'hv01')) frozen ??= control.setMode('freeze', LEE);
+    });
+    const run = await start('reboot-hypervisor', { hypervisor: 'hv01', pollMs: 20_000 });
+    world.state.faults.cells.cell1 = 'refused';
+    await control.setMode('', LEE);
+    expect((await goOn(run)).report?.headline).toMatch(
+      /needs attention: not rebooted: its records .* cannot be read/,
+    );
 
-  delete world.state.faults.cells.cell1;
-  setRunning(sleeper, isRunning);
-  await control.resume(run, LEE);
+    delete world.state.faults.cells.cell1;
+    setRunning(sleeper, isRunning);
+    await control.resume(run, LEE);
 
-  expect((await goOn(run)).report?.headline).toMatch(headline);
-  expect(hv(world, 'hv01').disabled).toBe(false);
-});
+    expect((await goOn(run)).report?.headline).toMatch(headline);
+    expect(hv(world, 'hv01').disabled).toBe(false);
+  },
+);
 
-describe('a server that migrates', () => {
+describe('the monitoring of a server during its migration', () => {
   /** A campaign over two hypervisors that tolerates failures. `ping` gives the exit code of each probe. */
   async function campaign(ping: (server: SimulatedServer, hasMoved: boolean) => number) {
     const net: Host = {
@@ -191,7 +201,7 @@ describe('a server that migrates', () => {
     return { ...scene, run, text: [run.report?.headline, ...(run.report?.lines ?? [])].join('\n') };
   }
 
-  it('stops the campaign if it no longer responds afterwards', async () => {
+  it('stops the campaign if a server no longer responds after its migration', async () => {
     const { text, world, control, run, wait, all } = await campaign((_, hasMoved) => Number(hasMoved));
 
     expect(text).toMatch(
@@ -213,12 +223,12 @@ describe('a server that migrates', () => {
     ['always responds', () => 0, /2 done/],
     ['never responded', () => 1, /2 done/],
     [
-      'is silent only while it migrates',
+      'is unresponsive only while it migrates',
       ({ task }) => Number(task !== null),
       /2 given back.*did not respond at .* for 10 s; its migration to hv\d+ was aborted/s,
     ],
     ['cannot be probed', () => 127, /2 given back.*cannot run on net/s],
-  ])('is not lost if it %s', async ([, ping, outcome]) => {
+  ])('does not count a migrated server as lost if it %s', async ([, ping, outcome]) => {
     const { text, control } = await campaign(ping);
 
     expect(text).toMatch(outcome);
@@ -226,7 +236,7 @@ describe('a server that migrates', () => {
   });
 
   it.each(['source', 'target'])(
-    'stops the campaign without any probe if it is in ERROR on its %s',
+    'stops the campaign without probing the server if it is in ERROR on the migration %s',
     async (where) => {
       const { world, play } = await openScene({ needs: ['hv01', 'hv02'] });
       for (const from of ['hv01', 'hv02'])

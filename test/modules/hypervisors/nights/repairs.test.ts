@@ -26,11 +26,11 @@ async function open() {
 }
 
 describe('a hypervisor that an operator has disabled', () => {
-  it('is drained only with takeOver, and is enabled after the maintenance', async () => {
+  it('drains a hypervisor that an operator has disabled only with takeOver, and enables it after the maintenance', async () => {
     const { world, hv01, drain, show, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
 
-    expect((await show(await drain())).error).toContain('"ECC errors"; to drain it anyway, give --take-over');
+    expect((await show(await drain())).error).toContain('"ECC errors"; to drain it anyway, add --take-over');
     expect((await engine.health()).get('drain-hypervisor')?.state).not.toBe('failing');
 
     const run = await drain({ takeOver: true });
@@ -40,7 +40,7 @@ describe('a hypervisor that an operator has disabled', () => {
     expect(hv01.disabled).toBe(false);
   });
 
-  it('is no longer listed as skipped, or with its former servers, after the maintenance', async () => {
+  it('no longer lists the hypervisor as skipped, or with its former servers, after the maintenance', async () => {
     const { world, hv01, start, drain, wait, engine } = await open();
     cordon(world, hv01, 'ECC errors');
     await start('reboot-hypervisors', { hosts: ['hv01'] });
@@ -55,7 +55,7 @@ describe('a hypervisor that an operator has disabled', () => {
     expect(await listed()).not.toHaveProperty('servers');
   });
 
-  it("stays disabled under the operator's reason if the drain fails", async () => {
+  it("keeps the hypervisor disabled with the operator's reason if the drain fails", async () => {
     const { world, hv01, drain, show, simulator, server, all } = await open();
     cordon(world, hv01, 'ECC errors');
     simulator.faults.migrations[server.id] = 'fail';
@@ -67,7 +67,7 @@ describe('a hypervisor that an operator has disabled', () => {
 });
 
 describe('a stopped server', () => {
-  it('is named in the mail, the report and the list if it stays', async () => {
+  it('names a stopped server that stays on the hypervisor in the email, the report and the list of drains', async () => {
     const scene = await open();
     const { server, drain, show, engine } = scene;
     setRunning(server, false);
@@ -81,7 +81,7 @@ describe('a stopped server', () => {
     expect((await listMaintenances(engine))[0]?.staying).toEqual([expect.stringContaining(server.name)]);
   });
 
-  it('is moved with moveStopped, and remains stopped', async () => {
+  it('migrates a stopped server with moveStopped, and leaves it stopped', async () => {
     const { server, drain, hv01, engine } = await open();
     setRunning(server, false);
 
@@ -95,7 +95,7 @@ describe('a stopped server', () => {
     expect((await listMaintenances(engine))[0]?.state).toBe('empty');
   });
 
-  it('is not said to have been restarted by its move, and is found by its short id', async () => {
+  it('does not report a migrated stopped server as restarted, and finds it by its short ID', async () => {
     const { server, start, drain, engine } = await open();
     setRunning(server, false);
     await start('reboot-hypervisors', { hosts: ['hv02'] });
@@ -110,7 +110,7 @@ describe('a stopped server', () => {
     expect(await whyServer(engine, `server ${server.id.slice(0, 4)}…`, context)).toEqual(known);
   });
 
-  it('prevents a drain with moveStopped if it is locked', async () => {
+  it('refuses a drain with moveStopped if a stopped server is locked', async () => {
     const { server, drain, show, all } = await open();
     setRunning(server, false);
     server.locked = true;
@@ -122,7 +122,7 @@ describe('a stopped server', () => {
   });
 });
 
-it('explains evacuation if the hypervisor is dead', async () => {
+it('explains how to evacuate servers if the hypervisor is down', async () => {
   const { world, hv01, simulator, wait, drain, show } = await open();
   simulator.faults.reboots.hv01 = 'never back';
   reboot(world, hv01);
@@ -131,7 +131,7 @@ it('explains evacuation if the hypervisor is dead', async () => {
   expect((await show(await drain())).error).toContain('openstack server evacuate');
 });
 
-it('refuses at once while a campaign waits for the servers of the hypervisor', async () => {
+it('refuses a maintenance drain immediately while a campaign is waiting for the servers of that hypervisor', async () => {
   const { engine, start, drain, show } = await open();
   const run = await start('drain-hypervisor', { hypervisor: 'hv02', reason: 'any open run', until: '4h' });
   await engine.control.setRow({ table: WAITS, key: 'hv01', value: { run } }, { by: 'test', why: 'test' });

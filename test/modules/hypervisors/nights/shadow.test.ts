@@ -53,7 +53,7 @@ async function run(job: string, id: string, kind: 'cron' | 'cli'): Promise<RunRe
   return run;
 }
 
-it('reports what operators rebooted and when, and what Nightshift held and why', async () => {
+it('reports which hypervisors operators rebooted and when, and which ones Nightshift would have skipped and why', async () => {
   const { world: cloud } = world.simulator;
   const before = JSON.stringify(
     Object.values(cloud.state.hypervisors).map(({ disabled, boots }) => [disabled, boots]),
@@ -77,12 +77,12 @@ it('reports what operators rebooted and when, and what Nightshift held and why',
   const text = report?.lines?.join('\n');
   expect(text).toMatch(
     new RegExp(
-      `only operators rebooted {2}1\\n {2}hv08\\.site\\.example {2}disabled by somebody else: "disk swap, ask Kim"; theirs ${held}\\n`,
+      `rebooted by operators, but not planned {2}1\\n {2}hv08\\.site\\.example {2}disabled by somebody else: "disk swap, ask Kim"; rebooted ${held}\\n`,
     ),
   );
   expect(text).toMatch(
     new RegExp(
-      `as we would have {2}1\\n {2}hv01\\.site\\.example {2}6\\.1\\.0-18-amd64 runs, 6\\.1\\.0-28-amd64 boots next.*; ours .*; theirs ${ours}; `,
+      `as Nightshift had planned {2}1\\n {2}hv01\\.site\\.example {2}kernel 6\\.1\\.0-18-amd64 is running, but 6\\.1\\.0-28-amd64 boots next.*; planned for .*; rebooted ${ours}; `,
     ),
   );
 });

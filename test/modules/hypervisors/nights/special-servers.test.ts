@@ -8,7 +8,7 @@ async function night(wish: Wish): Promise<Night> {
   return await playNight(rehearsal, wish);
 }
 
-it('migrates servers cold to an older CPU, including one with a vTPM', async () => {
+it('cold-migrates servers to a host with an older CPU, including a server with a vTPM', async () => {
   const { says } = await night({
     options: { allow: { cold: true } },
     prepare(world) {
@@ -29,13 +29,13 @@ it('waits for a host whose nova-compute takes three minutes to stop', async () =
   expect(says('hv01')).toMatch(/^done/);
 });
 
-it('blames nobody for a migration that Nova accepted and never recorded', async () => {
+it('counts no failure against the server or the target if Nova accepts a migration but never records it', async () => {
   const { says } = await night({ prepare: ({ state }) => void (state.faults.conductor = 'hangs') });
 
   expect(says('hv01')).toContain('Nova shows it as migrating, but has no record of the migration');
 });
 
-it('knows of a vTPM that only a boot volume requests when it plans', async () => {
+it('detects during planning a vTPM that only the boot volume requests', async () => {
   const { says } = await night({
     options: { maxWaiting: 0 },
     prepare(world) {

@@ -71,29 +71,31 @@ describe('a night of failed reboots on the simulated cloud', () => {
   };
   const disabled = async (name: string) => (await world.cloud.service(name)).disabled;
 
-  it('enables a hypervisor that is unchanged, after its canary server was deleted', async () => {
-    expect(outcome(WELL)).toMatch(/^done: rebooted in .*, 6\.1\.0-28-amd64, 18 of 18 checks$/);
+  it('enables an unchanged hypervisor after its canary server has been deleted', async () => {
+    expect(outcome(WELL)).toMatch(
+      /^done: rebooted into kernel 6\.1\.0-28-amd64 in .*, all 18 checks passed$/,
+    );
     expect(await disabled(WELL)).toBeUndefined();
     expect((await world.cloud.fleet()).servers).toEqual([]);
   });
 
-  it('keeps a hypervisor disabled that lost its virtual functions', async () => {
+  it('keeps a hypervisor disabled if it has lost its virtual functions', async () => {
     expect(outcome(SHORN)).toBe(
-      `needs you: it failed its checks: 0000:3b:00.0 has no virtual functions, it had 8; if that is intended, run \`nightshift reboot accept ${SHORN} --difference 'vfs:0000:3b:00.0'\` and resume the run`,
+      `needs you: the hypervisor failed its checks: 0000:3b:00.0 has no virtual functions instead of 8; if that is intended, run \`nightshift reboot accept ${SHORN} --difference 'vfs:0000:3b:00.0'\` and resume the run`,
     );
     expect(await disabled(SHORN)).toMatch(/^nightshift /);
   });
 
-  it('keeps a hypervisor disabled that has a failed unit', async () => {
+  it('keeps a hypervisor disabled if a systemd unit has failed', async () => {
     expect(outcome(FAILING)).toContain(
-      'needs you: it failed its checks: the unit openvswitch-switch.service has failed',
+      'needs you: the hypervisor failed its checks: the unit openvswitch-switch.service has failed',
     );
     expect(await disabled(FAILING)).toMatch(/^nightshift /);
   });
 
-  it('does not touch a hypervisor whose next kernel is not on the list', async () => {
+  it('does not touch a hypervisor whose next kernel is not on the list of allowed kernels', async () => {
     expect(outcome(STRANGE)).toBe(
-      "held: 6.6.1-custom boots next, which is not on the site's list (option kernels)",
+      'held: the next kernel, 6.6.1-custom, is not on the list of allowed kernels (option kernels)',
     );
     expect(await disabled(STRANGE)).toBeUndefined();
   });

@@ -46,29 +46,32 @@ async function start(
   };
 }
 
-describe('a thaw on the next day', () => {
-  it.each(['live', 'cold', 'stop'])('disturbs no server whose preference is %s', async (preference) => {
-    const options = { hypervisor: 'hv01', allow: { cold: true, stop: true } };
-    const { id, world, passUntil, passUntilSeen, afterWindow } = await start('reboot-hypervisor', options, {
-      prepare(w) {
-        for (const guest of guestsOn(w, 'hv01')) guest.metadata['nightshift:drain'] = preference;
-      },
-    });
-    await passUntilSeen(preference === 'stop' ? 'guest stopped' : 'migration began');
-    await rehearsal.control.setMode('freeze', BY);
-    await passUntil(BACK_BY + 7 * HOUR);
+describe('a freeze that is lifted on the next day', () => {
+  it.each(['live', 'cold', 'stop'])(
+    'does not migrate or stop a server with the preference %s if the window closed during a freeze',
+    async (preference) => {
+      const options = { hypervisor: 'hv01', allow: { cold: true, stop: true } };
+      const { id, world, passUntil, passUntilSeen, afterWindow } = await start('reboot-hypervisor', options, {
+        prepare(w) {
+          for (const guest of guestsOn(w, 'hv01')) guest.metadata['nightshift:drain'] = preference;
+        },
+      });
+      await passUntilSeen(preference === 'stop' ? 'guest stopped' : 'migration began');
+      await rehearsal.control.setMode('freeze', BY);
+      await passUntil(BACK_BY + 7 * HOUR);
 
-    await rehearsal.control.setMode('', BY);
-    const run = await rehearsal.goOn(id);
+      await rehearsal.control.setMode('', BY);
+      const run = await rehearsal.goOn(id);
 
-    expect(afterWindow()).toEqual([...(preference === 'stop' ? ['guest started'] : []), 'uncordoned']);
-    expect(run.report?.headline).toMatch(
-      /^hv01: given back, not drained any further: outside the window nightly/,
-    );
-    expect(hv(world, 'hv01').disabled).toBe(false);
-  });
+      expect(afterWindow()).toEqual([...(preference === 'stop' ? ['guest started'] : []), 'uncordoned']);
+      expect(run.report?.headline).toMatch(
+        /^hv01 was returned to service: not drained any further: outside the window nightly/,
+      );
+      expect(hv(world, 'hv01').disabled).toBe(false);
+    },
+  );
 
-  it('does not start a move of a defragmentation that was checked before the freeze', async () => {
+  it('does not start a defragmentation migration that was approved by a check before the freeze', async () => {
     const jobs = { 'defragment-hypervisors': defragment, 'return-reserved': returnReserved };
     const { id, world, passUntil, afterWindow } = await start('defragment-hypervisors', {}, { jobs });
     for (const name of ['hv01', 'hv02'])
@@ -89,7 +92,7 @@ describe('a thaw on the next day', () => {
 });
 
 describe('a hypervisor that is still disabled when the window closes', () => {
-  it('is reported once during a freeze, and a cancel returns it to service', async () => {
+  it('reports an overdue hypervisor once during a freeze, and returns it to service when the run is cancelled', async () => {
     const { id, world, passUntil, passUntilSeen, overdueMails } = await start('reboot-hypervisors', {});
     await passUntilSeen('migration began');
     await rehearsal.control.setMode('freeze', BY);
@@ -103,7 +106,7 @@ describe('a hypervisor that is still disabled when the window closes', () => {
 
       The maintenance window "nightly" closed on Wed 25 Nov 2026 05:00 UTC, but hv01 is still disabled.
       The run is waiting for the end of the freeze: kim: Ceph is degraded.
-      It will not start another migration or stop a server outside the window.
+      The run will not start another migration or stop a server outside the window.
 
       See what the run is doing:
           nightshift show reboot-hypervisors~20261124T223000Z~hv01
@@ -121,7 +124,7 @@ describe('a hypervisor that is still disabled when the window closes', () => {
     expect(await overdueMails()).toHaveLength(1);
   });
 
-  it('is reported while a migration is still advancing, and returned to service after it', async () => {
+  it('reports an overdue hypervisor while a migration is still running, and returns it to service afterwards', async () => {
     const options = { hypervisor: 'hv01', pollMs: 60_000 };
     const { id, passUntil, afterWindow, overdueMails } = await start('reboot-hypervisor', options, {
       rules: [{ what: 'slow', seconds: 3.5 * 3600 }],
@@ -135,7 +138,7 @@ describe('a hypervisor that is still disabled when the window closes', () => {
   });
 });
 
-it('a hypervisor that is back in service is not reported, even if its run outlasts the window', async () => {
+it('a hypervisor that is back in service is not reported as overdue, even if its run outlasts the window', async () => {
   const window = { ...NIGHTLY, times: { ...NIGHTLY.times, startBy: '22:40', backBy: '22:45' } };
   const options = { hypervisor: 'hv01', backWithinMinutes: 5, soakMinutes: 20 };
   const { id, overdueMails, world } = await start('reboot-hypervisor', options, { window });

@@ -46,7 +46,7 @@ describe('the night, after a later dry run', () => {
 
     expect(text).toMatch(/Reboot: done.*Checks: failed.*Enable: skipped/);
     expect(text).toContain('The kernel check failed.');
-    expect(text).toMatch(/Kernel ?Failed ?Kernel 6\.1\.0-18 runs, 6\.1\.0-28 was expected/);
+    expect(text).toMatch(/Kernel ?Failed ?The host is running kernel 6\.1\.0-18 instead of 6\.1\.0-28/);
   });
 
   it('names the next step for each hypervisor that was not rebooted', async () => {
@@ -124,7 +124,7 @@ describe('a server', () => {
   it.each([
     ['web-298', 'Nightshift live-migrated it from hv1 to hv3.'],
     ['server a', 'Nightshift live-migrated it from hv1 to hv3.'],
-    ['gpu-308', 'Nightshift has no record of moving or stopping it.'],
+    ['gpu-308', 'Nightshift has no record of moving or stopping this server.'],
     ['twin', '2 servers are called twin'],
   ])('is explained by the command "why %s"', async (words, answer) => {
     expect(await why(words)).toContain(answer);

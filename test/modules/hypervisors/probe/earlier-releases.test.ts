@@ -11,15 +11,15 @@ it.each([
   ['it was enabled in the meantime, so new servers may be placed on it', 'enabled-by-others'],
   ['not rebooted: it was enabled in the meantime, so new servers may be placed on it', 'enabled-by-others'],
   ['hv07 refuses to reboot (exit 1): Access denied', undefined],
-])('recognises the obstacle "%s" as %s', (why, code) => {
+])('maps the text "%s" from an earlier release to the code %s', (why, code) => {
   expect(codeOfEarlierObstacle(why)).toBe(code);
 });
 
-it('recognises the note on a hypervisor that was left disabled', () => {
+it("recognises an earlier release's note about a hypervisor that was left disabled", () => {
   expect(['needs you', 'given back'].map(codeOfEarlierNote)).toEqual(['failed', 'given back']);
 });
 
-it('recognises every reason for a reboot', () => {
+it('recognises every reason for a reboot that earlier releases recorded', () => {
   const why = [
     '6.1.0-18 runs, 6.1.0-28 boots next',
     '/run/reboot-required: dbus libc6',

@@ -37,7 +37,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true }));
 
-describe('the output of the probe', () => {
+describe('the output of the guest probe', () => {
   // Recorded on Debian 12 with libvirt 9.0, `set_process_name = 1` and one paused domain.
   const PROCESS =
     'processes=1\nprocess:72 /proc/72/cmdline:guest=handmade,process=qemu:handmade,debug-threads=on\n';
@@ -46,7 +46,7 @@ describe('the output of the probe', () => {
 
   it.each([
     {
-      what: 'a libvirt that answers',
+      what: 'a host where libvirt responds',
       stdout: `libvirt=host\ndomains_exit=0\ndomain:handmade\n${PROCESS}`,
       stderr: '',
       guests: { known: true, place: 'host', domains: ['handmade'], processes: 1 },
@@ -64,40 +64,40 @@ describe('the output of the probe', () => {
       },
     },
     {
-      what: 'a sudo that refuses',
+      what: 'a host where sudo refuses',
       stdout: `libvirt=host\ndomains_exit=1\n${PROCESS}`,
       stderr: 'sudo: a password is required\n',
       guests: {
         known: false,
         place: 'host',
         needsSudoRule: true,
-        why: 'libvirt does not list its domains (exit 1): sudo: a password is required',
+        why: 'libvirt failed to list its domains (exit 1): sudo: a password is required',
       },
     },
     {
-      what: 'a libvirt that is not running',
+      what: 'a host where libvirt is not running',
       stdout: 'libvirt=host\ndomains_exit=1\nprocesses=0\n',
       stderr: `error: failed to connect to the hypervisor\n${NO_SOCKET}\n`,
       guests: {
         known: false,
         place: 'host',
-        why: `libvirt does not list its domains (exit 1): ${NO_SOCKET}`,
+        why: `libvirt failed to list its domains (exit 1): ${NO_SOCKET}`,
       },
     },
-  ])('is understood for $what', ({ stdout, stderr, guests }) => {
+  ])('parses the list of guests for $what', ({ stdout, stderr, guests }) => {
     expect(parseHostGuests({ exit: 0, stdout, stderr })).toEqual(guests);
   });
 
   it.each([
-    { what: 'hides the processes', stdout: 'domains_exit=0\n' },
+    { what: 'does not list the processes', stdout: 'domains_exit=0\n' },
     { what: 'is empty', stdout: '' },
-  ])('leaves the guests unknown if it $what', ({ stdout }) => {
+  ])('reports the guests as unknown if the output of the probe $what', ({ stdout }) => {
     expect(parseHostGuests({ exit: 0, stdout, stderr: '' })).toMatchObject({ known: false });
   });
 });
 
-describe("a site's own command", () => {
-  it('lists the domains', async () => {
+describe('a custom listDomains command', () => {
+  it('lists the libvirt domains with a custom command', async () => {
     const guests = await probe("printf 'instance-0001\\ninstance 2\\n\\n'");
 
     expect(guests).toMatchObject({ known: true, domains: ['instance-0001', 'instance 2'] });
@@ -106,7 +106,7 @@ describe("a site's own command", () => {
   it.each([
     ['fails', 'echo instance-0001; echo no connection >&2; exit 1', /\(exit 1\): no connection$/],
     ['does not exist', 'vrish list --name', /\(exit 127\): .*vrish.*not found$/],
-  ])('leaves the guests unknown if it %s', async (_, command, why) => {
+  ])('reports the guests as unknown if the custom command %s', async (_, command, why) => {
     expect(await probe(command)).toEqual({ known: false, why: expect.stringMatching(why) });
   });
 });
@@ -130,7 +130,7 @@ describe('the search for libvirt', () => {
     },
   };
 
-  describe.each(['podman', 'docker', 'snap', 'pod'] as const)('in %s', (place) => {
+  describe.each(['podman', 'docker', 'snap', 'pod'] as const)('libvirt in %s', (place) => {
     beforeEach(async () => {
       await installs[place]();
     });
@@ -146,8 +146,8 @@ describe('the search for libvirt', () => {
 
     it.each([
       ['has no rule', SUDO_REFUSES],
-      ['wants a password', SUDO_WANTS_PASSWORD],
-    ])('relies on the processes if sudo %s', async (_, sudo) => {
+      ['asks for a password', SUDO_WANTS_PASSWORD],
+    ])('counts QEMU processes instead of domains if sudo %s', async (_, sudo) => {
       await put('bin/sudo', sudo);
 
       expect(await probe()).toMatchObject({ known: true, place, needsSudoRule: true, domains: [] });
@@ -164,14 +164,14 @@ describe('the search for libvirt', () => {
     expect(await probe()).toMatchObject({ known: false, place: 'host', needsSudoRule: true });
   });
 
-  it('does not take a container that is down for an empty one', async () => {
+  it('does not treat a stopped libvirt container as having no guests', async () => {
     await installs.docker();
     await put('bin/docker', 'echo container is not running >&2; exit 1');
 
     expect(await probe()).toMatchObject({ known: false, why: expect.stringContaining('is not running') });
   });
 
-  it('says that libvirt was not asked if there is none', async () => {
+  it('reports that libvirt was not queried if it is not installed', async () => {
     expect(await probe()).toMatchObject({ known: true, domains: [], notAsked: 'libvirt was not found' });
   });
 });
@@ -184,7 +184,7 @@ describe('processes', () => {
     { name: 'qemu:handmade' },
     { name: 'renamed', program: '/usr/bin/qemu-system-aarch64' },
     { name: 'renamed', program: '/usr/libexec/qemu-kvm' },
-  ])('count as guests if started as %o', async (started) => {
+  ])('counts a process started as %o as a guest', async (started) => {
     const pid = await startProcess(started);
 
     expect(await probe('true')).toMatchObject({ unlisted: expect.arrayContaining([`PID ${pid}`]) });
@@ -194,13 +194,13 @@ describe('processes', () => {
     { name: 'qemu-img', program: '/usr/bin/qemu-img' },
     { name: 'qemu-ga', program: '/usr/sbin/qemu-ga' },
     { name: 'dnf', args: ['update', 'qemu-kvm'] },
-  ])('do not count with the name $name', async (started) => {
+  ])('does not count a process named $name as a guest', async (started) => {
     const pid = await startProcess(started);
 
     expect(unlistedIn(await probe('true'))).not.toContain(`PID ${pid}`);
   });
 
-  it('are named after their guest if libvirt does not list it', async () => {
+  it('names a QEMU process after its guest if libvirt does not list that guest', async () => {
     const args = ['-name', 'guest=hand,,made,process=qemu:hand,,made,debug-threads=on'];
     const pid = await startProcess({ name: 'qemu:hand,made', args });
 

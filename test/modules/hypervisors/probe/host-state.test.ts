@@ -80,7 +80,7 @@ function parse(stdout: string, exit = 0): HostState {
 }
 
 describe('parseState', () => {
-  it('reads devices, leaving virtual functions to their count and mediated devices to those that stay', () => {
+  it('reads devices, recording only the number of virtual functions and only persistent mediated devices', () => {
     expect(parse(DEBIAN)).toEqual({
       model: 'PowerEdge R7525',
       capacity: {
@@ -120,18 +120,22 @@ describe('parseState', () => {
     { leap: 'Leap status     : Normal', synchronised: true },
     { leap: 'Leap status     : Insert second', synchronised: true },
     { leap: '', synchronised: null },
-  ])('believes chrony that says "$leap" where systemd says nothing', ({ leap, synchronised }) => {
+  ])('uses the chrony status "$leap" if systemd does not report on the clock', ({ leap, synchronised }) => {
     expect(parse(`leap=${leap}\nstate=told\n`)).toMatchObject({ synchronised });
   });
 
   it.each([
-    { what: 'was cut off', stdout: 'model=x\n', why: 'its state cannot be read (exit 0): no route' },
     {
-      what: 'has a command of the site that fails',
-      stdout: 'devices_exit=9\nstate=told\n',
-      why: 'the command of option devices failed (exit 9): no route',
+      what: 'was cut off',
+      stdout: 'model=x\n',
+      why: 'the state of the host cannot be read (exit 0): no route',
     },
-  ])('relies on no answer that $what', ({ stdout, why }) => {
+    {
+      what: 'shows that the custom command failed',
+      stdout: 'devices_exit=9\nstate=told\n',
+      why: 'the command in the option "devices" failed (exit 9): no route',
+    },
+  ])('treats the host state as unknown if the output $what', ({ stdout, why }) => {
     expect(parseState({ exit: 0, stdout, stderr: 'no route\n' })).toEqual({ unknown: why });
   });
 });
@@ -141,7 +145,7 @@ describe('checkState', () => {
   const failing = (stdout: string) =>
     checkState(before, parse(stdout)).flatMap(({ ok, name, saw }) => (ok ? [] : [`${name}: ${saw}`]));
 
-  it('passes a host that is as it was, check by check', () => {
+  it('passes every check for a host that has not changed', () => {
     expect(checkState(before, before).map(({ name, saw }) => `${name}: ${saw}`)).toEqual([
       'KVM: available',
       'CPUs: 128 online',
@@ -152,84 +156,88 @@ describe('checkState', () => {
       'mdev types: 2 as before',
       'mediated devices: 1 as before',
       'listed devices: 2 as before',
-      'failed units: only harmless ones, or ones that had failed before (1)',
+      'failed units: 1, all harmless or already failed before',
       'clock: synchronised',
     ]);
     expect(checkState(before, before).every(({ ok }) => ok)).toBe(true);
   });
 
-  it('asks a container for nothing that it has not', () => {
+  it('skips the checks for hardware that a container does not have', () => {
     expect(checkState(parse(CONTAINER), parse(CONTAINER))).toEqual([]);
   });
 
   it.each([
-    { what: 'lost CPUs', by: ['cpus=128', 'cpus=64'], fails: ['CPUs: it has 64 CPUs online instead of 128'] },
+    {
+      what: 'lost CPUs',
+      by: ['cpus=128', 'cpus=64'],
+      fails: ['CPUs: the host has 64 CPUs online instead of 128'],
+    },
     {
       what: 'lost one of 32 memory modules',
       by: ['memory=527988292', 'memory=511473220'],
-      fails: ['memory: it has 487.8 GiB of memory instead of 503.5 GiB'],
+      fails: ['memory: the host has 487.8 GiB of memory instead of 503.5 GiB'],
     },
     {
       what: 'could not reserve all huge pages',
       by: ['nr_hugepages:400', 'nr_hugepages:398'],
-      fails: ['huge pages: it has 398 huge pages of 1048576kB instead of 400'],
+      fails: ['huge pages: the host has 398 huge pages of 1048576kB instead of 400'],
     },
     {
       what: 'has a device that lost its driver',
       by: [/^.*DRIVER=ahci\n/m, ''],
-      fails: ['PCI devices: PCI device 0000:00:1f.2 (8086:a182 ahci) is 8086:a182 now'],
+      fails: ['PCI devices: PCI device 0000:00:1f.2 (8086:a182 ahci) has changed to 8086:a182'],
     },
     {
       what: 'lost a device',
       by: [/^.*0000:81:00\.0\/uevent.*\n/m, ''],
-      fails: ['PCI devices: PCI device 0000:81:00.0 (10de:20b5) is gone'],
+      fails: ['PCI devices: PCI device 0000:81:00.0 (10de:20b5) is missing'],
     },
     {
       what: 'has another driver bound',
       by: ['DRIVER=ahci', 'DRIVER=vfio-pci'],
-      fails: ['PCI devices: PCI device 0000:00:1f.2 (8086:a182 ahci) is 8086:a182 vfio-pci now'],
+      fails: ['PCI devices: PCI device 0000:00:1f.2 (8086:a182 ahci) has changed to 8086:a182 vfio-pci'],
     },
     {
       what: 'has lost its virtual functions',
       by: ['sriov_numvfs:2', 'sriov_numvfs:0'],
-      fails: ['virtual functions: 0000:3b:00.0 has no virtual functions, it had 2'],
+      fails: ['virtual functions: 0000:3b:00.0 has no virtual functions instead of 2'],
     },
     {
-      what: 'offers a type less',
+      what: 'offers one mediated device type fewer',
       by: [/^.*nvidia-475\n/m, ''],
-      fails: ['mdev types: 0000:81:00.0 nvidia-475 is gone'],
+      fails: ['mdev types: 0000:81:00.0 nvidia-475 is missing'],
     },
     {
-      what: 'did not start a mediated device that is written down',
+      what: 'did not start a persistent mediated device',
       by: ['/sys/bus/mdev/devices/4b20', '/sys/bus/mdev/devices/ffff'],
-      fails: ['mediated devices: 4b20d080-1b54-4048-85b3-a6a62d165c01 is gone'],
+      fails: ['mediated devices: 4b20d080-1b54-4048-85b3-a6a62d165c01 is missing'],
     },
     {
       what: 'lost its MIG layout',
       by: [/^device:  MIG.*\n/m, ''],
-      fails: ['listed devices: MIG 1g.10gb     Device  0: (UUID: MIG-77aa) is gone'],
+      fails: ['listed devices: MIG 1g.10gb     Device  0: (UUID: MIG-77aa) is missing'],
     },
     {
-      what: 'has a unit failed',
+      what: 'has a failed systemd unit',
       by: ['unit:smart', 'unit:openvswitch-switch.service\nunit:smart'],
       fails: ['failed units: the unit openvswitch-switch.service has failed'],
     },
     {
-      what: 'still starts units',
+      what: 'is still starting systemd units',
       by: ['system=degraded', 'system=starting'],
-      fails: ['failed units: it is still starting its units'],
+      fails: ['failed units: systemd is still starting units'],
     },
     {
-      what: 'has a systemd that no longer answers',
+      what: 'has a systemd that no longer responds',
       by: ['units_exit=0', 'units_exit=1'],
-      fails: ['failed units: its failed units cannot be listed'],
+      fails: ['failed units: the failed systemd units cannot be listed'],
     },
     {
-      what: 'has lost the time',
+      what: 'has lost clock synchronisation',
       by: [/ntp=yes\nleap=.*\n/, 'ntp=no\n'],
-      fails: ['clock: its clock is not synchronised, it was before'],
+      fails: ['clock: the clock is no longer synchronised'],
     },
-  ] as const)('fails a host that $what', ({ by: [pattern, text], fails }) => {
+  ] as const)('fails the post-reboot checks of a host that $what', ({ by: [pattern, text], fails }) => {
     expect(failing(DEBIAN.replace(pattern, text))).toEqual(fails);
   });
 
@@ -243,12 +251,15 @@ describe('checkState', () => {
     { what: 'more huge pages', by: ['nr_hugepages:0', 'nr_hugepages:64'] },
     { what: 'more virtual functions', by: ['sriov_numvfs:2', 'sriov_numvfs:4'] },
     { what: 'a failed motd-news.service', by: ['unit:smart', 'unit:motd-news.service\nunit:smart'] },
-  ] as const)('passes a host that comes back with $what', ({ by: [pattern, text] }) => {
-    const after = DEBIAN.replace(pattern, text);
+  ] as const)(
+    'passes the post-reboot checks of a host that comes back with $what',
+    ({ by: [pattern, text] }) => {
+      const after = DEBIAN.replace(pattern, text);
 
-    expect(after).not.toBe(DEBIAN);
-    expect(failing(after)).toEqual([]);
-  });
+      expect(after).not.toBe(DEBIAN);
+      expect(failing(after)).toEqual([]);
+    },
+  );
 
   it('lets exactly the accepted differences pass, and still reports them', () => {
     const after = parse(DEBIAN.replace('DRIVER=ahci', 'DRIVER=ahci2').replace('cpus=128', 'cpus=64'));
@@ -256,10 +267,10 @@ describe('checkState', () => {
     const checks = checkState(before, after, ['driver:*']);
 
     expect(checks.filter(({ ok }) => !ok)).toMatchObject([{ name: 'CPUs', acceptable: ['cpus'] }]);
-    expect(checks.find(({ name }) => name === 'PCI devices')?.saw).toMatch(/ahci2 now \(accepted\)$/);
+    expect(checks.find(({ name }) => name === 'PCI devices')?.saw).toMatch(/ahci2 \(accepted\)$/);
   });
 
-  it('does not take an accepted change of driver for an accepted loss of the device', () => {
+  it('does not treat an accepted driver change as accepting the loss of the device', () => {
     const after = parse(DEBIAN.replaceAll(/^.*00:1f\.2.*\n/gm, ''));
 
     expect(checkState(before, after, ['driver:*']).filter(({ ok }) => !ok)).toMatchObject([
@@ -273,19 +284,19 @@ describe('checkState', () => {
     expect(checks.filter(({ ok }) => !ok)).toMatchObject([{ name: 'KVM' }]);
   });
 
-  it('compares no capacity with a state that an earlier release has recorded', () => {
+  it('skips the capacity comparison if an earlier release recorded the host state', () => {
     const { capacity: _, ...earlier } = before;
 
     expect(checkState(earlier, before).map(({ name }) => name)).not.toContain('memory');
   });
 
-  it('fails a host that cannot be asked', () => {
+  it('fails the post-reboot checks if the state of the host cannot be read', () => {
     expect(checkState(before, { unknown: 'timed out' })).toEqual([
       { name: 'state', ok: false, saw: 'timed out', acceptable: ['state'] },
     ]);
   });
 
-  it('finds every device that is missing, whichever it is, and none that is new', () => {
+  it('reports any missing device, but no new device', () => {
     const address = fc
       .integer({ min: 0, max: 40 })
       .map((slot) => `0000:${slot.toString(16).padStart(2, '0')}:00.0`);
@@ -309,7 +320,7 @@ describe('the probe, in a real shell', () => {
   });
   afterEach(() => rm(root, { recursive: true }));
 
-  it('finds what lies below /sys, and asks the commands that there are', async () => {
+  it('reads devices from /sys, and runs the diagnostic commands that are installed', async () => {
     const gpu = 'sys/bus/pci/devices/0000:81:00.0';
     await put('sys/class/dmi/id/product_name', 'PowerEdge R640\n');
     await put(`${gpu}/uevent`, 'DRIVER=nvidia\nPCI_ID=10DE:20B5\n');
@@ -346,7 +357,7 @@ describe('the probe, in a real shell', () => {
     });
   });
 
-  it('works on a host that has none of this', async () => {
+  it('reads the state of a host that has no devices and no diagnostic commands', async () => {
     await command('systemctl', 'exit 1');
     await command('timedatectl', 'exit 1');
     await command('chronyc', 'exit 1');
@@ -361,9 +372,9 @@ describe('the probe, in a real shell', () => {
     });
   });
 
-  it('says that the command of the site failed', async () => {
+  it('reports that the custom devices command failed', async () => {
     expect(await probe('echo no GPU >&2; exit 9')).toEqual({
-      unknown: 'the command of option devices failed (exit 9): no GPU',
+      unknown: 'the command in the option "devices" failed (exit 9): no GPU',
     });
   });
 
@@ -387,7 +398,7 @@ describe('the probe, in a real shell', () => {
   }
 });
 
-describe('the deadline of a machine', () => {
+describe('the boot timeout of a machine', () => {
   const deadlines = { backWithinMinutes: 30, backWithin: { 'PowerEdge*': 20, 'DGX*': 60 } };
 
   it.each([
@@ -395,11 +406,11 @@ describe('the deadline of a machine', () => {
     { model: 'DGXA100 920-23687', minutes: 60 },
     { model: 'ThinkSystem SR650', minutes: 30 },
     { model: null, minutes: 30 },
-  ])('is $minutes minutes for $model', ({ model, minutes }) => {
+  ])('uses a boot timeout of $minutes minutes for the model $model', ({ model, minutes }) => {
     expect(bootTimeoutOf(deadlines, model)).toBe(minutes);
   });
 
-  it('is the default’s where no pattern fits, whatever the model', () => {
+  it('uses the default boot timeout if no pattern matches the model', () => {
     const backWithin = { default: 45, 'PowerEdge*': 20 };
 
     expect(bootTimeoutOf({ backWithinMinutes: 30, backWithin }, 'default')).toBe(45);

@@ -46,71 +46,76 @@ describe('with GRUB', () => {
     [title(RUNNING), NEWEST],
     [`gnulinux-${RUNNING}-advanced-${DISK}`, NEWEST],
     [BY_TITLE.replace('-47', '-1'), NEWEST],
-  ])('the saved entry "%s" boots %s', async (saved, next) => {
+  ])('reads the saved GRUB entry "%s" as kernel %s', async (saved, next) => {
     setEnvironment(`saved_entry=${saved}`);
 
     expect(await host.need()).toMatchObject({ next, need: next === RUNNING ? 'no' : 'yes' });
   });
 
-  it('the pinned kernel of a real machine is found', async () => {
+  it('finds the pinned kernel in the GRUB files of a real machine', async () => {
     host.put('/boot/grub/grub.cfg', recorded('lab-machine-grub.cfg'));
     host.put('/boot/grub/grubenv', recorded('lab-machine-grubenv'));
 
     expect(await host.need()).toMatchObject({ next: '6.1.0-59-cloud-amd64' });
   });
 
-  it('an entry for one boot comes before the saved entry', async () => {
+  it('prefers a one-time GRUB entry to the saved entry', async () => {
     setEnvironment('saved_entry=1>2', 'next_entry=1>4');
 
-    expect(await host.need()).toMatchObject({ why: `${RUNNING} runs, ${OLDEST} boots next` });
+    expect(await host.need()).toMatchObject({
+      why: `kernel ${RUNNING} is running, but ${OLDEST} boots next`,
+    });
   });
 
-  it('a fixed default comes before a saved entry that was left over', async () => {
+  it('prefers a fixed GRUB default to a leftover saved entry', async () => {
     host.put('/boot/grub/grub.cfg', MENU.replace('default="${saved_entry}"', `default="${BY_TITLE}"`));
     setEnvironment('saved_entry=1>4');
 
-    expect(await host.need()).toMatchObject({ need: 'no', why: `${RUNNING} runs and boots next` });
+    expect(await host.need()).toMatchObject({
+      need: 'no',
+      why: `kernel ${RUNNING} is running and boots next`,
+    });
   });
 
-  it('a kernel that is not in the menu yet does not boot', async () => {
+  it('does not report a kernel as next if it is not in the GRUB menu yet', async () => {
     host.put('/boot/vmlinuz-6.12.200-amd64');
 
     expect(await host.need()).toMatchObject({ next: NEWEST });
   });
 
-  it('the allowed kernels are compared with the pinned one', async () => {
+  it('compares the pinned kernel with the list of allowed kernels', async () => {
     setEnvironment('saved_entry=1>4');
 
     expect(await host.need({ kernels: [NEWEST] })).toEqual({
       need: 'unclear',
       unfit: true,
-      why: `${OLDEST} boots next, which is not on the site's list (option kernels)`,
+      why: `the next kernel, ${OLDEST}, is not on the list of allowed kernels (option kernels)`,
     });
   });
 
-  it('a configuration without a menu boots the kernel that it loads', async () => {
+  it('reports the kernel that a GRUB configuration without a menu loads', async () => {
     host.put('/boot/grub/grub.cfg', `linux /boot/vmlinuz-${OLDEST} root=/dev/vda1\nboot\n`);
 
     expect(await host.need()).toMatchObject({ next: OLDEST });
   });
 
   it.each(['chainloader +1', 'linux /vmlinuz ro'])(
-    'a custom default entry with "%s" is unclear',
+    'reports the next kernel as unknown for a custom default entry with "%s"',
     async (command) => {
       host.put('/boot/grub/custom.cfg', `menuentry "Rescue" --id=rescue {\n  ${command}\n}\n`);
       setEnvironment('saved_entry=rescue');
 
       expect(await host.need()).toEqual({
         need: 'unclear',
-        why: "it is unknown which kernel boots next: GRUB's default entry names no kernel version (see option nextKernel)",
+        why: 'the kernel that will boot next is unknown: the default GRUB entry does not contain a kernel version (see option nextKernel)',
       });
     },
   );
 
-  describe('whose menu only root may read', () => {
+  describe('when only root can read the GRUB menu', () => {
     beforeEach(() => host.put('/boot/grub/grub.cfg', MENU, 0o000));
 
-    it('the menu is read by sudo where that is allowed', async () => {
+    it('reads the GRUB menu with sudo if that is allowed', async () => {
       host.replay(`sudo -n cat ${host.path('/boot/grub/grub.cfg')}`, { stdout: MENU });
       setEnvironment('saved_entry=1>4');
 
@@ -122,34 +127,40 @@ describe('with GRUB', () => {
       'GRUB_DEFAULT=saved',
       '#GRUB_DEFAULT="1>2"',
       'GRUB_DEFAULT=0 # GRUB_DEFAULT=2',
-    ])('the newest kernel is assumed with %s, and the evidence says so', async (setting) => {
-      host.put('/etc/default/grub', `${setting}\n`);
-      host.put('/boot/vmlinuz-99-rescue-77');
+    ])(
+      'assumes the newest kernel with the setting %s, and reports that it is an assumption',
+      async (setting) => {
+        host.put('/etc/default/grub', `${setting}\n`);
+        host.put('/boot/vmlinuz-99-rescue-77');
 
-      expect(await host.need()).toMatchObject({
-        need: 'yes',
-        why: `${RUNNING} runs, ${NEWEST} boots next (assumed, as the newest kernel in /boot)`,
-      });
-    });
+        expect(await host.need()).toMatchObject({
+          need: 'yes',
+          why: `kernel ${RUNNING} is running, but ${NEWEST} boots next (assumed, because it is the newest kernel in /boot)`,
+        });
+      },
+    );
 
     it.each([
       `GRUB_DEFAULT="${BY_TITLE}"`,
       `GRUB_DEFAULT='${BY_ID}'`,
       `GRUB_TOP_LEVEL=/boot/vmlinuz-${RUNNING}`,
-    ])('a kernel that is pinned with %s is found', async (setting) => {
+    ])('finds a kernel that is pinned with %s', async (setting) => {
       host.put('/etc/default/grub', 'GRUB_DEFAULT=0\n');
       host.put('/etc/default/grub.d/pin.cfg', `${setting}\n`);
 
-      expect(await host.need()).toMatchObject({ need: 'no', why: `${RUNNING} runs and boots next` });
+      expect(await host.need()).toMatchObject({
+        need: 'no',
+        why: `kernel ${RUNNING} is running and boots next`,
+      });
     });
 
-    it('a kernel that is pinned by its position is unclear, and the missing sudo rule is named', async () => {
+    it('reports a kernel that is pinned by menu position as unknown, and names the missing sudo rule', async () => {
       host.put('/etc/default/grub', 'GRUB_DEFAULT=saved\n');
       setEnvironment('saved_entry=1>2');
 
       expect(await host.need()).toEqual({
         need: 'unclear',
-        why: `it is unknown which kernel boots next: GRUB's default is "1>2" and its menu cannot be read; allow "cat /boot/grub/grub.cfg" in sudoers, or set option nextKernel`,
+        why: `the kernel that will boot next is unknown: the default GRUB entry is "1>2", and the GRUB menu cannot be read; allow "cat /boot/grub/grub.cfg" in sudoers, or set option nextKernel`,
       });
     });
   });
@@ -161,16 +172,16 @@ describe('with grubby', () => {
     host.program('grubby', 'exit 1');
   });
 
-  it('its default kernel is read by sudo', async () => {
+  it('reads the default kernel from grubby with sudo', async () => {
     host.replay('sudo -n grubby --default-kernel', { stdout: `/boot/vmlinuz-${RUNNING}\n` });
 
     expect(await host.need()).toMatchObject({ need: 'no', next: RUNNING });
   });
 
-  it('a refusal of sudo is quoted', async () => {
+  it('quotes the error if sudo refuses to run grubby', async () => {
     expect(await host.need()).toEqual({
       need: 'unclear',
-      why: 'it is unknown which kernel boots next (see option nextKernel): sudo: a password is required',
+      why: 'the kernel that will boot next is unknown (see option nextKernel): sudo: a password is required',
     });
   });
 });
@@ -197,17 +208,20 @@ describe('on an image-based host', () => {
     { state: ' (staged)', next: NEWEST },
     { state: ' (pending)', next: NEWEST },
     { state: ' (finalization locked)', next: RUNNING },
-  ])('$next boots next if the new image is$state, without sudo', async ({ state, next }) => {
-    deploy(NEW, NEWEST);
-    list(state);
+  ])(
+    'reports $next as the next kernel if the new image is$state, without using sudo',
+    async ({ state, next }) => {
+      deploy(NEW, NEWEST);
+      list(state);
 
-    expect(await host.need({ bootFiles: true })).toMatchObject({
-      next,
-      need: next === RUNNING ? 'no' : 'yes',
-    });
-  });
+      expect(await host.need({ bootFiles: true })).toMatchObject({
+        next,
+        need: next === RUNNING ? 'no' : 'yes',
+      });
+    },
+  );
 
-  it('an image that an older ostree has locked does not boot', async () => {
+  it('ignores an image that an older version of ostree has locked', async () => {
     deploy(NEW, NEWEST);
     list(' (staged)');
     host.put('/run/ostree/staged-deployment-locked', '');
@@ -215,7 +229,7 @@ describe('on an image-based host', () => {
     expect(await host.need()).toMatchObject({ need: 'no' });
   });
 
-  it('a new image with the same kernel needs a reboot', async () => {
+  it('requires a reboot for a new image even if it has the same kernel', async () => {
     deploy(NEW, RUNNING);
     list(' (staged)');
 
@@ -225,30 +239,30 @@ describe('on an image-based host', () => {
     });
   });
 
-  it('the boot files are looked for in the staged image', async () => {
+  it('looks for the boot files in the staged image', async () => {
     deploy(NEW, NEWEST, ['vmlinuz', 'modules.dep']);
     list(' (staged)');
 
     expect((await host.need({ bootFiles: true })).why).toBe(
-      `${NEWEST} boots next, and the host lacks its initramfs`,
+      `the next kernel, ${NEWEST}, is missing its initramfs`,
     );
   });
 
-  it('grubby is not believed when ostree fails', async () => {
+  it('does not fall back to grubby if ostree fails', async () => {
     host.program('ostree', 'exit 1');
 
     expect(await host.need()).toMatchObject({ need: 'unclear' });
   });
 });
 
-it('a host without a boot loader and without kernels is unclear', async () => {
+it('reports the next kernel as unknown on a host without a boot loader or kernels', async () => {
   expect(await host.need()).toEqual({
     need: 'unclear',
-    why: 'it is unknown which kernel boots next (see option nextKernel)',
+    why: 'the kernel that will boot next is unknown (see option nextKernel)',
   });
 });
 
-it("the site's own command replaces the boot loader", async () => {
+it('uses a custom nextKernel command instead of the boot loader', async () => {
   host.put('/boot/grub/grub.cfg', MENU);
 
   expect(await host.need({ nextKernel: 'echo 6.6.1-site' })).toMatchObject({

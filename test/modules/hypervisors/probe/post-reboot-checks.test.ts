@@ -1,10 +1,10 @@
 /** A rebooted hypervisor passes only with a new boot, the right kernel, and a live service and agents. */
 import { describe, expect, it } from 'vitest';
 import {
+  addAgentHeartbeats,
+  addHeartbeat,
   type BootObservation,
   evaluateChecks,
-  rememberAgents,
-  rememberHeard,
   whyWontRecover,
 } from '../../../../src/modules/hypervisors/probe/post-reboot-checks.ts';
 
@@ -29,51 +29,54 @@ function failing(look: BootObservation): string[] {
 }
 
 describe('evaluateChecks', () => {
-  it('passes a hypervisor in a new boot of the right kernel whose service is heard again', () => {
+  it('passes a hypervisor that has booted the right kernel and whose compute service sends heartbeats again', () => {
     expect(failing(well)).toEqual([]);
     expect(evaluateChecks(expected, well)).toHaveLength(7);
   });
 
   it.each<{ what: string; look: Partial<BootObservation>; fails: string[] }>([
     {
-      what: 'does not answer',
+      what: 'does not respond',
       look: { boot: { away: 'connection refused' } },
       fails: [
-        'answers: it does not answer: connection refused',
-        'new boot: it does not answer: connection refused',
-        'kernel: it does not answer: connection refused',
+        'answers: the host is not responding: connection refused',
+        'new boot: the host is not responding: connection refused',
+        'kernel: the host is not responding: connection refused',
       ],
     },
     {
-      what: 'answers and never rebooted',
+      what: 'responds but never rebooted',
       look: { boot: { bootId: 'boot-1', running: '6.1.0-18' } },
-      fails: ['new boot: it has not rebooted yet', 'kernel: kernel 6.1.0-18 runs, 6.1.0-28 was expected'],
+      fails: [
+        'new boot: the host has not rebooted yet',
+        'kernel: the host is running kernel 6.1.0-18 instead of 6.1.0-28',
+      ],
     },
     {
       what: 'came back with the old kernel',
       look: { boot: { bootId: 'boot-2', running: '6.1.0-18' } },
-      fails: ['kernel: kernel 6.1.0-18 runs, 6.1.0-28 was expected'],
+      fails: ['kernel: the host is running kernel 6.1.0-18 instead of 6.1.0-28'],
     },
     {
       what: 'registered a second compute service',
       look: { service: { ...service, id: 'service-8' } },
-      fails: ['same service: its compute service is now service-8, before it was service-7'],
+      fails: ['same service: the ID of its compute service has changed from service-7 to service-8'],
     },
     {
-      what: 'Nova takes for another hypervisor',
+      what: 'Nova has registered under a new ID',
       look: { service: { ...service, hypervisorId: 'hv-8' } },
-      fails: ['same hypervisor: Nova now lists it as hypervisor hv-8, before it was hv-7'],
+      fails: ['same hypervisor: the hypervisor ID in Nova has changed from hv-7 to hv-8'],
     },
     {
-      what: 'is called up by Nova because of a heartbeat from before',
+      what: 'Nova reports as up only because of a heartbeat from before the reboot',
       look: { heard: [service.heardAt] },
-      fails: ['heartbeat: no heartbeat of its compute service since the reboot'],
+      fails: ['heartbeat: its compute service has not sent a heartbeat since the reboot'],
     },
     {
-      what: 'was heard once, which may have been an edit of its record',
+      what: 'sent only one heartbeat, which may have been an edit of its service record',
       look: { heard: ['2026-11-24T22:59:02Z', service.heardAt] },
       fails: [
-        'heartbeat: only one heartbeat of its compute service since the reboot, at 2026-11-24T22:59:12Z, which may have been an edit of its record',
+        'heartbeat: only one heartbeat of its compute service was seen since the reboot, at 2026-11-24T22:59:12Z, and an edit of the service record can look like a heartbeat',
       ],
     },
     {
@@ -93,7 +96,7 @@ describe('evaluateChecks', () => {
         (name) => `${name}: its compute service cannot be read: 503`,
       ),
     },
-  ])('fails a hypervisor that $what', ({ look, fails }) => {
+  ])('fails the post-reboot checks of a hypervisor that $what', ({ look, fails }) => {
     expect(failing({ ...well, ...look })).toEqual(fails);
   });
 });
@@ -112,36 +115,36 @@ describe('evaluateChecks, where network agents were alive before', () => {
     saw: string;
   }>([
     {
-      what: 'that are heard again, whatever others there are',
+      what: 'send heartbeats again, regardless of other agents',
       agents: [dhcp, ovs, { ...dhcp, binary: 'neutron-l3-agent', alive: false }],
       agentsHeard: heardAgain,
-      saw: 'ok: neutron-dhcp-agent and neutron-openvswitch-agent heard again',
+      saw: 'ok: neutron-dhcp-agent and neutron-openvswitch-agent sent a new heartbeat',
     },
     {
-      what: 'unknown to Neutron',
+      what: 'are unknown to Neutron',
       agents: [dhcp],
       agentsHeard: heardAgain,
-      saw: `${missing}neutron-openvswitch-agent (Neutron has none)`,
+      saw: `${missing}neutron-openvswitch-agent (not listed in Neutron)`,
     },
     {
-      what: 'that are not alive, though one was heard',
+      what: 'are not alive, even though one sent a heartbeat',
       agents: [dhcp, { ...ovs, alive: false }],
       agentsHeard: heardAgain,
       saw: `${missing}neutron-openvswitch-agent (not alive)`,
     },
     {
-      what: 'that are called alive because of a heartbeat from before',
+      what: 'are reported as alive only because of a heartbeat from before the reboot',
       agents: [dhcp, ovs],
       agentsHeard: { [dhcp.binary]: times.slice(0, 1) },
-      saw: `${missing}neutron-dhcp-agent (not heard since the reboot) and neutron-openvswitch-agent (not heard since the reboot)`,
+      saw: `${missing}neutron-dhcp-agent (no heartbeat since the reboot) and neutron-openvswitch-agent (no heartbeat since the reboot)`,
     },
     {
-      what: 'that cannot be asked for',
+      what: 'cannot be listed',
       agents: { away: '503' },
       agentsHeard: heardAgain,
       saw: 'its network agents cannot be read: 503',
     },
-  ])('evaluates agents that are $what', ({ agents, agentsHeard, saw }) => {
+  ])('evaluates network agents that $what', ({ agents, agentsHeard, saw }) => {
     const demanded = { ...expected, agents: [dhcp.binary, ovs.binary] };
     const checks = evaluateChecks(demanded, { ...well, agents, agentsHeard });
 
@@ -152,25 +155,31 @@ describe('evaluateChecks, where network agents were alive before', () => {
     expect(`${last?.ok ? 'ok: ' : ''}${last?.saw}`).toBe(saw);
   });
 
-  it.each([{ agents: [] }, {}])('asks nothing where none were: %j', (none) => {
-    const checks = evaluateChecks({ ...expected, ...none }, { ...well, agents: [{ ...ovs, alive: false }] });
+  it.each([{ agents: [] }, {}])(
+    'skips the network agent check if no agents were alive before: %j',
+    (none) => {
+      const checks = evaluateChecks(
+        { ...expected, ...none },
+        { ...well, agents: [{ ...ovs, alive: false }] },
+      );
 
-    expect(checks.map(({ name }) => name)).not.toContain('network agents');
-  });
+      expect(checks.map(({ name }) => name)).not.toContain('network agents');
+    },
+  );
 
   it('keeps the heartbeats of every agent, including those that have disappeared', () => {
     const later = { ...ovs, heardAt: '2026-11-24T22:59:45Z' };
-    const first = rememberAgents({}, [dhcp, ovs]);
+    const first = addAgentHeartbeats({}, [dhcp, ovs]);
 
     expect(first).toEqual({ [dhcp.binary]: [dhcp.heardAt], [ovs.binary]: [ovs.heardAt] });
-    expect(rememberAgents(first, [later])).toEqual({
+    expect(addAgentHeartbeats(first, [later])).toEqual({
       [dhcp.binary]: [dhcp.heardAt],
       [ovs.binary]: [ovs.heardAt, later.heardAt],
     });
   });
 });
 
-describe('rememberHeard', () => {
+describe('addHeartbeat', () => {
   const before = ['2026-11-24T22:59:02Z'];
 
   it.each([
@@ -181,24 +190,28 @@ describe('rememberHeard', () => {
       at: '2026-11-24T22:59:12Z',
       kept: [...before, '2026-11-24T22:59:12Z'],
     },
-    { what: 'the same time, once', heard: before, at: '2026-11-24T22:59:02Z', kept: before },
+    { what: 'a repeated time only once', heard: before, at: '2026-11-24T22:59:02Z', kept: before },
     { what: 'no older time', heard: before, at: '2026-11-24T22:58:52Z', kept: before },
-  ])('keeps $what', ({ heard, at, kept }) => {
-    expect(rememberHeard(heard, at)).toEqual(kept);
+  ])('records $what in the list of heartbeats', ({ heard, at, kept }) => {
+    expect(addHeartbeat(heard, at)).toEqual(kept);
   });
 });
 
-describe('whyHopeless', () => {
+describe('whyWontRecover', () => {
   it.each<{ what: string; boot: BootObservation['boot']; why: string | undefined }>([
     {
       what: 'another kernel in a new boot',
       boot: { bootId: 'boot-2', running: '6.1.0-18' },
-      why: 'kernel 6.1.0-18 runs, 6.1.0-28 was expected',
+      why: 'the host is running kernel 6.1.0-18 instead of 6.1.0-28',
     },
-    { what: 'the old boot', boot: { bootId: 'boot-1', running: '6.1.0-18' }, why: undefined },
+    {
+      what: 'a host that has not rebooted yet',
+      boot: { bootId: 'boot-1', running: '6.1.0-18' },
+      why: undefined,
+    },
     { what: 'silence', boot: { away: 'connection refused' }, why: undefined },
     { what: 'the right kernel', boot: well.boot, why: undefined },
-  ])('says $why for $what', ({ boot, why }) => {
+  ])('returns $why as the reason to stop waiting for $what', ({ boot, why }) => {
     expect(whyWontRecover(expected, { ...well, boot })).toBe(why);
   });
 });

@@ -11,56 +11,61 @@ describe('parseNeed', () => {
       what: 'another kernel boots next',
       stdout: 'running=6.1.0-18\nboot=b1\nnext=6.1.0-28\n',
       need: 'yes',
-      why: '6.1.0-18 runs, 6.1.0-28 boots next',
+      why: 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next',
     },
     {
       what: 'the boot loader names its kernel by path',
       stdout: 'running=5.14.0-503.el9\nboot=b1\nnext=/boot/vmlinuz-5.14.0-503.el9\n',
       need: 'no',
-      why: '5.14.0-503.el9 runs and boots next',
+      why: 'kernel 5.14.0-503.el9 is running and boots next',
     },
     {
-      what: 'packages ask for it',
+      what: 'packages require a reboot',
       stdout: 'running=6.1.0-28\nboot=b1\nnext=6.1.0-28\nrequired=dbus libc6 \n',
       need: 'yes',
       why: '/run/reboot-required: dbus libc6',
     },
     {
-      what: 'both kernel and packages ask for it',
+      what: 'both the kernel and packages require a reboot',
       stdout: 'running=6.1.0-18\nboot=b1\nnext=6.1.0-28\nrequired=\n',
       need: 'yes',
-      why: '6.1.0-18 runs, 6.1.0-28 boots next; /run/reboot-required',
+      why: 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next; /run/reboot-required',
     },
     {
-      what: 'needs-restarting asks for it',
+      what: 'needs-restarting requires a reboot',
       stdout: 'running=6.1.0-28\nboot=b1\nnext=6.1.0-28\nrestarting=1\nrestarting:Reboot is required\n',
       need: 'yes',
-      why: 'needs-restarting asks for a reboot',
+      why: 'needs-restarting reports that a reboot is required',
     },
     {
-      what: 'needs-restarting breaks',
+      what: 'needs-restarting fails',
       stdout: 'running=6.1.0-28\nboot=b1\nnext=6.1.0-28\nrestarting=127\n',
       need: 'unclear',
       why: 'needs-restarting failed (exit 127): no output',
     },
     {
-      what: 'nothing says which kernel boots next',
+      what: 'the next kernel is unknown',
       stdout: 'running=6.1.0-28\nboot=b1\nnext=\n',
       need: 'unclear',
-      why: 'it is unknown which kernel boots next (see option nextKernel)',
+      why: 'the kernel that will boot next is unknown (see option nextKernel)',
     },
     {
       what: 'the command for the next kernel fails half-way',
       stdout: 'running=6.1.0-28\nboot=b1\nnext_failed=1\nnext=6.1.0-28\n',
       need: 'unclear',
-      why: 'it is unknown which kernel boots next (see option nextKernel)',
+      why: 'the kernel that will boot next is unknown (see option nextKernel)',
     },
-    { what: 'nothing is said', stdout: '', need: 'unclear', why: 'its answer is not understood (exit 0)' },
-  ])('$need when $what', ({ stdout, need, why }) => {
+    {
+      what: 'the probe prints nothing',
+      stdout: '',
+      need: 'unclear',
+      why: 'the host returned unexpected output (exit 0)',
+    },
+  ])('reports the need to reboot as $need when $what', ({ stdout, need, why }) => {
     expect(parseNeed({ ...answers, stdout })).toMatchObject({ need, why });
   });
 
-  it('quotes what the host complains about', () => {
+  it('quotes the error output of the host', () => {
     const broken = {
       exit: 0,
       stdout: 'running=1\nboot=b\nnext=\n',
@@ -72,19 +77,22 @@ describe('parseNeed', () => {
 });
 
 it.each([
-  { updateProbe: 'exit 0', need: 'no', why: '6.1.0-28 runs and boots next' },
-  { updateProbe: 'exit 1', need: 'yes', why: 'an update waits (option updateProbe)' },
-  { updateProbe: 'exit 100', need: 'yes', why: 'an update waits (option updateProbe)' },
+  { updateProbe: 'exit 0', need: 'no', why: 'kernel 6.1.0-28 is running and boots next' },
+  { updateProbe: 'exit 1', need: 'yes', why: 'an update is pending (option updateProbe)' },
+  { updateProbe: 'exit 100', need: 'yes', why: 'an update is pending (option updateProbe)' },
   { updateProbe: 'no-such-program', need: 'unclear', why: 'updateProbe failed (exit 127)' },
   { updateProbe: 'exit 137', need: 'unclear', why: 'updateProbe failed (exit 137)' },
-])('reads the update probe "$updateProbe" as $need', async ({ updateProbe, need, why }) => {
-  using host = new LaidOutHost('6.1.0-28');
+])(
+  'with the update probe "$updateProbe", reports the need to reboot as $need',
+  async ({ updateProbe, need, why }) => {
+    using host = new LaidOutHost('6.1.0-28');
 
-  const found = await host.need({ nextKernel: 'uname -r', update: 'true', updateProbe });
+    const found = await host.need({ nextKernel: 'uname -r', update: 'true', updateProbe });
 
-  expect(found).toMatchObject({
-    need,
-    why,
-    ...(need !== 'unclear' && { bootId: expect.stringMatching(/^[0-9a-f-]{36}$/) }),
-  });
-});
+    expect(found).toMatchObject({
+      need,
+      why,
+      ...(need !== 'unclear' && { bootId: expect.stringMatching(/^[0-9a-f-]{36}$/) }),
+    });
+  },
+);

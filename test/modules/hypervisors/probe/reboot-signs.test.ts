@@ -38,7 +38,7 @@ it.each(
       answer: OUTDATED,
       need: 'yes',
       edpm: 'yes',
-      why: 'needs-restarting asks for a reboot: glibc, systemd',
+      why: 'needs-restarting reports that a reboot is required: glibc, systemd',
     },
     {
       command,
@@ -48,14 +48,17 @@ it.each(
       why: `needs-restarting failed (exit 1): ${CONFIG_ERROR}`,
     },
   ]),
-)('both jobs read the answer of $command as $need', async ({ command, answer, need, edpm, why }) => {
-  host.replay(command, answer);
+)(
+  'the reboot job and the EDPM job both read the output of $command as the need $need',
+  async ({ command, answer, need, edpm, why }) => {
+    host.replay(command, answer);
 
-  expect(await host.need()).toMatchObject({ need, why });
-  expect(await forEdpm()).toEqual({ need: edpm, why });
-});
+    expect(await host.need()).toMatchObject({ need, why });
+    expect(await forEdpm()).toEqual({ need: edpm, why });
+  },
+);
 
-it('dnf without its plugins does not hold a hypervisor, but leaves an EDPM node unknown', async () => {
+it('dnf without its plugins does not block a hypervisor, but makes the state of an EDPM node unknown', async () => {
   const stderr = 'No such command: needs-restarting. Please use /usr/bin/dnf --help\n';
   host.replay('dnf needs-restarting -r', { exit: 1, stderr });
 
@@ -63,7 +66,7 @@ it('dnf without its plugins does not hold a hypervisor, but leaves an EDPM node 
   expect(await forEdpm()).toEqual({ need: 'unknown', why: 'needs-restarting is not installed' });
 });
 
-it('a request of EDPM counts for both jobs, even if needs-restarting fails', async () => {
+it('a reboot request from EDPM counts for the reboot job and the EDPM job, even if needs-restarting fails', async () => {
   host.replay('needs-restarting -r', BROKEN);
   host.put(REQUEST, '');
 
@@ -71,7 +74,7 @@ it('a request of EDPM counts for both jobs, even if needs-restarting fails', asy
   expect(await forEdpm()).toEqual({ need: 'yes', why: 'requested by edpm_kernel' });
 });
 
-it('a request of EDPM from before the boot counts for neither job', async () => {
+it('a reboot request from EDPM is ignored if it is older than the last boot', async () => {
   host.replay('needs-restarting -r', CURRENT);
   host.put(REQUEST, '');
   utimesSync(host.path(REQUEST), new Date('2020-01-01'), new Date('2020-01-01'));

@@ -15,28 +15,28 @@ const REASON =
 const EARLIER =
   'nightshift defragment-hypervisors~20261124T220000Z: reserved for reboot-hypervisors until 05:00 UTC';
 
-it('names its purpose and expiry, and is recognised as ours', () => {
+it("the disable reason of a reservation names its purpose and expiry, and is recognised as Nightshift's", () => {
   expect(reservedReason(KEPT)).toBe(REASON);
   expect(describeCordon(REASON)).toBe('disabled (by nightshift defragment-hypervisors~20261124T220000Z)');
 });
 
-it.each([REASON, EARLIER])('finds the run in "%s"', (reason) => {
+it.each([REASON, EARLIER])('extracts the run ID from the disable reason "%s"', (reason) => {
   expect(reservedRunOf(reason)).toBe(KEPT.run);
 });
 
 it.each<{ what: string; disabled?: string; known?: boolean; is: boolean }>([
-  { what: 'disabled under its reason to the byte', disabled: REASON, is: true },
-  { what: 'disabled under another', disabled: `${REASON}.`, is: false },
+  { what: 'disabled with exactly the reason of its reservation', disabled: REASON, is: true },
+  { what: 'disabled with another reason', disabled: `${REASON}.`, is: false },
   { what: 'disabled by an earlier release', disabled: EARLIER, is: true },
   { what: 'enabled', is: false },
-  { what: 'disabled under a reason without a reservation', disabled: REASON, known: false, is: false },
-])('holds for one that is $what: $is', ({ disabled, known = true, is }) => {
+  { what: 'disabled with such a reason but has no reservation', disabled: REASON, known: false, is: false },
+])('decides whether a hypervisor that is $what is reserved: $is', ({ disabled, known = true, is }) => {
   const one = hypervisor('hv1', disabled === undefined ? {} : { disabled });
 
   expect(isReserved(known ? { hv1: KEPT } : {}, one)).toBe(is);
 });
 
-it('shows the fleet as if nothing were reserved, and leaves all else disabled', () => {
+it('shows reserved hypervisors as enabled, and leaves other disabled hypervisors unchanged', () => {
   const hypervisors = [hypervisor('hv1', { disabled: REASON }), hypervisor('hv2', { disabled: 'disk swap' })];
   const fleet = { takenAt: '2026-11-24T22:00:00Z', hypervisors, servers: [], groups: [] };
 

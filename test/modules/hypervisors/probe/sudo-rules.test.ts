@@ -21,11 +21,14 @@ it.each([
   [false, ['(root) NOPASSWD: /usr/bin/systemctl reboot', '(ALL : ALL) ALL']],
   [false, ['(ALL : ALL) ALL', '(root) NOPASSWD: /usr/bin/virsh list --name']],
   [false, ['(root) NOPASSWD: /usr/bin/virsh list --name, PASSWD: /usr/bin/systemctl *']],
-])('answers %s to a reboot without a password under the rules %j', (isAllowed, rules) => {
-  expect(judge(rules)).toEqual({ isAllowed, rule: '/usr/bin/systemctl reboot' });
-});
+])(
+  'returns %s for whether sudo allows a reboot without a password under the rules %j',
+  (isAllowed, rules) => {
+    expect(judge(rules)).toEqual({ isAllowed, rule: '/usr/bin/systemctl reboot' });
+  },
+);
 
-it('requires a rule of everybody but root', () => {
+it('requires a sudo rule for every user except root', () => {
   expect(judge([], { permitted: '' }).isAllowed).toBe(false);
   expect(judge([], { permitted: '', user: 0 }).isAllowed).toBe(true);
 });

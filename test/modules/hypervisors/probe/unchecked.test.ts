@@ -10,33 +10,40 @@ const away = (why: string, cause?: string): RebootNeed => ({
   ...(cause !== undefined && { cause }),
 });
 
-describe('a survey', () => {
+describe('the check of all hypervisors', () => {
   it.each<[what: string, needs: Record<string, RebootNeed>, why: string]>([
     [
-      'names once what all have in common',
+      'names a shared cause only once',
       { hv1: away('hv1 is unknown: SHA256:a', 'unknown'), hv2: away('hv2 is unknown: SHA256:b', 'unknown') },
       '2 hypervisors could not be checked: unknown',
     ],
     [
-      'finds what they have in common behind their names',
+      'recognises a shared cause even if each message contains the hostname',
       { hv1: away('hv1 timed out'), hv2: away('hv2 timed out') },
       '2 hypervisors could not be checked: the host timed out',
     ],
     [
-      'tells causes apart, the most common first',
+      'lists different causes separately, the most common first',
       { hv1: away('hv1 is off'), hv2: away('hv2 timed out'), hv3: away('hv3 timed out') },
       '3 hypervisors could not be checked: 2: hv2 and hv3  the host timed out; hv1  hv1 is off',
     ],
-    ['names a single one', { hv1: away('hv1 is off') }, '1 hypervisor could not be checked: hv1 is off'],
-  ])('of which no hypervisor could be asked %s', (_, needs, why) => {
+    [
+      'names the hypervisor if there is only one',
+      { hv1: away('hv1 is off') },
+      '1 hypervisor could not be checked: hv1 is off',
+    ],
+  ])('if no hypervisor could be checked, the error %s', (_, needs, why) => {
     expect(formatNoneChecked(noneChecked(needs) ?? [])).toBe(why);
   });
 
   it.each<[string, Record<string, RebootNeed>]>([
-    ['one answered', { hv1: away('hv1 is off'), hv2: needsNone() }],
-    ['one needs a reboot into an unfit kernel', { hv1: { need: 'unclear', why: 'no image', unfit: true } }],
-    ['none was to be asked', {}],
-  ])('has an answer where %s', (_, needs) => {
+    ['one hypervisor responded', { hv1: away('hv1 is off'), hv2: needsNone() }],
+    [
+      'one hypervisor responded but has an unusable next kernel',
+      { hv1: { need: 'unclear', why: 'no image', unfit: true } },
+    ],
+    ['there was no hypervisor to check', {}],
+  ])('does not fail the check of all hypervisors if %s', (_, needs) => {
     expect(noneChecked(needs)).toBeUndefined();
   });
 });

@@ -13,8 +13,11 @@ it.each([
   ['hv07', 'hv070', 'hv070'],
   ['hv07.example.org', 'ctl1 ctl1.example.org', 'ctl1'],
   ['hv07', '', 'nothing'],
-])('who is asked as %s and calls itself "%s" is %s', (hypervisor, names, other) => {
-  const why = whyWrongHost(said(names), hypervisor);
+])(
+  'checks the host %s, which reports the hostnames "%s", and finds a mismatch with: %s',
+  (hypervisor, names, other) => {
+    const why = whyWrongHost(said(names), hypervisor);
 
-  expect(why ?? 'nobody else').toContain(other);
-});
+    expect(why ?? 'nobody else').toContain(other);
+  },
+);

@@ -13,13 +13,13 @@ import {
 
 const HV = 'hv01.example.org';
 
-describe('a template about a hypervisor', () => {
+describe('placeholders for the hypervisor name', () => {
   it.each([
     { text: '{{ hypervisor }}', filled: 'hv01.example.org' },
     { text: 'host={{shortname}}!', filled: 'host=hv01!' },
     { text: '{{ hypervisor }} {{ shortname }}', filled: 'hv01.example.org hv01' },
     { text: 'osd', filled: 'osd' },
-  ])('$text', ({ text, filled }) => {
+  ])('fills in the template $text', ({ text, filled }) => {
     expect(fillFor(text, HV)).toBe(filled);
   });
 
@@ -29,7 +29,7 @@ describe('a template about a hypervisor', () => {
     expect(namesHypervisor('{{ shortname }}:.*')).toBe(true);
   });
 
-  it('matches only the exact name in a matcher', () => {
+  it('matches only the exact hypervisor name in an alert matcher', () => {
     const matchers = fillMatchers({ instance: '{{ hypervisor }}(:\\d+)?', severity: '.*' }, HV);
 
     expect(matchers).toEqual({ instance: 'hv01\\.example\\.org(:\\d+)?', severity: '.*' });
@@ -37,7 +37,7 @@ describe('a template about a hypervisor', () => {
   });
 });
 
-describe('what the hand-back file says', () => {
+describe('the contents of the hand-back file', () => {
   const command = {
     name: 'noout',
     on: 'ceph1',
@@ -45,14 +45,14 @@ describe('what the hand-back file says', () => {
     after: ['ceph', 'osd', 'rm-noout', '{{ shortname }}'],
   };
 
-  it('is the command that undoes a site command, by ssh', () => {
+  it('writes the ssh command that undoes a holdOff command', () => {
     expect(undoLines(commandFor(command, HV), HV)).toEqual([
-      '# noout: done on ceph1 for the reboot of hv01.example.org; to undo it:',
+      '# noout: this command was run on ceph1 for the reboot of hv01.example.org. To undo it:',
       "ssh ceph1 -- 'ceph osd rm-noout hv01'",
     ]);
   });
 
-  it('quotes for both shells', () => {
+  it('quotes the undo command for both the local and the remote shell', () => {
     const after = ['sh', '-c', "echo 'a b'"];
 
     expect(undoLines(commandFor({ ...command, after }, HV), HV)[1]).toBe(
@@ -60,7 +60,7 @@ describe('what the hand-back file says', () => {
     );
   });
 
-  it('is the site’s own text where it has one', () => {
+  it('uses the configured undo instructions if there are any', () => {
     const undo = 'ssh root@ceph1 ceph osd rm-noout {{ shortname }}';
 
     expect(undoLines(commandFor({ ...command, undo }, HV), HV)[1]).toBe(
@@ -68,14 +68,14 @@ describe('what the hand-back file says', () => {
     );
   });
 
-  it('says when silences end by themselves', () => {
+  it('says when the alert silences expire', () => {
     expect(silenceLines(HV, new Date('2026-11-24T23:41:00Z'), ['amtool …'])).toEqual([
-      '# alerts for hv01.example.org are silenced until Tue 24 Nov 2026 23:41 UTC; to end that now:',
+      '# Alerts for hv01.example.org are silenced until Tue 24 Nov 2026 23:41 UTC. To end the silence now:',
       'amtool …',
     ]);
   });
 });
 
-it('shows a command as it may be typed', () => {
+it('formats a command so that it can be pasted into a shell', () => {
   expect(formatCommand('ceph1', ['ceph', 'osd', 'set', 'no out'])).toBe("`ceph osd set 'no out'` on ceph1");
 });

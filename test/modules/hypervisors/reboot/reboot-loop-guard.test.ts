@@ -1,4 +1,4 @@
-/** A hypervisor whose reboot did not help is held, unless it now needs a newer kernel. */
+/** A hypervisor whose reboot did not help is not rebooted again, unless the reason has changed. */
 import { expect, it } from 'vitest';
 import { isFutile, whyFutile } from '../../../../src/modules/hypervisors/reboot/reboot-loop-guard.ts';
 
@@ -13,22 +13,25 @@ const need = {
 const known = isFutile(need, new Date('2026-11-24T23:00:00Z'));
 
 it.each([
-  { what: 'the same in the same boot', now: need, held: true },
-  { what: 'something else', now: { ...need, signs: ['reboot-required:libc6'] }, held: false },
-  { what: 'the same in other words', now: { ...need, why: 'Debian asks for it' }, held: true },
-  { what: 'the same in another boot', now: { ...need, bootId: 'b3' }, held: false },
+  { what: 'the same reason in the same boot', now: need, held: true },
+  { what: 'a different reason', now: { ...need, signs: ['reboot-required:libc6'] }, held: false },
+  { what: 'the same reason in other words', now: { ...need, why: 'Debian asks for it' }, held: true },
+  { what: 'the same reason after another boot', now: { ...need, bootId: 'b3' }, held: false },
   { what: 'nothing', now: { ...need, need: 'no' as const }, held: false },
-])('one with a futile reboot that now needs $what is held: $held', ({ now, held }) => {
-  expect(whyFutile(known, now, 'UTC') !== undefined).toBe(held);
-});
+])(
+  'decides whether to skip a hypervisor whose reboot did not help and that now reports $what: $held',
+  ({ now, held }) => {
+    expect(whyFutile(known, now, 'UTC') !== undefined).toBe(held);
+  },
+);
 
-it('recognises a futile reboot that an earlier release recorded in words', () => {
+it('recognises an ineffective reboot that an earlier release recorded as text', () => {
   const earlier = { at: '2026-11-24T23:00:00.000Z', bootId: 'b2', why: '/run/reboot-required' };
 
   expect(whyFutile(earlier, need, 'UTC')).toBeDefined();
   expect(whyFutile(earlier, { ...need, signs: ['firmware'] }, 'UTC')).toBeUndefined();
 });
 
-it('a need for a newer kernel installed since the boot is not futile', () => {
+it('reboots again for a newer kernel that was installed since the last boot', () => {
   expect(isFutile({ ...need, next: '6.1.0-30' }, new Date())).toBeUndefined();
 });

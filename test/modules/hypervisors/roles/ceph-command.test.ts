@@ -21,7 +21,7 @@ it.each([
   ['cephadm', ['cephadm'], false, 'cephadm shell -- ceph'],
   ['cephadm and a client without the admin key', ['ceph', 'cephadm'], false, 'cephadm shell -- ceph'],
   ['cephadm and a client with the admin key', ['ceph', 'cephadm'], true, 'ceph'],
-])('chooses the command on a host with %s', async (_, programs, hasKey, command) => {
+])('chooses the right ceph command on a host with %s', async (_, programs, hasKey, command) => {
   using host = new LaidOutHost('6.1.0-18-amd64');
   for (const name of programs) host.program(name, 'exit 0');
   if (hasKey) host.put(KEY);

@@ -36,11 +36,11 @@ it.each([
   [['hv2'], { osds: [1, 2], monitors: [], buckets: ['hv2', 'hv2-ssd'] }],
   [['hv1', 'hv2', 'hv9'], { osds: [0, 1, 2], monitors: ['a'], buckets: ['hv1', 'hv2', 'hv2-ssd'] }],
   [['hv10'], undefined],
-])('finds the daemons of %j', (hosts, daemons) => {
+])('finds the Ceph daemons of the hosts %j', (hosts, daemons) => {
   expect(daemonsOf(layout(), hosts)).toEqual(daemons);
 });
 
-describe('redundancy', () => {
+describe('Ceph redundancy', () => {
   it.each<[string, number[], number[], string | undefined]>([
     ['active+clean', [], [], undefined],
     ['active+clean+scrubbing+deep', [], [], undefined],
@@ -51,11 +51,14 @@ describe('redundancy', () => {
     ['active+undersized+degraded', [1], [1], undefined],
     ['undersized+peered', [1], [1], '9 placement groups are not active'],
     ['stale+active+clean', [], [], '9 placement groups are not active'],
-  ])('is judged for %s groups with the OSDs %j down and %j away', (state, down, away, why) => {
-    expect(whyNotRedundant(layout(...down), status(state), away)).toBe(why);
-  });
+  ])(
+    'evaluates redundancy for %s placement groups, with the OSDs %j down and %j down on purpose',
+    (state, down, away, why) => {
+      expect(whyNotRedundant(layout(...down), status(state), away)).toBe(why);
+    },
+  );
 
-  it('is unknown without a manager, which collects the states', () => {
+  it('reports redundancy as unknown if no Ceph manager is active', () => {
     expect(whyNotRedundant(layout(), status('active+clean', { available: false }), [])).toContain(
       'no manager',
     );
@@ -66,26 +69,29 @@ it.each([
   [[], ['a'], undefined],
   [[0], ['a'], 'osd.0 is down'],
   [[], ['b', 'c'], 'the monitor a is not in the quorum'],
-])('says whether a host is back with the OSDs %j down and the quorum %j', (down, quorum, why) => {
-  expect(
-    whyNotBack(layout(...down), status('active+clean', { quorum }), { osds: [0], monitors: ['a'] }),
-  ).toBe(why);
-});
+])(
+  'decides whether a Ceph host has recovered when the OSDs %j are down and the quorum is %j',
+  (down, quorum, why) => {
+    expect(
+      whyNotBack(layout(...down), status('active+clean', { quorum }), { osds: [0], monitors: ['a'] }),
+    ).toBe(why);
+  },
+);
 
 it.each([
   [0, '{"ok_to_stop":true,"osds":[0]}', '', undefined],
   [0, '', 'OSD(s) 0 are ok to stop without reducing availability or risking data', undefined],
   [16, '{"ok_to_stop":false}', 'Error EBUSY: unsafe to stop osd(s)', 'unsafe to stop osd(s)'],
   [0, '{"ok_to_stop":false}', 'unsafe to stop osd(s)', 'unsafe to stop osd(s)'],
-  [0, '', '', 'no answer (exit code 0)'],
-])('reads the answer of osd ok-to-stop: exit code %i, %j, %j', (exit, stdout, stderr, why) => {
+  [0, '', '', 'no output (exit code 0)'],
+])('parses the result of ceph osd ok-to-stop: exit code %i, %j, %j', (exit, stdout, stderr, why) => {
   expect(whyOsdsMustStay({ exit, stdout, stderr })).toBe(why);
 });
 
 it.each([
   [0, 'quorum should be preserved (b,c) after stopping [a]', undefined],
   [16, 'Error EBUSY: not enough monitors would be available', 'not enough monitors would be available'],
-  [0, '', 'no answer (exit code 0)'],
-])('reads the answer of mon ok-to-stop: exit code %i, %j', (exit, stderr, why) => {
+  [0, '', 'no output (exit code 0)'],
+])('parses the result of ceph mon ok-to-stop: exit code %i, %j', (exit, stderr, why) => {
   expect(whyMonitorsMustStay({ exit, stdout: '', stderr })).toBe(why);
 });

@@ -25,25 +25,25 @@ function probe(processes: readonly string[], units: readonly string[]): string[]
 
 it.each<[string, string[], string[], string[]]>([
   ['a dedicated compute node', ['systemd', 'nova-compute', 'ceph-crash', 'mysqlrouter', 'etcdctl'], [], []],
-  ['a client of Ceph', ['systemd'], ['etc/systemd/system/ceph.target.wants/ceph-crash.service'], []],
+  ['a Ceph client', ['systemd'], ['etc/systemd/system/ceph.target.wants/ceph-crash.service'], []],
   [
-    'a converged host',
+    'a hyperconverged host',
     ['ceph-osd', 'ceph-osd', 'beam.smp', 'mariadbd'],
     [],
     ['ceph-osd', 'mariadbd', 'beam.smp'],
   ],
   [
-    'a stopped OSD from packages',
+    'a host with a stopped OSD installed from packages',
     [],
     ['run/systemd/system/ceph-osd.target.wants/ceph-osd@3.service'],
     ['ceph-osd'],
   ],
   [
-    'a stopped monitor of cephadm',
+    'a host with a stopped monitor managed by cephadm',
     [],
     [`etc/systemd/system/ceph-${FSID}.target.wants/ceph-${FSID}@mon.hv1.service`],
     ['ceph-mon'],
   ],
-])('finds the services of %s', (_, processes, units, services) => {
+])('detects the services on %s', (_, processes, units, services) => {
   expect(probe(processes, units)).toEqual(services);
 });

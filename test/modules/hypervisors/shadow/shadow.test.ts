@@ -54,28 +54,68 @@ function compare(nights: readonly Night[], now?: readonly string[]): string[] {
   return compareShadow(nightsOf(...nights), look).map(({ name, verdict }) => `${name} ${verdict}`);
 }
 
-describe('what we would have done, and what they did', () => {
+describe('the comparison of planned and manual reboots', () => {
   it.each<[string, Night, string, string]>([
-    ['we would have, they did', { do: ['hv1'], boots: ['hv1:1'] }, 'hv1:2', 'both'],
-    ['we would have, they did not', { do: ['hv1'], boots: ['hv1:1'] }, 'hv1:1', 'only we'],
-    ['its turn was to come, they did', { later: ['hv1'], boots: ['hv1:1'] }, 'hv1:2', 'sooner'],
-    ['its turn was to come, they did not', { later: ['hv1'], boots: ['hv1:1'] }, 'hv1:1', 'open'],
-    ['we held it, they did', { hold: ['hv1'], boots: ['hv1:1'] }, 'hv1:2', 'only they'],
-    ['we held it, they did not', { hold: ['hv1'], boots: ['hv1:1'] }, 'hv1:1', 'left'],
-    ['we would have waited, they did', { wait: ['hv1'], boots: ['hv1:1'] }, 'hv1:2', 'only they'],
-    ['we would have waited, they did not', { wait: ['hv1'], boots: ['hv1:1'] }, 'hv1:1', 'left'],
-    ['it needed none, they did', { boots: ['hv1:1'] }, 'hv1:2', 'only they'],
-    ['it was not seen again', { do: ['hv1'], boots: ['hv1:1'] }, 'hv2:1', 'unseen'],
-    ['it could not be asked on our night', { hold: ['hv1'], boots: [] }, 'hv1:1', 'unseen'],
-  ])('%s', (_, night, now, verdict) => {
+    [
+      'Nightshift planned the reboot and operators performed it',
+      { do: ['hv1'], boots: ['hv1:1'] },
+      'hv1:2',
+      'both',
+    ],
+    [
+      'Nightshift planned the reboot and operators did not perform it',
+      { do: ['hv1'], boots: ['hv1:1'] },
+      'hv1:1',
+      'only we',
+    ],
+    [
+      'the reboot was planned for later and operators performed it',
+      { later: ['hv1'], boots: ['hv1:1'] },
+      'hv1:2',
+      'sooner',
+    ],
+    [
+      'the reboot was planned for later and operators did not perform it',
+      { later: ['hv1'], boots: ['hv1:1'] },
+      'hv1:1',
+      'open',
+    ],
+    [
+      'Nightshift skipped it and operators rebooted it',
+      { hold: ['hv1'], boots: ['hv1:1'] },
+      'hv1:2',
+      'only they',
+    ],
+    [
+      'Nightshift skipped it and operators did not reboot it',
+      { hold: ['hv1'], boots: ['hv1:1'] },
+      'hv1:1',
+      'left',
+    ],
+    [
+      'Nightshift would have waited and operators rebooted it',
+      { wait: ['hv1'], boots: ['hv1:1'] },
+      'hv1:2',
+      'only they',
+    ],
+    [
+      'Nightshift would have waited and operators did not reboot it',
+      { wait: ['hv1'], boots: ['hv1:1'] },
+      'hv1:1',
+      'left',
+    ],
+    ['it needed no reboot and operators rebooted it', { boots: ['hv1:1'] }, 'hv1:2', 'only they'],
+    ['it has been unreachable since the plan', { do: ['hv1'], boots: ['hv1:1'] }, 'hv2:1', 'unseen'],
+    ['it was unreachable on the night of the plan', { hold: ['hv1'], boots: [] }, 'hv1:1', 'unseen'],
+  ])('classifies a hypervisor in the shadow report when %s', (_, night, now, verdict) => {
     expect(compare([night], [now])).toEqual([`hv1 ${verdict}`]);
   });
 
-  it('is nothing where none was needed and none was made', () => {
+  it('reports nothing if no reboot was needed or performed', () => {
     expect(compare([{ boots: ['hv1:1'] }], ['hv1:1'])).toEqual([]);
   });
 
-  it('is not counted in the night itself', () => {
+  it('does not count a planned reboot as missed on the night it was planned', () => {
     expect(compare([{ do: ['hv1'], hold: ['hv2'], boots: ['hv1:1', 'hv2:1'] }])).toEqual([
       'hv1 unseen',
       'hv2 unseen',
@@ -83,7 +123,7 @@ describe('what we would have done, and what they did', () => {
   });
 });
 
-it('gives the place of what would have been rebooted to the next one on the night after', () => {
+it('moves the next hypervisor up on the following night, as if the planned reboot had happened', () => {
   const nights = [
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
     { do: ['hv1'], later: ['hv2', 'hv3'], boots: ['hv1:1', 'hv2:1', 'hv3:1'] },
@@ -97,7 +137,7 @@ it('gives the place of what would have been rebooted to the next one on the nigh
   ]);
 });
 
-it('counts each boot by itself', () => {
+it('counts each reboot of a hypervisor separately', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: ['hv1:2'] },
@@ -106,7 +146,7 @@ it('counts each boot by itself', () => {
   expect(compare(nights, ['hv1:3'])).toEqual(['hv1 only they', 'hv1 both']);
 });
 
-it('bridges a night on which a host could not be asked', () => {
+it('continues the comparison across a night on which a host was unreachable', () => {
   const nights = [
     { do: ['hv1'], boots: ['hv1:1'] },
     { hold: ['hv1'], boots: [] },
@@ -116,24 +156,24 @@ it('bridges a night on which a host could not be asked', () => {
   expect(compare(nights, ['hv1:2'])).toEqual(['hv1 both']);
 });
 
-describe('when they did it', () => {
+describe('the time of a manual reboot', () => {
   const nights = nightsOf({ do: ['hv1'], boots: ['hv1:1'] });
   const theirs = (now: string): ShadowCase['theirs'] =>
     compareShadow(nights, { at: at(3), boots: bootsIn([now]) })[0]?.theirs;
 
-  it('is taken from the host’s clock', () => {
+  it("takes the time of a manual reboot from the host's clock", () => {
     expect(theirs('hv1:2=2')).toEqual({ from: at(2), to: at(2) });
   });
 
   it.each(['hv1:2', 'hv1:2=0', 'hv1:2=9'])(
-    'is between two looks when the clock says nothing of use: %s',
+    "reports a time range between two checks if the host's boot time is unusable: %s",
     (now) => {
       expect(theirs(now)).toEqual({ from: at(1), to: at(3) });
     },
   );
 });
 
-it('remembers of a plan what it takes to compare it', () => {
+it('records the parts of a plan that the comparison needs', () => {
   const plan = {
     order: [{ name: 'hv1', why: 'old kernel', drainSeconds: 61.2, guests: 3 }],
     waits: [{ name: 'hv2', why: 'gpu-a' }],
@@ -160,7 +200,7 @@ it('remembers of a plan what it takes to compare it', () => {
   expect(bootsOf(needs)).toEqual(night.boots);
 });
 
-it('holds everything on a night on which nothing would have been begun', () => {
+it('records all hypervisors as blocked on a night when the campaign would not have started', () => {
   const plan = {
     order: [{ name: 'hv1', why: 'old kernel', drainSeconds: 1 }],
     waits: [],
@@ -182,7 +222,7 @@ const someNight = fc.record({
   seen: fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }),
 });
 
-it('has every reboot and every boot that was spoken of in one case, and the counts add up', () => {
+it('lists every planned or performed reboot exactly once, and the counts add up', () => {
   fc.assert(
     fc.property(fc.array(someNight, { minLength: 1, maxLength: 6 }), ([...raw]) => {
       const boot = [1, 1, 1];
@@ -222,8 +262,8 @@ it('has every reboot and every boot that was spoken of in one case, and the coun
   );
 });
 
-describe('the report', () => {
-  it('says how far we agree, where not and why, and how long they took', () => {
+describe('the shadow report', () => {
+  it('reports the rate of agreement, each disagreement with its reason, and the delay of manual reboots', () => {
     const nights = nightsOf({
       do: ['hv1', 'hv2'],
       later: ['hv3'],
@@ -236,48 +276,50 @@ describe('the report', () => {
 
     const { headline, sheet, lines } = describeShadow({ nights, cases }, 20);
 
-    expect(headline).toBe('1 night since Tue 24 Nov 2026: 50 % agreed, 2 of 4; 1 still open.');
+    expect(headline).toBe(
+      '1 night since Tue 24 Nov 2026: Nightshift and the operators agreed in 2 of 4 cases (50 %); 1 cannot be compared yet.',
+    );
     expect(sheet?.rows).toEqual([
-      ['rebooted by operators, as we would have', 1],
-      ['rebooted by operators before its turn', 0],
-      ['left alone by both', 1],
-      ['only we would have rebooted', 1],
-      ['only operators rebooted', 1],
-      ['not its turn yet', 1],
-      ['not reachable, then or since', 0],
+      ['rebooted by operators, as Nightshift had planned', 1],
+      ['rebooted by operators earlier than planned', 0],
+      ['neither planned nor rebooted', 1],
+      ['planned by Nightshift, but not rebooted', 1],
+      ['rebooted by operators, but not planned', 1],
+      ['planned for a later night', 1],
+      ['unknown because the host was unreachable', 0],
     ]);
     expect(lines).toEqual([
-      'only operators rebooted  1',
-      '  hv5  disk swap; theirs Thu 26 Nov 2026 22:30 UTC',
-      'only we would have rebooted  1',
-      '  hv2  old kernel; ours Tue 24 Nov 2026 22:30 UTC, drained in ~1 min',
-      'rebooted by operators, as we would have  1',
-      '  hv1  old kernel; ours Tue 24 Nov 2026 22:30 UTC, drained in ~1 min; theirs Wed 25 Nov 2026 22:30 UTC; 24 h later',
-      'left alone by both  1',
+      'rebooted by operators, but not planned  1',
+      '  hv5  disk swap; rebooted Thu 26 Nov 2026 22:30 UTC',
+      'planned by Nightshift, but not rebooted  1',
+      '  hv2  old kernel; planned for Tue 24 Nov 2026 22:30 UTC, with a drain of ~1 min',
+      'rebooted by operators, as Nightshift had planned  1',
+      '  hv1  old kernel; planned for Tue 24 Nov 2026 22:30 UTC, with a drain of ~1 min; rebooted Wed 25 Nov 2026 22:30 UTC; 24 h later',
+      'neither planned nor rebooted  1',
       '  hv4  gpu-a',
-      'not its turn yet  1',
-      '  hv3  it needed a reboot',
-      'operators rebooted 24 h later than we would have (median), at most 24 h',
+      'planned for a later night  1',
+      '  hv3  the hypervisor needed a reboot',
+      'Operators typically rebooted 24 h later than Nightshift had planned (median). The longest delay was 24 h.',
     ]);
   });
 
   it.each<[string, Night[], string]>([
     [
-      'there is no night',
+      'no night has been recorded',
       [],
-      'No nights recorded yet. A campaign records one when it is started by its schedule and is not armed.',
+      'No nights have been recorded yet. A campaign records its plan for a night when it runs on its schedule without being armed.',
     ],
     [
-      'nothing is to be compared',
+      'there is nothing to compare',
       [{ boots: ['hv1:1'] }],
-      '1 night since Tue 24 Nov 2026: no reboots needed, and none done.',
+      '1 night since Tue 24 Nov 2026: no reboots were needed or performed.',
     ],
     [
-      'nobody has looked since',
+      'no host has been checked since the plan',
       [{ do: ['hv1'], boots: ['hv1:1'] }],
-      '1 night since Tue 24 Nov 2026: 1 case, all still open.',
+      '1 night since Tue 24 Nov 2026: 1 case found, but none can be compared yet.',
     ],
-  ])('says in a line when %s', (_, given, headline) => {
+  ])('prints a one-line shadow report when %s', (_, given, headline) => {
     const nights = nightsOf(...given);
 
     expect(describeShadow({ nights, cases: compareShadow(nights) }, 20).headline).toBe(headline);

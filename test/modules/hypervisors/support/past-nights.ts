@@ -26,7 +26,7 @@ import type { DailyCounts } from '../../../../src/modules/patching/reports/findi
 import { PATCH_DAILY_COUNTS } from '../../../../src/modules/patching/tables.ts';
 
 const CAPACITY = { ramMb: 384 * 1024, vcpus: 128, diskGb: 3500 };
-const FAILURE = 'it failed its checks: only 1 of the 2 links in bond0 is up';
+const FAILURE = 'the hypervisor failed its checks: only 1 of the 2 links in bond0 is up';
 
 /** Rows by table and key. The latest night is that of `date`, and a third of the fleet is rebooted in it. */
 export function pastNights(size: number, date: string): Record<string, Record<string, Json>> {

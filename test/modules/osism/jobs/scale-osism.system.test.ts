@@ -80,7 +80,7 @@ it.each<[string, object, (cloud: ScaledCloud) => unknown]>([
   ['is also a control or network node', { remove: 'hv2' }, () => {}],
   ['(SHUTOFF) cannot', { remove: 'hv1' }, (cloud) => cloud.add(server('b', 'hv1', { status: 'SHUTOFF' }))],
   [
-    'may not be live-migrated',
+    'cannot be live-migrated',
     { remove: 'hv1' },
     (cloud) => cloud.add(server('b', 'hv1', { projectId: 'fragile' })),
   ],

@@ -148,7 +148,7 @@ describe('clustered services', () => {
       headline: '3 machines to update: 3 ready, 0 waiting, 0 held.',
       sheet: {
         rows: [
-          [1, 'ctl2', 'reboot', '6.1.0-18 runs, 6.1.0-28 boots next', ''],
+          [1, 'ctl2', 'reboot', 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next', ''],
           [2, 'ctl3', 'restart', 'etcd was updated', ''],
           [3, 'ctl1', 'restart', 'etcd was updated', 'etcd'],
         ],
@@ -183,7 +183,9 @@ describe('clustered services', () => {
 
     const { error } = await play(machines, { options: { backWithinMinutes: 0.002 } });
 
-    expect(error).toContain('etcd is unhealthy on ctl2 (SSH leads to a machine that calls itself web7');
+    expect(error).toContain(
+      'etcd is unhealthy on ctl2 (SSH connected to a different machine, whose hostname is web7',
+    );
     expect(machines.actions).toEqual([]);
   });
 
@@ -201,7 +203,9 @@ describe('clustered services', () => {
 
     const { error } = await play(machines, { options: { bootFiles: true } });
 
-    expect(error).toMatch(/^ctl2 is not rebooted: 6.1.0-28 boots next, but its initramfs cannot be unpacked/);
+    expect(error).toMatch(
+      /^ctl2 is not rebooted: the initramfs of the next kernel, 6.1.0-28, cannot be unpacked/,
+    );
     expect(machines.actions).toEqual([]);
   });
 

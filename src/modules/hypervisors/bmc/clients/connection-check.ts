@@ -19,7 +19,12 @@ export async function checkBmc(clients: Clients, name: string | undefined): Prom
   if (clients.bmc === undefined || name === undefined) return [];
   const bmc = clients.bmc(name);
   if (bmc === undefined)
-    return [skipped('BMC', `no entry matches ${name}; choose another with --hypervisor NAME`)];
+    return [
+      skipped(
+        'BMC',
+        `no entry under \`bmc\` matches ${name}; choose another hypervisor with --hypervisor NAME`,
+      ),
+    ];
   const connection = await runCheck(BMC, async (signal) => {
     const { power, uuid } = await bmc.status(signal);
     // The check of SSH reports its own faults.
@@ -30,7 +35,7 @@ export async function checkBmc(clients: Clients, name: string | undefined): Prom
     const isSame = isSameMachine(own?.stdout, uuid);
     const wrong = own && whyWrongBmc(name, { ofHost: own.stdout.trim(), ofBmc: uuid });
     if (wrong !== undefined) throw new Error(wrong);
-    return `the power of ${name} is ${power}; its UUID ${isSame ? 'matches' : 'could not be compared'}`;
+    return `${name} is powered ${power}; its UUID ${isSame ? 'matches' : 'could not be compared'}`;
   });
   return [connection];
 }

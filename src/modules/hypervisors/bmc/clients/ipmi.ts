@@ -38,7 +38,7 @@ export function openIpmi({ address, user, password, cipherSuite }: IpmiSettings)
       const output = await ipmitool(['chassis', 'power', 'status'], signal);
       const power = /Power is (\w+)/.exec(output)?.[1];
       if (power !== 'on' && power !== 'off')
-        throw new PermanentError(`IPMI at ${address} reports no power state: ${output}`);
+        throw new PermanentError(`IPMI at ${address} did not report a power state: ${output}`);
       const guid = await ipmitool(SYSTEM_GUID, signal).catch((error: unknown) => {
         // The command is optional.
         if (error instanceof Error && error.message.includes('rsp=0x')) return undefined;
@@ -58,7 +58,11 @@ export function openIpmi({ address, user, password, cipherSuite }: IpmiSettings)
       execFile('ipmitool', [...login, ...command], options, (error, stdout, stderr) => {
         if (error === null) resolve(stdout.trim());
         else if (error.code === 'ENOENT')
-          reject(new PermanentError('IPMI needs the program ipmitool, which is not installed'));
+          reject(
+            new PermanentError(
+              'IPMI needs the program ipmitool; install it on the machine that runs Nightshift',
+            ),
+          );
         else reject(new Error(`IPMI at ${address}: \`${command.join(' ')}\` failed: ${causeOf(stderr)}`));
       });
     });

@@ -33,7 +33,7 @@ export function bmcsOf(
         return entry.checkUuid ? status : { power: status.power };
       },
       async reset(from, signal) {
-        if (!acting) throw new PermanentError('a dry run changes nothing, so it does not reset a machine');
+        if (!acting) throw new PermanentError('the machine was not reset, because this is a dry run');
         await (await open(entry, name, secrets)).reset(from, signal);
       },
     };

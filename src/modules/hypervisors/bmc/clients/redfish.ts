@@ -48,7 +48,7 @@ export function openRedfish(settings: JsonApiSettings): Bmc {
       const type = RESET_TYPES[from].find((one) => offered?.includes(one) ?? true);
       if (type === undefined)
         throw new PermanentError(
-          `Redfish at ${host} offers neither ${RESET_TYPES[from].join(' nor ')}; use IPMI for this machine`,
+          `Redfish at ${host} supports neither ${RESET_TYPES[from].join(' nor ')}; use IPMI for this machine`,
         );
       await request({
         method: 'POST',
@@ -75,7 +75,7 @@ export function openRedfish(settings: JsonApiSettings): Bmc {
     const paths = Members.map((member) => member['@odata.id']);
     if (paths.length === 1) return paths[0]!;
     throw new PermanentError(
-      `Redfish at ${host} manages ${formatCount(paths.length, 'system')}; add the path of the right one to its URL: ${formatList(paths, 5)}`,
+      `Redfish at ${host} manages ${formatCount(paths.length, 'system')}; add the path of this hypervisor's system to the redfish URL: ${formatList(paths, 5)}`,
     );
   }
 }

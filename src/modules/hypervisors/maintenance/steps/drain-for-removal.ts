@@ -13,7 +13,7 @@ import { isCancelled } from '../../../../core/steps/try-step.ts';
 import { decideDrain } from '../../drain/drain-policy.ts';
 import { drain } from '../../drain/steps/drain.ts';
 import { describeCordon, removalReason } from '../../probe/disable-reason.ts';
-import { cordon, giveBackAs, type Moved } from '../../probe/steps/cordon.ts';
+import { cordon, type Moved, uncordonAs } from '../../probe/steps/cordon.ts';
 import { rebootSettings } from '../../reboot/steps/reboot-options.ts';
 import { CLAIMS, type Claim, whyClaimed } from '../claims.ts';
 
@@ -29,12 +29,12 @@ export async function whyNotRemovable(
   const { aggregates = [], disabled } = hypervisors.find((one) => one.name === name) ?? {};
   const guests = servers.filter(({ hypervisor }) => hypervisor === name);
   if (disabled !== undefined && guests.length > 0)
-    return `it has ${formatCount(guests.length, 'server')} and is ${describeCordon(disabled)}`;
+    return `the hypervisor has ${formatCount(guests.length, 'server')} and is ${describeCordon(disabled)}`;
   const policy = settingsOf(ctx);
   const stuck = guests.filter((server) => !['live', 'waits'].includes(decideDrain(server, policy).does));
   if (stuck.length > 0) {
     const names = stuck.map((server) => `${serverName(server)} (${server.pinned ?? server.status})`);
-    return `${formatList(names, 5)} cannot or may not be live-migrated; move or delete such servers first, for example with \`openstack server migrate\``;
+    return `${formatList(names, 5)} cannot be live-migrated, or the drain policy forbids it; move or delete such servers first, for example with \`openstack server migrate\``;
   }
   const claims = Object.fromEntries(await table(CLAIMS).all<Claim>());
   const claimed = whyClaimed(claims, name, { now: now(), zone: ctx.zone ?? 'UTC' });
@@ -43,7 +43,7 @@ export async function whyNotRemovable(
 
 /** Leaves it disabled. If the drain fails or is cancelled with all servers intact, it is enabled again and this throws. */
 export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
-  await ctx.lease(`hypervisor ${name}`, 'removes it from the cloud');
+  await ctx.lease(`hypervisor ${name}`, 'it is removing the hypervisor from the cloud');
   const reason = removalReason(ctx.runId);
   const cordoned = await cordon(ctx, name, (scope) => whyNotRemovable(ctx, name, scope), reason);
   if (!cordoned.ours)
@@ -55,7 +55,7 @@ export async function drainForRemoval(ctx: Ctx, name: string): Promise<void> {
   const settings = settingsOf(ctx);
   const touched = new Map<string, Moved>();
   const enable = () =>
-    giveBackAs(ctx, name, { moved: [...touched.values()], reason, pollMs: settings.pollMs });
+    uncordonAs(ctx, name, { moved: [...touched.values()], reason, pollMs: settings.pollMs });
   const whyLate = (now: Date, takesMs = 0) => whyTooLate(ctx, now, takesMs);
   const stuck = await drain(ctx, name, { settings, touched, whyLate }).catch(async (error: unknown) => {
     if (isCancelled(error)) await enable();

@@ -71,7 +71,7 @@ class Hold {
     const { until } = this.#maintenance;
     const { problem } = this.#emptied;
     if (problem !== null) return this.#announce({ state: 'needs you', until: null, problem });
-    if (until === null) return this.#tryToEnd('its commands succeeded');
+    if (until === null) return this.#tryToEnd('the maintenance commands succeeded');
     return this.#announce({ state: 'empty', until, problem });
   }
 
@@ -104,7 +104,7 @@ class Hold {
     const ctx = this.#ctx;
     const [next] = this.#events;
     const wait = {
-      why: next ? AWAITED[next.what] : `a person to run: nightshift undrain ${this.#name}`,
+      why: next ? AWAITED[next.what] : `an operator to run: nightshift undrain ${this.#name}`,
       withinMs: (next?.atMs ?? Number.POSITIVE_INFINITY) - ctx.now().getTime(),
       everyMs: ctx.options.waitPollSeconds * 1000,
       // The cancellation is journalled like any other wake-up, so that replays take the same path.
@@ -132,14 +132,14 @@ class Hold {
     const names = occupancy?.servers.filter(({ status }) => status === 'ACTIVE').map(serverName) ?? [];
     if (names.length === 0) return undefined;
     return {
-      problem: `it is no longer empty, so do not switch it off: somebody has started ${formatList(names, 3)}`,
+      problem: `the hypervisor is no longer empty, so do not switch it off: somebody has started ${formatList(names, 3)}`,
     };
   }
 
   async #cancel(cause: string): Promise<End> {
     const { problem } = this.#maintenance;
     if (problem === null) return this.#check(cause);
-    const next = `once it is repaired, enable it with: ${enableCommand(this.#name)}`;
+    const next = `once the hypervisor is repaired, enable it with: ${enableCommand(this.#name)}`;
     return { error: new PermanentError(`${problem}; ${cause}; ${next}`) };
   }
 
@@ -159,7 +159,7 @@ class Hold {
     );
     if (!checks.ok) return { error: checks.error };
     const error = await this.#emptied.held.roles.awaitRecovery(` (${this.#steps})`);
-    return error ? { error } : { why: `${cause}, ${checks.value.length} of ${checks.value.length} checks` };
+    return error ? { error } : { why: `${cause}, all ${checks.value.length} checks passed` };
   }
 
   async #announce(status: Pick<Maintenance, 'state' | 'until' | 'problem'>): Promise<undefined> {

@@ -71,7 +71,9 @@ export async function maintainHypervisor(ctx: Ctx, maintenance: Maintenance): Pr
   const { hypervisor: name } = maintenance;
   const busy = ctx.predates('check that no campaign waits for it', 'plan') ? null : await whyBusy(ctx, name);
   if (busy !== null) return { name, verdict: 'held', why: busy };
-  await ctx.lease(`hypervisor ${name}`, 'drains it for maintenance').catch(unlessCancelled);
+  await ctx
+    .lease(`hypervisor ${name}`, 'it is draining the hypervisor for maintenance')
+    .catch(unlessCancelled);
   const plan = await previewMaintenance(ctx, maintenance);
   if ('held' in plan) {
     await notifyOfCampaign(ctx, { ...plan.campaign, order: [] });
@@ -167,7 +169,7 @@ async function drainAndHold(
   // Not the error of the step: resuming the run must not repeat a command on an enabled hypervisor.
   const error = failure && { error: new PermanentError(failure.message) };
   if ('takenOver' in end) {
-    const why = `not checked: ${end.takenOver}`;
+    const why = `the checks were skipped: ${end.takenOver}`;
     const ended = await leaveToOthers(ctx, name, { why, touched });
     return stuck === undefined ? { ...error, ...ended } : failed(name, stuck, ended.why);
   }
@@ -208,7 +210,7 @@ async function empty(
   const allow = { ...options.allow, stop: options.allow.stop && options.stopServers };
   const whyOver = (now: Date): string | undefined =>
     until !== null && now >= new Date(until)
-      ? `the maintenance was to end on ${formatInstant(new Date(until), ctx.zone)}`
+      ? `the maintenance was scheduled to end on ${formatInstant(new Date(until), ctx.zone)}`
       : undefined;
   const whyLate = (now: Date, takesMs = 0) => whyOver(now) ?? whyTooLate(ctx, now, takesMs);
   const stuck = await drain(ctx, name, {
@@ -229,7 +231,8 @@ async function empty(
     const agents = (await ctx.cloud.agents(name)).flatMap(({ alive, binary }) => (alive ? [binary] : []));
     const { id: serviceId } = await ctx.cloud.service(name);
     const staying = (await ctx.cloud.occupancy(name)).servers.map(serverName);
-    if (options.moveStopped && staying.length > 0) return `${formatList(staying, 3)} did not leave it`;
+    if (options.moveStopped && staying.length > 0)
+      return `${formatList(staying, 3)} could not be moved off the hypervisor`;
     const found = { serviceId, agents, ...(staying.length > 0 && { staying }) };
     return whyOver(scope.now()) ?? (await whyNotEmpty(ctx, name, scope))?.why ?? found;
   });

@@ -10,32 +10,47 @@ const Command = z.strictObject({
   run: z
     .array(z.string())
     .min(1)
-    .describe('Command as a list of words; {{ hypervisor }} and {{ shortname }} are replaced'),
-  on: Template.default('{{ hypervisor }}').describe('The host on which it runs'),
-  withinMinutes: z.number().positive().default(60),
+    .describe(
+      'The command and its arguments, as a list. You can use the placeholders {{ hypervisor }} and {{ shortname }}',
+    ),
+  on: Template.default('{{ hypervisor }}').describe('The host on which the command runs'),
+  withinMinutes: z.number().positive().default(60).describe('Timeout for the command, in minutes'),
 });
 
 export const MaintenanceOptions = z.strictObject({
-  hypervisor: z.string().min(1).describe('Hypervisor hostname, in full or up to the first dot'),
-  reason: z.string().trim().min(1).max(1000).describe('Shown in Nova and wherever the hypervisor is skipped'),
+  hypervisor: z.string().min(1).describe('Full or short hostname of the hypervisor'),
+  reason: z
+    .string()
+    .trim()
+    .min(1)
+    .max(1000)
+    .describe('Why you are draining the hypervisor. Nova and reports show this reason'),
   until: z
     .string()
     .min(1)
     .optional()
-    .describe(`When it is enabled again: ${DEADLINE_FORMATS}; default: after the commands`),
+    .describe(
+      `When to enable the hypervisor again: ${DEADLINE_FORMATS}. By default, it is enabled when the commands have finished`,
+    ),
   commands: z
     .array(Command)
     .default([])
-    .describe('Commands to run once it is empty, as [{ run: [word, …], on, withinMinutes }]'),
+    .describe(
+      'Commands to run once the hypervisor is empty, such as [{ run: [fwupdmgr, update], withinMinutes: 30 }]',
+    ),
   remindMinutes: z
     .number()
     .nonnegative()
     .default(60)
-    .describe('Remind operators this long before the end; 0: never'),
+    .describe(
+      'How many minutes before the end of the maintenance operators get a reminder. 0 turns the reminder off',
+    ),
   stopServers: z
     .boolean()
     .default(false)
-    .describe('Accept that servers which a campaign would stop stay down for the whole maintenance'),
+    .describe(
+      'Allow servers that must be stopped instead of migrated to stay down until the maintenance ends',
+    ),
   moveStopped: z
     .boolean()
     .default(false)
@@ -43,11 +58,13 @@ export const MaintenanceOptions = z.strictObject({
   takeOver: z
     .boolean()
     .default(false)
-    .describe('Drain it although an operator has disabled it. If the drain fails, it stays disabled'),
+    .describe(
+      'Drain the hypervisor even if an operator has already disabled it. If the drain fails, the hypervisor stays disabled',
+    ),
   ignoreLimits: z
     .boolean()
     .default(false)
-    .describe('Drain it even if a budget is used up or a breaker is open'),
+    .describe('Drain the hypervisor even if a reboot budget is used up or a circuit breaker is open'),
   outsideWindow: rebootSettings.outsideWindow,
 });
 export type MaintenanceOrder = z.output<typeof MaintenanceOptions>;

@@ -46,7 +46,7 @@ export async function openMaintenance(
     async ({ now }) => {
       if (options.until === undefined && options.commands.length === 0)
         throw new PermanentError(
-          'give `until`, `commands` or both; otherwise the hypervisor would be enabled again at once',
+          'set `until`, `commands` or both; otherwise the hypervisor would be enabled again immediately',
         );
       const end = options.until === undefined ? undefined : deadlineFrom(options.until, { now: now(), zone });
       if (end !== undefined && 'fault' in end) throw new PermanentError(`until: ${end.fault}`);
@@ -131,7 +131,7 @@ function whyUnavailable(
       'powered off, then rebuild each server elsewhere with `openstack server evacuate SERVER`. Evacuation loses local disks'
     );
   if (disabled === undefined || isOwnReason(disabled)) return undefined;
-  return `${describeCordon(disabled)}; to drain it anyway, give --take-over (option takeOver)`;
+  return `${describeCordon(disabled)}; to drain it anyway, add --take-over (option takeOver)`;
 }
 
 function whyNotAllMoved({ options }: MaintenanceContext, servers: readonly Server[]): string | undefined {
@@ -148,14 +148,14 @@ export function whyBusy(ctx: MaintenanceContext, name: string): Promise<string |
   return ctx.step('check that no campaign waits for it', { effect: 'read' }, async ({ table, hasEnded }) => {
     const wait = await table(WAITS).get<{ readonly run: string }>(name);
     if (wait === undefined || (await hasEnded(wait.run))) return null;
-    return `a campaign is waiting for its servers to end; to end that wait, run: nightshift cancel ${wait.run}`;
+    return `a campaign is waiting for the servers on this hypervisor to be deleted or stopped; to stop waiting, run: nightshift cancel ${wait.run}`;
   });
 }
 
 /** A campaign waits for servers that cannot be moved, which can take weeks. A maintenance is wanted now. */
 function whyNotPlanned({ held, waits: [wait] }: RebootPlan): string {
-  if (wait !== undefined) return `${wait.why}; agree a shutdown with the owners, then try again`;
-  return held[0]?.why ?? 'it is no longer a hypervisor of this cloud';
+  if (wait !== undefined) return `${wait.why}; arrange a shutdown with the owners, then try again`;
+  return held[0]?.why ?? 'Nova no longer lists this hypervisor';
 }
 
 function whyLimited(
@@ -168,7 +168,7 @@ function whyLimited(
   const { budget } = admissionRules({ fleet, needs: {}, holds, admission }, []);
   const domains = fleet.hypervisors.flatMap((one) => (one.name === name ? domainsOf(one, rackPrefixes) : []));
   const why = whyAllStopped(holds) ?? budget.whyNot({ name, domains, needSeconds: 0 });
-  return why && `${why}; to drain it anyway, give --ignore-limits (option ignoreLimits)`;
+  return why && `${why}; to drain it anyway, add --ignore-limits (option ignoreLimits)`;
 }
 
 /** The host must answer under its own name. Its next kernel does not matter, because nothing reboots it. */
@@ -190,7 +190,7 @@ async function exclusionsFor(ctx: MaintenanceContext, scope: StepScope): Promise
 function whyNotStopped({ options }: MaintenanceContext, servers: readonly Server[]): string | undefined {
   const stopped = servers.filter((server) => decideDrain(server, options).does === 'stop');
   if (options.stopServers || stopped.length === 0) return undefined;
-  return `${formatList(stopped.map(serverName), 3)} would be down for the whole maintenance; to accept that, give --stop-servers (option stopServers)`;
+  return `${formatList(stopped.map(serverName), 3)} would be down for the whole maintenance; to accept that, add --stop-servers (option stopServers)`;
 }
 
 function whyNoTime(
@@ -200,7 +200,7 @@ function whyNoTime(
   drainMs: number,
 ): string | undefined {
   if (until !== null && now.getTime() + drainMs >= Date.parse(until))
-    return `the maintenance would end before the drain does (${formatEstimate(drainMs)})`;
+    return `the maintenance would end before the drain has finished (the drain takes ${formatEstimate(drainMs)})`;
   const why = window === undefined || options.outsideWindow ? undefined : whyNotNow(window, now, drainMs);
-  return why && `${why}; to drain it anyway, give --outside-window (option outsideWindow)`;
+  return why && `${why}; to drain it anyway, add --outside-window (option outsideWindow)`;
 }

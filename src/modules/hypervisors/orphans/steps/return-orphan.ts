@@ -8,8 +8,8 @@ import { startAllAgain } from '../../drain/steps/stop-guest.ts';
 import { CAMPAIGN_JOB } from '../../forecast/forecast-record.ts';
 import { CampaignRules } from '../../maintenance/steps/maintenance-options.ts';
 import { describeCordon, ownReason, runOf } from '../../probe/disable-reason.ts';
-import { assertWhole, giveBackAs, type Moved } from '../../probe/steps/cordon.ts';
-import { endSilences, takeBack } from '../../reboot/steps/hold-off.ts';
+import { assertWhole, type Moved, uncordonAs } from '../../probe/steps/cordon.ts';
+import { endSilences, undoSiteCommand } from '../../reboot/steps/hold-off.ts';
 import { verifyHost } from '../../reboot/steps/verify-host.ts';
 import { RoleHolds } from '../../roles/steps/hold-roles.ts';
 import { holdsAmong, type OrphanedHold } from '../recovery.ts';
@@ -29,7 +29,7 @@ type Found = {
 };
 
 export async function returnOrphan(given: Context<unknown>, name: string): Promise<void> {
-  if (given.acting) await given.lease(`hypervisor ${name}`, 'returns it to service');
+  if (given.acting) await given.lease(`hypervisor ${name}`, 'it is returning the hypervisor to service');
   const { reason, serviceId, agents, moving, ...found } = await findOrphans(given, name);
   const ctx: Ctx = { ...given, options: CampaignRules.parse(JSON.parse(found.rules)) };
   const orphans = JSON.parse(found.orphans) as OrphanedHold[];
@@ -44,7 +44,7 @@ export async function returnOrphan(given: Context<unknown>, name: string): Promi
   const checks = await verifyHost(ctx, name, { serviceId, agents }, { key: `check ${name}` });
   await restoreRoles(ctx, name, orphans);
   for (const orphan of orphans) await undo(ctx, orphan);
-  const back = await giveBackAs(ctx, name, { moved: [], reason: reason ?? ownReason(ctx), pollMs });
+  const back = await uncordonAs(ctx, name, { moved: [], reason: reason ?? ownReason(ctx), pollMs });
   await ctx.step('close the orphans', { effect: 'idempotent' }, async ({ table }) => {
     for (const { id } of orphans) {
       const row = await table(ORPHANS).get<Orphan>(id);
@@ -52,7 +52,7 @@ export async function returnOrphan(given: Context<unknown>, name: string): Promi
     }
   });
   if (back.to !== 'service') throw new PermanentError(`${name} was not enabled: it is now ${back.why}`);
-  const why = `it passed all ${checks.length} checks`;
+  const why = `all ${checks.length} checks passed`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'given back', why });
   ctx.report({
     headline: `${name} is back in service: ${why}.`,
@@ -64,7 +64,10 @@ function findOrphans(ctx: Context<unknown>, name: string): Promise<Found> {
   return ctx.step<Found>('find the orphans', { effect: 'read' }, async ({ table }) => {
     const rows = await table(ORPHANS).all<Orphan>();
     const orphans = holdsAmong(rows.values()).filter(({ hypervisor }) => hypervisor === name);
-    if (orphans.length === 0) throw new PermanentError(`${name} has no orphans. See: nightshift orphan list`);
+    if (orphans.length === 0)
+      throw new PermanentError(
+        `no lost or killed run has left changes on ${name}. To list the orphaned hypervisors, run: nightshift orphan list`,
+      );
     const { id: serviceId, disabled } = await ctx.cloud.service(name);
     // Whoever has it now may be about to switch it off, so no server is started and no hold is ended.
     if (disabled !== undefined && orphans.every(({ run }) => run !== runOf(disabled)))
@@ -102,7 +105,7 @@ async function undo(ctx: Ctx, { hypervisor, hold, run }: OrphanedHold): Promise<
     case 'silences':
       return endSilences(ctx, hypervisor, run);
     case 'site command':
-      return takeBack(ctx, hypervisor, hold.command);
+      return undoSiteCommand(ctx, hypervisor, hold.command);
     case 'stopped server': {
       const error = await startAllAgain(ctx, hypervisor, [{ ...hold, by: 'stop' }]);
       if (error !== undefined) throw error;

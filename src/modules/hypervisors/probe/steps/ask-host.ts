@@ -127,7 +127,7 @@ export async function askBoot(
     const boot = parseBoot(
       await ctx.host(name).run(['sh', '-c', BOOT_PROBE], { timeoutMs: BOOT_PROBE_MS, signal }),
     );
-    return boot ?? { away: 'its answer is not understood' };
+    return boot ?? { away: 'the host returned unexpected output' };
   } catch (error) {
     signal.throwIfAborted();
     return { away: whyOf(error) };
@@ -136,7 +136,7 @@ export async function askBoot(
 
 function formatAway(name: string, error: unknown): string {
   const why = whyOf(error);
-  return why.startsWith(name) ? why : `${name} did not answer over SSH: ${why}`;
+  return why.startsWith(name) ? why : `${name} did not respond over SSH: ${why}`;
 }
 
 /** Why a host did not answer, without the command line, which is long and ours. */

@@ -16,7 +16,10 @@ export async function askSnapshot(
   const locked = parseSnapshot(await host.run(['sh', '-c', snapshotProbe], { timeoutMs: PROBE_MS, signal }));
   const downgrade = allowOlderSnapshot ? undefined : whyDowngrade(locked, wanted);
   if (downgrade !== undefined)
-    return { why: `${downgrade}; --option allowOlderSnapshot=true selects ${wanted} anyway`, refused: true };
+    return {
+      why: `${downgrade}; to select ${wanted} anyway, add --option allowOlderSnapshot=true`,
+      refused: true,
+    };
   const why = whyNotOn(locked, wanted);
   return why === undefined ? undefined : { why, refused: false };
 }

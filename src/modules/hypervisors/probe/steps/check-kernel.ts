@@ -19,7 +19,7 @@ export async function whyUnfit(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const isAllowed = kernels.length === 0 || kernels.some((pattern) => matchesWildcard(next, pattern));
-  if (!isAllowed) return `${next} boots next, which is not on the site's list (option kernels)`;
+  if (!isAllowed) return `the next kernel, ${next}, is not on the list of allowed kernels (option kernels)`;
   if (!bootFiles) return undefined;
   const { stdout } = await host.run(bootFilesProbe(next, { unpack: !isPolling }), {
     timeoutMs: PROBE_MS,

@@ -35,7 +35,7 @@ export type UncordonResult =
 
 const ENABLED_BY_OTHERS: Obstacle = {
   code: 'enabled-by-others',
-  why: 'it was enabled in the meantime, so new servers may be placed on it',
+  why: 'the hypervisor was enabled in the meantime, so new servers may be placed on it',
 };
 
 /** How long to wait for migrations that are still running after the drain. */
@@ -79,16 +79,16 @@ export async function cordon(
  * Enables the hypervisor again if it is still disabled under exactly our reason. `moved` are the servers that its
  * drain touched: if one of them is broken, this fails and the hypervisor stays disabled.
  */
-async function giveBack(
+async function uncordon(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
   moved: readonly Moved[] = [],
 ): Promise<UncordonResult> {
-  return giveBackAs(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
+  return uncordonAs(ctx, name, { moved, reason: ownReason(ctx), pollMs: ctx.options.pollMs });
 }
 
-/** Like `giveBack`, for a run that has disabled the hypervisor under another `reason` than its usual one. */
-export async function giveBackAs(
+/** Like `uncordon`, for a run that has disabled the hypervisor under another `reason` than its usual one. */
+export async function uncordonAs(
   ctx: Context<unknown>,
   name: string,
   {
@@ -120,7 +120,7 @@ export async function giveBackAs(
 }
 
 /**
- * Like `giveBack`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host, whether
+ * Like `uncordon`, but fails if the hypervisor stays disabled under another reason: the cloud has lost a host, whether
  * a person or a program such as Masakari has disabled it. A resumed run looks again.
  */
 export async function putInService(
@@ -128,11 +128,13 @@ export async function putInService(
   name: string,
   moved: readonly Moved[] = [],
 ): Promise<void> {
-  if ((await giveBack(ctx, name, moved)).to === 'service') return;
+  if ((await uncordon(ctx, name, moved)).to === 'service') return;
   await ctx.step(`check that ${name} is in service`, { effect: 'read' }, async () => {
     const { disabled } = await ctx.cloud.service(name);
     if (disabled !== undefined)
-      throw new PermanentError(`it is not back in service, because it was ${describeCordon(disabled)}`);
+      throw new PermanentError(
+        `the hypervisor is not back in service, because it was ${describeCordon(disabled)}`,
+      );
   });
 }
 
@@ -161,7 +163,7 @@ export async function assertWhole(
       timers,
     });
     if (over === undefined)
-      throw new PermanentError(`the migration of ${serverName({ id, name })} does not end`);
+      throw new PermanentError(`the migration of ${serverName({ id, name })} did not finish in time`);
   }
   // Uses the names from before: Nova does not know the name of a server whose cell is down.
   const broken = await Promise.all(
@@ -176,7 +178,7 @@ export async function assertWhole(
   const faults = broken.flat();
   if (faults.length > 0) {
     const count = formatCount(faults.length, 'server');
-    throw new PermanentError(`${count} broken after the drain: ${formatList(faults)}`);
+    throw new PermanentError(`the drain left ${count} broken: ${formatList(faults)}`);
   }
 
   async function isMoving(id: string): Promise<boolean> {

@@ -1,10 +1,10 @@
-/** Tells operators if a hypervisor that a run has disabled is not back in service when the maintenance window closes. */
+/** Emails operators if a hypervisor that a run has disabled is not back in service when the maintenance window closes. */
 import { formatInstant } from '../../../../common/format.ts';
 import { windowAt } from '../../../../common/time/window.ts';
 import type { Context } from '../../../../context.ts';
 import type { WindowSettings } from '../../../../core/steps/maintenance-window.ts';
 
-/** Call it once the hypervisor is disabled. The mail is withdrawn by `giveBack`, and when the run ends. */
+/** Call it once the hypervisor is disabled. The mail is withdrawn by `uncordon`, and when the run ends. */
 export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): void {
   const { window, operators, runId } = ctx;
   if (window === undefined || ctx.options.outsideWindow || operators.length === 0) return;
@@ -20,7 +20,7 @@ export function expectBackInWindow(ctx: Context<WindowSettings>, name: string): 
         waitsFor === undefined
           ? `The run is still working on ${name}.`
           : `The run is waiting for ${waitsFor}.`,
-        'It will not start another migration or stop a server outside the window.',
+        'The run will not start another migration or stop a server outside the window.',
         '',
         'See what the run is doing:',
         `    nightshift show ${runId}`,

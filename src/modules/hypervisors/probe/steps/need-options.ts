@@ -16,46 +16,48 @@ export const needSettings = {
     .string()
     .default(ASK_BOOT_LOADER)
     .describe(
-      'Shell command on the host that prints the kernel that boots next; auto: ask ostree, grubby or GRUB',
+      'Shell command that runs on the host and prints the kernel that will boot next. With auto, Nightshift reads it from ostree, grubby or GRUB',
     ),
   kernels: Patterns.default([]).describe(
-    'Patterns of kernels that may boot next; * matches anything; empty: all',
+    'Kernel versions that a hypervisor may be rebooted into. Use * as a wildcard. An empty list allows every kernel',
   ),
   bootFiles: z
     .boolean()
     .default(true)
-    .describe('Hold a hypervisor if the next kernel lacks its image, its modules or an intact initramfs'),
+    .describe(
+      'Do not reboot a hypervisor if the image or modules of its next kernel are missing, or if its initramfs is missing or damaged',
+    ),
   bootFreeMb: z
     .number()
     .nonnegative()
     .default(16)
-    .describe('Hold a hypervisor with less free space than this in /boot, in MiB'),
+    .describe('Do not reboot a hypervisor that has less than this many MiB free in /boot'),
   update: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Shell command on the host that updates it once it is empty, before the reboot (packages, firmware)',
+      'Shell command that installs updates, such as packages or firmware. It runs on the host after the drain and before the reboot',
     ),
   updateProbe: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Shell command on the host that exits 0 when the update has nothing to do; otherwise the host needs it',
+      'Shell command that runs on the host and exits with 0 if no update is pending. Otherwise, the host is updated and rebooted',
     ),
   before: z
     .array(
       OfferCommand.refine(isForOneMachine, {
-        error: 'must contain {{ machine }}: hypervisors get their packages one at a time',
+        error: 'must contain {{ machine }}, because hypervisors are updated one at a time',
       }),
     )
     .default([])
     .describe(
-      'Commands that offer packages to a hypervisor once it is empty, as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]',
+      'Commands that make new packages available to a hypervisor after its drain, such as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]',
     ),
   ...snapshotSettings,
-  updateWithinMinutes: z.number().positive().default(60).describe('How long the update may take'),
+  updateWithinMinutes: z.number().positive().default(60).describe('Timeout for the update, in minutes'),
   maxUptimeDays: z
     .int()
     .positive()
@@ -65,7 +67,9 @@ export const needSettings = {
     .string()
     .min(1)
     .optional()
-    .describe('Shell command on the host that exits 0 unless staged firmware is waiting for a reboot'),
+    .describe(
+      'Shell command that runs on the host and exits with a code other than 0 if new firmware will be installed at the next reboot',
+    ),
 };
 
 /** Same as `needSettings`. Absent values switch the requirement off. */

@@ -7,12 +7,13 @@ const NonEmpty = z.string().min(1);
 export const OfferCommand = z
   .strictObject({
     on: NonEmpty.describe('Host that runs the command'),
-    run: z.array(NonEmpty).min(1),
-    withinMinutes: z.number().positive().default(60),
+    run: z.array(NonEmpty).min(1).describe('The command and its arguments, as a list'),
+    withinMinutes: z.number().positive().default(60).describe('Timeout for the command, in minutes'),
   })
   .refine((command) => !selectsSnapshot(command) || isForOneMachine(command), {
     path: ['run'],
-    error: 'has {{ snapshot }} without {{ machine }}: a snapshot is selected for one machine at a time',
+    error:
+      'must contain {{ machine }} if it contains {{ snapshot }}, because a snapshot is selected for one machine at a time',
   });
 
 /** It becomes part of commands, so it can be neither a flag nor shell syntax. YAML reads 20261201 as a number. */
@@ -23,15 +24,15 @@ const Snapshot = z.preprocess(
 
 export const snapshotSettings = {
   snapshotProbe: NonEmpty.optional().describe(
-    'Shell command on a machine that prints the package snapshot it is locked to',
+    'Shell command that runs on a machine and prints the package snapshot that the machine is locked to',
   ),
   snapshot: Snapshot.optional().describe(
-    'Package snapshot that all machines should be on; commands in `before` with {{ snapshot }} select it',
+    'Package snapshot that all machines should use. The commands in `before` that contain {{ snapshot }} switch a machine to it',
   ),
   allowOlderSnapshot: z
     .boolean()
     .default(false)
     .describe(
-      'Select the snapshot even for machines on a newer or unknown one, which may downgrade packages',
+      'Switch to the snapshot even if a machine is on a newer or unknown snapshot. This may downgrade packages',
     ),
 };

@@ -51,7 +51,9 @@ export async function survey(
 function chosen(all: readonly string[], wanted: readonly string[]): string[] {
   const unknown = wanted.filter((name) => !all.includes(name));
   if (unknown.length > 0) {
-    throw new PermanentError(`no hypervisor is called ${unknown.join(', ')}; there are ${all.join(', ')}`);
+    throw new PermanentError(
+      `there is no hypervisor named ${unknown.join(', ')}; the hypervisors are ${all.join(', ')}`,
+    );
   }
   return wanted.length === 0 ? [...all] : [...new Set(wanted)];
 }

@@ -30,7 +30,7 @@ export async function assertConfigured(
     );
   if (before.length > 0 && updateProbe === undefined)
     throw new PermanentError(
-      '`before` needs `updateProbe`, which tells when the packages are installed; nothing was started',
+      '`before` needs `updateProbe` to detect when the packages are installed; nothing was started',
     );
   const dependencies = [
     { option: 'gate.prometheus', wanted: gate.prometheus.length > 0, client: 'prometheus' },

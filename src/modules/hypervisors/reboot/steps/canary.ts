@@ -26,7 +26,7 @@ type Canary = NonNullable<CanarySettings['canary']>;
  * the canary is deleted, and Nova's reason becomes the permanent error. A repeated attempt finds the existing server
  * by its name.
  */
-export async function sendCanary(ctx: Context<CanarySettings>, name: string): Promise<void> {
+export async function runCanary(ctx: Context<CanarySettings>, name: string): Promise<void> {
   const { canary } = ctx.options;
   if (canary === undefined) return;
   const timeoutMs = 3 * canary.timeoutSeconds * 1000 + 5 * 60_000;
@@ -61,23 +61,23 @@ async function startCanary(
   const canaryServer = canaryName(ctx.runId);
   const id = await ctx.cloud.createServer({ name: canaryServer, hypervisor: name, flavor, image, network });
   log.info('starting canary server', { hypervisor: name, server: id });
-  let status = 'it never appeared';
+  let status = 'Nova never listed the server';
   const on = await poll(
     async () => {
       const server = await ctx.cloud.server(id);
       if (server === undefined) return undefined;
       status = server.task === undefined ? server.status : `${server.status}, ${server.task}`;
       if (server.status === 'ERROR')
-        throw new PermanentError(`it is in ERROR: ${server.fault ?? 'Nova does not say why'}`);
+        throw new PermanentError(`the server is in ERROR: ${server.fault ?? 'Nova does not say why'}`);
       return server.status === 'ACTIVE' ? server.hypervisor : undefined;
     },
     { everyMs: ctx.options.pollMs, withinMs: timeoutSeconds * 1000, signal, timers },
   );
   if (on === undefined)
     throw new PermanentError(
-      `it is still not running after ${formatDuration(timeoutSeconds * 1000)} (${status})`,
+      `the server is still not running after ${formatDuration(timeoutSeconds * 1000)} (${status})`,
     );
-  if (on !== name) throw new PermanentError(`it runs on ${on}`);
+  if (on !== name) throw new PermanentError(`the server was started on ${on} instead`);
 }
 
 /** Disables the hypervisor first, because deleting the canary may fail as well. Returns the error to throw. */
@@ -86,7 +86,7 @@ async function cleanUpFailed(
   { name, canary, error }: { name: string; canary: Canary; error: unknown },
   { signal, timers, log }: StepScope,
 ): Promise<Error> {
-  const why = `its canary ${canaryName(ctx.runId)} failed: ${messageOf(error)}`;
+  const why = `the canary server ${canaryName(ctx.runId)} failed: ${messageOf(error)}`;
   log.warn(why, { hypervisor: name });
   await disableAgain(ctx, name);
   const left = await deleteCanary(ctx, canary, { signal, timers }).then(

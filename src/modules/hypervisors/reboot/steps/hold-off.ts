@@ -34,21 +34,23 @@ const SilenceSchema = z.strictObject({
         'would silence more than one hypervisor: a value must contain {{ hypervisor }}, {{ shortname }} or {{ address }}',
     },
   ).describe(
-    'Label: regular expression for its whole value; {{ hypervisor }}, {{ shortname }} and {{ address }} are inserted escaped',
+    'Maps each alert label to a regular expression that must match its whole value. The placeholders {{ hypervisor }}, {{ shortname }} and {{ address }} are replaced with escaped values',
   ),
 });
 
 const ActSchema = z.strictObject({
-  name: z.string().min(1),
-  on: Template.describe('The host on which its commands run'),
+  name: z.string().min(1).describe('A unique name for the command, shown in reports'),
+  on: Template.describe('The host on which the commands run'),
   before: Argv.describe(
-    'Command to run before the reboot; must tolerate running twice, and must change nothing if it fails',
+    'Command to run before the reboot. It must be safe to run twice, and must change nothing if it fails',
   ),
-  after: Argv.describe('Command that undoes it; must tolerate running twice'),
+  after: Argv.describe('Command that undoes the `before` command. It must be safe to run twice'),
   unless: Argv.optional().describe(
-    'Command that exits 0 if somebody else has already done it; then neither of them runs',
+    'Command that exits with 0 if somebody else has already made the change. In that case, neither `before` nor `after` runs',
   ),
-  undo: Template.optional().describe('Instructions for undoing it by hand; default: `after` over ssh'),
+  undo: Template.optional().describe(
+    'Instructions for undoing the change by hand. The default is an ssh command that runs `after`',
+  ),
 });
 
 export const holdOffSettings = {
@@ -56,14 +58,14 @@ export const holdOffSettings = {
     .array(SilenceSchema)
     .default([])
     .describe(
-      'Alerts to silence from when the hypervisor is empty until it is verified, as [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }]',
+      'Alerts to silence from the end of the drain until the hypervisor has passed its checks, such as [{ matchers: { instance: "{{ hypervisor }}(:.*)?" } }]',
     ),
   holdOff: z
     .array(ActSchema)
     .superRefine(uniqueNames)
     .default([])
     .describe(
-      'Site commands to run when the hypervisor is empty and to undo once it is verified, as [{ name: backups, on: backup1, before: [backups, pause], after: [backups, resume] }]',
+      'Your own commands that pause other systems after the drain and resume them once the hypervisor has passed its checks, such as [{ name: backups, on: backup1, before: [backups, pause], after: [backups, resume] }]',
     ),
 };
 
@@ -118,7 +120,7 @@ export async function holdOff(
   for (const command of ctx.options.holdOff.map((each) => commandFor(each, name))) {
     const begun = await tryStep(() => begin(ctx, name, { command, held }));
     const why = begun.ok ? begun.value : messageOf(begun.error);
-    if (why !== undefined) return `${command.name} is not held off: ${why}`;
+    if (why !== undefined) return `the holdOff command "${command.name}" failed: ${why}`;
   }
   return undefined;
 }
@@ -137,12 +139,12 @@ export async function stillHeldOff(
     for (const command of held.commands) {
       if ((await scope.table(HELD_OFF).get(rowOf(name, command))) !== undefined) continue;
       const why = await runBefore(ctx, name, { command, held, scope });
-      if (why !== undefined) return `${command.name} is not held off: ${why}`;
+      if (why !== undefined) return `the holdOff command "${command.name}" failed: ${why}`;
     }
     return undefined;
   } catch (error) {
     scope.signal.throwIfAborted();
-    return `other systems are no longer held off: ${messageOf(error)}`;
+    return `the alert silences or holdOff commands could not be renewed: ${messageOf(error)}`;
   }
 }
 
@@ -152,11 +154,11 @@ export async function extendHoldOff(
   name: string,
   { held, scope }: { held: HeldOff; scope: StepScope },
 ): Promise<string | undefined> {
-  for (const command of held.commands) if (command.shared) countIn(name, { command, held, scope });
+  for (const command of held.commands) if (command.shared) registerSharedUse(name, { command, held, scope });
   return stillHeldOff(ctx, name, { held, scope });
 }
 
-function countIn(
+function registerSharedUse(
   name: string,
   { command, held, scope }: { command: FilledCommand; held: HeldOff; scope: StepScope },
 ): void {
@@ -176,7 +178,7 @@ export async function releaseHolds(
   // A second call has nothing left to do.
   Object.assign(held, { commands: [], silenced: false });
   for (const command of commands.toReversed()) {
-    const gone = await tryStep(() => takeBack(ctx, name, command));
+    const gone = await tryStep(() => undoSiteCommand(ctx, name, command));
     if (!gone.ok) failures.push(gone.error);
   }
   if (silenced) {
@@ -186,7 +188,7 @@ export async function releaseHolds(
       ctx.note({
         subject: `silences of ${name}`,
         verdict: 'left',
-        why: `they expire on their own: ${ended.error.message}`,
+        why: `the silences could not be ended, but will expire on their own: ${ended.error.message}`,
       });
   }
   failures.push(...(await held.roles.release()));
@@ -218,7 +220,7 @@ async function silence(
 async function needAddress({ cloud }: Context<unknown>, name: string): Promise<string> {
   const address = await cloud.address(name);
   if (address === undefined)
-    throw new PermanentError(`Nova knows no IP address of ${name} for {{ address }}`);
+    throw new PermanentError(`{{ address }} cannot be filled in, because Nova has no IP address for ${name}`);
   return address;
 }
 
@@ -255,7 +257,7 @@ async function begin(
     await ctx.step(
       `count ${name} in for ${command.name}`,
       { effect: 'idempotent', disruptive: true },
-      async (scope) => countIn(name, { command, held, scope }),
+      async (scope) => registerSharedUse(name, { command, held, scope }),
     );
   const refused = await ctx.step(key, options, async (scope) => {
     const why = await runBefore(ctx, name, { command, held, scope });
@@ -322,7 +324,7 @@ async function run(
 }
 
 /** A shared command is undone by the last hypervisor that needed it. */
-export async function takeBack(
+export async function undoSiteCommand(
   ctx: Context<HoldOffSettings>,
   name: string,
   command: FilledCommand,
@@ -342,17 +344,17 @@ export async function takeBack(
     let wanted = await others();
     // Others may come or go while a command runs, so repeat until the state matches the count.
     for (let turn = 1; isHeld !== wanted.length > 0 && turn <= MOST_TURNS; turn += 1) {
-      await turnTo(ctx, { command, isHeld: !isHeld }, scope.signal);
+      await applyOrUndo(ctx, { command, isHeld: !isHeld }, scope.signal);
       isHeld = !isHeld;
       wanted = await others();
     }
-    if (isHeld) scope.skipped(`still held off for ${formatList(wanted)}`);
+    if (isHeld) scope.skipped(`not undone yet, because it is still needed for ${formatList(wanted)}`);
     else for (const each of [row, sharedRow(command)]) scope.table(HELD_OFF).delete(each);
     await ctx.handback.clear(subjectOf(name, command));
   });
 }
 
-async function turnTo(
+async function applyOrUndo(
   ctx: Context<HoldOffSettings>,
   { command, isHeld }: { command: FilledCommand; isHeld: boolean },
   signal: AbortSignal,
@@ -360,7 +362,8 @@ async function turnTo(
   const argv = isHeld ? command.before : command.after;
   const result = await ctx.host(command.on).run(argv, { timeoutMs: COMMAND_MS, signal });
   const why = whyFailed(command.on, argv, result);
-  if (why !== undefined) throw new PermanentError(`${command.name} was not undone: ${why}`);
+  if (why !== undefined)
+    throw new PermanentError(`the holdOff command "${command.name}" could not be undone: ${why}`);
 }
 
 /** Other hypervisors that need exactly the same command now. */

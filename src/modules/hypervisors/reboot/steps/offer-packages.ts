@@ -43,7 +43,7 @@ export async function offerPackages(ctx: Ctx, name: string): Promise<boolean> {
       };
       if ((await poll(look, { everyMs: pollMs, withinMs, ...scope })) === undefined)
         throw new PermanentError(
-          `${name} was offered its packages ${updateWithinMinutes} minutes ago, but ${why}`,
+          `new packages were made available to ${name} ${updateWithinMinutes} minutes ago, but ${why}`,
         );
     },
   );

@@ -7,7 +7,9 @@ export const Template = template();
 
 /** A command as a list of words. It is not passed through a shell, unless it begins with `sh`, `-c`. */
 export const Argv = z
-  .array(Template, { error: 'must be a command as a list of words: [ceph, osd, set, noout]' })
+  .array(Template, {
+    error: 'must be a list of the command and its arguments, such as [ceph, osd, set, noout]',
+  })
   .min(1);
 
 /** Label → regular expression for its whole value. */

@@ -1,4 +1,4 @@
-/** Disables a hypervisor that was given back once more, under the same reason as before, and enables it again. */
+/** Disables a hypervisor again after it was returned to service, with the same reason as before, and re-enables it. */
 
 import type { Context } from '../../../../context.ts';
 import { handBackDisabled } from '../../orphans/recovery.ts';

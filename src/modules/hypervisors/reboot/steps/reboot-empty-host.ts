@@ -50,7 +50,8 @@ export async function rebootEmptyHost(
     updateHost(ctx, name, before.next, await offerPackages(ctx, name)),
   );
   if (!updated.ok) return { end: 'failed', error: updated.error };
-  if ('unfit' in updated.value) return { end: 'back', why: `updated, not rebooted: ${updated.value.unfit}` };
+  if ('unfit' in updated.value)
+    return { end: 'back', why: `updated but not rebooted: ${updated.value.unfit}` };
   const { next } = updated.value;
 
   const backWithinMinutes = bootTimeoutOf(ctx.options, noted.value.state.model);

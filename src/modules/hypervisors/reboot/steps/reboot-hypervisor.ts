@@ -1,4 +1,4 @@
-/** Full procedure for one hypervisor: check, disable, drain, reboot, verify, give back. */
+/** Full procedure for one hypervisor: check, disable, drain, reboot, verify and enable. */
 
 import { messageOf } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
@@ -52,9 +52,9 @@ export type RebootHypervisorSettings = LookSettings &
   };
 
 /**
- * Always ends in a safe state. If the drain fails and all guests are intact, the hypervisor is given back at once.
- * From the reboot request on, any failure leaves it disabled for a person. A cancelled run gives back what is
- * intact, and the outcome holds its error.
+ * Always ends in a safe state. If the drain fails and all guests are intact, the hypervisor is enabled again at once.
+ * From the reboot request on, any failure leaves it disabled for an operator. A cancelled run enables the hypervisor if
+ * its guests are intact, and the outcome holds its error.
  */
 export async function rebootHypervisor(
   ctx: Context<RebootHypervisorSettings>,
@@ -62,7 +62,7 @@ export async function rebootHypervisor(
 ): Promise<HypervisorResult> {
   try {
     if (!ctx.options.gated) await assertConfigured(ctx, `settings for ${name}`);
-    await ctx.lease(`hypervisor ${name}`, 'drains and reboots it');
+    await ctx.lease(`hypervisor ${name}`, 'it is draining and rebooting the hypervisor');
     return await checkAndProceed(ctx, name);
   } catch (error) {
     if (isCancelled(error)) return { name, verdict: 'held', why: error.message, error };
@@ -74,12 +74,12 @@ async function checkAndProceed(
   ctx: Context<RebootHypervisorSettings>,
   name: string,
 ): Promise<HypervisorResult> {
-  const look = await lookBefore(ctx, name, `look at ${name}`);
+  const look = await recheckOrSkip(ctx, name, `look at ${name}`);
   const at = ctx.now();
   if (!('go' in look)) return look;
   if (look.go === 'waits' && !ctx.options.wait) return { name, verdict: 'held', why: look.why };
   const staleRecords = await checkStaleRecords(ctx, name);
-  if (staleRecords !== undefined) return leaveAlone(ctx, name, { why: staleRecords, before: look.before });
+  if (staleRecords !== undefined) return skipAndRecord(ctx, name, { why: staleRecords, before: look.before });
 
   if (look.go !== 'waits') {
     const red = await takeTurn(ctx, name, look.before.guests);
@@ -103,7 +103,7 @@ async function checkAndProceed(
 }
 
 /** Starts nothing. Records what only a person can fix, so that the hypervisor does not take another's place on later nights. */
-async function leaveAlone(
+async function skipAndRecord(
   ctx: Context<RebootHypervisorSettings>,
   name: string,
   {
@@ -117,14 +117,15 @@ async function leaveAlone(
 }
 
 /** The result of the check, or the outcome if there is nothing to do. */
-async function lookBefore(
+async function recheckOrSkip(
   ctx: Context<RebootHypervisorSettings>,
   name: string,
   key: string,
   agreed?: Agreements,
 ): Promise<HypervisorResult | Exclude<Recheck, { go: false }>> {
   const look = await tryStep(() => recheck(ctx, name, key, agreed));
-  if (!look.ok) return { name, verdict: 'held', why: `it cannot be checked: ${look.error.message}` };
+  if (!look.ok)
+    return { name, verdict: 'held', why: `the hypervisor could not be checked: ${look.error.message}` };
   if (look.value.go === false) return { name, verdict: look.value.verdict, why: look.value.why };
   return look.value;
 }
@@ -142,7 +143,7 @@ async function waitFirst(
     await waitForWindow(ctx, `window for ${name}`, longestBootTimeout(ctx.options) * 60_000);
     const red = await takeTurn(ctx, name);
     if (red !== null) return await abortAndEnable(ctx, name, { why: red, moved: [] });
-    const look = await lookBefore(ctx, name, `look at ${name} after the wait`, agreed);
+    const look = await recheckOrSkip(ctx, name, `look at ${name} after the wait`, agreed);
     if ('go' in look && look.go === true) return await empty(ctx, name, look.before, agreed);
     return await abortAndEnable(ctx, name, { why: look.why, moved: [] });
   } catch (error) {
@@ -225,7 +226,7 @@ async function drainAndReboot(
     const tookMs = ctx.now().getTime() - drainedAt.getTime();
     const left = await releaseHolds(ctx, name, held);
     if (rebooted.end === 'failed') {
-      const reset = rebooted.wasReset ? 'it hung and was reset through its BMC' : undefined;
+      const reset = rebooted.wasReset ? 'the host hung and was reset through its BMC' : undefined;
       return failed(name, rebooted.error, formatAll(reset, formatStopped(touched), left && messageOf(left)));
     }
     if (unrecovered !== undefined) {
@@ -278,7 +279,7 @@ async function finishReboot(
   },
 ): Promise<HypervisorResult> {
   const reset = wasReset ? ' after a reset through its BMC' : '';
-  const why = `rebooted in ${formatDuration(bootMs)}${reset}, ${kernel}, ${checks.length} of ${checks.length} checks`;
+  const why = `rebooted into kernel ${kernel} in ${formatDuration(bootMs)}${reset}, all ${checks.length} checks passed`;
   const ended = await returnToService(ctx, name, { why: withRoles({ why, roles }), moved }, () =>
     recordFutileReboot(ctx, name, askedAt),
   );

@@ -18,9 +18,9 @@ export const rebootSettings = {
     .string()
     .default(LIST_DOMAINS)
     .describe(
-      'Shell command on the host: prints the active domains; by default, libvirt is also looked for in containers, a snap and a pod',
+      'Shell command that runs on the host and prints the active libvirt domains. By default, Nightshift looks for libvirt on the host, in containers, in a snap and in a Kubernetes pod',
     ),
-  reboot: z.string().default(REBOOT).describe('Shell command on the host: reboots it'),
+  reboot: z.string().default(REBOOT).describe('Shell command that runs on the host and reboots it'),
   gate: gateSettings,
   ...drainSettings,
   monitor: Monitor.optional(),
@@ -32,44 +32,59 @@ export const rebootSettings = {
     .positive()
     .default(300)
     .describe(
-      'Timeout for the host to go down after the reboot request; nova-compute 2026.1 alone takes 160 s to stop',
+      'How long the host may take to shut down after the reboot request, in seconds. nova-compute 2026.1 alone takes 160 seconds to stop',
     ),
   backWithinMinutes: z
     .number()
     .positive()
     .default(30)
-    .describe('Timeout from the reboot request until all checks pass'),
+    .describe('How long the host may take from the reboot request until all checks pass, in minutes'),
   resetIfHung: z
     .boolean()
     .default(false)
     .describe(
-      'Reset a hypervisor once through its BMC if it does not come back; needs `bmc` in the configuration',
+      'Reset a hypervisor once through its BMC if it does not come back from the reboot. Requires `bmc` in the configuration',
     ),
   ...verificationSettings,
   waitDays: z
     .number()
     .positive()
     .default(7)
-    .describe('How long to wait for servers that cannot be moved to end before the hypervisor is given back'),
+    .describe(
+      'How many days to wait for servers that cannot be migrated to be deleted or stopped. After that, the hypervisor is returned to service without a reboot',
+    ),
   waitPollSeconds: z
     .number()
     .positive()
     .default(300)
-    .describe('Interval for checking on servers that cannot be moved'),
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even while the configured maintenance window is closed'),
+    .describe('How often to check on servers that cannot be migrated, in seconds'),
+  outsideWindow: z.boolean().default(false).describe('Make changes even if the maintenance window is closed'),
   parallelEmpty: z
     .strictObject({
-      atOnce: z.int().positive().default(1),
-      perZone: z.int().positive().default(1).describe('Of these, maximum per availability zone'),
-      perRack: z.int().positive().default(1).describe('Of these, maximum per rack; see rackPrefixes'),
+      atOnce: z.int().positive().default(1).describe('Maximum number of empty hypervisors rebooted at once'),
+      perZone: z
+        .int()
+        .positive()
+        .default(1)
+        .describe('Maximum number of empty hypervisors rebooted at once in one availability zone'),
+      perRack: z
+        .int()
+        .positive()
+        .default(1)
+        .describe(
+          'Maximum number of empty hypervisors rebooted at once in one rack. The option rackPrefixes defines the racks',
+        ),
     })
     .prefault({})
-    .describe('Maximum number of empty hypervisors rebooted at once; for those with guests see parallel'),
+    .describe(
+      'Limits for rebooting several empty hypervisors at once. For hypervisors with running servers, see the option parallel',
+    ),
   parallel: ParallelSchema.prefault({}).describe(
-    'Limits for simultaneous drains and migrations, as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }; default: one at a time',
+    'Limits for simultaneous drains and migrations, such as { hypervisors: 4, perZone: 2, perRack: 1, servers: 2, links: [{ prefix: rack-, migrations: 4 }] }. By default, one runs at a time',
   ),
-  pollMs: z.int().positive().default(2000).describe('Polling interval for operations in progress'),
+  pollMs: z
+    .int()
+    .positive()
+    .default(2000)
+    .describe('How often to check on operations that are in progress, in milliseconds'),
 };

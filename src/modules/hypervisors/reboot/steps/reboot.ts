@@ -138,14 +138,16 @@ export async function requestReboot(
   const argv = rebootRequest(bootId, ctx.options.reboot);
   try {
     const { exit, stderr } = await ctx.host(name).run(argv, { timeoutMs: REQUEST_MS, signal: scope.signal });
-    if (exit === GUEST_RUNS) return { asked: false, why: 'a server was started on it at the last moment' };
+    if (exit === GUEST_RUNS)
+      return { asked: false, why: 'a server was started on the hypervisor just before the reboot' };
     // On a later attempt, our own earlier request or a person has rebooted it.
     if (exit === OTHER_BOOT && scope.attempt === 1 && !scope.resumed)
-      return { asked: false, why: 'its boot id has changed since it was checked' };
-    if (exit === OTHER_BOOT) scope.skipped('its boot id has changed since it was checked');
+      return { asked: false, why: 'the host has rebooted since it was checked (its boot ID has changed)' };
+    if (exit === OTHER_BOOT)
+      scope.skipped('the host has rebooted since it was checked (its boot ID has changed)');
     if (exit === 0 || exit === OTHER_BOOT || exit >= KILLED) return { asked: true };
     throw new PermanentError(
-      `${name} refuses to reboot (exit ${exit}): ${stderr.trim() || 'no error message'}`,
+      `the reboot command failed on ${name} (exit ${exit}): ${stderr.trim() || 'no error message'}`,
     );
   } catch (error) {
     // Most reboots begin with the connection breaking after the request.
@@ -170,20 +172,20 @@ async function didReboot(
   const seen = await poll(
     async () => {
       const boot = await askBoot(ctx, name, signal);
-      if ('away' in boot) evidence = `${name} does not answer: ${boot.away}`;
+      if ('away' in boot) evidence = `${name} is not responding: ${boot.away}`;
       else if (boot.bootId !== bootId) return 'rebooted';
-      else evidence = `${name} answers from its old boot ${bootId}`;
+      else evidence = `${name} is still responding with its old boot ID ${bootId}`;
       return !('away' in boot) && stopBy.aborted ? 'answers' : undefined;
     },
     { everyMs: pollMs, withinMs: backWithinMinutes * 60_000, signal, timers },
   );
   if (seen === 'rebooted') return { happened: 'yes', value: { asked: true } };
   const others = ctx.options.assigned
-    ? 'continues with other hypervisors unless you stop it'
-    : 'starts no other hypervisor until this is settled';
+    ? 'will continue with other hypervisors unless you stop it'
+    : 'will not start another hypervisor until you decide';
   // True whether or not the request took effect.
-  const situation = `it is empty and disabled (by nightshift), and its campaign ${others}`;
-  const why = `unknown whether it was rebooted: ${evidence}`;
+  const situation = `the hypervisor is empty and disabled (by nightshift), and the campaign ${others}`;
+  const why = `it is unknown whether the host has rebooted: ${evidence}`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'needs you', code: 'failed', why });
   return { happened: 'unclear', evidence: `${evidence}; ${situation}` };
 }

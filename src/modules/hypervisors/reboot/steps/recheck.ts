@@ -100,7 +100,7 @@ export async function whyChanged(
   const now = await check(ctx, name, scope);
   if (now.go === false || (now.go === 'waits' && was.go !== 'waits')) return now.why;
   const isSameBoot = was.before === undefined || was.before.bootId === now.before?.bootId;
-  return isSameBoot ? undefined : 'it has rebooted since it was checked';
+  return isSameBoot ? undefined : 'the host has rebooted since it was checked';
 }
 
 async function check(
@@ -127,7 +127,7 @@ async function check(
     const known = need.need === 'yes' && { before: { bootId: need.bootId, next: need.next, errors } };
     return { go: 'waits', why: waits[0].why, need: need.why, ...known };
   }
-  const why = held[0]?.why ?? 'it is no longer a hypervisor of this cloud';
+  const why = held[0]?.why ?? 'Nova no longer lists this hypervisor';
   const [planned] = order;
   if (planned === undefined || need.need === 'unclear') return { go: false, verdict: 'held', why };
   const service = await ctx.cloud.service(name);

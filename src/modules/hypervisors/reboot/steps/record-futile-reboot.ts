@@ -21,5 +21,7 @@ export async function recordFutileReboot(
       return futile?.why ?? null;
     }),
   );
-  return noted.ok && noted.value !== null ? `; it still reports that it needs a reboot: ${noted.value}` : '';
+  return noted.ok && noted.value !== null
+    ? `; the host still reports that it needs a reboot: ${noted.value}`
+    : '';
 }

@@ -10,7 +10,7 @@ export interface NewRebootRecord {
   readonly kernel: string;
   readonly errors: number;
   readonly took?: Took;
-  /** Boot id when it was given back for a reason of its own. */
+  /** Its boot ID, if it was returned to service because of a problem with this hypervisor and not a cancellation. */
   readonly givenBackIn?: string;
 }
 

@@ -21,7 +21,7 @@ export async function recoverIfHung(
 ): Promise<boolean> {
   if (!ctx.options.resetIfHung || !(await isHung(ctx, name, boot))) return false;
   const { firmware, backWithinMinutes } = boot;
-  const flashing = `it may still be installing firmware; check its console, then run: nightshift run reset-hypervisor -o hypervisor=${name} --go`;
+  const flashing = `the host may still be installing firmware; check its console, then run: nightshift run reset-hypervisor -o hypervisor=${name} --go`;
   try {
     return await resetHost(ctx, name, {
       run: ctx.runId,

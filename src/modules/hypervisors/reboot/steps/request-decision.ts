@@ -37,7 +37,7 @@ export async function requestDecision(
     ctx.step(`tell operators about ${request.about} ${name}`, options, async (scope) => {
       const told = scope.table(DECISION_REQUESTS);
       if (ctx.operators.length === 0) return scope.skipped('no operators are configured');
-      if ((await told.get(name)) === bootId) return scope.skipped('they have already been told');
+      if ((await told.get(name)) === bootId) return scope.skipped('the operators have already been notified');
       told.set(name, bootId);
       const facts = { hypervisor: name, why, run: ctx.runId, asksOwners: ctx.options.owners?.ask === true };
       scope.mail(`decision about ${name}`, { to: ctx.operators, ...request.mailOf(facts) });

@@ -68,19 +68,22 @@ export async function resetHost(
       verify: async (scope) =>
         (await answersInTime(ctx, name, backWithinMinutes, scope))
           ? { happened: 'yes', value: true }
-          : { happened: 'unclear', evidence: `${name} still does not answer; see the event log of its BMC` },
+          : {
+              happened: 'unclear',
+              evidence: `${name} is still not responding; check the event log of its BMC`,
+            },
     },
     async (scope) => {
       if (await answers(ctx, name, scope)) {
-        scope.skipped('it answers');
+        scope.skipped('the host is responding');
         return false;
       }
       const checked =
         (await whyNot?.(scope)) ?? (await checkReset(ctx, name, { run, armed: ctx.armed }, scope));
       if (typeof checked === 'string')
-        throw new PermanentError(`it does not answer, and was not reset: ${checked}`);
+        throw new PermanentError(`the host is not responding and was not reset: ${checked}`);
       const { bmc, power, isIdentified } = checked;
-      scope.log.warn('resetting it through its BMC', {
+      scope.log.warn('resetting the host through its BMC', {
         power,
         uuid: isIdentified ? 'matches' : 'not compared',
       });
@@ -99,7 +102,7 @@ export async function checkReset(
   scope: StepScope,
 ): Promise<string | { bmc: Bmc; power: BmcStatus['power']; isIdentified: boolean }> {
   const bmc = ctx.bmc?.(name);
-  if (bmc === undefined) return 'no entry of `bmc` in the configuration matches it';
+  if (bmc === undefined) return 'no entry under `bmc` in the configuration matches this hypervisor';
   try {
     const { power, uuid } = await bmc.status(scope.signal);
     const own = await scope.table(MACHINE_UUIDS).get<string>(name);
@@ -126,7 +129,7 @@ async function whyUnsafe(
   scope: StepScope,
 ): Promise<string | undefined> {
   if ((await scope.table(EMPTY_REBOOTS).get<string>(name)) !== reason)
-    return 'its run has recorded no reboot, so it is not known to have been empty; check its console';
+    return 'the run has no record of requesting a reboot, so the hypervisor may not have been empty; check its console';
   const holds = await readExclusions(ctx, scope);
   const claimed = whyClaimed(holds.claims, name, holds);
   if (claimed !== undefined) return claimed;

@@ -9,7 +9,7 @@ import type { MigrateSettings } from '../../drain/steps/migrate-settings.ts';
 import { startAllAgain } from '../../drain/steps/stop-guest.ts';
 import { type Moved, putInService } from '../../probe/steps/cordon.ts';
 import { ALL_REBOOTS } from '../reboot-breakers.ts';
-import { type CanarySettings, sendCanary } from './canary.ts';
+import { type CanarySettings, runCanary } from './canary.ts';
 import { type HeldOff, type HoldOffSettings, releaseHolds } from './hold-off.ts';
 import { type SoakSettings, soak } from './soak.ts';
 
@@ -50,7 +50,7 @@ export async function returnToService(
     : failed(name, watched.error, why);
 }
 
-/** Undoes an unfinished drain. The hypervisor is given back only if it is still in the boot `bootId`. */
+/** Undoes an unfinished drain. The hypervisor is enabled only if it is still in the boot `bootId`. */
 export async function abandonDrain(
   ctx: Ctx,
   name: string,
@@ -90,18 +90,18 @@ export async function restartServers(
 
 /** Tests an enabled hypervisor with a canary and a soak. Returns a remark for the report. Disabled again on failure. */
 async function watch(ctx: Ctx, name: string): Promise<string> {
-  await sendCanary(ctx, name);
+  await runCanary(ctx, name);
   try {
     const said = await soak(ctx, name);
     return said === undefined ? '' : `; ${said}`;
   } catch (error) {
-    // It is already in service, so a cancelled run has nothing to give back.
-    if (isCancelled(error)) return `; soak not completed: ${error.message}`;
+    // It is already in service, so a cancelled run has nothing to undo.
+    if (isCancelled(error)) return `; the observation period (soakMinutes) was cut short: ${error.message}`;
     throw error;
   }
 }
 
-/** Gives the hypervisor back without a reboot, unless a guest is broken. */
+/** Returns the hypervisor to service without a reboot, unless a guest is broken. */
 export async function abortAndEnable(
   ctx: Ctx,
   name: string,

@@ -1,4 +1,4 @@
-/** Soak: watches a hypervisor that was given back before the next one is started. */
+/** Soak: monitors a hypervisor after it was returned to service, before the next hypervisor is started. */
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatDuration, formatList } from '../../../../common/format.ts';
@@ -19,7 +19,7 @@ type SoakHealth =
 
 const LOOK_EVERY_MS = 30_000;
 /** Extra time for checks that could not be made. They are not the hypervisor's fault, but must end at some point. */
-const BLIND_MS = 60 * 60_000;
+const UNCHECKED_GRACE_MS = 60 * 60_000;
 
 /**
  * Parks the run for `soakMinutes` and checks regularly that the service is up and enabled and that no server on it
@@ -34,7 +34,7 @@ export async function soak(ctx: Context<SoakSettings>, name: string): Promise<st
   );
   const wait = {
     why: `${name} to stay healthy for ${formatDuration(soakMs)}`,
-    withinMs: soakMs + BLIND_MS,
+    withinMs: soakMs + UNCHECKED_GRACE_MS,
     everyMs: Math.min(LOOK_EVERY_MS, soakMs / 4),
   };
   const seen = await ctx.waitUntil<SoakHealth>(`soak of ${name}`, wait, async ({ since, now }) => {
@@ -57,12 +57,12 @@ async function disableUnhealthy(
     const isResumed = disabled === ownReason(ctx);
     const health = isResumed ? await healthOf(ctx, name, known) : ({ is: 'sick', why } as const);
     if (health.is !== 'sick') {
-      scope.skipped('it is healthy again');
+      scope.skipped('the hypervisor is healthy again');
       await enableAgain(ctx, name);
       return;
     }
     await disableAgain(ctx, name);
-    throw new PermanentError(`it became unhealthy after its reboot: ${health.why}`);
+    throw new PermanentError(`the hypervisor became unhealthy after its reboot: ${health.why}`);
   });
   return undefined;
 }

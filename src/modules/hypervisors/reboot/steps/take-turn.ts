@@ -1,4 +1,4 @@
-/** The queue of runs that drain or reboot a hypervisor, and the health gate at its end. */
+/** Queues the runs that drain or reboot a hypervisor, and runs the health check when a run reaches the front. */
 import { messageOf } from '../../../../common/errors.ts';
 import type { Context } from '../../../../context.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
@@ -23,7 +23,7 @@ export async function takeTurn(ctx: Context<TurnSettings>, name: string, guests 
     return null;
   }
   const baseline = await tryStep(() => takeBaseline(ctx, `baseline for ${name}`));
-  if (!baseline.ok) return `nothing started: ${messageOf(baseline.error)}`;
+  if (!baseline.ok) return `nothing was started: ${messageOf(baseline.error)}`;
   await queue();
   return (await whyUnhealthy(ctx, name, baseline.value)).red;
 }

@@ -57,7 +57,7 @@ async function runUpdate(ctx: Context<HostUpdateSettings>, name: string, command
   const whyNotDone = async ({ signal }: StepScope): Promise<string | undefined> =>
     updateProbe === undefined || (await isDone(ctx, name, signal))
       ? undefined
-      : `the update of ${name} succeeded, but its probe reports that an update is still pending`;
+      : `the update of ${name} succeeded, but updateProbe reports that an update is still pending`;
   await ctx.step<void>(
     `update ${name}`,
     {
@@ -76,7 +76,7 @@ async function runUpdate(ctx: Context<HostUpdateSettings>, name: string, command
     },
     async (scope) => {
       if (await isDone(ctx, name, scope.signal))
-        return scope.skipped('its probe reports that there is nothing to do');
+        return scope.skipped('updateProbe reports that no update is pending');
       const lines = await act(scope);
       const why = await whyNotDone(scope);
       if (why !== undefined)

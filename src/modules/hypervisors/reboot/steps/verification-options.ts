@@ -6,43 +6,51 @@ export const verificationSettings = {
     .record(z.string(), z.number().positive())
     .default({})
     .describe(
-      'backWithinMinutes by hardware model, as reported by the firmware: { "PowerEdge*": 20, default: 30 }',
+      'Overrides backWithinMinutes for each hardware model, as the firmware names it, such as { "PowerEdge*": 20, default: 30 }',
     ),
   devices: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Shell command on the host: lists devices that must be present again after the reboot, one per line (nvidia-smi -L)',
+      'Shell command that runs on the host and prints one line for each device that must still be present after the reboot, such as nvidia-smi -L',
     ),
   acceptDifferences: z
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Differences after the reboot that do not fail a hypervisor, as a failed check names them: ["unit:smartd.service", "driver:*"]',
+      'Changes after the reboot that do not count as a failure. Use the names that a failed check shows, such as ["unit:smartd.service", "driver:*"]',
     ),
   checks: z
     .record(z.string(), z.string().min(1))
     .default({})
-    .describe('Shell commands on the host, by name, that must exit 0 after the reboot'),
+    .describe(
+      'Your own checks after the reboot. Maps a name to a shell command that runs on the host and must exit with 0',
+    ),
   canary: z
     .strictObject({
-      flavor: z.string().min(1).describe('Id of the flavor'),
-      image: z.string().min(1).describe('Id of the image'),
-      network: z.string().min(1).optional().describe('Id of the network; default: none'),
+      flavor: z.string().min(1).describe('ID of the flavor for the test server'),
+      image: z.string().min(1).describe('ID of the image for the test server'),
+      network: z
+        .string()
+        .min(1)
+        .optional()
+        .describe('ID of the network for the test server. By default, the server has no network'),
       timeoutSeconds: z
         .number()
         .positive()
         .default(300)
-        .describe('Time from the request until it must be running'),
+        .describe('How long the test server may take to start, in seconds'),
     })
     .optional()
     .describe(
-      'Test server to start on the hypervisor once it is enabled; if it does not come up, the hypervisor is disabled again',
+      'A test server to start on the hypervisor once it is enabled. If the server does not start, the hypervisor is disabled again',
     ),
   soakMinutes: z
     .number()
     .nonnegative()
     .default(0)
-    .describe('How long to watch a hypervisor after it was enabled, before the next one is started'),
+    .describe(
+      'How many minutes to monitor a hypervisor after enabling it, before starting on the next hypervisor',
+    ),
 };

@@ -8,12 +8,12 @@ import type { VerificationDetails } from '../../history/reboot-story.ts';
 import { checkLibvirt } from '../../probe/host-capacity.ts';
 import { checkState, type HostState } from '../../probe/host-state.ts';
 import {
+  addAgentHeartbeats,
+  addHeartbeat,
   type BootObservation,
   type Check,
   type ExpectedAfterBoot,
   evaluateChecks,
-  rememberAgents,
-  rememberHeard,
   whyWontRecover,
 } from '../../probe/post-reboot-checks.ts';
 import { acceptCommand, readAccepted } from '../../probe/steps/accepted-differences.ts';
@@ -44,7 +44,7 @@ interface HostObservation extends BootObservation {
 
 /** Shown when it still answers from its old boot long after the reboot request. */
 const NEVER_WENT_DOWN =
-  'it answers but has not rebooted; something on it may have blocked the request (molly-guard?), or it needs longer than stopWithinSeconds to shut down';
+  'the host is responding but has not rebooted; a program such as molly-guard may have blocked the request, or the host needs longer than stopWithinSeconds to shut down';
 
 /** Returns the checks once all have passed. Permanent error with the failed ones once waiting cannot help. */
 export async function verifyHost(
@@ -90,9 +90,9 @@ export async function verifyHost(
       return checks;
     }
     const faults = new Set(checks.flatMap(({ ok, saw }) => (ok ? [] : [saw])));
-    if (boots.size > 1) faults.add(`it has rebooted ${boots.size} times since`);
+    if (boots.size > 1) faults.add(`the host has booted ${boots.size} times during the checks`);
     const why = ended ?? [...faults].join('; ') + howToAccept(name, expected, checks);
-    throw new PermanentError(`it failed its checks: ${why}`);
+    throw new PermanentError(`the hypervisor failed its checks: ${why}`);
   });
 }
 
@@ -140,9 +140,9 @@ async function observe(
   return {
     boot,
     service,
-    heard: rebooted && 'heardAt' in service ? rememberHeard(heard, service.heardAt) : heard,
+    heard: rebooted && 'heardAt' in service ? addHeartbeat(heard, service.heardAt) : heard,
     agents,
-    agentsHeard: rebooted && !('away' in agents) ? rememberAgents(agentsHeard, agents) : agentsHeard,
+    agentsHeard: rebooted && !('away' in agents) ? addAgentHeartbeats(agentsHeard, agents) : agentsHeard,
     host: rebooted ? await checkHost(ctx, { name, expected }, scope) : [],
   };
 }

@@ -73,7 +73,7 @@ function detectRoles(
         return { role, labels: await ROLES[role].detect(ctx, hosts) };
       } catch (error) {
         scope.signal.throwIfAborted();
-        const fault = `${ROLES[role].title} cannot be asked about its hosts (${messageOf(error)}); to do without it, add ${role} to hostRoles.handledBySite`;
+        const fault = `${ROLES[role].title} cannot be queried for its hosts (${messageOf(error)}); to skip this check, add ${role} to hostRoles.handledBySite`;
         scope.log.warn(fault);
         return { role, fault };
       }
@@ -114,7 +114,10 @@ async function ask(
     const isBlocked = answer !== undefined && !answer.awaitsReboot;
     const isAssumed = isBlocked && hasCommands && answer.isUnhandled;
     roles.push(isAssumed ? { ...role, leftToSite: 'assumed' } : role);
-    if (isAssumed) scope.log.warn(`${name} is left to the holdOff and gate commands, although ${answer.why}`);
+    if (isAssumed)
+      scope.log.warn(
+        `assuming that your holdOff or gate commands handle the roles of ${name}, although ${answer.why}`,
+      );
     else if (isBlocked) reasons.push(answer.why);
   }
   return { roles, ...(reasons.length > 0 && { blockedByRole: reasons.join('; ') }) };

@@ -39,7 +39,7 @@ export async function openCeph(call: RoleCall, machines: readonly string[]): Pro
     try {
       const layout = { tree: await read(OsdTree, 'osd', 'tree'), nodes: await read(NodeList, 'node', 'ls') };
       if (daemonsOf(layout, [call.name]) !== undefined) return { on, layout, ask, read };
-      faults.push(`the cluster that ${on} reaches has no host named ${call.name}`);
+      faults.push(`the Ceph cluster that ${on} connects to has no host named ${call.name}`);
     } catch (error) {
       call.scope.signal.throwIfAborted();
       faults.push(messageOf(error));

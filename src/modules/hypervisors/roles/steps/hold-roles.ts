@@ -20,7 +20,7 @@ const LEASE = 'host roles';
 /** Roles are asked less often than Nova, because each question takes several commands. */
 const POLLS_PER_QUESTION = 5;
 /** A refusal must last this long, so that a moment of peering or an election does not waste a drain. */
-const POLLS_OF_PATIENCE = 15;
+const POLLS_BEFORE_REFUSAL = 15;
 const STEP_MARGIN_MS = 15 * MINUTE_MS;
 
 /** A host without roles gets no steps. Neither does one in a run of an earlier release, which detected none. */
@@ -59,10 +59,10 @@ export class RoleHolds {
   async prepare(): Promise<string | undefined> {
     const ctx = this.#ctx;
     if (this.#row.roles.length === 0) return undefined;
-    await ctx.lease(LEASE, `checks whether ${this.#name} may go down`);
+    await ctx.lease(LEASE, `it is checking whether ${this.#name} can be taken down`);
     try {
       const prepared = await tryStep(async () => (await this.#awaitTurn()) ?? this.#prepareEach());
-      return prepared.ok ? prepared.value : `its roles could not be prepared: ${prepared.error.message}`;
+      return prepared.ok ? prepared.value : `the host roles could not be prepared: ${prepared.error.message}`;
     } finally {
       await ctx.release(LEASE);
     }
@@ -78,9 +78,9 @@ export class RoleHolds {
       }
     } catch (error) {
       scope.signal.throwIfAborted();
-      return `its roles could not be prepared again: ${messageOf(error)}`;
+      return `the host roles could not be prepared again: ${messageOf(error)}`;
     }
-    return (await this.#askPatiently(scope))?.why;
+    return (await this.#askWithRetries(scope))?.why;
   }
 
   /** Returns the error if a role has not recovered in time. `round` keeps the keys of repeated waits apart. */
@@ -138,7 +138,7 @@ export class RoleHolds {
     const why = await this.#ctx.step(`wait until ${this.#name} may go down`, options, async (scope) => {
       let answer: RoleAnswer | undefined;
       const look = async () => {
-        answer = await this.#askPatiently(scope);
+        answer = await this.#askWithRetries(scope);
         return answer?.awaitsReboot ? undefined : true;
       };
       const signal = AbortSignal.any([scope.signal, scope.revoked]);
@@ -175,7 +175,7 @@ export class RoleHolds {
     await preparation?.apply(call, state);
   }
 
-  async #askPatiently(scope: StepScope): Promise<RoleAnswer | undefined> {
+  async #askWithRetries(scope: StepScope): Promise<RoleAnswer | undefined> {
     let answer: RoleAnswer | undefined;
     const look = async () => {
       answer = undefined;
@@ -183,7 +183,7 @@ export class RoleHolds {
         answer ??= await askRole(this.#ctx, scope, { name: this.#name, role }, this.#prepared.get(role));
       return answer === undefined || undefined;
     };
-    const withinMs = POLLS_OF_PATIENCE * this.#ctx.options.pollMs;
+    const withinMs = POLLS_BEFORE_REFUSAL * this.#ctx.options.pollMs;
     await poll(look, { ...scope, everyMs: this.#everyMs, withinMs });
     return answer;
   }

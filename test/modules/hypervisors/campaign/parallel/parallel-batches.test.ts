@@ -27,11 +27,11 @@ describe('batchesOf', () => {
     { limits: { atOnce: 4, perZone: 2, perRack: 1 }, waves: [['a1', 'a2', 'b2'], ['b1'], ['full']] },
     { limits: { atOnce: 4, perZone: 9, perRack: 9 }, waves: [['a1', 'a2', 'b1', 'b2'], ['full']] },
     { limits: { atOnce: 3, perZone: 9, perRack: 9 }, waves: [['a1', 'a2', 'b1'], ['b2'], ['full']] },
-  ])('keeps within $limits', ({ limits, waves }) => {
+  ])('keeps each batch of reboots within the limits $limits', ({ limits, waves }) => {
     expect(names(batchesOf(order, limits))).toEqual(waves);
   });
 
-  it('leaves those that were given back behind all others, in their order', () => {
+  it('puts hypervisors whose drain failed earlier after all others, and keeps their order', () => {
     const givenBackAt = '2026-11-24T23:00:00.000Z';
     const [a1, a2, ...others] = order;
 
@@ -44,7 +44,7 @@ describe('batchesOf', () => {
     expect(names(waves)).toEqual([['b1', 'b2'], ['full'], ['a1'], ['a2']]);
   });
 
-  it('reboots each once, drained ones alone and last, and never more at once than may', () => {
+  it('reboots each hypervisor once, reboots those that need a drain last and one at a time, and never exceeds the limits', () => {
     const domain = fc.constantFrom<FailureDomain>('zone a', 'zone b', 'rack r1', 'rack r2', 'aggregate x');
     const fleet = fc.array(fc.tuple(fc.nat(1), fc.uniqueArray(domain, { maxLength: 3 })), { maxLength: 12 });
     const most = fc.integer({ min: 1, max: 4 });

@@ -42,7 +42,7 @@ function situation({ hosts, parallel, options, state, servers = [A, B], groups =
   ] as const;
 }
 
-describe('a second drain', () => {
+describe('a second drain in parallel', () => {
   it.each<[objection: string, reason: string, change: Change]>([
     [
       'room lacks memory',
@@ -104,15 +104,18 @@ describe('a second drain', () => {
       'network links',
       { hosts: { room: RACK }, parallel: { links: [{ prefix: 'rack-', migrations: 1 }] } },
     ],
-  ])('is refused by the checker and by the scheduler, each on its own: %s', (objection, reason, change) => {
-    const next = nextDrain(['hv2'], ...situation(change));
+  ])(
+    'the checker and the scheduler each reject a second drain, with a reason that contains "%s"',
+    (objection, reason, change) => {
+      const next = nextDrain(['hv2'], ...situation(change));
 
-    expect(checkDrain(SECOND, ...situation(change)).join()).toContain(objection);
-    expect(next).toMatchObject({ why: expect.stringContaining(reason) });
-    expect(next).toMatchObject({ why: expect.not.stringContaining('checker') });
-  });
+      expect(checkDrain(SECOND, ...situation(change)).join()).toContain(objection);
+      expect(next).toMatchObject({ why: expect.stringContaining(reason) });
+      expect(next).toMatchObject({ why: expect.not.stringContaining('checker') });
+    },
+  );
 
-  it('gets the network as soon as the servers of the first have left', () => {
+  it('lets a second drain use the network as soon as the servers of the first drain have been migrated', () => {
     const change = { parallel: { migrations: 1 }, servers: [server('a', 'room'), B] };
 
     expect(nextDrain(['hv2'], ...situation(change))).toMatchObject({
@@ -120,7 +123,7 @@ describe('a second drain', () => {
     });
   });
 
-  it('prefers a target of its own kind that needs no reboot to a fuller one', () => {
+  it('prefers an up-to-date target of the same kind to a target that is fuller', () => {
     const hosts = { gpu: { aggregates: ['gpu'], used: size(64) }, rebooted: {} };
     const next = nextDrain(['hv2'], ...situation({ hosts, state: { pending: new Set(['room']) } }));
 
@@ -170,7 +173,7 @@ describe('room on a newer CPU', () => {
   );
 });
 
-it('has a checker that imports only types', () => {
+it('keeps the rule checker independent of the scheduler by importing only types', () => {
   const source = readFileSync(
     new URL('../../../../../src/modules/hypervisors/campaign/parallel/parallel-check.ts', import.meta.url),
     'utf8',
@@ -179,7 +182,7 @@ it('has a checker that imports only types', () => {
   expect(source).not.toMatch(/^import (?!type )/m);
 });
 
-it('queues servers together that are related through a third, and balances the rest', () => {
+it('puts indirectly related servers into the same migration queue, and balances the other servers across queues', () => {
   const guests = [
     { ramMb: 1, groups: ['db'] },
     { ramMb: 2, cluster: 'k8s' },
@@ -194,7 +197,7 @@ it('queues servers together that are related through a third, and balances the r
   ]);
 });
 
-it('violates no rule in seeded campaigns with faults', () => {
+it('violates no scheduling rule in randomised campaigns with injected faults', () => {
   const played = Array.from({ length: 50 }, (_, seed) => new ModelCampaign(seed).play());
 
   expect(played.flatMap(({ audit }) => [...audit.violations])).toEqual([]);

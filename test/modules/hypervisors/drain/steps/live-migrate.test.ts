@@ -11,7 +11,7 @@ import type { MigrateSettings } from '../../../../../src/modules/hypervisors/dra
 import { hypervisor, server } from '../../../../support/builders.ts';
 import { FakeCloud } from '../../../../support/fake-cloud.ts';
 
-it('is who moves, and where to', async () => {
+it('identifies a live migration step by its server and its target', async () => {
   const cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2')], [server('web-1', 'hv1')]);
   const said: unknown[] = [];
   const { signal } = new AbortController();

@@ -11,11 +11,14 @@ const BACK_BY = Date.parse('2026-11-25T05:00Z');
 it.each([
   [4096, undefined],
   [131_072, { how: 'late', why: 'too late' }],
-])('ten minutes before the end, copying %i MiB at 100 MB/s gives %j', (ramMb, verdict) => {
-  const move = {
-    guest: { ramMb, mbPerSecond: 100 },
-    whyLate: (now, takesMs = 0) => (now.getTime() + takesMs > BACK_BY ? 'too late' : undefined),
-  } as GuestMove;
+])(
+  'ten minutes before the window closes, the time check for copying %i MiB at 100 MB/s returns %j',
+  (ramMb, verdict) => {
+    const move = {
+      guest: { ramMb, mbPerSecond: 100 },
+      whyLate: (now, takesMs = 0) => (now.getTime() + takesMs > BACK_BY ? 'too late' : undefined),
+    } as GuestMove;
 
-  expect(tooLateToMigrate(move, { now: () => NOW })).toEqual(verdict);
-});
+    expect(tooLateToMigrate(move, { now: () => NOW })).toEqual(verdict);
+  },
+);

@@ -17,7 +17,7 @@ function failing(error: Error): Context<typeof options> {
   return { options, host } as unknown as Context<typeof options>;
 }
 
-describe('a host that does not answer', () => {
+describe('a host that does not respond', () => {
   const silent = failing(
     new SshError(
       'hv03: `sh -c running=$(uname -r) …` was sent, but its outcome is unknown: timed out after 30 s',
@@ -28,15 +28,15 @@ describe('a host that does not answer', () => {
       },
     ),
   );
-  const why = 'hv03 did not answer over SSH: timed out after 30 s';
+  const why = 'hv03 did not respond over SSH: timed out after 30 s';
 
-  it('is reported without the script that should have run there', async () => {
+  it('reports an unreachable host without quoting the script that was to run on it', async () => {
     expect(await askNeed(silent, 'hv03', options, { signal })).toEqual({ need: 'unclear', why });
     expect(await askGuests(silent, 'hv03', options.listDomains, signal)).toEqual({ known: false, why });
     expect(await askBoot(silent, 'hv03', signal)).toEqual({ away: 'timed out after 30 s' });
   });
 
-  it('is named once where the connection’s own words name it', async () => {
+  it('does not repeat the hostname if the connection error already contains it', async () => {
     const world = await openTestSimulator();
     const nowhere = sshHosts({ ...world.ssh, addresses: { hv03: '127.0.0.1:1' } });
     try {

@@ -26,11 +26,11 @@ describe('the list of allowed kernels', () => {
     { kernels: ['5x14x0-503*'], need: 'unclear' },
     { kernels: ['5.14.0-503'], need: 'unclear' },
     { kernels: [RUNNING], need: 'unclear' },
-  ])('$kernels leads to $need', async ({ kernels, need }) => {
+  ])('with the allowed kernels $kernels, reports the need to reboot as $need', async ({ kernels, need }) => {
     expect(await check({ kernels })).toMatchObject({ need });
   });
 
-  it('does not apply to a host that needs no reboot', async () => {
+  it('does not apply the list of allowed kernels to a host that needs no reboot', async () => {
     expect(await check({ nextKernel: 'uname -r', kernels: ['6.6.*'] })).toMatchObject({ need: 'no' });
   });
 });
@@ -42,7 +42,7 @@ describe('the files of the next kernel', () => {
       files: [`boot/vmlinuz-${K}`, `boot/initrd.img-${K}`, `lib/modules/${K}/modules.dep`],
     },
     {
-      where: 'on Red Hat, by dracut',
+      where: 'on Red Hat with dracut',
       files: [`boot/vmlinuz-${K}`, `boot/initramfs-${K}.img`, `lib/modules/${K}/modules.dep`],
     },
     {
@@ -50,15 +50,15 @@ describe('the files of the next kernel', () => {
       files: [`boot/vmlinuz-${K}`, `boot/initrd-${K}`, `usr/lib/modules/${K}/modules.dep`],
     },
     {
-      where: 'below the id of the machine',
+      where: 'in a directory named after the machine ID',
       next: `boot/6a9857a3/${K}/linux`,
       files: [`boot/6a9857a3/${K}/linux`, `boot/6a9857a3/${K}/initrd`, `usr/lib/modules/${K}/modules.dep`],
     },
     {
-      where: 'in one image',
+      where: 'in a unified kernel image',
       files: [`efi/EFI/Linux/6a9857a3-${K}.efi`, `usr/lib/modules/${K}/modules.dep`],
     },
-  ])('are found $where', async ({ files, next = `boot/vmlinuz-${K}` }) => {
+  ])('finds the files of the next kernel $where', async ({ files, next = `boot/vmlinuz-${K}` }) => {
     for (const file of files) host.put(file);
 
     expect(await check({ nextKernel: `echo /${next}` })).toMatchObject({ need: 'yes', next: K });
@@ -67,38 +67,41 @@ describe('the files of the next kernel', () => {
   it.each([
     { gone: [`/boot/vmlinuz-${K}`], lacks: 'its image' },
     { gone: [INITRAMFS, `/lib/modules/${K}/modules.dep`], lacks: 'its initramfs and its modules' },
-  ])('hold a host that lacks $lacks, unless the site does not check them', async ({ gone, lacks }) => {
-    host.install(RUNNING, K);
-    for (const file of gone) rmSync(host.path(file));
+  ])(
+    'blocks a host whose next kernel is missing $lacks, unless bootFiles is off',
+    async ({ gone, lacks }) => {
+      host.install(RUNNING, K);
+      for (const file of gone) rmSync(host.path(file));
 
-    const why = `${K} boots next, and the host lacks ${lacks}`;
-    expect(await check()).toEqual({ need: 'unclear', unfit: true, why });
-    expect(await check({ bootFiles: false })).toMatchObject({ need: 'yes' });
-  });
+      const why = `the next kernel, ${K}, is missing ${lacks}`;
+      expect(await check()).toEqual({ need: 'unclear', unfit: true, why });
+      expect(await check({ bootFiles: false })).toMatchObject({ need: 'yes' });
+    },
+  );
 
-  it('are named when they are empty', async () => {
+  it('names boot files that are empty', async () => {
     host.install(K);
     host.put(INITRAMFS, '');
 
     expect((await check()).why).toContain(`its initramfs (${INITRAMFS} is empty)`);
   });
 
-  it('are not expected on a host that boots from elsewhere', async () => {
+  it('does not require boot files on a host that boots over the network', async () => {
     expect(await check()).toMatchObject({ need: 'yes', next: K });
   });
 
   const WHOLE = 'images=yes\nimage=a\ninitramfs=b\nmodules=c\n';
-  const UNKNOWN = 'so what it needs to boot is not known (option bootFiles)';
+  const UNKNOWN = 'so it is unknown whether the boot files are complete (option bootFiles)';
 
   it.each([
     [
       `${WHOLE}boot_df=/dev/sda2 499656 211468 9120 46% /boot`,
-      '/boot has only 8 MiB free, less than 16 (option bootFreeMb): files written last may be truncated',
+      '/boot has only 8 MiB free, less than the required 16 MiB (option bootFreeMb), so recently written files may be truncated',
     ],
     [WHOLE, `the free space of /boot cannot be read, ${UNKNOWN}`],
     ['images=no\nhidden=/boot', `/boot cannot be listed, ${UNKNOWN}`],
-    ['', `${K} boots next; its files cannot be checked, ${UNKNOWN}`],
-  ])('hold a host whose probe prints %j', (stdout, why) => {
+    ['', `the files of the next kernel, ${K}, cannot be checked, ${UNKNOWN}`],
+  ])('blocks a host if the boot file probe prints %j', (stdout, why) => {
     expect(whyUnbootable(stdout, K, 16)).toBe(why);
   });
 });
@@ -112,19 +115,19 @@ describe.each([
     host.replay(`${lister} ${host.path(INITRAMFS)}`, { exit, stderr: `${complaint}\n` });
   });
 
-  it('holds the host', async () => {
-    const why = `${K} boots next, but its initramfs cannot be unpacked and may have to be rebuilt (${lister} ${INITRAMFS}: ${complaint})`;
+  it('blocks a host whose initramfs cannot be unpacked', async () => {
+    const why = `the initramfs of the next kernel, ${K}, cannot be unpacked and may have to be rebuilt (${lister} ${INITRAMFS}: ${complaint})`;
 
     expect(await check()).toEqual({ need: 'unclear', unfit: true, why });
   });
 
-  it('does not hold the host if only root may read it', async () => {
+  it('does not block a host if only root can read its initramfs', async () => {
     host.put(INITRAMFS, 'x', 0o000);
 
     expect(await check()).toMatchObject({ need: 'yes' });
   });
 
-  it('is not unpacked while the host is being polled', async () => {
+  it('does not unpack the initramfs while the host is being polled', async () => {
     expect(await check({ isPolling: true })).toMatchObject({ need: 'yes' });
   });
 });

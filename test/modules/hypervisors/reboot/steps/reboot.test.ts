@@ -1,4 +1,4 @@
-/** The reboot request, in a real shell, never reboots a host twice or under a running guest. */
+/** The reboot request, in a real shell, never reboots a host twice or while a guest is running. */
 import { execFile } from 'node:child_process';
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -40,27 +40,27 @@ describe('the request to reboot, in a real shell', () => {
     );
   }
 
-  it('is carried out in the boot that it was made for', async () => {
+  it('runs the reboot command if the boot ID is unchanged', async () => {
     const bootId = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
 
     expect(await run(bootId, 'echo rebooting')).toEqual({ exit: 0, stdout: 'rebooting\n' });
   });
 
-  it('does nothing in another boot, so that it cannot reboot a host twice', async () => {
+  it('does not reboot if the boot ID has changed, so a host is never rebooted twice', async () => {
     expect(await run('2e71b8ff-31f3-43e1-aa43-4309d4c1f7aa', 'echo rebooting')).toEqual({
       exit: 75,
       stdout: '',
     });
   });
 
-  it('does nothing while a guest runs', async () => {
+  it('does not reboot while a guest is running', async () => {
     const bootId = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
     await haveGuests(1);
 
     expect(await run(bootId, 'echo rebooting')).toEqual({ exit: 76, stdout: '' });
   });
 
-  it('ends as the command does that refuses', async () => {
+  it('passes on the exit code of a reboot command that fails', async () => {
     const bootId = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
 
     expect(await run(bootId, 'exit 4')).toEqual({ exit: 4, stdout: '' });
@@ -69,10 +69,10 @@ describe('the request to reboot, in a real shell', () => {
 
 describe('a reboot request with an unknown outcome', () => {
   it.each([
-    [undefined, 'starts no other hypervisor until this is settled'],
-    [{}, 'continues with other hypervisors unless you stop it'],
+    [undefined, 'will not start another hypervisor until you decide'],
+    [{}, 'will continue with other hypervisors unless you stop it'],
   ])(
-    'is reported with the state of the hypervisor, for the person who has to decide (assigned: %j)',
+    'reports an uncertain reboot with the state of the hypervisor, so that an operator can decide (assigned: %j)',
     async (assigned, others) => {
       const cloud = new FakeCloud([hypervisor('hv1')]);
       cloud.hosts.get('hv1')!.fault = 'unreachable';
@@ -100,12 +100,12 @@ describe('a reboot request with an unknown outcome', () => {
           subject: 'hypervisor hv1',
           verdict: 'needs you',
           code: 'failed',
-          why: 'unknown whether it was rebooted: hv1 does not answer: connection refused',
+          why: 'it is unknown whether the host has rebooted: hv1 is not responding: connection refused',
         },
       ]);
       expect(verdict).toEqual({
         happened: 'unclear',
-        evidence: `hv1 does not answer: connection refused; it is empty and disabled (by nightshift), and its campaign ${others}`,
+        evidence: `hv1 is not responding: connection refused; the hypervisor is empty and disabled (by nightshift), and the campaign ${others}`,
       });
     },
   );
@@ -115,13 +115,13 @@ describe('the check that a hypervisor is empty', () => {
   afterEach(() => vi.restoreAllMocks());
 
   it.each([
-    { what: 'is repeated after one slow answer', seconds: [31, 2], obstacle: undefined },
+    { what: 'is repeated after one slow response', seconds: [31, 2], obstacle: undefined },
     {
-      what: 'fails if the second answer is slow, too',
+      what: 'fails if the second response is also slow',
       seconds: [31, 40],
       obstacle: { why: 'the check took 40 s, too long for a consistent result (30 s)' },
     },
-  ])('$what', async ({ seconds, obstacle }) => {
+  ])('the check that a hypervisor is empty $what', async ({ seconds, obstacle }) => {
     const cloud = new FakeCloud([hypervisor('hv1', { disabled: 'ours' })]);
     const delays = [...seconds];
     let nowMs = 0;

@@ -43,7 +43,7 @@ export const ceph: HostRole<CephBefore> = {
     } catch (error) {
       call.scope.signal.throwIfAborted();
       const advice = 'set hostRoles.ceph.on to a machine that has the admin key';
-      return { why: `Ceph cannot be asked (${messageOf(error)}); ${advice}`, isUnhandled: true };
+      return { why: `Ceph cannot be queried (${messageOf(error)}); ${advice}`, isUnhandled: true };
     }
     return whyCephRefuses(call, command);
   },

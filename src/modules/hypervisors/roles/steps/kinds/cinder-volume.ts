@@ -10,7 +10,7 @@ export const cinderVolume: HostRole = {
     ),
 
   whyNot: async () => ({
-    why: 'it runs a Cinder volume service, which may serve disks to other hosts; if it can go down safely, add cinder-volume to hostRoles.handledBySite',
+    why: 'the host runs a Cinder volume service, which may serve disks to other hosts; if the service can go down safely, add cinder-volume to hostRoles.handledBySite',
     isUnhandled: true,
   }),
 };

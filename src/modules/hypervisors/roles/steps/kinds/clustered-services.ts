@@ -64,7 +64,7 @@ function clusteredRole(service: ServiceKind): HostRole {
       const clusters = await inspect(call, service);
       if (clusters.length === 0) {
         const advice = `describe its cluster in the option clusters of roll-services, or add ${role} to hostRoles.handledBySite`;
-        return { why: `it runs ${label}; ${advice}`, isUnhandled: true };
+        return { why: `the host runs ${label}; ${advice}`, isUnhandled: true };
       }
       const why = whyStays(clusters, call.name);
       return why === undefined ? undefined : { why: `the cluster ${why}` };
@@ -96,7 +96,7 @@ function clustersOf(
 function inspect({ ctx, scope: { signal }, name, away }: RoleCall, kind: ServiceKind): Promise<Cluster[]> {
   const memberOf = async (service: ClusteredService, member: string) => {
     if (away.some((host) => isHost(member, host.name)))
-      return { name: member, sick: 'it is being taken down' };
+      return { name: member, sick: 'Nightshift is taking this member down' };
     const state = await askMember(ctx, member, { service, signal });
     return { ...state, name: isHost(member, name) ? name : member };
   };

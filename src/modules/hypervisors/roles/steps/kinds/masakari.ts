@@ -31,7 +31,7 @@ export const masakari: HostRole<WatchedHost> = {
   async whyNotRecovered({ scope, settings }, host) {
     const waitedMs = scope.now().getTime() - scope.since.getTime();
     const isNoticed = host === null || waitedMs >= settings.masakari.monitorSeconds * 1000;
-    return isNoticed ? undefined : 'its host monitor may not have seen the host return yet';
+    return isNoticed ? undefined : 'the Masakari host monitor may not have noticed yet that the host is back';
   },
 
   preparation: {
@@ -43,7 +43,7 @@ export const masakari: HostRole<WatchedHost> = {
       host === null
         ? []
         : [
-            `# ${name} is in maintenance in Masakari. Once the host is up, end that with:`,
+            `# ${name} is in maintenance in Masakari. Once the host is up, end the maintenance with:`,
             `openstack segment host update --on_maintenance False ${host.segmentId} ${host.id}`,
           ],
     async apply({ ctx }, host) {

@@ -50,8 +50,8 @@ export const routers: HostRole<readonly RouterMove[]> = {
       moves.length === 0
         ? []
         : [
-            `# Routers are being moved off ${name}, and may stay where they arrive.`,
-            '# If `openstack network agent list --router ID` shows no agent for one of them, put it back:',
+            `# Routers are being moved off ${name}. They can stay on their new hosts.`,
+            '# If `openstack network agent list --router ID` shows no agent for a router, add the router to its old agent again:',
             ...moves.map(({ router, from }) => `openstack network agent add router --l3 ${from} ${router}`),
           ],
     async apply(call, moves) {
@@ -79,7 +79,7 @@ async function whyGatewayStays(
   const networks = networksCutOff(gateway, remaining);
   const external = networks.length === 0 ? [] : await ctx.cloud.externalRouters();
   if (external.length === 0) return undefined;
-  const why = `it is the last working OVN gateway to ${formatList(networks)}, and ${formatRouters(external)} may depend on it`;
+  const why = `the host is the last working OVN gateway to ${formatList(networks)}, and ${formatRouters(external)} may depend on it`;
   return { why, isUnhandled: true };
 }
 
@@ -90,12 +90,14 @@ async function whyAgentStays(
 ): Promise<RoleRefusal | undefined> {
   const stranded = await routersOnlyOn(call, agent, remaining);
   if (stranded.length === 0) return undefined;
-  const why = `it carries the only working copy of ${formatRouters(stranded)}`;
+  const why = `the host runs the only working instance of ${formatRouters(stranded)}`;
   if (isPrepared) return { why };
   if (!call.settings.routers.move)
     return { why: `${why}; set hostRoles.routers.move to let Nightshift move routers`, isUnhandled: true };
   const canMove = substitutesFor(agent, remaining).length > 0;
-  return canMove ? undefined : { why: `${why}, and no other L3 agent of its mode and zone is working` };
+  return canMove
+    ? undefined
+    : { why: `${why}, and no other L3 agent with the same mode and availability zone is working` };
 }
 
 async function routersOnlyOn(

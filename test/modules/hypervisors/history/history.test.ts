@@ -167,7 +167,7 @@ describe('the precautions of a reboot', () => {
       ],
       ['Routers moved to other hosts: kept'],
     ],
-  ])('include %s', (_, steps, shown) => {
+  ])('lists the precautions of a reboot: %s', (_, steps, shown) => {
     expect(precautionsIn(journalOf(...steps)).map(({ title, state }) => `${title}: ${state}`)).toEqual(shown);
   });
 });

@@ -47,7 +47,7 @@ describe('a server whose live migration always fails', () => {
     expect(new Set(tried.map(({ to }) => to)).size).toBe(4);
   });
 
-  it('is waited for from the same night on, and restarted after the notice period if its owner agrees', async () => {
+  it('starts waiting for a server that fails to migrate on the same night, and restarts it after the notice period if its owner agrees', async () => {
     const site = await openWith({ owners: { ask: true, noticeHours: 24 } });
     await site.passDays(1);
     expect(await site.why('hv1')).toMatch(/^waits: /);
@@ -63,7 +63,7 @@ describe('a server whose live migration always fails', () => {
     expect(site.world.server(STUBBORN)).toMatchObject({ host: 'hv1', vmState: 'active' });
   });
 
-  it('is not waited for if as many hypervisors are waiting as the site allows', async () => {
+  it('does not wait for a server that fails to migrate if the maximum number of hypervisors is already waiting', async () => {
     const site = await open(smallFleet({ hypervisors: 5, gpus: [1] }), { isolatedAggregates: ['gpu'] });
     site.faults.migrations[STUBBORN] = 'fail';
 
@@ -98,7 +98,7 @@ describe('a drain for which Nova finds no valid host', () => {
   const requestsIn = async (site: Awaited<ReturnType<typeof open>>) =>
     (await site.mails()).filter(({ subject }) => subject.includes('your decision'));
 
-  it('is given up after three attempts, and operators are asked once', async () => {
+  it('gives up a drain after Nova finds no valid host three times, and asks operators once for a decision', async () => {
     const site = await open(smallFleet(), { hosts: ['hv1'], waitDays: 0.2 });
     site.faults.migrations['hv1-s2'] = 'no valid host';
 
@@ -166,7 +166,7 @@ describe('migration targets', () => {
     };
   }
 
-  it('must be allocation candidates in Placement, or nothing is disabled', async () => {
+  it('does not disable a hypervisor if Placement offers no allocation candidate for one of its servers', async () => {
     const site = await open(overcommitted(['hv1']), { hosts: ['hv1'] });
 
     await site.passDays(1);
@@ -176,7 +176,7 @@ describe('migration targets', () => {
   });
 
   it.each([1, 2])(
-    'are chosen among the allocation candidates, with %i drains at once',
+    'chooses migration targets among the allocation candidates, with %i drains at once',
     async (hypervisors) => {
       const parallel = { hypervisors, perZone: hypervisors };
       const site = await open(overcommitted(['hv1', 'hv4']), { hosts: ['hv1', 'hv2'], parallel });
@@ -188,7 +188,7 @@ describe('migration targets', () => {
     },
   );
 
-  it('with an older CPU are refused by Nova if the campaign ignores CPUs', async () => {
+  it('reports that Nova refuses a target with an older CPU if the campaign ignores CPU generations', async () => {
     const { hypervisors, ...rest } = smallFleet({ each: 1 });
     const cpuOf = (name: string) => ['HW_CPU_X86_AVX2', ...(name === 'hv1' ? ['HW_CPU_X86_AVX512F'] : [])];
     const fleet = { ...rest, hypervisors: hypervisors.map((one) => ({ ...one, cpu: cpuOf(one.name) })) };

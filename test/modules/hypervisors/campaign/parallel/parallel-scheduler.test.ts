@@ -130,7 +130,7 @@ describe('a second drain in parallel', () => {
     expect(next).toMatchObject({ drain: { moves: { b: 'rebooted' } } });
   });
 
-  it('prefers a target of another kind to one that needs a reboot with moveOnce, even if it runs alone', () => {
+  it('with moveOnce, prefers an up-to-date target of another kind to a target that still needs a reboot, even for a single drain', () => {
     const hosts = { hv1: { up: false }, other: { aggregates: ['other'] } };
     const state = { underWay: [], pending: new Set(['room']) };
     const next = nextDrain(['hv2'], ...situation({ hosts, state, parallel: { moveOnce: true } }));
@@ -139,11 +139,11 @@ describe('a second drain in parallel', () => {
   });
 });
 
-describe('room on a newer CPU', () => {
+describe('spare capacity on hypervisors with a newer CPU', () => {
   const OLD = { traits: ['HW_CPU_X86_AVX2'] };
   const NEW = { traits: ['HW_CPU_X86_AVX2', 'HW_CPU_X86_AVX512F'] };
 
-  it('is used last', () => {
+  it('uses hypervisors with a newer CPU as the last choice of target', () => {
     const hosts = { hv2: OLD, room: { ...NEW, used: size(64) }, old: OLD };
 
     expect(nextDrain(['hv2'], ...situation({ hosts }))).toMatchObject({ drain: { moves: { b: 'old' } } });
@@ -155,7 +155,7 @@ describe('room on a newer CPU', () => {
     [116, true, 'wait'],
     [116, false, 'parallel'],
   ])(
-    'is kept for the next such hypervisor: with %i GiB on it and moveOnce=%s, an old one gets "%s"',
+    'reserves capacity on newer CPUs for servers that need it: with %i GiB in use and moveOnce=%s, a drain from an older CPU gets "%s"',
     (gib, moveOnce, is) => {
       const change = {
         hosts: { hv1: { ...NEW, zone: 'busy' }, hv2: OLD, hv3: { ...NEW, zone: 'busy' }, room: NEW },

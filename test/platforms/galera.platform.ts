@@ -112,7 +112,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     const { report } = await daemon.run('--go');
 
     expect(report?.headline).toBe('Done, one at a time: ctl1 (restart).');
-    expect(report?.lines).toEqual([expect.stringMatching(/^held {2}ctl1 {2}the next kernel, 99\.0-new, is missing /)]);
+    expect(report?.lines).toEqual([
+      expect.stringMatching(/^held {2}ctl1 {2}the next kernel, 99\.0-new, is missing /),
+    ]);
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 

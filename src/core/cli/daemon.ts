@@ -4,6 +4,7 @@
  * A reload opens a complete second installation, and only then lets the first hand its runs over, as it would to any
  * other daemon. So new settings apply completely or not at all, and no part has to change its settings in place.
  */
+
 import { realpathSync } from 'node:fs';
 import { messageOf } from '../../common/errors.ts';
 import { once } from '../../common/once.ts';
@@ -21,6 +22,7 @@ import { reportBrokenJobs } from '../installation/broken-jobs.ts';
 import { checkByModules } from '../installation/check-by-modules.ts';
 import { type DaemonStatus, removeStatus, writeStatus } from '../installation/daemon-status.ts';
 import { type Installation, type OpenOptions, openInstallation } from '../installation/installation.ts';
+import { releaseMemory } from './release-memory.ts';
 
 const COMPARE_EVERY_MS = 10_000;
 
@@ -62,6 +64,7 @@ export class Daemon {
     this.#logSettings('nightshift is starting');
     this.#server = await openServer(this.#current);
     this.#publish();
+    releaseMemory();
     await engine.start();
     if (engine.doubt === undefined) await reportBrokenJobs(engine);
     this.#comparing = setInterval(() => void this.#reportChanges(), COMPARE_EVERY_MS);

@@ -49,5 +49,5 @@ it('an invalid schedule is reported everywhere, and does not delay other jobs', 
   const authorization = `Basic ${Buffer.from(`kim:${READ}`).toString('base64')}`;
   const page = await testServer.ask('/', { token: null, headers: { authorization } });
   expect(page.status).toBe(200);
-  expect(page.text).toContain('Broken is not started by its schedule');
+  expect(page.text).toContain('The schedule of &#34;Broken&#34; is not working');
 });

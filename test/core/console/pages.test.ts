@@ -176,6 +176,13 @@ describe('the pages', () => {
     expect((await kim.open('/runs.csv')).html).toContain(`"'=3 needed it`);
   });
 
+  it('count the open findings by project, and lead old bookmarks of filtered findings to the list', async () => {
+    const overview = await kim.open('/compliance');
+
+    expect((await overview.follow('alpha')).text).toContain('Findings in project');
+    expect((await kim.open('/compliance?state=overdue')).path).toBe('/compliance/findings?state=overdue');
+  });
+
   it('search and download the log of a run with its children', async () => {
     const [, log = ''] = (await kim.open(`/runs/${campaign}?q=nova`)).text.split('Only warnings and errors');
     expect(log).toMatch(/hv08 .*Nova is down/);

@@ -6,17 +6,21 @@ import type { Tone } from './icons.ts';
 import { pathTo } from './links.ts';
 import { COMMAND, RUN_ID, withoutIds } from './run-labels.ts';
 
+/** By the name that people read, because reports may label a line with either a verdict or its name. */
 const VERDICT_TONES = new Map<string, Tone>([
   ['failed', 'failed'],
-  ['red', 'failed'],
-  ['needs you', 'needs'],
-  ['under way', 'running'],
-  ['waits', 'waits'],
-  ['held', 'held'],
+  ['unhealthy', 'failed'],
+  ['needs attention', 'needs'],
+  ['blocked', 'blocked'],
+  ['in progress', 'running'],
+  ['waiting', 'waits'],
+  ['skipped', 'skipped'],
   ['claimed', 'held'],
-  ['given back', 'held'],
-  ['not tonight', 'next'],
+  ['returned to service', 'held'],
+  ['postponed', 'next'],
   ['done', 'done'],
+  ['succeeded', 'done'],
+  ['rebooted', 'done'],
   ['verified', 'done'],
 ]);
 
@@ -27,7 +31,14 @@ interface ReportLine {
 }
 
 export function verdictBadge(verdict: string): Badge {
-  return { tone: VERDICT_TONES.get(verdict) ?? 'fine', word: verdictName(verdict) };
+  const word = verdictName(verdict);
+  return { tone: VERDICT_TONES.get(word) ?? 'fine', word };
+}
+
+/** Undefined unless the label is a verdict. */
+function badgeOfLabel(label: string): Html | undefined {
+  const verdict = verdictBadge(label.toLowerCase());
+  return verdict.tone === 'fine' ? undefined : badge(verdict);
 }
 
 /** Commands that are listed under an item are folded, because the console has buttons for most of them. */
@@ -66,11 +77,11 @@ function isListedCommand({ depth, text }: ReportLine): boolean {
 }
 
 function item({ depth, label, text }: ReportLine): Html {
-  if (VERDICT_TONES.has(text.toLowerCase()) && label === undefined)
-    return html`<li>${badge(verdictBadge(text.toLowerCase()))}</li>`;
+  const heading = label === undefined && badgeOfLabel(text);
+  if (heading) return html`<li>${heading}</li>`;
   if (label === undefined || depth > 0)
     return html`<li class="indent-${depth}">${label && html`<b>${label}</b> `}${richText(text)}</li>`;
-  const name = VERDICT_TONES.has(label) ? badge(verdictBadge(label)) : html`<b>${label}</b>`;
+  const name = badgeOfLabel(label) ?? html`<b>${label}</b>`;
   const [, subject, rest = text] = /^(\S+) {2}(.*)$/s.exec(text) ?? [];
   return html`<li class="labelled">${name} <span>${subject && html`<b>${subject}</b> `}${richText(rest)}</span></li>`;
 }

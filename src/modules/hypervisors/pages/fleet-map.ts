@@ -6,6 +6,7 @@ import { percent } from '../../../core/console/parts/charts.ts';
 import { type Html, html } from '../../../core/console/parts/html.ts';
 import { pathTo, withQuery } from '../../../core/console/parts/links.ts';
 import type { Visit } from '../../../core/console/visit.ts';
+import type { HypervisorStatus } from '../campaign/hypervisor-status.ts';
 import { type HypervisorLoad, LOADS } from '../history/server-records.ts';
 import { REBOOTS, type RebootRecord } from '../reboot/reboot-record.ts';
 import { type FleetTile, MAX_TILES } from './fleet-tiles.ts';
@@ -65,7 +66,7 @@ export function fleetMap(tiles: readonly LoadedTile[], fleet: readonly FleetTile
 }
 
 /** Each hypervisor counts for its smallest aggregate, which is usually its rack. */
-function smallestAggregate(fleet: readonly FleetTile[]): (tile: FleetTile) => string {
+export function smallestAggregate(fleet: readonly HypervisorStatus[]): (one: HypervisorStatus) => string {
   const members = Map.groupBy(
     fleet.flatMap(({ aggregates }) => aggregates),
     (name) => name,

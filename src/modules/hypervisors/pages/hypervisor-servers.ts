@@ -23,7 +23,7 @@ export function capacityCard(
   const resources = [
     ['Memory', used.ramMb / 1024, capacity.ramMb / 1024, sum('ramMb') / 1024, ' GiB'],
     ['vCPUs', cpus(used), cpus(capacity), sum('vcpus'), ''],
-    ['Local disk', used.diskGb, capacity.diskGb, 0, ' GiB'],
+    ['Local disk', used.diskGb, capacity.diskGb, undefined, ' GiB'],
   ] as const;
   const rounded = (amount: number): string => Math.round(amount).toLocaleString('en');
   const shown = resources
@@ -32,11 +32,14 @@ export function capacityCard(
       label,
       value: rounded(inUse),
       of: `of ${rounded(whole)}${unit}`,
+      // The disks of single servers are not stored, so that bar cannot be divided.
       note: stackedBar(
-        [
-          ['pinned', fixed],
-          ['drain', inUse - fixed],
-        ],
+        fixed === undefined
+          ? [[pinned.length > 0 ? 'stays' : 'drain', inUse]]
+          : [
+              ['pinned', fixed],
+              ['drain', inUse - fixed],
+            ],
         whole,
       ),
     }));

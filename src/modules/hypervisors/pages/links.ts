@@ -10,7 +10,7 @@ export function hypervisorLink(name: string): Html {
 }
 
 /** The first `shown` names, and how many more there are. */
-export function hypervisorLinks(names: readonly string[], shown = 12): HtmlContent {
+export function hypervisorLinks(names: readonly string[], shown = 8): HtmlContent {
   return [
     names.slice(0, shown).map((name, i) => [i > 0 && ', ', hypervisorLink(name)]),
     names.length > shown && ` and ${names.length - shown} more`,

@@ -13,7 +13,7 @@ import {
 } from '../history/night-record.ts';
 import { type NightSummary, summariseNight } from '../history/night-summary.ts';
 import { rebootStory } from '../history/reboot-story.ts';
-import { type TimelineRow, timelineRows } from './night-timeline.ts';
+import { type TimelineRow, timelineRows } from './timeline-rows.ts';
 
 export const REBOOT_JOB = 'reboot-hypervisor';
 const RECENT_NIGHTS = 3;

@@ -61,7 +61,7 @@ async function projectsCard(visit: Visit): Promise<HtmlContent> {
       projects.length > MAX_PROJECTS && `Top ${MAX_PROJECTS} of ${projects.length}`,
     ),
     rows.length === 0
-      ? remark('There are no open findings.')
+      ? remark('No open findings are known.')
       : html`<div class="tight">${table(titles, rows)}</div>`,
     link(FINDINGS_PATH, 'View all findings'),
   );

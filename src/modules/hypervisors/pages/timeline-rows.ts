@@ -1,0 +1,121 @@
+/** The rows of a night's timeline: one for each hypervisor, or one for each group of them in a large night. */
+import { formatCount, formatList } from '../../../common/format.ts';
+import { shortName } from '../../../common/names.ts';
+import type { Badge } from '../../../core/console/parts/blocks.ts';
+import { byUrgency } from '../../../core/console/parts/icons.ts';
+import { pathTo } from '../../../core/console/parts/links.ts';
+import type { DefragmentEntry, MoveSpan, RebootEntry } from '../history/night-record.ts';
+import type { Phase } from '../history/reboot-story.ts';
+import { hasMoved } from '../history/story-moves.ts';
+
+/** More migrations than this in a row are drawn as one block. */
+const MAX_BLOCKS = 60;
+
+const VERDICTS: Readonly<Record<RebootEntry['verdict'], Badge>> = {
+  done: { tone: 'done', word: 'rebooted' },
+  failed: { tone: 'failed', word: 'failed' },
+  'given back': { tone: 'held', word: 'returned to service' },
+  running: { tone: 'running', word: 'in progress' },
+};
+
+/** Times are in ms since 1970. */
+type Bar = readonly [mark: string, from: number, to: number];
+
+export interface TimelineRow extends Badge {
+  readonly name: string;
+  readonly href: string | undefined;
+  readonly hasBadge: boolean;
+  /** Absent in the row of a defragmentation or a group. */
+  readonly reboot?: RebootEntry;
+  readonly note?: string | false;
+  /** The number of migrated servers. */
+  readonly moved: number;
+  readonly from: number;
+  readonly to: number;
+  readonly bars: readonly Bar[];
+}
+
+/** In the order in which they began. `keptRuns` are the runs that have not expired. */
+export function timelineRows(
+  entries: readonly (RebootEntry | DefragmentEntry)[],
+  { now, keptRuns }: { readonly now: number; readonly keptRuns: ReadonlySet<string> },
+): TimelineRow[] {
+  const rows = entries.flatMap((entry): TimelineRow[] => {
+    const bars = barsOf(entry, now);
+    if (bars.length === 0) return [];
+    const label =
+      entry.kind === 'reboot'
+        ? { name: shortName(entry.name), ...VERDICTS[entry.verdict], hasBadge: true, reboot: entry }
+        : ({ name: 'Defragmentation', tone: 'done', word: 'finished', hasBadge: false } as const);
+    const href = keptRuns.has(entry.run) ? pathTo('runs', entry.run) : undefined;
+    const [from, to] = [Math.min(...bars.map((bar) => bar[1])), Math.max(...bars.map((bar) => bar[2]))];
+    return [{ ...label, href, note: noteOn(entry), moved: countMoved(entry.moves), from, to, bars }];
+  });
+  return rows.toSorted((a, b) => a.from - b.from);
+}
+
+function barsOf(entry: RebootEntry | DefragmentEntry, now: number): Bar[] {
+  const isOpen = entry.kind === 'reboot' && entry.verdict === 'running';
+  const blocks = entry.moves.map(
+    ([from, to, outcome]): Bar => [
+      outcome === 'failed' ? 'aborted' : 'drain',
+      from,
+      to ?? (isOpen ? now : from),
+    ],
+  );
+  const moves = blocks.length > MAX_BLOCKS ? asOneBlock(blocks) : blocks;
+  if (entry.kind === 'defragment') return moves;
+  const phase = (mark: string, { state, from, to }: Phase): Bar[] => {
+    if (from === undefined) return [];
+    const end = state === 'running' ? now : Date.parse(to ?? from);
+    return [[state === 'failed' && mark !== 'looking' ? 'check-failed' : mark, Date.parse(from), end]];
+  };
+  const { drain, reboot, checks } = entry.phases;
+  return [...phase('looking', drain), ...moves, ...phase('reboot', reboot), ...phase('check', checks)];
+}
+
+/** Merges the successful reboots of each group into one row. All other rows come first, the most urgent at the top. */
+export function foldRows(
+  rows: readonly TimelineRow[],
+  { groupOf, hrefOf }: { groupOf: (hypervisor: string) => string; hrefOf: (group: string) => string },
+): TimelineRow[] {
+  const { done = [], others = [] } = Object.groupBy(rows, ({ reboot }) =>
+    reboot?.verdict === 'done' ? 'done' : 'others',
+  );
+  const folded = [...Map.groupBy(done, ({ reboot }) => groupOf(reboot!.name))].map(
+    ([name, members]): TimelineRow => ({
+      name,
+      href: hrefOf(name),
+      tone: 'done',
+      word: `${members.length} rebooted`,
+      hasBadge: true,
+      moved: members.reduce((sum, { moved }) => sum + moved, 0),
+      from: Math.min(...members.map(({ from }) => from)),
+      to: Math.max(...members.map(({ to }) => to)),
+      bars: [
+        ...members.flatMap(({ bars }) => asOneBlock(bars.filter(([mark]) => mark === 'drain'))),
+        ...members.flatMap(({ bars }) => bars.filter(([mark]) => mark === 'reboot' || mark === 'check')),
+      ],
+    }),
+  );
+  return [...others.toSorted(byUrgency), ...folded];
+}
+
+function asOneBlock(moves: readonly Bar[]): Bar[] {
+  return moves[0] === undefined ? [] : [['drain', moves[0][1], Math.max(...moves.map((bar) => bar[2]))]];
+}
+
+function countMoved(moves: readonly MoveSpan[]): number {
+  return moves.filter(([, , outcome]) => hasMoved(outcome)).length;
+}
+
+function noteOn(entry: RebootEntry | DefragmentEntry): string | false {
+  if (entry.kind === 'defragment')
+    return entry.emptied.length > 0 && `Emptied ${formatList(entry.emptied.map(shortName), 2)}`;
+  const { drain, reboot, checks } = entry.phases;
+  if (checks.state === 'failed') return 'A check failed';
+  if (reboot.state === 'failed') return 'The reboot failed';
+  if (drain.state === 'failed') return 'The drain was not completed';
+  const retried = entry.moves.filter(([, , outcome]) => outcome === 'retried').length;
+  return retried > 0 && `${formatCount(retried, 'migration was', 'migrations were')} retried`;
+}

@@ -26,6 +26,8 @@ const NEEDS_SHELL =
   /[^\w @%+=:,./-]|^\w+=|^(cd|exit|export|source|\.|set|ulimit|umask|type|command|exec|eval|time)(\s|$)/;
 /** A value in the arguments of a program that may execute them, where YAML jobs allow no template. */
 const RUNS_CODE = /(\b(ssh|watch)| -[a-z]*[ce][a-z]*) .*\$\{/;
+/** These would find the words of a plain command in the process that watches it. A script is in no process list. */
+const SEARCHES_PROCESSES = /\b(pgrep|pkill)\b/;
 /** What a shell expands in the arguments of a script. */
 const EXPANDED = /(?<!\S)~|[$`*?]/;
 const OPERATOR = /[|;&<>]/;
@@ -49,6 +51,7 @@ export function convertCommand(line: string, to: CommandConversion): object {
     !NEEDS_SHELL.test(command.replaceAll(IN_COMMAND, 'x')) &&
     secrets.length === 0 &&
     !names.some((name) => variables.mayBeEmpty(name) || name.startsWith('unquoted')) &&
+    !SEARCHES_PROCESSES.test(command) &&
     !RUNS_CODE.test(command);
   if (isPlain) return { [isLocal ? 'local' : 'ssh']: words, ...environmentOf(command, variables) };
 

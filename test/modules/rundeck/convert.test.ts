@@ -76,6 +76,7 @@ it.each([
     { script: { text: 'ls "${RD_OPTION_X?}" | wc' }, env: { RD_OPTION_X: '{{ options.x }}' } },
   ],
   ['ls ${option.flag}', { script: { text: 'ls ${RD_OPTION_FLAG:+"$RD_OPTION_FLAG"}' } }],
+  ['pkill -f worker', { script: { text: 'pkill -f worker' } }],
   ['cd /srv', { script: { text: 'cd /srv' } }],
 ])('converts the command %s', (exec, step) => {
   expect(convert(steps({ exec }))[0]).toMatchObject({

@@ -48,6 +48,21 @@ finally:
 `;
 const CHANGED = JOB.replace('counted', 'miscounted').replace('name: restart', 'name: restart-again');
 
+/** Three phases in a pool of two. hv2 fails in the first, and so takes no part in the last. */
+const trace = (text: string, code = ''): string =>
+  `[sh, -c, 'echo "$1" >> "$2"; ${code}', sh, "${text}", "{{ options.dir }}/{{ options.night }}"]`;
+const IN_PHASES = `
+summary: Stop everywhere, migrate once, start everywhere
+options:
+  dir: { type: string, required: true }
+  night: { type: string, required: true }
+targets: { from: hypervisors, where: { aggregate: general }, pool: 2, maxFailed: 1 }
+steps:
+  - { name: stop, ssh: ${trace('stopped {{ target.name }}', '[ "$1" != "stopped hv2" ]')} }
+  - { name: migrate, on: hv1, ssh: ${trace('migrated')} }
+  - { name: start, ssh: ${trace('started {{ target.name }}')} }
+`;
+
 let world: World;
 beforeAll(async () => {
   world = await openWorld();
@@ -56,6 +71,7 @@ afterAll(() => world.close());
 
 interface Death {
   readonly place: string;
+  readonly job?: string;
   readonly boundary?: number | string;
   /** Contents of the job's file for the second owner; null: deleted. */
   readonly later?: string | null;
@@ -64,7 +80,7 @@ interface Death {
 }
 
 /** Results of a run whose first owner dies at a boundary. */
-async function night({ place, boundary, later = JOB, clients = {} }: Death) {
+async function night({ place, job = JOB, boundary, later = job, clients = {} }: Death) {
   const boundaries: string[] = [];
   const deathAt = (point: DeathPoint): boolean => {
     if (!BOUNDARIES.has(point.script)) return false;
@@ -72,7 +88,7 @@ async function night({ place, boundary, later = JOB, clients = {} }: Death) {
     return boundaries.length - 1 === boundary || boundaries.at(-1) === boundary;
   };
   const home = { place, takeoverMs: 1500, clients };
-  const first = await world.process({ 'restart-agents': JOB }, { ...home, deathAt });
+  const first = await world.process({ 'restart-agents': job }, { ...home, deathAt });
   const second = await world.process(later === null ? {} : { 'restart-agents': later }, home);
   await first.engine.create({
     job: 'restart-agents',
@@ -98,6 +114,7 @@ async function night({ place, boundary, later = JOB, clients = {} }: Death) {
   return {
     boundaries,
     asked,
+    lines,
     counted: lines.filter((line) => line.startsWith('counted')).toSorted(),
     end: {
       state: run.state,
@@ -139,6 +156,32 @@ it('ends like an undisturbed run, no matter at which journal boundary its owner 
         ['hv1', 'hv2', 'hv3'].map((name) => `${word} ${name}`),
       ),
     ].filter((line) => line !== 'restarted hv2'),
+  });
+});
+
+it('keeps the order of its phases and runs each step of a pool once, wherever its owner dies', async () => {
+  const inPhases = (place: string, boundary?: number) =>
+    night({ place, job: IN_PHASES, clients: withoutSsh(place), ...(boundary !== undefined && { boundary }) });
+  const whole = await inPhases('phases');
+  const phases = ['stopped', 'stopped', 'stopped', 'migrated', 'started', 'started'];
+  const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
+    const { boundaries, asked, lines, end } = await inPhases(`phases-${boundary}`, boundary);
+    const isInOrder = isDeepStrictEqual(
+      lines.map((line) => line.split(' ')[0]),
+      phases,
+    );
+    // A try that died before it reached the host is counted in the message of a failure.
+    const withoutTries: unknown = JSON.parse(JSON.stringify(end).replaceAll(' (attempt 2)', ''));
+    const isSame = isInOrder && isDeepStrictEqual(withoutTries, whole.end) && asked.length === 0;
+    return isSame ? undefined : { died: boundaries[boundary], asked, lines, end };
+  });
+
+  expect(others).toEqual([]);
+  expect(whole.boundaries.length).toBeGreaterThan(40);
+  expect(whole.end).toMatchObject({
+    state: 'failed',
+    report: { headline: '3 hypervisors: 2 done, 1 failed.' },
+    lines: ['migrated', 'started hv1', 'started hv3', 'stopped hv1', 'stopped hv2', 'stopped hv3'],
   });
 });
 

@@ -11,7 +11,8 @@ import { defragmentSettings } from '../src/modules/defragment/steps/defragment-o
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
 
 export default defineJob({
-  summary: 'Move servers together, so that hypervisors are empty for the next campaign',
+  summary:
+    'Consolidate servers on fewer hypervisors, so that the next reboot campaign can start with empty hypervisors',
   options: z.strictObject(defragmentSettings),
 
   async run(ctx) {

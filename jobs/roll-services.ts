@@ -16,7 +16,7 @@ import { isForOneMachine, selectsSnapshot } from '../src/modules/hypervisors/pro
 import { needSettings } from '../src/modules/hypervisors/probe/steps/need-options.ts';
 import { OfferCommand, snapshotSettings } from '../src/modules/hypervisors/probe/steps/snapshot-options.ts';
 import { rebootSettings } from '../src/modules/hypervisors/reboot/steps/reboot-options.ts';
-import { describePlan } from '../src/modules/rolling-updates/rolling.ts';
+import { actionName, describePlan } from '../src/modules/rolling-updates/rolling.ts';
 import { awaitHealthyClusters } from '../src/modules/rolling-updates/steps/await-clusters.ts';
 import { assertNoneOverdue } from '../src/modules/rolling-updates/steps/late-machines.ts';
 import { offerToAll } from '../src/modules/rolling-updates/steps/offer-packages.ts';
@@ -32,19 +32,19 @@ const Options = z
   .strictObject({
     clusters: z
       .record(NonEmpty, ClusterSchema)
-      .refine((clusters) => Object.keys(clusters).length > 0, { error: 'names no cluster' })
+      .refine((clusters) => Object.keys(clusters).length > 0, { error: 'must contain at least one cluster' })
       .describe(
-        'Services by name, as { galera: { kind: galera, units: [mariadb], members: [ctl1, ctl2, ctl3] } }',
+        'The clustered services to update, by name. Example: { galera: { kind: galera, units: [mariadb], members: [ctl1, ctl2, ctl3] } }',
       ),
     before: z
       .array(OfferCommand)
       .default([])
       .describe(
-        'Commands that offer the packages, as [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]. With {{ machine }}, a command runs for one machine at a time; without it, for all at once, and services refuse to be restarted until their machine has its packages',
+        'Commands that make new packages available to the machines. Example: [{ on: aquilon, run: [aq, compile, --hostname, "{{ machine }}"] }]. A command that contains {{ machine }} runs for one machine at a time. Any other command runs once for all machines, and service restarts are blocked until the packages are installed',
       ),
     ...snapshotSettings,
     update: NonEmpty.optional().describe(
-      'Shell command on a machine that installs its packages; leave it out if machines install them by themselves',
+      'Shell command that installs the package updates on a machine. Omit it if your machines install updates automatically',
     ),
     updateProbe,
     updateWithinMinutes,
@@ -53,9 +53,12 @@ const Options = z
       .nonnegative()
       .default(30)
       .describe(
-        'If a machine has not started to install the offered packages by then, the others go on without it',
+        'How many seconds to wait for a machine to start installing its new packages. After that, the run continues with the other machines',
       ),
-    restartsOnly: z.boolean().default(false).describe('Only restart units, never reboot a machine'),
+    restartsOnly: z
+      .boolean()
+      .default(false)
+      .describe('Only restart systemd units, and never reboot a machine'),
     nextKernel,
     kernels,
     bootFiles,
@@ -65,32 +68,42 @@ const Options = z
       .number()
       .positive()
       .default(30)
-      .describe('The run stops if the clusters of a machine are not healthy again by then'),
-    settleMinutes: z.number().nonnegative().default(2).describe('Pause before the next machine'),
-    pollSeconds: z.number().positive().default(10).describe('Polling interval for the clusters'),
+      .describe('How many minutes to wait for the clusters to become healthy. After that, the run fails'),
+    settleMinutes: z
+      .number()
+      .nonnegative()
+      .default(2)
+      .describe('How many minutes to pause before updating the next machine'),
+    pollSeconds: z
+      .number()
+      .positive()
+      .default(10)
+      .describe('How many seconds to wait between checks of the clusters'),
     outsideWindow,
   })
   .refine(({ update, updateProbe }) => update === undefined || updateProbe !== undefined, {
     path: ['updateProbe'],
-    error: 'is missing: without it, nothing tells which machines need the update',
+    error: 'is required with `update`, so that Nightshift can tell which machines need the update',
   })
   .refine(
     ({ before, snapshot, snapshotProbe }) =>
       snapshotProbe !== undefined || (snapshot === undefined && !before.some(selectsSnapshot)),
     {
       path: ['snapshotProbe'],
-      error: 'is missing: without it, nothing tells which snapshot a machine is on',
+      error: 'is required to select a snapshot, so that Nightshift can tell which snapshot a machine uses',
     },
   )
   .refine(({ before, updateProbe }) => updateProbe !== undefined || !before.some(isForOneMachine), {
     path: ['updateProbe'],
-    error: 'is missing: without it, nothing tells when a machine has the packages that `before` offers',
+    error:
+      'is required when a `before` command contains {{ machine }}, so that Nightshift can tell when a machine has installed its packages',
   });
 
 type Ctx = Context<z.output<typeof Options>>;
 
 export default defineJob({
-  summary: 'Update, restart or reboot the machines of clustered services, one at a time, and keep quorum',
+  summary:
+    'Update, restart or reboot the machines of clustered services one at a time, without losing quorum',
   version: 2,
   options: Options,
 
@@ -100,10 +113,10 @@ export default defineJob({
       const unarmed = whyNotArmed(ctx.armed, []);
       if (unarmed === undefined) return;
       throw new PermanentError(
-        `${unarmed}; services belong to no aggregate and no project, so it takes armed: true`,
+        `the job is ${unarmed}. Clustered services do not belong to an aggregate or a project, so this job needs \`armed: true\``,
       );
     });
-    await ctx.lease('fleet', 'restarts services that everything else needs');
+    await ctx.lease('fleet', 'restarting clustered services');
     const late = await whyOutside(ctx, 'window', ctx.options.backWithinMinutes * 60_000);
     if (late !== null) {
       await awaitHealthyClusters(ctx, 'clusters outside the window');
@@ -111,10 +124,13 @@ export default defineJob({
     }
     const starts = await offerToAll(ctx);
     const { done, plan, stopped } = await rollServices(ctx, starts);
-    const actions = done.map(({ name, act }) => `${name} (${act})`);
-    const left = `not tonight  ${formatCount(plan.order.length, 'machine')}: ${stopped}`;
+    const actions = done.map(({ name, act }) => `${name} (${actionName(act)})`);
+    const left = `The update of ${formatCount(plan.order.length, 'machine')} was postponed: ${stopped}`;
     ctx.report({
-      headline: done.length === 0 ? 'Nothing was done.' : `Done, one at a time: ${formatList(actions)}.`,
+      headline:
+        done.length === 0
+          ? 'Nothing was done.'
+          : `These actions were completed, one machine at a time: ${formatList(actions)}.`,
       lines: [...describePlan(plan).lines, ...(stopped === undefined ? [] : [left])],
     });
     assertNoneOverdue(plan.late ?? []);
@@ -126,6 +142,6 @@ async function preview(ctx: Ctx): Promise<void> {
   const plan = await ctx.step('plan', { effect: 'read' }, async (scope) =>
     describePlan((await planServices(ctx, scope)).plan, toAll.length > 0),
   );
-  const first = toAll.map(({ on, run }) => `before  ${on}  ${asTyped(run)}`);
+  const first = toAll.map(({ on, run }) => `First, this command runs on ${on}: ${asTyped(run)}`);
   ctx.report({ ...plan, lines: [...first, ...plan.lines] });
 }

@@ -32,16 +32,16 @@ import { ManagerQuery, osismOf } from '../src/modules/osism/steps/survey-osism.t
 
 const Options = z
   .strictObject({
-    add: Name.optional().describe('The compute node to add, by its name in the inventory'),
+    add: Name.optional().describe('The inventory name of the compute node to add'),
     remove: Name.optional().describe(
-      'The compute node to drain and remove; with neither option, the inventory is only rolled out',
+      'The compute node to drain and remove. Without `add` or `remove`, the job only applies the current inventory to all hosts',
     ),
     roles: z
       .array(Role)
       .default(COMPUTE_ROLES)
-      .describe('add: the roles to deploy after the bootstrap, in order'),
+      .describe('The roles to deploy to a new node after its bootstrap, in order'),
     firstUser: Name.default('osism').describe(
-      'add: the account on the new node with which the operator user is created',
+      'The existing account on a new node that OSISM uses to create its operator user',
     ),
     ...osismSettings,
   })
@@ -64,7 +64,9 @@ export default defineJob({
     if (remove !== undefined) return removeNode(ctx, remove);
     const notArmed = whyNotArmed(ctx.armed, []);
     if (ctx.acting && notArmed !== undefined)
-      throw new PermanentError(`this changes every host, for which the job is ${notArmed}`);
+      throw new PermanentError(
+        `the job is ${notArmed}. This run would change every host, so it needs \`armed: true\``,
+      );
     return add === undefined ? rollOutInventory(ctx) : addNode(ctx, add);
   },
 });
@@ -76,7 +78,11 @@ async function addNode(ctx: Ctx, node: string): Promise<void> {
       throw new PermanentError(`${node} is already a hypervisor`);
     const missing = await whyNotCompute(ctx, node, scope);
     const notes =
-      missing === undefined ? [] : [`before  ${missing}; commit and push it, and the run fetches it`];
+      missing === undefined
+        ? []
+        : [
+            `Before you start: ${missing}. Add the host, then commit and push the change. The run will fetch it.`,
+          ];
     return planOf(ctx, commandsToAdd(node, firstUser, roles), notes, scope);
   });
   ctx.report(describeUpgrade(plan));
@@ -95,7 +101,7 @@ async function addNode(ctx: Ctx, node: string): Promise<void> {
     wait,
     async () => (await hypervisorsNamed(ctx, node)).find(({ up }) => up)?.name,
   );
-  ctx.report({ headline: `${node} is added, and Nova reports it as up.` });
+  ctx.report({ headline: `${node} was added, and Nova reports it as up.` });
 }
 
 async function removeNode(ctx: Ctx, node: string): Promise<void> {
@@ -110,14 +116,14 @@ async function removeNode(ctx: Ctx, node: string): Promise<void> {
   await ctx.step('confirm removal', { effect: 'idempotent' }, async () => {
     if ((await hypervisorsNamed(ctx, node)).length > 0)
       throw new PermanentError(
-        `Nova still lists ${name}; see \`openstack compute service list\`, and whether nova-compute is running there`,
+        `Nova still lists ${name} after its removal. Run \`openstack compute service list\`, and check whether nova-compute is still running on the node`,
       );
     await ctx.handback.clear(subjectOf(name));
   });
   ctx.report({
-    headline: `${node} is removed from Nova, and its compute and network services are stopped.`,
+    headline: `${node} was removed from Nova, and its compute and network services were stopped.`,
     lines: [
-      'Remove it from the inventory, or the next upgrade deploys it again. Commit, push, then: nightshift run scale-osism --go',
+      'Remove the node from the inventory, or the next upgrade will deploy it again. Commit and push the change, then run: nightshift run scale-osism --go',
     ],
   });
 }
@@ -130,7 +136,7 @@ async function planRemoval(
   const [hypervisor, other] = await hypervisorsNamed(ctx, node);
   if (hypervisor === undefined || other !== undefined)
     throw new PermanentError(
-      `Nova has ${other ? 'more than one' : 'no'} hypervisor named ${node}; see \`openstack hypervisor list\``,
+      `Nova has ${other ? 'more than one' : 'no'} hypervisor named ${node}. Check the name with \`openstack hypervisor list\``,
     );
   const { name } = hypervisor;
   const why = (await queryOf(ctx, scope).hosts('control,network')).includes(node)
@@ -148,7 +154,7 @@ async function planRemoval(
     service.id,
     agents.map(({ binary }) => binary),
   );
-  const drain = `first   disable ${name} and live-migrate ${formatCount(servers.length, 'server')}; whether they fit elsewhere is not checked`;
+  const drain = `The run first disables ${name} and live-migrates ${formatCount(servers.length, 'server')}. Nightshift has not checked whether the other hypervisors have enough capacity.`;
   return { name, ...(await planOf(ctx, commands, servers.length > 0 ? [drain] : [], scope)) };
 }
 
@@ -159,7 +165,7 @@ async function rollOutInventory(ctx: Ctx): Promise<void> {
   ctx.report(describeUpgrade(plan));
   if (!ctx.acting) return;
   await runPlan(ctx, plan);
-  ctx.report({ headline: 'The inventory is rolled out.' });
+  ctx.report({ headline: 'The inventory was applied to all hosts.' });
 }
 
 async function planOf(

@@ -36,48 +36,64 @@ const Options = z
       .enum(['services', 'system', 'reboots'])
       .default('services')
       .describe(
-        'services: the minor update, with the services of the nodes; system: all other packages of the nodes; reboots: only list the nodes that need a reboot',
+        'What to do. `services` runs the minor update of OpenStack, including the services on the nodes. `system` updates all other packages on the nodes. `reboots` only lists the nodes that need a reboot',
       ),
     version: z
       .string()
       .min(1)
       .optional()
       .describe(
-        'Version to update to; default: that of the update in progress, or else the one that the operators offer',
+        'The version to update to. The default is the target of the update in progress, or else the version that openstack-operator offers',
       ),
     serviceType: z
       .enum(['update-services', 'update'])
       .optional()
       .describe(
-        'services: update does both phases at once; default: update-services if the operators have it',
+        'The type of service that updates the nodes in the phase `services`. The type `update` also installs all other packages. The default is `update-services` if the cloud has that service',
       ),
-    extraServices: Names.describe('Custom services to deploy after the one that updates the nodes'),
-    ovnNodeSets: Names.describe('services: node sets that run OVN although they list no OVN service'),
-    nodeSets: Names.describe('system, reboots: only these node sets; default: all'),
+    extraServices: Names.describe(
+      'Custom data plane services to deploy after the service that updates the nodes',
+    ),
+    ovnNodeSets: Names.describe(
+      'Node sets that run OVN but do not list an OVN service. The phase `services` updates OVN on them, too',
+    ),
+    nodeSets: Names.describe(
+      'Limits the phases `system` and `reboots` to these node sets. The default is all node sets',
+    ),
     excludePackages: Names.describe(
-      'Packages that are not updated, in addition to those that a node set excludes; system always updates openvswitch',
+      'Packages to exclude from the update, in addition to the exclusions of each node set. The phase `system` always updates openvswitch',
     ),
     stageMinutes: z
       .number()
       .positive()
       .default(90)
-      .describe('Expected length of a stage; a stage that would not end within the window is not started'),
-    stageWithinHours: z.number().positive().default(24).describe('The run fails if a stage takes longer'),
+      .describe(
+        'How many minutes a stage of the update is expected to take. A stage starts only if it can finish within the maintenance window',
+      ),
+    stageWithinHours: z
+      .number()
+      .positive()
+      .default(24)
+      .describe('How many hours a stage of the update may take before the run fails'),
     blockedAfterMinutes: z
       .number()
       .positive()
       .default(10)
-      .describe('The run fails if the operators have not completed a stage this long after its deployment'),
+      .describe(
+        'How many minutes openstack-operator may take to complete a stage after its deployment has finished. After that, the run fails',
+      ),
     thenReboot: ThenReboot,
-    pollSeconds: z.number().positive().default(30).describe('Polling interval for the cluster'),
-    outsideWindow: z
-      .boolean()
-      .default(false)
-      .describe('Act even if the configured maintenance window is closed'),
+    pollSeconds: z
+      .number()
+      .positive()
+      .default(30)
+      .describe('How many seconds to wait between checks of the Kubernetes cluster'),
+    outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
   })
   .refine(({ phase, nodeSets }) => phase !== 'services' || nodeSets.length === 0, {
     path: ['nodeSets'],
-    error: 'goes with `phase: system`: the services of all node sets are updated together',
+    error:
+      'cannot be used with `phase: services`, which always updates all node sets together. Use it with `phase: system` or `phase: reboots`',
   });
 
 type Ctx = Context<z.output<typeof Options>>;
@@ -85,7 +101,7 @@ type Remarks = (edpm: EdpmState) => readonly string[];
 
 export default defineJob({
   title: 'Update EDPM',
-  summary: 'Update OpenStack and the nodes of its EDPM data plane, phase by phase',
+  summary: 'Update OpenStack and its data plane (EDPM) nodes, one phase at a time',
   version: 2,
   options: Options,
 
@@ -101,7 +117,9 @@ async function updateServices(ctx: Ctx): Promise<void> {
   });
   const next: Next = (edpm) => nextAction(edpm, version, options);
   if (!ctx.acting)
-    return preview(ctx, `Update to ${version}`, next, (edpm) => previewMinorUpdate(edpm, version, options));
+    return preview(ctx, `The target version is ${version}`, next, (edpm) =>
+      previewMinorUpdate(edpm, version, options),
+    );
   const done = await updateEdpm(ctx, version, next);
   ctx.note({ subject: `update ${version}`, verdict: 'done', why: done });
   await conclude(ctx, `OpenStack ${done}.`, (edpm) => [
@@ -115,9 +133,9 @@ async function updateSystem(ctx: Ctx): Promise<void> {
   const mark = ctx.runId.replace(/^.*~/, '');
   const next: Next = (edpm) => nextSystemAction(edpm, mark, ctx.options);
   const remarks: Remarks = (edpm) => describeExclusions(edpm, 'update-system', ctx.options);
-  if (!ctx.acting) return preview(ctx, 'All packages', next, remarks);
+  if (!ctx.acting) return preview(ctx, 'This phase updates the system packages on the nodes', next, remarks);
   ctx.note({ subject: `update ${mark}`, verdict: 'done', why: await updateEdpm(ctx, mark, next) });
-  await conclude(ctx, 'The packages of the nodes are updated.', remarks);
+  await conclude(ctx, 'The system packages on the nodes were updated.', remarks);
 }
 
 async function listReboots(ctx: Ctx): Promise<void> {
@@ -125,7 +143,7 @@ async function listReboots(ctx: Ctx): Promise<void> {
   ctx.report(describeReboots(nodes));
   if (nodes.some(({ need }) => need === 'unknown'))
     throw new PermanentError(
-      'the list is incomplete: Nightshift needs SSH access to every node, and needs-restarting (dnf-plugins-core) there',
+      'some nodes could not be checked for a pending reboot. Make sure that Nightshift has SSH access to every node, and that needs-restarting (package dnf-plugins-core) is installed there',
     );
 }
 
@@ -155,10 +173,10 @@ async function preview(ctx: Ctx, what: string, next: Next, remarks: Remarks): Pr
     const names = selectNodeSets(edpm, ctx.options.nodeSets).map(({ name }) => name);
     const open = openOn(edpm, names).map(formatOpen);
     return [
-      ...open.filter((one) => !says.includes(one)).map((one) => `It also waits for ${one}.`),
+      ...open.filter((one) => !says.includes(one)).map((one) => `The update will also wait for ${one}.`),
       ...remarks(edpm),
-      ...(edpm.atWork === undefined ? [`Missing: ${MISSING_RIGHT}.`] : []),
+      ...(edpm.atWork === undefined ? [`Warning: ${MISSING_RIGHT}.`] : []),
     ];
   });
-  ctx.report({ headline: `${what}. Next: ${says}.`, lines });
+  ctx.report({ headline: `${what}. Next step: ${says}.`, lines });
 }

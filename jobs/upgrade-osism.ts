@@ -32,30 +32,38 @@ const Options = z.strictObject({
     .array(Role)
     .default([])
     .describe(
-      'Only replace the containers of these services, as for a security fix: nova; default: the whole upgrade',
+      'Replace only the containers of these services, for example [nova] for a security fix. By default, the job upgrades the whole cloud',
     ),
   advisory: z
     .string()
     .refine(
       (text) => ADVISORY_ID.test(text) || /^https?:\/\/\S+$/.test(text),
-      'must be an id such as OSSA-2026-002, or a URL',
+      'must be an advisory ID such as OSSA-2026-002, or a URL',
     )
     .optional()
-    .describe('Install the fix from this security advisory of OSISM: OSSA-2026-002, or its URL'),
+    .describe(
+      'Install the fix from this OSISM security advisory. Give its ID, such as OSSA-2026-002, or its URL',
+    ),
   syncConfiguration: z
     .boolean()
     .default(false)
-    .describe('With services or advisory: first fetch the configuration repository onto the manager'),
+    .describe(
+      'Update the configuration repository on the manager before installing a fix with `services` or `advisory`',
+    ),
   limit: z
     .string()
     .min(1)
     .optional()
-    .describe('With services or advisory: only on these Ansible hosts or groups: compute'),
+    .describe(
+      'Limit a fix with `services` or `advisory` to these Ansible hosts or groups, for example compute',
+    ),
   from: z
     .string()
     .min(1)
     .optional()
-    .describe('Start at this role or name of the sequence, if everything before it is done: nova'),
+    .describe(
+      'Start the upgrade at this role or named command, for example nova, and skip all earlier commands',
+    ),
   thenReboot: ThenReboot,
   ...customerSettings,
   ...osismSettings,
@@ -64,7 +72,7 @@ const Options = z.strictObject({
 type Ctx = Context<z.output<typeof Options>>;
 
 const MIGRATION_LEFT =
-  'RabbitMQ: `osism migrate rabbitmq3to4 list` shows the classic queues that are left. Once nothing uses them, remove them with its commands `delete` and `delete-exchanges`.';
+  'To see which classic RabbitMQ queues remain, run `osism migrate rabbitmq3to4 list`. When they are no longer in use, remove them with the subcommands `delete` and `delete-exchanges`.';
 /** Table of the latest upgrade of each manager. */
 const UPGRADES = 'osism-upgrades';
 type OsismUpgradeRecord = { readonly run: string; readonly isDone: boolean };
@@ -80,14 +88,14 @@ export default defineJob({
     const isUpgrade = services.length === 0 && advisory === undefined;
     if ((isUpgrade ? limit : from) !== undefined)
       throw new PermanentError(
-        '`limit` goes with `services` or `advisory`, and `from` with an upgrade of the whole cloud',
+        'the option `limit` requires `services` or `advisory`, and the option `from` cannot be combined with either of them',
       );
     const plan = await ctx.step('plan', { effect: 'read' }, ({ signal }) =>
       isUpgrade ? planUpgrade(ctx, signal) : planFix(ctx, signal),
     );
     const { manager, commands, notes } = plan;
     const effects = effectsOnCustomers(commands);
-    const notice = effects.length === 0 ? [] : [`mail    ${describeNotice(ctx)}`];
+    const notice = effects.length === 0 ? [] : [describeNotice(ctx)];
     ctx.report(describeUpgrade({ ...plan, notes: [...notes, ...notice] }));
     if (!ctx.acting) return;
     if (isUpgrade && (await wasUpgradedMeanwhile(ctx, manager)))
@@ -98,18 +106,20 @@ export default defineJob({
     const versions = await ctx.step('versions', { effect: 'read' }, async ({ signal, table }) => {
       if (isUpgrade)
         table(UPGRADES).set(manager, { run: ctx.runId, isDone: true } satisfies OsismUpgradeRecord);
-      return (await new ManagerQuery(ctx, manager, signal).versions()).map((version) => `now     ${version}`);
+      return (await new ManagerQuery(ctx, manager, signal).versions()).map(
+        (version) => `Installed: ${version}`,
+      );
     });
     const report = (reboots: string) =>
       ctx.report({
-        headline: `Done: ${formatCount(done.length, 'command')} on ${manager}.`,
+        headline: `The run completed ${formatCount(done.length, 'command')} on ${manager}.`,
         lines: [
           ...versions,
           ...(done.some(({ when }) => when === 'rabbitmq-migration') ? [MIGRATION_LEFT] : []),
           reboots,
         ],
       });
-    report('Hypervisors that need a new kernel: nightshift run reboot-hypervisors');
+    report('To reboot the hypervisors that need it, run: nightshift run reboot-hypervisors');
     if (ctx.options.thenReboot) report(await startCampaign(ctx));
   },
 });
@@ -123,14 +133,14 @@ async function wasUpgradedMeanwhile(ctx: Ctx, manager: string): Promise<boolean>
     const last = await table(UPGRADES).get<OsismUpgradeRecord>(manager);
     return last !== undefined && (await hasEnded(last.run)) ? last.run : null;
   });
-  await ctx.lease(`upgrade of ${manager}`, 'upgrades the cloud');
+  await ctx.lease(`upgrade of ${manager}`, 'upgrading the cloud');
   return ctx.step('last upgrade since', { effect: 'read' }, async ({ table, resumed }) => {
     const last = await table(UPGRADES).get<OsismUpgradeRecord>(manager);
     const isOther = last !== undefined && last.run !== known;
     if (isOther && last.isDone) return true;
     if (isOther && !resumed)
       throw new PermanentError(
-        `nothing was started: the upgrade that this run waited for stopped before its end; \`nightshift show ${last.run}\` says how to continue it`,
+        `nothing was started, because this run was waiting for another upgrade, which did not finish. To see how to continue that upgrade, run \`nightshift show ${last.run}\``,
       );
     table(UPGRADES).set(manager, { run: ctx.runId, isDone: false } satisfies OsismUpgradeRecord);
     return false;
@@ -146,10 +156,12 @@ async function planUpgrade(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
   const first = from === undefined ? 0 : listed.findIndex(({ role, name }) => [role, name].includes(from));
   if (first < 0) {
     const names = listed.map(({ role, name }) => role ?? name);
-    throw new PermanentError(`option from: ${from} is an ${didYouMeanMessage('command', from ?? '', names)}`);
+    throw new PermanentError(
+      `the option from=${from} names an ${didYouMeanMessage('command', from ?? '', names)}`,
+    );
   }
   const commands = commandsOf({ ...sequence, commands: sequence.commands.slice(first) });
-  const notes = sequence.before.map((line) => `before  ${line}`);
+  const notes = sequence.before.map((line) => `Before you start: ${line}`);
   return checkPlan(
     { manager, commands, notes },
     await new ManagerQuery(ctx, manager, signal).survey(commands),
@@ -164,8 +176,9 @@ async function planFix(ctx: Ctx, signal: AbortSignal): Promise<OsismPlan> {
   const sync = syncConfiguration ? [commandOf({ apply: 'configuration' })] : [];
   const commands = [...sync, ...commandsOfFix(services, limit, fixes)];
   const survey = await new ManagerQuery(ctx, manager, signal).survey(commands);
-  const notes = formatTags(survey.tags, services).map((line) => `images  ${line}`);
-  if (advisory !== undefined) notes.push(`before  read ${advisory}: only its image tags are handled here`);
+  const notes = formatTags(survey.tags, services).map((line) => `Image tags for ${line}`);
+  if (advisory !== undefined)
+    notes.push(`Before you start: read ${advisory}. This job only handles the image tags in that advisory.`);
   return checkPlan({ manager, commands, notes }, survey);
 }
 
@@ -175,6 +188,6 @@ async function readAdvisory(ctx: Ctx, advisory: string, signal: AbortSignal): Pr
   // The page is not trusted to name a role that the option services would refuse.
   if (fixes.length > 0 && fixes.every(({ image }) => Role.safeParse(roleOf(image)).success)) return fixes;
   throw new PermanentError(
-    `${advisory} does not say which image tags to set; read it, and name the affected services with the option services`,
+    `${advisory} does not say which image tags to set. Read the advisory, and list the affected services in the option \`services\``,
   );
 }

@@ -1,27 +1,28 @@
-# The upgrade of a cloud that OSISM manages, in the order of the Sovereign Cloud Stack's training for operators. To change
-# it, copy this file and name the copy in the configuration (osism.sequence). docs/jobs/upgrade-osism.md explains the keys.
-# Add what else your site runs, such as Ceph, Manila or the internal Kubernetes cluster; testbed.yaml has examples.
+# The commands that upgrade an OSISM cloud, in the order taught by the operator training of the Sovereign Cloud Stack.
+# To change them, copy this file and set osism.sequence in the configuration to the path of your copy.
+# Add any other services that you run, such as Ceph, Manila or the internal Kubernetes cluster. See testbed.yaml for
+# examples. The keys are explained in docs/jobs/upgrade-osism.md.
 
 before:
-  - read the release notes of OSISM, and rehearse the upgrade on a test cloud
-  - "environments/manager/configuration.yml: set manager_version, run `make sync`, commit and push"
-  - "environments/kolla/images.yml: remove tags that were set for a fix which the release includes"
+  - read the OSISM release notes, and rehearse the upgrade on a test cloud
+  - set manager_version in environments/manager/configuration.yml, run `make sync`, then commit and push
+  - remove tags from environments/kolla/images.yml that you set for fixes which the new release includes
 
 pullFirst: true
 
 commands:
-  # Brings the repository onto the manager, the manager to its manager_version, and waits until its workers answer.
+  # Updates the repository on the manager, upgrades the manager to manager_version, and waits for its workers to respond.
   - name: configuration
     operatorUser: true
     run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh configuration"]
   - name: manager
     operatorUser: true
     run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh manager"]
-    felt: "operators: osism and the web pages of the manager are unavailable for a few minutes"
+    felt: "operators: the osism command and the manager's web interfaces are unavailable for a few minutes"
   - { name: docker, operatorUser: true, run: [osism, update, docker], felt: "operators: containers on the manager may restart" }
   - name: workers
     run: [timeout, "600", sh, -c, "until osism get tasks; do sleep 5; done"]
-  # The new workers do not know the vault password. .vault_pass holds it, or is a script that prints it.
+  # Gives the vault password to the new workers. The file .vault_pass contains the password, or is a script that prints it.
   - name: vault
     operatorUser: true
     run:
@@ -32,7 +33,7 @@ commands:
         if [ -x $f ]; then p=$($f); else p=$(cat $f); fi; printf %s "$p" | osism set vault password
   - { name: inventory, run: [osism, reconciler, sync] }
   - { apply: facts }
-  - { apply: traefik, when: traefik, felt: "operators: the web pages behind it are unavailable for a few seconds" }
+  - { apply: traefik, when: traefik, felt: "operators: the web interfaces behind Traefik are unavailable for a few seconds" }
   - { apply: netbox, when: netbox, felt: "operators: NetBox is unavailable for a few minutes" }
 
   - { apply: common, action: upgrade }
@@ -63,7 +64,7 @@ commands:
   - { apply: heat, action: upgrade, when: offered, felt: "customers: the orchestration API is unavailable for a few seconds" }
   - { apply: magnum, action: upgrade, when: offered, felt: "customers: the cluster API is unavailable for a few seconds" }
 
-  # Only the old queues of the services above: any other service still uses its own.
+  # Deletes the old queues of the services above only, because other services may still be using their old queues.
   - { name: barbican-queues, run: [osism, migrate, rabbitmq3to4, delete, barbican], when: rabbitmq-migration }
   - { name: cinder-queues, run: [osism, migrate, rabbitmq3to4, delete, cinder], when: rabbitmq-migration }
   - { name: designate-queues, run: [osism, migrate, rabbitmq3to4, delete, designate], when: rabbitmq-migration }
@@ -72,7 +73,7 @@ commands:
   - { name: nova-queues, run: [osism, migrate, rabbitmq3to4, delete, nova], when: rabbitmq-migration }
   - { name: octavia-queues, run: [osism, migrate, rabbitmq3to4, delete, octavia], when: rabbitmq-migration }
 
-  - { apply: prometheus, action: upgrade, felt: "operators: the monitoring has a gap" }
+  - { apply: prometheus, action: upgrade, felt: "operators: monitoring data has a gap" }
   - { apply: grafana, action: upgrade, felt: "operators: dashboards are unavailable for a few seconds" }
   - { apply: phpmyadmin, when: offered }
   - { apply: cgit, when: offered }

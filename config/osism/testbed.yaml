@@ -1,10 +1,11 @@
-# The upgrade of a cloud that OSISM manages, in the order of OSISM's own testbed (July 2026): networks after the message
-# queue, then Ceph, and Neutron and Nova before what builds on them. docs/jobs/upgrade-osism.md explains the keys.
+# The commands that upgrade an OSISM cloud, in the order used by OSISM's own testbed (July 2026). Networking is upgraded
+# after the message queue, followed by Ceph. Neutron and Nova come before the services that depend on them.
+# The keys are explained in docs/jobs/upgrade-osism.md.
 
 before:
-  - read the release notes of OSISM, and rehearse the upgrade on a test cloud
-  - "environments/manager/configuration.yml: set manager_version, run `make sync`, commit and push"
-  - "environments/kolla/images.yml: remove tags that were set for a fix which the release includes"
+  - read the OSISM release notes, and rehearse the upgrade on a test cloud
+  - set manager_version in environments/manager/configuration.yml, run `make sync`, then commit and push
+  - remove tags from environments/kolla/images.yml that you set for fixes which the new release includes
 
 pullFirst: true
 
@@ -15,10 +16,10 @@ commands:
   - name: manager
     operatorUser: true
     run: [sh, -c, "cd /opt/configuration/environments/manager && ./run.sh manager"]
-    felt: "operators: osism and the web pages of the manager are unavailable for a few minutes"
+    felt: "operators: the osism command and the manager's web interfaces are unavailable for a few minutes"
   - name: workers
     run: [timeout, "600", sh, -c, "until osism get tasks; do sleep 5; done"]
-  # The new workers do not know the vault password. .vault_pass holds it, or is a script that prints it.
+  # Gives the vault password to the new workers. The file .vault_pass contains the password, or is a script that prints it.
   - name: vault
     operatorUser: true
     run:
@@ -42,7 +43,7 @@ commands:
   - { apply: openvswitch, action: upgrade, felt: "customers: network traffic of servers may be interrupted for a few seconds" }
   - { apply: ovn, action: upgrade, felt: "customers: network traffic of servers may be interrupted for a few seconds" }
 
-  # For ceph-ansible, which is deprecated. A site on cephadm needs its own command here.
+  # This play uses ceph-ansible, which is deprecated. If you use cephadm, replace it with your own command.
   - { apply: ceph-rolling_update, felt: "customers: volumes are slower while storage nodes restart one by one" }
   - { apply: cephclient }
 
@@ -65,7 +66,7 @@ commands:
   - { apply: gnocchi, action: upgrade, when: offered, felt: "customers: the metrics API is unavailable for a few seconds" }
   - { apply: manila, action: upgrade, felt: "customers: the share API is unavailable for a few seconds" }
 
-  # Only the old queues of the services above: any other service still uses its own.
+  # Deletes the old queues of the services above only, because other services may still be using their old queues.
   - { name: aodh-queues, run: [osism, migrate, rabbitmq3to4, delete, aodh], when: rabbitmq-migration }
   - { name: barbican-queues, run: [osism, migrate, rabbitmq3to4, delete, barbican], when: rabbitmq-migration }
   - { name: ceilometer-queues, run: [osism, migrate, rabbitmq3to4, delete, ceilometer], when: rabbitmq-migration }
@@ -76,5 +77,5 @@ commands:
   - { name: nova-queues, run: [osism, migrate, rabbitmq3to4, delete, nova], when: rabbitmq-migration }
   - { name: octavia-queues, run: [osism, migrate, rabbitmq3to4, delete, octavia], when: rabbitmq-migration }
 
-  - { apply: prometheus, action: upgrade, felt: "operators: the monitoring has a gap" }
+  - { apply: prometheus, action: upgrade, felt: "operators: monitoring data has a gap" }
   - { apply: grafana, action: upgrade, felt: "operators: dashboards are unavailable for a few seconds" }

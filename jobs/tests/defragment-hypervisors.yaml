@@ -1,5 +1,5 @@
 tests:
-  - name: disables a hypervisor, then moves its servers away
+  - name: disables a hypervisor, then live-migrates its servers
     cloud: { hypervisors: 7, servers: 6 }
     expect:
       inOrder: ["cloud: cordon *", "cloud: liveMigrate *"]

@@ -1,5 +1,5 @@
 tests:
-  - name: restarts the members of a cluster, its leader last
+  - name: restarts every member of a cluster, and restarts the leader last
     options:
       clusters: { etcd: { kind: etcd, units: [etcd], members: ["11", "12", "13"] } }
     commands:

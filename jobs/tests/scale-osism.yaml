@@ -1,5 +1,5 @@
 tests:
-  - name: rolls out the inventory
+  - name: applies the inventory to all hosts
     osism: { commands: [{ apply: nova }] }
     commands:
       - command: osism get versions manager
@@ -10,5 +10,5 @@ tests:
       - { command: osism lock status, effect: read, stderr: Tasks are UNLOCKED }
       - { command: "*osism apply *", takes: 10m }
     expect:
-      headline: The inventory is rolled out.
+      headline: The inventory was applied to all hosts.
       inOrder: ["*osism apply configuration*", "*osism apply hosts*"]

@@ -79,7 +79,9 @@ export function wrongTotals(
 }
 
 function nameComplaints({ name }: FleetFile, { fleet }: DefragmentPlan): Complaint[] {
-  return fleet === name ? [] : [{ why: `the plan is for the fleet ${fleet}, this one is ${name}` }];
+  return fleet === name
+    ? []
+    : [{ why: `the plan was made for the fleet ${fleet}, but the fleet file describes ${name}` }];
 }
 
 function emptyingComplaints(
@@ -96,21 +98,27 @@ function emptyingComplaints(
     ...wrong.map((name) => {
       const there = left.get(name)?.length ?? 0;
       const why =
-        there > 0 ? `has ${formatCount(there, 'server')} at the end` : 'was empty before, or does not count';
+        there > 0
+          ? `still has ${formatCount(there, 'server')} at the end of the plan`
+          : 'was already empty, or is disabled, down or unknown';
       return { why: `emptied: ${name} ${why}` };
     }),
-    ...(omitted.length > 0 ? [{ why: `emptied: ${formatList(omitted, NAMED)} is missing` }] : []),
-    ...(claimed.size < emptied.length ? [{ why: 'emptied: lists a hypervisor twice' }] : []),
+    ...(omitted.length > 0 ? [{ why: `emptied: the list is missing ${formatList(omitted, NAMED)}` }] : []),
+    ...(claimed.size < emptied.length ? [{ why: 'emptied: the list contains a hypervisor twice' }] : []),
   ];
 }
 
 function countComplaints(plan: DefragmentPlan, outcome: ReplayedTotals): Complaint[] {
   const counts = (['emptyBefore', 'emptyAfter', 'moves', 'ramMovedMb'] as const)
     .filter((key) => plan[key] !== outcome[key])
-    .map((key) => ({ why: `${key}: the plan says ${plan[key]}, but it is ${outcome[key]}` }));
+    .map((key) => ({ why: `${key}: the plan says ${plan[key]}, but the actual value is ${outcome[key]}` }));
   const beyond =
     outcome.emptyAfter > plan.bound
-      ? [{ why: `bound: the plan says at most ${plan.bound}, but leaves ${outcome.emptyAfter} empty` }]
+      ? [
+          {
+            why: `bound: the plan says that at most ${plan.bound} hypervisors can be empty, but it leaves ${outcome.emptyAfter} empty`,
+          },
+        ]
       : [];
   return [...counts, ...beyond];
 }
@@ -125,7 +133,12 @@ function timeComplaints(
     const seconds = predicted(servers.get(move.server), fleet);
     return move.seconds === undefined || !servers.has(move.server) || isAbout(move.seconds, seconds)
       ? []
-      : [{ move, why: `seconds: the plan says ${move.seconds}, the formula gives ${Math.round(seconds)}` }];
+      : [
+          {
+            move,
+            why: `seconds: the plan says ${move.seconds}, but the expected duration is ${Math.round(seconds)}`,
+          },
+        ];
   });
   const takes = Math.round(outcome.makespanSeconds);
   return [
@@ -135,7 +148,11 @@ function timeComplaints(
       ? []
       : [{ why: `makespanSeconds: the plan says ${makespanSeconds}, but its moves take ${takes}` }]),
     ...(makespanBound > makespanSeconds + SLACK_SECONDS
-      ? [{ why: `makespanBound: ${makespanBound} is more than the ${makespanSeconds} that the plan takes` }]
+      ? [
+          {
+            why: `makespanBound: the lower bound of ${makespanBound} s is more than the ${makespanSeconds} s that the plan takes`,
+          },
+        ]
       : []),
   ];
 }
@@ -156,16 +173,16 @@ function heldComplaints({ fleet, servers, homes }: Replay, { held }: DefragmentP
     'server' in each && !servers.has(each.server) ? [each.server] : [],
   );
   const complain = (list: readonly string[], what: string) =>
-    list.length === 0 ? [] : [{ why: `held: ${formatList(list, NAMED)} ${what}` }];
+    list.length === 0 ? [] : [{ why: `held: ${what}: ${formatList(list, NAMED)}` }];
   return [
-    ...complain(missing, 'not empty at the end, but no reason is given'),
-    ...complain(unexpected, 'empty at the end, or unknown'),
+    ...complain(missing, 'no reason is given why these hypervisors are not emptied'),
+    ...complain(unexpected, 'these hypervisors are listed, but they are unknown or empty at the end'),
     ...complain(
       [...listed].flatMap(([name, times]) => (times > 1 ? [name] : [])),
-      'listed twice',
+      'these hypervisors are listed twice',
     ),
-    ...complain(unknownServers, 'not a server of this fleet'),
-    ...(held.some(({ why }) => why.trim() === '') ? [{ why: 'held: a reason is empty' }] : []),
+    ...complain(unknownServers, 'these servers are not in the fleet'),
+    ...(held.some(({ why }) => why.trim() === '') ? [{ why: 'held: an entry has an empty reason' }] : []),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Report and mail of a run that empties hypervisors: the plan before it, the outcome after it. */
 
-import { formatCount, formatDay, formatEstimate, formatInstant, formatList } from '../../common/format.ts';
+import { formatCount, formatDay, formatDuration, formatInstant, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
 import type { DefragmentPlan } from './defragment-plan.ts';
@@ -52,9 +52,10 @@ export interface EmptiedNight {
 }
 
 const MB_PER_GIB = 1024;
-/** Maximum number of names per list, and of lines per kind. */
+/** Maximum number of names per list, and of lines per section. */
 const SHOWN = 12;
 const LINES = 20;
+const AVOIDED = 'Avoided after refused or failed migrations';
 
 /** Number and size of the servers that leave each hypervisor that `plan` empties, in the plan's order. */
 export function emptyingOf(fleet: FleetFile, plan: DefragmentPlan): EmptiedHypervisor[] {
@@ -69,10 +70,10 @@ export function emptyingOf(fleet: FleetFile, plan: DefragmentPlan): EmptiedHyper
 export function describeMoves({ plan, emptying, held, avoided, stopped }: PlannedNight) {
   const lines = [
     ...(plan.moves === 0 ? [] : [formatEffort(plan)]),
-    ...plan.warnings.slice(0, LINES).map((warning) => `warning  ${warning}`),
-    ...few(held.map(({ name, why }) => `held  ${name}  ${why}`)),
-    ...few(avoided.map(({ name, why }) => `avoided  ${name}  ${why}`)),
-    ...(stopped === null ? [] : [`stopped  ${stopped}`]),
+    ...(stopped === null ? [] : [`This plan cannot be carried out now: ${stopped}`]),
+    ...section('Warnings', plan.warnings),
+    ...section('Not emptied', held.map(formatReason)),
+    ...section(AVOIDED, avoided.map(formatReason)),
   ];
   const rows = emptying.map(({ name, servers, gib }, index) => [index + 1, name, servers, gib]);
   const headline = headlineOf(plan, emptying.length);
@@ -82,58 +83,93 @@ export function describeMoves({ plan, emptying, held, avoided, stopped }: Planne
 }
 
 function formatEffort({ waves, ramMovedMb, makespanSeconds }: PlannedNight['plan']): string {
-  return `in ${formatCount(waves.length, 'wave')}, ${Math.round(ramMovedMb / MB_PER_GIB)} GiB, ${formatEstimate(makespanSeconds * 1000)}`;
+  return `The plan moves ${Math.round(ramMovedMb / MB_PER_GIB)} GiB of memory in ${formatCount(waves.length, 'wave')} of migrations, and takes about ${formatDuration(makespanSeconds * 1000)}.`;
 }
 
 export function describeEmptied(night: EmptiedNight) {
-  const { emptied, kept, until, avoided, failed, dropped, back, needYou, stopped } = night;
-  const end = formatInstant(new Date(until), 'UTC');
-  const lines = [
-    ...(needYou.length === 0 ? [] : ['Needs you']),
-    ...needYou.map(({ name, why }) => `  ${name}  ${why}. It is disabled (by nightshift).`),
-    ...(emptied.length === 0 ? [] : [`emptied  ${emptied.length}: ${formatList(sorted(emptied), SHOWN)}`]),
-    ...(kept.length === 0
-      ? []
-      : [
-          `kept empty for reboot-hypervisors until ${end}  ${kept.length}: ${formatList(sorted(kept), SHOWN)}`,
-        ]),
-    ...few(back.map(({ name, why }) => `enabled again  ${name}  ${why}`)),
-    ...few(failed.map(({ why }) => `stays  ${why}`)),
-    ...few(dropped.map(({ name, why }) => `not moved  ${name}  ${why}`)),
-    ...few(avoided.map(({ name, why }) => `avoided  ${name}  ${why}`)),
-    ...(stopped === undefined ? [] : [`stopped  ${stopped}`]),
-  ];
-  return { headline: `${countsOf(night).join(', ')}.`, lines };
+  return { headline: summaryOf(night), lines: paragraphsOf(night).flat() };
 }
 
-/** The mail to operators. Undefined when nothing changed, nothing was stopped and nobody has to act. */
+/** The mail to operators. Returns undefined if nothing changed, nothing was stopped and nothing needs attention. */
 export function emptiedMail(
   night: EmptiedNight,
 ): { readonly subject: string; readonly text: string } | undefined {
   const { moved, failed, needYou, red, cancelled } = night;
   if (moved === 0 && failed.length === 0 && needYou.length === 0 && !red && !cancelled) return undefined;
-  const { headline, lines } = describeEmptied(night);
-  const parts = [cancelled ? 'cancelled' : '', red ? 'stopped by its gate' : '', ...countsOf(night)];
-  return {
-    subject: `[nightshift] ${formatDay(night.at, 'UTC')}: ${parts.filter((part) => part !== '').join(', ')}`,
-    text: `${[headline, ...lines].join('\n')}\n`,
-  };
+  const paragraphs = paragraphsOf(night).map((lines) => lines.join('\n'));
+  return { subject: subjectOf(night), text: `${[summaryOf(night), ...paragraphs].join('\n\n')}\n` };
 }
 
-function countsOf({ emptied, moved, movedMb, failed, needYou }: EmptiedNight): string[] {
+function subjectOf({ emptied, moved, failed, needYou, red, cancelled, at }: EmptiedNight): string {
+  const counts = [
+    emptied.length > 0 && `${formatCount(emptied.length, 'hypervisor')} emptied`,
+    moved > 0 && `${formatCount(moved, 'server')} moved`,
+    failed.length > 0 && `${formatCount(failed.length, 'server')} could not be moved`,
+    needYou.length > 0 && formatAttention(needYou),
+  ].filter((count) => count !== false);
+  const ending = cancelled ? ' was cancelled' : red ? ' was stopped by a health check' : '';
+  const result = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
+  return `[nightshift] Defragmentation${ending}${result} (${formatDay(at, 'UTC')})`;
+}
+
+function summaryOf(night: EmptiedNight): string {
+  const { failed, needYou } = night;
   return [
-    `${formatCount(emptied.length, 'hypervisor')} emptied`,
-    `${formatCount(moved, 'server')} moved (${Math.round(movedMb / MB_PER_GIB)} GiB)`,
-    ...(failed.length === 0 ? [] : [`${failed.length} did not move`]),
-    ...(needYou.length === 0 ? [] : [`${needYou.length} ${needYou.length === 1 ? 'needs' : 'need'} you`]),
-  ];
+    formatResult(night),
+    ...(failed.length === 0 ? [] : [`${formatCount(failed.length, 'server')} could not be moved.`]),
+    ...(needYou.length === 0 ? [] : [`${formatAttention(needYou)}.`]),
+  ].join(' ');
 }
 
-function sorted(names: readonly string[]): string[] {
-  return names.toSorted(byName);
+function formatResult({ emptied, moved, movedMb }: EmptiedNight): string {
+  const were = (count: number): string => (count === 1 ? 'was' : 'were');
+  const gain = `${formatCount(emptied.length, 'hypervisor')} ${were(emptied.length)} emptied`;
+  const cost = `${formatCount(moved, 'server')} with ${Math.round(movedMb / MB_PER_GIB)} GiB of memory ${were(moved)} live-migrated`;
+  if (moved === 0) return emptied.length === 0 ? 'No servers were moved.' : `${gain} without a migration.`;
+  return emptied.length === 0 ? `${cost}, but no hypervisor was emptied.` : `${gain}, and ${cost}.`;
 }
 
-function few(lines: readonly string[]): string[] {
-  if (lines.length <= LINES) return [...lines];
-  return [...lines.slice(0, LINES), `… and ${lines.length - LINES} more like these`];
+function formatAttention({ length }: readonly NamedReason[]): string {
+  return `${formatCount(length, 'hypervisor')} ${length === 1 ? 'needs' : 'need'} attention`;
+}
+
+/** The body of the report, with the most urgent paragraph first. */
+function paragraphsOf(night: EmptiedNight): string[][] {
+  const { emptied, kept, until, avoided, failed, dropped, back, needYou, stopped } = night;
+  const attention = needYou.flatMap(({ name, why }) => [
+    `  ${name} is still disabled: ${why}`,
+    `  See what happened:  nightshift why ${name}`,
+  ]);
+  const reserved = `${formatNames(kept)} ${kept.length === 1 ? 'is' : 'are'} disabled and reserved for reboot-hypervisors until ${formatInstant(new Date(until), 'UTC')}.`;
+  return [
+    needYou.length === 0 ? [] : ['Needs attention', ...attention],
+    stopped === undefined ? [] : [`The run stopped early: ${stopped}`],
+    [
+      ...(emptied.length === 0 ? [] : [`The run emptied ${formatNames(emptied)}.`]),
+      ...(kept.length === 0 ? [] : [reserved]),
+    ],
+    section('No longer reserved', back.map(formatReason)),
+    // These reasons already name the server.
+    section(
+      'Could not be moved',
+      failed.map(({ why }) => why),
+    ),
+    section('No longer had to be moved', dropped.map(formatReason)),
+    section(AVOIDED, avoided.map(formatReason)),
+  ].filter((lines) => lines.length > 0);
+}
+
+/** A heading followed by its indented lines, or nothing if there are no lines. */
+function section(heading: string, lines: readonly string[]): string[] {
+  if (lines.length === 0) return [];
+  const more = lines.length > LINES ? [`… and ${lines.length - LINES} more`] : [];
+  return [heading, ...[...lines.slice(0, LINES), ...more].map((line) => `  ${line}`)];
+}
+
+function formatReason({ name, why }: NamedReason): string {
+  return `${name}: ${why}`;
+}
+
+function formatNames(names: readonly string[]): string {
+  return formatList(names.toSorted(byName), SHOWN);
 }

@@ -174,7 +174,7 @@ function asServer(server: Server, home: Hypervisor, rules: Conversion): FleetSer
 /** Why the server is not live-migrated: because of its hypervisor, the server itself, or its owner's preference. */
 function whyStays(server: Server, home: Hypervisor, rules: SnapshotRules): string | undefined {
   const left = rules.whyLeft?.(home);
-  if (left !== undefined) return `its hypervisor is left alone: ${left}`;
+  if (left !== undefined) return `its hypervisor is excluded: ${left}`;
   const decision = decideDrain(server, rules.policy);
   switch (decision.does) {
     case 'live':

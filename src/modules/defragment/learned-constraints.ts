@@ -66,13 +66,13 @@ export function learnConstraints(
   const placeOf = (name: string) => isolationOf(homes.get(name) ?? [], all);
   const within = refused.filter(({ from, to }) => placeOf(from) === placeOf(to));
   const closed = closedBy(within, arrived);
-  for (const name of failing) closed[name] ??= 'live migrations to it keep failing';
+  for (const name of failing) closed[name] ??= 'live migrations to this hypervisor keep failing';
   const others = within.filter(({ to }) => closed[to] === undefined);
   return { isolated, closed, stay: Object.fromEntries(others.map((one) => [one.server, one.refused!])) };
 }
 
 function whyIsolated(times: number): string {
-  return `Nova refused ${formatCount(times, 'migration')} into or out of it and allowed none, so it is presumed isolated: if it is, add it to isolatedAggregates; if not, it is tried again after coolDownHours`;
+  return `Nova refused all ${formatCount(times, 'migration')} into or out of this aggregate, so it appears to be isolated. If it is, add it to isolatedAggregates. Otherwise, Nightshift tries it again after coolDownHours`;
 }
 
 function shareAnEnd([first, ...others]: readonly TriedMove[]): boolean {
@@ -85,7 +85,7 @@ function closedBy(refused: readonly TriedMove[], arrived: readonly TriedMove[]):
     const since = all.filter(({ at }) => !arrived.some((one) => one.to === name && one.at >= at));
     if (since.length < MIN_REFUSALS) continue;
     closed[name] =
-      `Nova refused the last ${since.length} migrations to it; it is tried again after coolDownHours`;
+      `Nova refused the last ${since.length} migrations to this hypervisor. Nightshift tries it again after coolDownHours`;
   }
   return closed;
 }

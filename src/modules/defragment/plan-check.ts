@@ -1,4 +1,5 @@
 /** Verifies independently of the planner that a plan is legal and that its totals are correct. */
+import { formatCount } from '../../common/format.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';
 import { outcomeOf, type ReplayedTotals, wrongTotals } from './check-plan-totals.ts';
 import type { DefragmentPlan, DefragmentPolicy, PlannedMove } from './defragment-plan.ts';
@@ -46,14 +47,17 @@ function targetViolations({ servers }: FleetFile, plan: DefragmentPlan): Violati
   const filled = new Set(last.values().map(({ move }) => move.to)).difference(had);
   return [...last.values()].flatMap(({ wave, move }) => {
     const { server, to } = move;
-    if (emptied.has(to)) return [{ wave, move, why: `${server} ends on ${to}, which the plan empties` }];
+    if (emptied.has(to))
+      return [{ wave, move, why: `${server} ends up on ${to}, which the plan is supposed to empty` }];
     return had.has(to) || emptied.size > filled.size
       ? []
-      : [{ wave, move, why: `${server} ends on ${to}, which was empty` }];
+      : [{ wave, move, why: `${server} ends up on ${to}, which was empty before the plan` }];
   });
 }
 
 function budgetComplaints({ waves }: DefragmentPlan, { maxMoves = Infinity }: PlanLimits): Violation[] {
   const moves = waves.flat().length;
-  return moves > maxMoves ? [{ why: `${moves} moves, but at most ${maxMoves} are allowed` }] : [];
+  return moves > maxMoves
+    ? [{ why: `the plan has ${formatCount(moves, 'migration')}, but the limit is ${maxMoves}` }]
+    : [];
 }

@@ -87,11 +87,11 @@ function whyImpossible(
   { server, from, to }: PlannedMove,
   made: ReadonlyMap<string, PlannedMove>,
 ): string | undefined {
-  if (!servers.has(server)) return `no server has the id ${server}`;
+  if (!servers.has(server)) return `there is no server with the ID ${server}`;
   if (made.has(server)) return `${server} is moved twice in one wave`;
   if (homes.get(server) !== from) return `${server} is on ${homes.get(server)}, not on ${from}`;
-  if (!rooms.has(to)) return `no hypervisor is called ${to}`;
-  return from === to ? `${server} is on ${to} already` : undefined;
+  if (!rooms.has(to)) return `there is no hypervisor named ${to}`;
+  return from === to ? `${server} is already on ${to}` : undefined;
 }
 
 function whysAgainst(replay: Replay, move: PlannedMove, { coolDownHours = 0 }: WaveLimits): string[] {
@@ -104,15 +104,16 @@ function whysAgainst(replay: Replay, move: PlannedMove, { coolDownHours = 0 }: W
     ...whysNotThere(server, { from, to: room.hypervisor }, fleet.isolatedAggregates),
   ];
   const missing = missingFor(room, server, fleet.extraResources);
-  if (missing !== undefined) whys.push(`no room on ${move.to} for ${move.server}: ${missing} missing`);
+  if (missing !== undefined)
+    whys.push(`${move.to} has no room for ${move.server}: it is short of ${missing}`);
   const cells = whyNoCells(replay, { server, room, toCells: move.toCells });
-  if (cells !== undefined) whys.push(`no room on ${move.to} for ${move.server}: ${cells}`);
+  if (cells !== undefined) whys.push(`${move.to} has no room for ${move.server}: ${cells}`);
   for (const group of replay.groupsOf.get(move.server) ?? []) {
     if (group.policy !== 'anti-affinity') continue;
     const there = group.members.filter((id) => id !== move.server && room.servers.has(id));
     if (there.length >= group.maxPerHost)
       whys.push(
-        `server group ${group.id} (anti-affinity) allows ${group.maxPerHost} on ${move.to}, and ${formatList(there, 3)} ${there.length === 1 ? 'is' : 'are'} already there`,
+        `the anti-affinity group ${group.id} allows ${formatCount(group.maxPerHost, 'member')} on ${move.to}, and ${formatList(there, 3)} ${there.length === 1 ? 'is' : 'are'} already there`,
       );
   }
   return whys;
@@ -124,10 +125,10 @@ function whyNoCells(
 ): string | undefined {
   if (server.numa === undefined && toCells === undefined) return undefined;
   if (server.numa !== undefined && hasUnknownCells(room, (id) => servers.get(id)!))
-    return 'it is unknown which of its NUMA cells are in use';
+    return 'the usage of its NUMA cells is unknown';
   if (toCells !== undefined) return whyNotCells(room, server, toCells);
   return cellsFor(room, server) === undefined
-    ? `fewer than ${formatCount(server.numa ?? 0, 'NUMA cell')} with enough free`
+    ? `the server needs ${formatCount(server.numa ?? 0, 'NUMA cell')} with enough free capacity`
     : undefined;
 }
 
@@ -137,21 +138,21 @@ function limitComplaints(wave: Wave, limits: WaveLimits): Complaint[] {
     [...Map.groupBy(ends, (name) => name)]
       .filter(([, all]) => all.length > limit)
       .map(([name, all]) => ({
-        why: `${all.length} migrations at once ${way} ${name}, but at most ${limit} are allowed`,
+        why: `there are ${all.length} concurrent migrations ${way} ${name}, but the limit is ${limit}`,
       }));
   return [
     ...(wave.length > parallel
-      ? [{ why: `${wave.length} migrations at once, but at most ${parallel} are allowed` }]
+      ? [{ why: `there are ${wave.length} concurrent migrations, but the limit is ${parallel}` }]
       : []),
     ...tooMany(
       wave.map(({ from }) => from),
       outPerHypervisor,
-      'off',
+      'from',
     ),
     ...tooMany(
       wave.map(({ to }) => to),
       inPerHypervisor,
-      'onto',
+      'to',
     ),
   ];
 }
@@ -164,7 +165,7 @@ function splitComplaints({ groupsOf, homes, spreadBefore }: Replay, made: Wave, 
     const hosts = hostsOf(group, homes);
     if (hosts.size <= Math.max(1, spreadBefore.get(group) ?? 1)) return [];
     if (isReunitedBy(next, group, made)) return [];
-    return [{ why: `server group ${group.id} (affinity) is left on ${formatList([...hosts], 3)}` }];
+    return [{ why: `the affinity group ${group.id} would be split across ${formatList([...hosts], 3)}` }];
   });
 }
 

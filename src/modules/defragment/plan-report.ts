@@ -42,18 +42,18 @@ export function describeDefragmentation(
     facts: [
       [
         'empty',
-        `${emptyBefore} before, ${emptyAfter} after, of ${formatCount(fleet.hypervisors.length, 'hypervisor')}`,
+        `${emptyAfter || 'none'} of ${formatCount(fleet.hypervisors.length, 'hypervisor')} after the plan, and ${emptyBefore || 'none'} before it`,
       ],
       ...(moves === 0
         ? []
         : [
             [
               'moves',
-              `${gib(plan.ramMovedMb)} GiB of memory, in ${formatCount(waves.length, 'wave')}`,
+              `${gib(plan.ramMovedMb)} GiB of memory, in ${formatCount(waves.length, 'wave')} of migrations`,
             ] as const,
             [
               'takes',
-              `${formatEstimate(makespanSeconds * 1000)}; no order of these moves takes less than ${formatDuration(makespanBound * 1000)}`,
+              `about ${formatDuration(makespanSeconds * 1000)}; in any order, these migrations need at least ${formatDuration(makespanBound * 1000)}`,
             ] as const,
           ]),
     ],
@@ -62,11 +62,11 @@ export function describeDefragmentation(
       rows: rows.slice(0, SHOWN),
       more: Math.max(0, emptied.length - SHOWN),
     },
-    held: { columns: ['held', 'hypervisors', 'why'], rows: reasons(plan) },
+    held: { columns: ['not emptied', 'hypervisors', 'reason'], rows: reasons(plan) },
   };
 }
 
-/** `61 moves to empty 9 hypervisors (9 is the most possible).` */
+/** Summarises what a plan gains, and how that compares with the best possible result. */
 export function headlineOf(
   {
     moves,
@@ -76,19 +76,21 @@ export function headlineOf(
   }: Pick<DefragmentPlan, 'moves' | 'emptyAfter' | 'emptyBefore' | 'bound'>,
   emptied: number,
 ): string {
-  const stand = emptyBefore === 1 ? 'stands' : 'stand';
   const already =
-    emptyBefore === 0 ? '' : ` ${formatCount(emptyBefore, 'hypervisor')} ${stand} empty already.`;
+    emptyBefore === 0
+      ? ''
+      : ` ${formatCount(emptyBefore, 'hypervisor')} ${emptyBefore === 1 ? 'is' : 'are'} already empty.`;
   const most = bound - emptyBefore;
   if (emptied === 0)
     return most <= 0
       ? `No hypervisor needs to be emptied.${already}`
-      : `No hypervisor can be emptied (at most ${most} could be).${already}`;
+      : `No way was found to empty a hypervisor, although the theoretical limit is ${most}.${already}`;
   const filled = emptyBefore + emptied - emptyAfter;
   if (filled > 0)
-    return `${formatCount(moves, 'move')} to empty ${formatCount(emptied, 'hypervisor')} by filling ${formatCount(filled, 'empty one')}: ${emptyAfter} empty instead of ${emptyBefore} (at most ${bound} are possible).`;
-  const possible = emptied >= most ? `${emptied} is the most possible` : `at most ${most} are possible`;
-  return `${formatCount(moves, 'move')} to empty ${formatCount(emptied, 'hypervisor')} (${possible}).${already}`;
+    return `The plan empties ${formatCount(emptied, 'hypervisor')} with ${formatCount(moves, 'migration')}, and fills ${formatCount(filled, 'empty hypervisor')} to do so. Afterwards, ${emptyAfter} will be empty instead of ${emptyBefore}. The theoretical limit is ${bound}.`;
+  const possible =
+    emptied >= most ? 'No plan within your limits can empty more.' : `The theoretical limit is ${most}.`;
+  return `The plan empties ${formatCount(emptied, 'hypervisor')} with ${formatCount(moves, 'migration')}. ${possible}${already}`;
 }
 
 function emptyings(

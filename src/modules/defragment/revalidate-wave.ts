@@ -85,10 +85,10 @@ export function whyDone(
   server: Pick<FleetServer, 'hypervisor' | 'status'> | undefined,
   { from }: PlannedMove,
 ): string | undefined {
-  if (server === undefined) return 'it is gone';
-  if (server.hypervisor !== from) return `it is now on ${server.hypervisor}`;
+  if (server === undefined) return 'the server no longer exists';
+  if (server.hypervisor !== from) return `the server is now on ${server.hypervisor}`;
   const { does } = decideDrain({ status: server.status, locked: false });
-  return does === 'stays' ? 'it is no longer running' : undefined;
+  return does === 'stays' ? 'the server is no longer running' : undefined;
 }
 
 /** Puts migrating servers on their source and frees the other host: the replay occupies it again. */

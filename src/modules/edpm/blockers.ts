@@ -16,7 +16,7 @@ export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): st
   if (stray !== undefined) return stray;
   const outdated = nodeSets.filter((set) => hasOtherOvn(set, version.ovnImage));
   if (outdated.length > 0)
-    return `the old OVN image is still recorded for ${namesOf(outdated)}; ${ignoredAfterChange(edpm, done)}`;
+    return `the old OVN image is still recorded for ${namesOf(outdated)}. ${ignoredAfterChange(edpm, done)}`;
 
   if (version.ovnImage === undefined || version.ovnImage !== version.ovnImages[version.deployed ?? ''])
     return unknownBlocker(edpm);
@@ -24,10 +24,10 @@ export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): st
   const unchanged = 'the OVN image is the same in both versions';
   const failed = deployments.filter((one) => one.state === 'failed' && includesOvn(edpm, one));
   if (failed.length > 0)
-    return `${unchanged}, so the operators wait for every OVN deployment, even a failed one; remove it with ${deletion(edpm, failed)}`;
+    return `${unchanged}, so openstack-operator waits for every OVN deployment, including failed deployments. Delete them with ${deletion(edpm, failed)}`;
   const stage = version.conditions.find(({ type }) => type === 'MinorUpdateOVNDataplane');
   return stage?.reason === 'Init' && done.length > 0
-    ? `${unchanged}, so the operators must see an OVN deployment running, and they have missed or forgotten ${namesOf(done)}; to have it repeated, run ${deletion(edpm, done)} (if this happens again, report it as a bug in openstack-operator)`
+    ? `${unchanged}, so openstack-operator has to observe a running OVN deployment, but it has no record of ${namesOf(done)}. To make Nightshift deploy OVN again, run ${deletion(edpm, done)}. If this happens again, report it as a bug in openstack-operator`
     : unknownBlocker(edpm);
 }
 
@@ -35,7 +35,9 @@ export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): st
 export function servicesBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): string {
   const behind = edpm.nodeSets.flatMap(({ name, ready, deployed }) => {
     if (ready?.status !== 'True') return [`${name} is not ready (${ready?.message ?? 'no reason given'})`];
-    return deployed === edpm.version.target ? [] : [`${name} is at ${deployed || 'no version'}`];
+    return deployed === edpm.version.target
+      ? []
+      : [`${name} reports ${deployed ? `version ${deployed}` : 'no version'}`];
   });
   return behind.length === 0
     ? unknownBlocker(edpm)
@@ -65,7 +67,7 @@ export function strayOvnImage(
     ...(sources.length > 0 ? [deletion(edpm, sources)] : []),
     oc(edpm, `patch openstackdataplanenodeset ${names.join(' ')} ${FORGET_OVN}`),
   ];
-  return `the operators expect the new OVN image on ${formatList(names)}, where no OVN service is listed; if these nodes run OVN, start a new run with --option 'ovnNodeSets=[${names.join(',')}]'; otherwise clear the record with ${formatList(commands)}`;
+  return `openstack-operator expects the new OVN image on ${formatList(names)}, where no OVN service is listed. If these nodes run OVN, start a new run with --option 'ovnNodeSets=[${names.join(',')}]'. Otherwise, clear the recorded image with ${formatList(commands)}`;
 }
 
 function hasOtherOvn({ ovnImage }: NodeSetInfo, image: string | undefined): boolean {
@@ -80,11 +82,11 @@ function includesOvn({ nodeSets, types }: EdpmState, deployment: DeploymentInfo)
 }
 
 function ignoredAfterChange(edpm: EdpmState, done: readonly DeploymentInfo[]): string {
-  return `the operators ignore a deployment if its node set has changed since, or a later one has failed; to have it repeated, run ${deletion(edpm, done)}`;
+  return `A deployment is ignored if its node set has changed since then, or if a later deployment has failed. To make Nightshift repeat the deployment, run ${deletion(edpm, done)}`;
 }
 
 function unknownBlocker(edpm: EdpmState): string {
-  return `the resources show no reason; check that openstack-operator is running, and see ${oc(edpm, `describe openstackversion ${edpm.version.name}`)}`;
+  return `the Kubernetes resources do not show a reason. Check that openstack-operator is running, and look at ${oc(edpm, `describe openstackversion ${edpm.version.name}`)}`;
 }
 
 function deletion(edpm: EdpmState, deployments: readonly DeploymentInfo[]): string {

@@ -5,7 +5,11 @@ import type { ConfigOf, SchemaContext } from '../../core/config/schema.ts';
 import { apiFaults, apiKeys, signInOf, Word } from '../../core/config/schema-parts.ts';
 
 export default function configKeys(site: SchemaContext) {
-  return { kubernetes: kubernetesSchema(site).optional() };
+  return {
+    kubernetes: kubernetesSchema(site)
+      .optional()
+      .describe('The Kubernetes cluster that runs the OpenStack control plane, for the job update-edpm'),
+  };
 }
 
 declare module '../../core/config/schema.ts' {
@@ -16,7 +20,12 @@ declare module '../../core/config/schema.ts' {
 function kubernetesSchema(site: SchemaContext) {
   const { url, token, ca } = apiKeys(site);
   return z
-    .strictObject({ url, token, ca, namespace: Word.default('openstack') })
+    .strictObject({
+      url,
+      token,
+      ca,
+      namespace: Word.default('openstack').describe('The namespace of the OpenStack control plane'),
+    })
     .superRefine(apiFaults)
     .transform(({ url, namespace, ...signIn }) => ({ url, namespace, ...signInOf(signIn) }));
 }

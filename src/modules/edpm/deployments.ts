@@ -142,7 +142,7 @@ export function isOver({ state, workingOn }: DeploymentInfo): boolean {
 /** Completes "waits for …", for a deployment that is not over. */
 export function formatOpen({ name, nodeSets, state, why, workingOn }: DeploymentInfo): string {
   return state === 'failed'
-    ? `Ansible to end on ${formatList(workingOn)}, where it is still running for ${name}, which has failed elsewhere`
+    ? `Ansible to finish on ${formatList(workingOn)} (deployment ${name} has failed on another node set, but is still running there)`
     : `${name} to be deployed to ${formatList(nodeSets)} (${why === '' ? 'not started yet' : why})`;
 }
 

@@ -191,7 +191,7 @@ export function whyUnknownNodeSet({ nodeSets }: EdpmState, names: readonly strin
   const known = nodeSets.map(({ name }) => name);
   const unknown = names.filter((name) => !known.includes(name));
   if (unknown.length === 0) return undefined;
-  return `there is no node set ${formatList(unknown)} with nodes; known: ${known.join(', ') || 'none'}`;
+  return `the node set ${formatList(unknown)} does not exist or has no nodes. Available node sets: ${known.join(', ') || 'none'}`;
 }
 
 /** A command for people, in backticks and with the namespace of the cloud. */

@@ -38,7 +38,7 @@ export function whyNotMergeable(sets: readonly NodeSetInfo[], type: EdpmServiceT
   for (const set of sets) {
     const other = valuesOf(set, type).find(({ value }) => !Packages.safeParse(value).success);
     if (other !== undefined)
-      return `${other.variable} of node set ${set.name} is not a plain list, so excludePackages would replace it: add the packages there and leave the option out`;
+      return `excludePackages cannot be merged with ${other.variable} of node set ${set.name}, because that variable is not a plain list. Add the packages to the variable, and run the job without excludePackages`;
   }
   return undefined;
 }

@@ -7,4 +7,5 @@ export default defineModule({
   config: () => import('./config.ts'),
   clients: () => import('./clients/index.ts'),
   testDoubles: () => import('./clients/test-doubles.ts'),
+  stepLabels: () => import('./steps/step-labels.ts'),
 });

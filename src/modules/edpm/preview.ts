@@ -7,9 +7,9 @@ import { type Choices, updateTypeOf } from './update.ts';
 
 const SCOPES = {
   'update-services':
-    'The nodes get update-services: new containers and the packages they need, but neither the kernel nor Open vSwitch.',
+    'The nodes will be updated with the service update-services. It installs new containers and the packages that they need, but does not update the kernel or Open vSwitch.',
   update:
-    'The nodes get update, the single-phase procedure: new containers and all packages, including the kernel.',
+    'The nodes will be updated in a single phase with the service update. It installs new containers and updates all packages, including the kernel.',
 } as const;
 
 export function previewMinorUpdate(edpm: EdpmState, wanted: string, choices: Choices): readonly string[] {
@@ -19,7 +19,7 @@ export function previewMinorUpdate(edpm: EdpmState, wanted: string, choices: Cho
   return [
     SCOPES[type],
     ...describeExclusions(edpm, type, choices),
-    ...(stray === undefined ? [] : [`The update will stop at OVN: ${stray}.`]),
+    ...(stray === undefined ? [] : [`The update will be blocked at the OVN stage: ${stray}.`]),
     ...describeNewerVersion(edpm, wanted),
   ];
 }
@@ -30,7 +30,7 @@ export function describeNewerVersion(
 ): readonly string[] {
   return available === undefined || available === wanted || target !== wanted
     ? []
-    : [`The operators already offer ${available}. A run that starts after this update installs it.`];
+    : [`Version ${available} is already available. To install it, start another run after this update.`];
 }
 
 /** What `excludePackages` amounts to on each node set. */
@@ -43,8 +43,8 @@ export function describeExclusions(
     const [packages] = Object.values(exclusionsFor(set, type, excludePackages));
     if (packages === undefined) return [];
     const caveat = set.hasVarsFrom
-      ? ' This replaces any exclusions in its ansibleVarsFrom, which Nightshift cannot read.'
+      ? ' This list replaces any exclusions in the ansibleVarsFrom of the node set, which Nightshift cannot read.'
       : '';
-    return [`Not updated on ${set.name}: ${formatList(packages)}.${caveat}`];
+    return [`These packages are excluded from the update on ${set.name}: ${formatList(packages)}.${caveat}`];
   });
 }

@@ -38,18 +38,20 @@ export function describeReboots(nodes: readonly NodeReboot[]) {
   const checked = nodes.length - unknown.length;
   const sentences = [];
   if (checked > 0 || nodes.length === 0)
-    sentences.push(`A reboot is needed on ${due.length} of ${formatCount(checked, 'node')} checked.`);
+    sentences.push(
+      `Nightshift checked ${formatCount(checked, 'node')}, and ${due.length || 'none'} ${due.length > 1 ? 'need' : 'needs'} a reboot.`,
+    );
   if (unknown.length > 0)
     sentences.push(`${formatCount(unknown.length, 'node')} could not be checked for a pending reboot.`);
   const lines = [];
   if (listed.some(({ isHypervisor }) => isHypervisor))
-    lines.push('To drain and reboot the hypervisors that need it: nightshift run reboot-hypervisors');
+    lines.push('To drain and reboot the hypervisors that need it, run: nightshift run reboot-hypervisors');
   if (due.some(({ isHypervisor }) => !isHypervisor))
     lines.push(
       'Reboot the other nodes yourself, one at a time: deploy the service reboot-os with `ansibleLimit: NODE` and `edpm_reboot_strategy: force`.',
     );
   const sheet = {
-    columns: ['node', 'node set', 'hypervisor', 'reboot', 'why'],
+    columns: ['node', 'node set', 'hypervisor', 'needs reboot', 'reason'],
     rows: listed.map((one) => [one.node, one.nodeSet, one.isHypervisor ? 'yes' : 'no', one.need, one.why]),
   };
   return { headline: sentences.join(' '), ...(listed.length > 0 && { sheet }), lines };

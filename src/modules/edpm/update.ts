@@ -60,14 +60,14 @@ const STAGES: readonly {
   /** Older operators do not report it. */
   readonly isOptional?: true;
 }[] = [
-  { type: 'MinorUpdateOVNControlplane', says: 'OVN of the control plane' },
-  { type: 'MinorUpdateOVNDataplane', says: 'OVN of the nodes', phase: 'ovn' },
+  { type: 'MinorUpdateOVNControlplane', says: 'OVN on the control plane' },
+  { type: 'MinorUpdateOVNDataplane', says: 'OVN on the nodes', phase: 'ovn' },
   { type: 'MinorUpdateRabbitMQ', says: 'RabbitMQ', isOptional: true },
   { type: 'MinorUpdateMariaDB', says: 'MariaDB', isOptional: true },
   { type: 'MinorUpdateMemcached', says: 'Memcached', isOptional: true },
   { type: 'MinorUpdateKeystone', says: 'Keystone', isOptional: true },
   { type: 'MinorUpdateControlplane', says: 'the control plane' },
-  { type: 'MinorUpdateDataplane', says: 'the services of the nodes', phase: 'update-services' },
+  { type: 'MinorUpdateDataplane', says: 'the services on the nodes', phase: 'update-services' },
 ];
 
 /** An update in progress is finished first, even if the operators already offer a newer version. */
@@ -86,19 +86,21 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
     const condition = version.conditions.find(({ type }) => type === stage.type);
     if (condition === undefined ? stage.isOptional : condition.status === 'True') continue;
     const stuck = whyStuck(condition);
-    if (stuck !== undefined) return { act: 'none', why: `${stage.says} cannot be updated: ${stuck}; ${see}` };
+    if (stuck !== undefined)
+      return { act: 'none', why: `${stage.says} cannot be updated: ${stuck}. For details, ${see}` };
     if (stage.phase !== undefined && condition?.status === 'False')
       return deploy(edpm, stage.phase, wanted, choices) ?? awaitOperators(edpm, stage.phase);
     return { act: 'wait', why: `${stage.says} to be updated (${see})` };
   }
-  return { act: 'wait', why: `the operators to report ${wanted} as deployed` };
+  return { act: 'wait', why: `openstack-operator to report ${wanted} as deployed` };
 }
 
 /** Phase 2, which is independent of the minor update. `mark` identifies this update among others. */
 export function nextSystemAction(edpm: EdpmState, mark: string, choices: Choices = {}): EdpmAction {
   const unknown = whyUnknownNodeSet(edpm, choices.nodeSets ?? []);
   if (unknown !== undefined) return { act: 'none', why: unknown };
-  if (edpm.nodeSets.length === 0) return { act: 'none', why: 'there is no node set with nodes' };
+  if (edpm.nodeSets.length === 0)
+    return { act: 'none', why: 'there is nothing to update, because no node set has any nodes' };
   return deploy(edpm, 'update-system', mark, choices) ?? { act: 'nothing', why: 'update-system is deployed' };
 }
 
@@ -122,23 +124,25 @@ export function lastProgress({ version, deployments }: EdpmState, since: Date): 
 export function formatNextAction(act: EdpmAction): string {
   switch (act.act) {
     case 'nothing':
-      return `nothing, ${act.why}`;
+      return `none, because ${act.why}`;
     case 'none':
-      return `nothing until a person has dealt with this: ${act.why}`;
+      return `none until this problem is fixed: ${act.why}`;
     case 'set target':
-      return `set the target to ${act.version}; the control plane then updates itself, and says when to update the nodes`;
+      return `set the target version to ${act.version}. The control plane then updates itself and reports when the nodes can be updated`;
     case 'wait':
       return `wait for ${formatWait(act)}`;
     case 'follow':
       return `wait for ${act.deployment} to be deployed`;
     case 'deploy':
-      return `deploy ${formatList(act.services)} to ${formatList(act.nodeSets)}${act.attempt > 1 ? `, as deployment ${act.attempt} of this phase` : ''}`;
+      return `deploy ${formatList(act.services)} to ${formatList(act.nodeSets)}${act.attempt > 1 ? ` (deployment number ${act.attempt} in this phase)` : ''}`;
   }
 }
 
 /** Completes "waits for …". */
 export function formatWait({ why, blocker }: Extract<EdpmAction, { act: 'wait' }>): string {
-  return blocker === undefined ? why : `${why}; if they do not within minutes: ${blocker}`;
+  return blocker === undefined
+    ? why
+    : `${why}. If that takes more than a few minutes, the stage is blocked: ${blocker}`;
 }
 
 /** How a deployment has ended. */
@@ -159,7 +163,7 @@ export function endOf(
     return workingOn.length === 0
       ? { state: 'absent', why: '', hosts: [] }
       : {
-          waitsFor: `Ansible to end on ${formatList(workingOn)}, where it is still running for ${name}, which was removed`,
+          waitsFor: `Ansible to finish on ${formatList(workingOn)} (deployment ${name} was deleted, but is still running there)`,
         };
   }
   const { state, why, hosts, workingOn } = found;
@@ -178,10 +182,13 @@ function start(edpm: EdpmState, wanted: string, choices: Choices): EdpmAction {
   if (isUpdating(version))
     return {
       act: 'none',
-      why: `an update to ${version.target} is in progress; finish it first, with a run without the option version`,
+      why: `an update to ${version.target} is already in progress. To finish it, run the job without the option \`version\``,
     };
   if (version.available !== wanted)
-    return { act: 'none', why: `the operators offer ${version.available ?? 'no version'}, not ${wanted}` };
+    return {
+      act: 'none',
+      why: `version ${wanted} is not available; openstack-operator offers ${version.available ?? 'no version'}`,
+    };
   const why = whyNotDeployable(edpm, 'ovn', choices) ?? whyNotDeployable(edpm, 'update-services', choices);
   if (why !== undefined) return { act: 'none', why };
   // The operators would credit a running deployment with the images of the new target.
@@ -222,7 +229,11 @@ function awaitOperators(edpm: EdpmState, phase: Phase): EdpmAction {
   const done = oursOf(edpm, phase, edpm.version.target).filter(({ state }) => state === 'done');
   const blocker = phase === 'ovn' ? ovnBlocker(edpm, done) : servicesBlocker(edpm, done);
   return (
-    awaitOthers(edpm, edpm.nodeSets) ?? { act: 'wait', why: 'the operators to complete the stage', blocker }
+    awaitOthers(edpm, edpm.nodeSets) ?? {
+      act: 'wait',
+      why: 'openstack-operator to complete the stage',
+      blocker,
+    }
   );
 }
 
@@ -257,15 +268,15 @@ function whyNotDeployable(edpm: EdpmState, phase: Phase, choices: Choices): stri
   const sets = setsFor(edpm, phase, choices);
   if (sets.length === 0) return undefined;
   const type = typeOf(edpm, phase, choices);
-  const see = `see ${oc(edpm, 'get openstackdataplaneservices')}`;
+  const see = `To list the services, run ${oc(edpm, 'get openstackdataplaneservices')}`;
   if (servicesOf(edpm, type).length === 0) {
     const older = type.startsWith('update-')
-      ? ' (before 18.0 FR3 there is only the type update, which does both phases)'
+      ? ' (releases before 18.0 FR3 only have the type `update`, which covers both phases)'
       : '';
-    return `there is no OpenStackDataPlaneService of type ${type}${older}; ${see}`;
+    return `there is no OpenStackDataPlaneService of type ${type}${older}. ${see}`;
   }
   const unknown = extrasFor(phase, choices).filter((name) => !Object.hasOwn(edpm.types, name));
-  if (unknown.length > 0) return `there is no OpenStackDataPlaneService ${formatList(unknown)}; ${see}`;
+  if (unknown.length > 0) return `there is no OpenStackDataPlaneService named ${formatList(unknown)}. ${see}`;
   return choices.excludePackages?.length ? whyNotMergeable(sets, type) : undefined;
 }
 
@@ -291,5 +302,5 @@ function servicesOf({ types, nodeSets }: EdpmState, type: EdpmServiceType): read
 /** Operators report what they retry as a warning; only what they cannot solve by themselves is an error. */
 function whyStuck(condition: Condition | undefined): string | undefined {
   if (condition?.status !== 'False' || condition.reason !== 'Error') return undefined;
-  return condition.message ?? 'the operators do not say why';
+  return condition.message ?? 'openstack-operator gives no reason';
 }

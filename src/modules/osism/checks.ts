@@ -27,9 +27,9 @@ type PlayCheck = {
 
 const NO_ROLES = '`osism apply` lists no roles (is OSISM locked?)';
 const NO_REPOSITORY = `${REPOSITORY} cannot be read`;
-const NO_QUEUES = '`osism migrate rabbitmq3to4 check` gives no result';
+const NO_QUEUES = '`osism migrate rabbitmq3to4 check` gave no result';
 const MIGRATION_SETTINGS =
-  'in environments/kolla/configuration.yml, set om_rpc_vhost and om_notify_vhost to openstack and remove om_enable_rabbitmq_quorum_queues';
+  'In environments/kolla/configuration.yml, set om_rpc_vhost and om_notify_vhost to openstack, and remove om_enable_rabbitmq_quorum_queues';
 
 /** The commands as they are run on this manager, with a new survey wherever the last one may be out of date. */
 export function prepare(commands: readonly OsismCommand[], { account }: Survey): readonly OsismCommand[] {
@@ -69,11 +69,12 @@ function whyNoAccess(
   { operatorUser, argv }: OsismCommand,
   { account, repository }: Survey,
 ): string | undefined {
-  if (operatorUser && account === undefined) return `${NO_REPOSITORY}, so OSISM's operator user is not known`;
+  if (operatorUser && account === undefined)
+    return `${NO_REPOSITORY}, so Nightshift cannot determine OSISM's operator user`;
   if (operatorUser && account !== undefined && account.user !== account.operator && !account.maySudo)
-    return `only ${account.operator} can update the manager; add \`${account.user} ALL=(${account.operator}) NOPASSWD: ALL\` to its sudoers`;
+    return `only the user ${account.operator} can update the manager. Add \`${account.user} ALL=(${account.operator}) NOPASSWD: ALL\` to the sudoers file on the manager`;
   if (repository?.lacksVaultPassword && argv.some((word) => word.includes('.vault_pass')))
-    return `the site's secrets are encrypted, but ${REPOSITORY}/environments/.vault_pass is missing; create it with the vault password, or as a script that prints it`;
+    return `your secrets are encrypted, but ${REPOSITORY}/environments/.vault_pass is missing. Create this file with the vault password, or as a script that prints the password`;
   return undefined;
 }
 
@@ -106,7 +107,7 @@ function checkCondition(
   if (migration === 'NOT required') return { skip: 'RabbitMQ has no classic queues' };
   return isMigrationConfigured(settings)
     ? undefined
-    : { problem: `the RabbitMQ migration is only partly configured; ${MIGRATION_SETTINGS}` };
+    : { problem: `the RabbitMQ migration is only partly configured. ${MIGRATION_SETTINGS}` };
 }
 
 function checkFix({ fixes = [] }: OsismCommand, survey: Survey): PlayCheck | undefined {
@@ -120,10 +121,10 @@ function checkQueues(survey: Survey): PlayCheck | undefined {
   if (migration === undefined)
     return { unchecked: `whether RabbitMQ has the quorum queues that OSISM 10 needs: ${NO_QUEUES}` };
   if (migration !== 'REQUIRED') return undefined;
-  const why = `RabbitMQ has only classic queues, which OSISM 10 does not support; ${MIGRATION_SETTINGS}`;
+  const why = `RabbitMQ has only classic queues, which OSISM 10 does not support. ${MIGRATION_SETTINGS}`;
   return (releaseOf(survey) ?? '') >= '2025.1'
     ? { problem: why }
-    : { unchecked: `whether this upgrade leads to OSISM 10. If so: ${why}` };
+    : { unchecked: `whether this is an upgrade to OSISM 10. If it is, note that ${why}` };
 }
 
 /** OSISM takes a role that it does not know for a play of the site in the environment `custom`. */
@@ -138,15 +139,18 @@ function checkRole(
     if (roles.includes(role)) return undefined;
   }
   if (repository === undefined)
-    return { unchecked: `whether ${role} is a play of the site: ${NO_REPOSITORY}` };
-  if (when === 'offered') return { skip: 'not offered by the manager' };
-  if (environment === 'custom') return { problem: `there is no environments/custom/playbook-${role}.yml` };
+    return { unchecked: `whether ${role} is one of your custom plays: ${NO_REPOSITORY}` };
+  if (when === 'offered') return { skip: 'the manager does not offer this role' };
+  if (environment === 'custom')
+    return { problem: `the playbook environments/custom/playbook-${role}.yml does not exist` };
   // With an environment, OSISM also runs roles that it does not list.
   if (environment !== undefined)
-    return { unchecked: `whether ${environment} has ${role}, which the manager does not list` };
+    return {
+      unchecked: `whether the role ${role} exists in the environment ${environment}: the manager does not list it`,
+    };
   const meant = didYouMean(role, roles ?? []);
   return {
-    problem: `there is no role ${role} (${meant === undefined ? '`osism apply` lists them' : `did you mean ${meant}?`})`,
+    problem: `there is no role ${role} (${meant === undefined ? 'run `osism apply` to list the roles' : `did you mean ${meant}?`})`,
   };
 }
 

@@ -39,25 +39,26 @@ export function roleOf(image: string): string {
 
 /** The tags that `images.yml` sets for each service. */
 export function formatTags(tags: Survey['tags'], services: readonly string[]): readonly string[] {
-  if (tags === undefined) return ['images.yml cannot be read, so it is not known which tags it sets'];
+  if (tags === undefined) return ['all services: unknown, because images.yml cannot be read'];
   return services.map((service) => {
     const name = service.replaceAll('-', '_');
     const own = Object.entries(tags).filter(
       ([image]) => roleOf(image) === service || covers(name, image) || covers(image, name),
     );
-    return `${service}: images.yml sets ${own.length === 0 ? 'no tag for it' : formatList(own.map((tag) => tag.join(' ')))}`;
+    return `${service}: images.yml sets ${own.length === 0 ? 'no tag' : formatList(own.map((tag) => tag.join(' ')))}`;
   });
 }
 
 /** Why replacing the containers would not install this fix, as far as `images.yml` shows. */
 export function whyNotFixed({ image, values }: FixedTag, survey: Survey): string | undefined {
   const { tags } = survey;
-  if (tags === undefined) return `images.yml cannot be read, so it is not known whether ${image}_tag is set`;
+  if (tags === undefined)
+    return `images.yml cannot be read, so Nightshift cannot check whether ${image}_tag is set`;
   const release = releaseOf(survey);
   // The tag of another release would upgrade or downgrade the service.
   const usable = values.filter((value) => !RELEASE.test(value) || value === release);
   if (usable.length === 0)
-    return `the advisory has ${image}_tag for ${formatList(values)}, but the manager deploys ${release ?? 'an unknown release'}; choose a tag yourself and use the option services`;
+    return `the advisory gives ${image}_tag for ${formatList(values)}, but the manager deploys ${release ?? 'an unknown release'}. Set a suitable tag yourself, and use the option \`services\` instead`;
   const names = Object.keys(tags);
   // The most specific tag wins: nova_api_tag over nova_tag.
   const inherited =
@@ -72,7 +73,7 @@ export function whyNotFixed({ image, values }: FixedTag, survey: Survey): string
     .filter(([, tag]) => !usable.includes(tag))
     .map(([name]) => `\`${name}_tag: "${usable.join('" or "')}"\``);
   if (lines.length === 0) return undefined;
-  return `the fix needs ${formatList(lines)} in environments/kolla/images.yml; commit and push that, then start a run with --option syncConfiguration=true`;
+  return `the fix needs ${formatList(lines)} in environments/kolla/images.yml. Commit and push that change, then start a run with --option syncConfiguration=true`;
 }
 
 function covers(general: string, specific: string): boolean {

@@ -42,15 +42,15 @@ const MEANT = 'ireallymeanit=yes';
 const REFUSED: readonly (readonly [RegExp, string])[] = [
   [
     /^(?:reboot|halt|upgrade-packages)$/,
-    'ignores running servers: the job reboot-hypervisors moves them away first',
+    'is not allowed, because it would disrupt running servers. Use the job reboot-hypervisors, which migrates the servers first',
   ],
   [
     /^(?:kolla-(?:purge|destroy)|purge-rabbitmq|remove-deploy-user)$/,
-    'destroys data or access, so it is not run unattended',
+    'is not allowed in an unattended run, because it destroys data or removes access',
   ],
   [
     /^(?:nutshell$|collection-|cloudpod-)/,
-    'is a collection: OSISM starts all its plays at once and does not wait for them; name its roles one by one',
+    'is a collection, and OSISM starts all plays of a collection at once without waiting for them. List its roles individually instead',
   ],
 ];
 
@@ -78,10 +78,11 @@ const CommandSchema = z
   })
   .superRefine(({ apply, run, name, action, environment, when, arguments: more }, ctx) => {
     if ((apply === undefined) === (run === undefined) || (run === undefined) !== (name === undefined))
-      ctx.addIssue('is either `apply`, a role, or `run`, a program with its arguments, and its `name`');
+      ctx.addIssue('must have either `apply` with a role, or both `run` with a command and `name`');
     if (run !== undefined && (action ?? environment ?? more[0]) !== undefined)
-      ctx.addIssue('`action`, `environment` and `arguments` belong to `apply`');
-    if (run !== undefined && when === 'offered') ctx.addIssue('`when: offered` belongs to `apply`');
+      ctx.addIssue('`action`, `environment` and `arguments` can only be used with `apply`');
+    if (run !== undefined && when === 'offered')
+      ctx.addIssue('`when: offered` can only be used with `apply`');
   });
 
 export const OsismSequenceSchema = z.strictObject({
@@ -180,7 +181,7 @@ export function commandOf(command: z.input<typeof CommandSchema>): OsismCommand 
 export function describeUpgrade({ manager, commands, notes }: OsismPlan) {
   const felt = commands.filter(({ felt }) => felt !== undefined).length;
   return {
-    headline: `${formatCount(commands.length, 'command')} on ${manager}, of which people notice ${felt === 0 ? 'none' : felt}.`,
+    headline: `The plan has ${formatCount(commands.length, 'command')} to run on ${manager}.${felt === 0 ? '' : ` Customers or operators may notice ${felt} of them.`}`,
     sheet: {
       columns: ['#', 'name', 'command', 'who notices it'],
       rows: commands.map(({ name, role, argv, felt }, n) => [

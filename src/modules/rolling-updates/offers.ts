@@ -43,10 +43,10 @@ export function planOffers(
   const lateNames = late.map(({ name }) => name);
   const whyWithheld = (name: string) => {
     if (late.length >= MAX_LATE && !lateNames.includes(name))
-      return `it is offered no packages while ${formatList(lateNames)} have not installed theirs`;
+      return `it gets no new packages until ${formatList(lateNames)} have installed their packages`;
     if (snapshot === undefined || settings.allowOlderSnapshot) return undefined;
     const why = whyDowngrade(locked[name]!, snapshot);
-    return why && `${why}; --option allowOlderSnapshot=true selects ${snapshot} anyway`;
+    return why && `${why}. To select ${snapshot} anyway, add --option allowOlderSnapshot=true`;
   };
   const offers: Record<string, string> = {};
   const withheld: HeldMachine[] = [];

@@ -23,15 +23,17 @@ export function describeSnapshots(
   return [
     ...namesOn(Object.keys(locked)).map((name) => {
       const machines = known.flatMap((one) => (one.name === name ? one.machine : []));
-      const off = wanted === undefined || wanted === name ? '' : ` (wanted: ${wanted})`;
-      return `snapshot  ${name}  ${formatList(machines, 20)}${off}`;
+      const off = wanted === undefined || wanted === name ? '' : ` (the requested snapshot is ${wanted})`;
+      return `Snapshot ${name} is used by ${formatList(machines, 20)}${off}.`;
     }),
     ...all.flatMap(([machine, one]) =>
-      'unknown' in one ? `snapshot  unknown  ${machine}: ${one.unknown}` : [],
+      'unknown' in one ? `The snapshot of ${machine} is unknown: ${one.unknown}` : [],
     ),
     ...Object.entries(services).flatMap(([cluster, { members }]) => {
       const names = namesOn(members);
-      return names.length > 1 ? `mixed  ${cluster}  its members are on snapshots ${formatList(names)}` : [];
+      return names.length > 1
+        ? `The members of cluster ${cluster} use different snapshots: ${formatList(names)}.`
+        : [];
     }),
   ];
 }

@@ -1,6 +1,6 @@
 /** Plan of a rolling update of clustered services: what each machine needs, in which order, and when it is back. */
 
-import { formatCount } from '../../common/format.ts';
+import { formatCount, formatList } from '../../common/format.ts';
 import type { ClusteredService, MemberState, Unit } from '../hypervisors/clusters/cluster-member-probe.ts';
 import { type Cluster, whyStays } from '../hypervisors/clusters/quorum.ts';
 import { signsOfEarlierAction } from './earlier-releases.ts';
@@ -219,6 +219,11 @@ function leadsOf(clusters: readonly Cluster[]): Record<string, string[]> {
   return leads;
 }
 
+/** The name of an action in reports. */
+export function actionName(act: MachineAction['act']): string {
+  return act === 'offer' ? 'package update' : act;
+}
+
 export function formatHeld(held: readonly HeldMachine[]): string {
   return held.map(({ name, why }) => `${name} (${why})`).join(', ');
 }
@@ -229,22 +234,33 @@ export function describePlan(
   offersToAll = false,
 ) {
   const all = new Set([...order, ...waits, ...held].map(({ name }) => name)).size;
-  const counts = `${order.length} ready, ${waits.length} waiting, ${held.length} held`;
+  const counts = formatList(
+    Object.entries({ ready: order, waiting: waits, skipped: held })
+      .filter(([, { length }]) => length > 0)
+      .map(([state, { length }]) => `${length} ${length === 1 ? 'is' : 'are'} ${state}`),
+  );
   const idle = offersToAll
-    ? 'All machines are offered packages first; what they need then is not known yet.'
-    : 'No machine needs anything.';
+    ? 'New packages will first be made available to all machines. Which machines need a restart or a reboot is only known after that.'
+    : 'No machine needs an update, a restart or a reboot.';
   const none =
     sick.length === 0
       ? idle
-      : `No machine needs an update, but ${formatCount(sick.length, 'member')} of clusters ${sick.length === 1 ? 'is' : 'are'} unhealthy.`;
-  const headline = all === 0 ? none : `${formatCount(all, 'machine')} to update: ${counts}.`;
-  const rows = order.map(({ name, act, why }, n) => [n + 1, name, act, why, (leads[name] ?? []).join(', ')]);
+      : `No machine needs an update, but ${formatCount(sick.length, 'cluster member')} ${sick.length === 1 ? 'is' : 'are'} unhealthy.`;
+  const headline =
+    all === 0 ? none : `${formatCount(all, 'machine')} ${all === 1 ? 'needs' : 'need'} an update: ${counts}.`;
+  const rows = order.map(({ name, act, why }, n) => [
+    n + 1,
+    name,
+    actionName(act),
+    why,
+    (leads[name] ?? []).join(', '),
+  ]);
   const lines = [
-    ...waits.map(({ name, why }) => `waits  ${name}  ${why}`),
-    ...held.map(({ name, why }) => `held  ${name}  ${why}`),
-    ...sick.map(({ name, why }) => `unhealthy  ${name}  ${why}`),
+    ...waits.map(({ name, why }) => `${name} is waiting: ${why}`),
+    ...held.map(({ name, why }) => `${name} is skipped: ${why}`),
+    ...sick.map(({ name, why }) => `${name} is unhealthy in cluster ${why}`),
     ...snapshots,
   ];
-  const sheet = { columns: ['#', 'machine', 'act', 'why', 'leads'], rows };
+  const sheet = { columns: ['#', 'machine', 'action', 'reason', 'leader of'], rows };
   return rows.length === 0 ? { headline, lines } : { headline, sheet, lines };
 }

@@ -1,6 +1,6 @@
 /** `nightshift fleet export`: writes an inventory of the cloud to a file for `plan` and `rehearse`. */
 import type { Command } from 'commander';
-import { formatCount } from '../../../common/format.ts';
+import { formatCount, formatList } from '../../../common/format.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';
 import { type GlobalOptions, terminalFor } from '../../../core/cli/command-context.ts';
 import { EXIT } from '../../../core/cli/exit-codes.ts';
@@ -19,18 +19,17 @@ interface ExportOptions {
 
 export function defineFleet(command: Command): void {
   command
-    .description('Exports an inventory of the cloud, for `plan` and `rehearse`.')
+    .description('Exports an inventory of the cloud for the commands `plan` and `rehearse`.')
     .command('export')
     .summary('export hypervisors, servers and server groups to a file')
     .description(
-      `Reads the cloud and writes a file in the format fleet/1, including the site's rules from the options of ` +
-        `${RULES_OF}. Replaces names and ids unless --names is given. Changes nothing in the cloud.`,
+      `Reads the cloud and writes a fleet file (format fleet/1), which includes the migration rules from the options of ${RULES_OF}. Names and IDs are anonymised unless you give --names. Nothing in the cloud is changed.`,
     )
-    .option('--cloud <name>', 'name of the cloud in the configuration (default: the managed one)')
+    .option('--cloud <name>', 'name of the cloud in the configuration (default: the cloud that jobs work on)')
     .requiredOption('--out <file>', 'output file; compressed if it ends in .gz')
     .option(
       '--names',
-      'keep the names of hypervisors, aggregates and zones, and the ids of servers and projects',
+      'keep the names of hypervisors, aggregates and zones, and the IDs of servers and projects',
     )
     .option('--force', 'overwrite an existing file')
     .action(async (options: ExportOptions, self: Command) => {
@@ -67,11 +66,13 @@ function formatExport(
     formatCount(servers, 'server'),
     formatCount(groups, 'server group'),
   ];
-  const words = named ? 'original names' : 'names and ids replaced, free-text reasons removed';
+  const words = named
+    ? 'The file contains the original names.'
+    : 'Names and IDs were anonymised, and free-text reasons were removed.';
   return [
-    `${out}: ${parts.join(', ')} (${words}).`,
+    `Wrote ${formatList(parts)} to ${out}. ${words}`,
     ...Object.entries(countBy(leftOut)).map(
-      ([why, count]) => `left out  ${formatCount(count, 'server')}: ${why}`,
+      ([why, count]) => `Skipped ${formatCount(count, 'server')} for this reason: ${why}`,
     ),
   ];
 }

@@ -10,7 +10,7 @@ const commands: CommandList = {
     },
     {
       usage: 'plan',
-      summary: 'plan from a fleet file which servers to move, or check a plan',
+      summary: 'plan a defragmentation from a fleet file, or check a plan',
       load: async () => (await import('./plan-commands.ts')).definePlan,
     },
   ],

@@ -32,20 +32,19 @@ const ROUNDS = 1000;
 
 export function definePlan(plan: Command): void {
   plan.description(
-    'Plans from a fleet file (format fleet/1), or checks such a plan. Never contacts a cloud.',
+    'Plans a defragmentation from a fleet file (format fleet/1), or checks such a plan. These commands never contact a cloud.',
   );
   withLimits(
     plan
       .command('defragment')
       .summary('plan which servers to move to empty as many hypervisors as possible')
       .description(
-        'Plans which servers to move where, and in which order, to empty as many hypervisors as possible with the fewest ' +
-          'moves. Ctrl-C stops the search and prints the best plan so far.',
+        'Plans which servers to migrate, to which hypervisors and in which order. The goal is to empty as many hypervisors as possible with the fewest migrations. Press Ctrl-C to stop the search and print the best plan so far.',
       )
       .requiredOption('--fleet <file>', 'fleet file written by fleet export; may be gzipped'),
     { parallel: 20, perHypervisor: 1 },
   )
-    .option('--seconds <n>', 'time limit for the search', parseSeconds, 60)
+    .option('--seconds <n>', 'time limit for the search, in seconds', parseSeconds, 60)
     .option(
       '--seed <n>',
       'random seed; the same seed gives the same plan, unless the time limit is reached',
@@ -54,7 +53,7 @@ export function definePlan(plan: Command): void {
     )
     .option(
       '--wanted <n>',
-      'target number of empty hypervisors, including those already empty; or max',
+      'how many hypervisors should be empty at the end, including those that are already empty; max means as many as possible',
       parseWanted,
       'max',
     )
@@ -65,13 +64,12 @@ export function definePlan(plan: Command): void {
   withLimits(
     plan
       .command('check')
-      .summary('check that a plan breaks no rules and has the result it claims')
+      .summary('check that a plan follows all placement rules and achieves its stated result')
       .description(
-        'Replays a plan (format plan/1) on a fleet and lists every broken rule and every difference from the result that ' +
-          'the plan claims. Until its wave ends, each migration counts on both hypervisors.',
+        'Simulates a plan (format plan/1) on a fleet file. Lists every broken placement rule, and every difference from the result that the plan states. A migrating server counts on both its source and its target until its wave of migrations ends.',
       )
-      .requiredOption('--fleet <file>', 'fleet file')
-      .requiredOption('--plan <file>', 'plan file'),
+      .requiredOption('--fleet <file>', 'fleet file written by fleet export')
+      .requiredOption('--plan <file>', 'plan file written by plan defragment'),
   ).action(async (options: LimitFlags & { fleet: string; plan: string }, self: Command) => {
     process.exitCode = await check(options, self.optsWithGlobals<GlobalOptions>());
   });
@@ -81,10 +79,10 @@ function withLimits(command: Command, defaults: Omit<LimitFlags, 'maxMoves'> = {
   const { parallel, perHypervisor } = defaults;
   return command
     .option('--max-moves <n>', 'maximum number of migrations (default: no limit)', parseCount)
-    .option('--parallel <n>', 'maximum number of migrations at once', parsePositive, parallel)
+    .option('--parallel <n>', 'maximum number of concurrent migrations', parsePositive, parallel)
     .option(
       '--per-hypervisor <n>',
-      'maximum number at once away from one hypervisor; twice as many to one',
+      'maximum number of concurrent migrations from one hypervisor; twice as many may go to one hypervisor',
       parsePositive,
       perHypervisor,
     );

@@ -28,7 +28,7 @@ export function renderPlan(
     ...(held.rows.length === 0 ? [] : ['', ...renderRows(held, width)]),
     ...(plan.warnings.length === 0
       ? []
-      : ['', ...plan.warnings.map((line) => `warning  ${toSingleLine(line)}`)]),
+      : ['', ...plan.warnings.map((line) => `Warning: ${toSingleLine(line)}`)]),
   ];
 }
 
@@ -40,18 +40,18 @@ export function renderCheck(
 ): string[] {
   const { moves, emptied, emptyAfter } = outcome;
   const more = violations.length - MAX_VIOLATIONS;
-  const counts = `${formatCount(moves, 'move')}, ${formatCount(emptied.length, 'hypervisor')} emptied, ${emptyAfter} empty at the end`;
+  const counts = `It empties ${formatCount(emptied.length, 'hypervisor')} with ${formatCount(moves, 'migration')}, and leaves ${emptyAfter || 'none'} empty in total`;
   return [
     toSingleLine(
       ok
-        ? `The plan for ${fleet} breaks no rules: ${counts}.`
-        : `The plan for ${fleet} must not be executed: ${formatCount(violations.length, 'violation')}.`,
+        ? `The plan for ${fleet} is valid. ${counts}.`
+        : `The plan for ${fleet} has ${formatCount(violations.length, 'violation')} and must not be executed.`,
     ),
     ...violations
       .slice(0, MAX_VIOLATIONS)
       .map((violation) => `  ${toSingleLine(formatViolation(violation))}`),
     ...(more > 0 ? [`  and ${more} more`] : []),
-    ...warnings.map((line) => `existing  ${toSingleLine(line)}`),
+    ...warnings.map((line) => `Existing problem in the fleet: ${toSingleLine(line)}`),
   ];
 }
 

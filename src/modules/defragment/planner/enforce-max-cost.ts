@@ -23,7 +23,7 @@ export function enforceMaxCost(draft: CandidatePlan): ReadonlyMap<number, string
     returnHome(draft);
     givenBack.set(
       h,
-      `too costly including the servers that would make way: more than maxGibPerHypervisor=${mostCost / MB_PER_GIB}`,
+      `emptying it would move more memory than maxGibPerHypervisor=${mostCost / MB_PER_GIB} allows, including the servers that have to move to make room`,
     );
   }
   return givenBack;

@@ -19,18 +19,17 @@ export function existingViolations(model: Model): string[] {
   return [
     ...warn(
       overcommitted.map(name),
-      (names, count) =>
-        `${formatCount(count, 'hypervisor')} already overcommitted, not used as targets: ${names}`,
+      (names, count) => `no servers are moved to ${formatCount(count, 'overcommitted hypervisor')}: ${names}`,
     ),
     ...warn(
       unknown.map((s) => fleet.servers[s]!.id),
       (names, count) =>
-        `the NUMA cells of ${formatCount(count, 'server')} are unknown, so no server that needs cells is moved to their hypervisors: ${names}`,
+        `the NUMA placement of ${formatCount(count, 'server')} is unknown, so their hypervisors receive no servers that need NUMA cells: ${names}`,
     ),
     ...warn(
       crowded.map(({ id }) => id),
       (names, count) =>
-        `anti-affinity is already violated in ${formatCount(count, 'group')}; no move makes it worse: ${names}`,
+        `anti-affinity is already violated in ${formatCount(count, 'server group')}, and the plan does not make this worse: ${names}`,
     ),
   ];
 }

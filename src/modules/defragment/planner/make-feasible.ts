@@ -27,12 +27,15 @@ export function makeFeasible(
     const stuck = new Map(
       found.dropped.map(({ server, why }) => [
         model.home[server]!,
-        `no order of moves empties it: ${model.fleet.servers[server]!.id}: ${why}`,
+        `no valid order of migrations was found to empty it, because ${model.fleet.servers[server]!.id} cannot move: ${why}`,
       ]),
     );
     if (stuck.size === 0)
       for (const h of dearest(draft, moves - limits.maxMoves))
-        stuck.set(h, `with temporary moves, emptying it would exceed the budget of ${limits.maxMoves} moves`);
+        stuck.set(
+          h,
+          `emptying it needs temporary migrations, which would exceed the limit of ${limits.maxMoves} migrations`,
+        );
     if (!giveAllBack(draft, stuck, givenBack)) return { sequence: empty(draft, givenBack), givenBack };
   }
 }
@@ -77,7 +80,7 @@ function empty(draft: CandidatePlan, givenBack: Map<number, string>): Sequence {
   for (const [h, is] of model.isCandidate.entries())
     if (is === 1 && placement.count[h] === 0) {
       giveBack(draft, h);
-      givenBack.set(h, 'no order of moves empties it');
+      givenBack.set(h, 'no valid order of migrations was found to empty it');
     }
   for (const [s, home] of model.home.entries())
     if (placement.at[s] !== home) draft.move(s, home, model.cellsAtHome[s]);

@@ -46,7 +46,7 @@ export function movesBetween(start: Placement, target: Int32Array): { legs: Unit
     else
       for (const server of servers)
         if (start.at[server] !== target[server])
-          dropped.push({ server, why: 'its affinity group would be on several hypervisors' });
+          dropped.push({ server, why: 'its affinity group would be split across several hypervisors' });
   }
   return { legs, dropped };
 }

@@ -27,7 +27,7 @@ export function reserveSpareCapacity(
       giveBack(draft, h);
       givenBack.set(
         h,
-        `emptying it would leave too little room if ${formatCount(lost, 'hypervisor')} failed (keepEmpty)`,
+        `emptying it would leave too little spare capacity to survive the failure of ${formatCount(lost, 'hypervisor')} (option keepEmpty)`,
       );
     }
   return givenBack;

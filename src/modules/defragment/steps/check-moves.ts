@@ -68,7 +68,7 @@ export async function checkMoves(
         const speed = usualSpeed(speeds.get(from) ?? [], ctx.options.mbPerSecond);
         guests.push(await asGuest(ctx, servers.get(server)!, { to, speed }));
       }
-      const end = `it is ${formatInstant(new Date(until), 'UTC')}, when all hypervisors must be back in service`;
+      const end = `all hypervisors had to be back in service by ${formatInstant(new Date(until), 'UTC')}`;
       const stopped = scope.now() < new Date(until) ? (whyAllStopped(holds) ?? null) : end;
       return { guests, dropped, misfits, stopped, at: scope.now().toISOString() };
     },

@@ -15,65 +15,95 @@ export const defragmentSettings = {
     .union([z.enum(['campaign', 'max']), z.int().positive()])
     .default('campaign')
     .describe(
-      'Empty hypervisors at the end: campaign (as many as the next campaign of reboot-hypervisors takes, and only those that need a reboot), a number, or max',
+      'How many hypervisors should be empty at the end: a number, `max` for as many as possible, or `campaign` for as many as the next run of reboot-hypervisors will reboot. With `campaign`, only hypervisors that need a reboot are emptied',
     ),
   maxMoves: z.int().nonnegative().default(200).describe('Maximum number of migrations in one run'),
   maxFailed: z
     .int()
     .nonnegative()
     .default(3)
-    .describe('Number of failed migrations to tolerate; their servers stay where they are'),
+    .describe(
+      'How many migrations may fail before the run stops. A server whose migration has failed stays where it is',
+    ),
   keepEmpty: z
     .int()
     .nonnegative()
     .default(1)
-    .describe('Number of hypervisors per pool that may fail afterwards with room left for their servers'),
+    .describe('How many hypervisor failures each pool must still be able to absorb after the run'),
   pools: z
     .array(z.string().min(1))
     .default([])
-    .describe('Aggregates that count as pools of their own for keepEmpty; the rest of each zone is one pool'),
+    .describe(
+      'Aggregates that count as separate pools for keepEmpty. The other hypervisors of each availability zone form one pool',
+    ),
   parallel: z.int().positive().default(10).describe('Maximum number of concurrent migrations'),
-  outPerHypervisor: z.int().positive().default(1).describe('Maximum number of them off one hypervisor'),
-  inPerHypervisor: z.int().positive().default(2).describe('Maximum number of them onto one hypervisor'),
+  outPerHypervisor: z
+    .int()
+    .positive()
+    .default(1)
+    .describe('Maximum number of concurrent migrations from one hypervisor'),
+  inPerHypervisor: z
+    .int()
+    .positive()
+    .default(2)
+    .describe('Maximum number of concurrent migrations to one hypervisor'),
   coolDownHours: z
     .number()
     .nonnegative()
     // Less than a day, or servers moved late last night would be blocked tonight.
     .default(20)
     .describe(
-      'How long a server stays where this job has moved it; refusals by Nova are remembered for the same time',
+      'How many hours must pass before this job moves the same server again. Migrations that Nova refused are remembered for the same time',
     ),
   maxGibPerHypervisor: z
     .number()
     .positive()
     .optional()
-    .describe('Maximum amount of memory to move per additional empty hypervisor; unlimited by default'),
+    .describe(
+      'Maximum amount of memory, in GiB, to migrate for each additional empty hypervisor. By default, there is no limit',
+    ),
   makeWay: z
     .int()
     .nonnegative()
     .default(3)
     .describe(
-      'Maximum number of servers on other hypervisors to move so that one more can be emptied; if even the first needs more, nothing is moved',
+      'Maximum number of servers on other hypervisors that may be moved to make room for emptying one more hypervisor. If no hypervisor can be emptied within this limit, nothing is moved',
     ),
   planSeconds: z
     .number()
     .positive()
     .default(60)
-    .describe('Maximum search time of the planner; a final check and the ordering of moves come on top'),
-  seed: z.int().nonnegative().default(1).describe('The same seed, fleet and options give the same plan'),
-  iterations: z.int().positive().default(1000).describe('Maximum number of rounds of improvement'),
+    .describe(
+      'How many seconds the planner may search. Ordering the migrations and checking the plan take additional time',
+    ),
+  seed: z
+    .int()
+    .nonnegative()
+    .default(1)
+    .describe('Random seed of the planner. The same seed, cloud state and options give the same plan'),
+  iterations: z
+    .int()
+    .positive()
+    .default(1000)
+    .describe('Maximum number of rounds in which the planner tries to improve the plan'),
   isolatedAggregates,
   approval: z
     .strictObject({
-      hours: z.number().positive().default(2).describe('How long to wait for an answer; no answer means no'),
+      hours: z
+        .number()
+        .positive()
+        .default(2)
+        .describe('How many hours to wait for approval. Without an answer, no servers are moved'),
     })
     .optional()
-    .describe('Ask operators before anything is moved; by default nobody is asked'),
+    .describe('Ask operators for approval before moving any server. By default, no approval is needed'),
   reserveHours: z
     .number()
     .positive()
     .default(8)
-    .describe('Without a maintenance window: how long to keep empty hypervisors for reboot-hypervisors'),
+    .describe(
+      'How many hours empty hypervisors stay reserved for reboot-hypervisors if the job has no maintenance window',
+    ),
   gate: gateSettings,
   ...drainSettings,
   ...ownerSettings,
@@ -81,11 +111,12 @@ export const defragmentSettings = {
   cellPrefixes,
   crossAzAttach,
   rackPrefixes,
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even while the configured maintenance window is closed'),
-  pollMs: z.int().positive().default(2000).describe('Interval between checks of running migrations'),
+  outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
+  pollMs: z
+    .int()
+    .positive()
+    .default(2000)
+    .describe('How many milliseconds to wait between checks of running migrations'),
 };
 
 export type DefragmentOptions = z.output<z.ZodObject<typeof defragmentSettings>>;

@@ -19,7 +19,7 @@ import { NightResult } from './night-result.ts';
 import { type NightPlan, planDefragmentation } from './plan-defragmentation.ts';
 import { reserveEmptied } from './reserve-emptied.ts';
 
-const FLEET = ['fleet', 'moves servers and reboots hypervisors'] as const;
+const FLEET = ['fleet', 'migrating servers to empty hypervisors'] as const;
 
 /** Throws when the run was cancelled, and when a hypervisor was left disabled for a person. */
 export async function defragment(ctx: DefragmentContext): Promise<void> {
@@ -28,7 +28,7 @@ export async function defragment(ctx: DefragmentContext): Promise<void> {
   if (!ctx.acting || plan.stopped !== null || !changesAnything(plan)) return;
   const refused = await whyRefused(ctx, plan);
   if (refused !== null) {
-    ctx.report({ ...describeMoves(plan), lines: [`stopped  ${refused}`] });
+    ctx.report({ ...describeMoves(plan), lines: [`No servers were moved, because ${refused}`] });
     return;
   }
   const moving = new Set(plan.plan.waves.flat().map(({ server }) => server));
@@ -46,7 +46,7 @@ async function whyRefused(ctx: DefragmentContext, { plan, emptying }: NightPlan)
   if (approval === undefined || plan.moves === 0) return null;
   await ctx.release(FLEET[0]);
   const approved = await ctx.approval('moves', {
-    question: `May ${plan.moves} servers be moved, to empty ${formatList(
+    question: `Do you approve ${formatCount(plan.moves, 'live migration')} to empty ${formatList(
       emptying.map(({ name }) => name),
       12,
     )}?`,
@@ -56,7 +56,7 @@ async function whyRefused(ctx: DefragmentContext, { plan, emptying }: NightPlan)
     withinMs: approval.hours * HOUR_MS,
     otherwise: 'no',
   });
-  if (approved.answer === 'no') return `${approved.by} said no: ${approved.why}`;
+  if (approved.answer === 'no') return `the plan was not approved (${approved.by}: ${approved.why})`;
   await ctx.lease(...FLEET);
   return null;
 }
@@ -78,7 +78,7 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   const [first] = sum.needYou;
   if (first !== undefined)
     throw new PermanentError(
-      `left disabled for a person: ${formatList(sum.needYou.map(({ name }) => name))}`,
+      `these hypervisors are still disabled and need attention: ${formatList(sum.needYou.map(({ name }) => name))}`,
     );
 }
 
@@ -88,7 +88,8 @@ async function executeMoves(ctx: DefragmentContext, plan: NightPlan, night: Nigh
     const baseline = await tryStep<Baseline>(async () =>
       plan.plan.moves === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
-    if (!baseline.ok) return { stopped: `nothing started: ${baseline.error.message}`, red: true };
+    if (!baseline.ok)
+      return { stopped: `the initial health check failed: ${baseline.error.message}`, red: true };
     return await executeAndReplan(ctx, plan, { night, baseline: baseline.value });
   } catch (error) {
     if (isCancelled(error)) return { stopped: error.message, error };

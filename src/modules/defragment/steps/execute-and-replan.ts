@@ -27,8 +27,10 @@ export async function executeAndReplan(
     if (replan === undefined) return stop;
     futilePlans = night.moved > moved ? 0 : futilePlans + 1;
     if (futilePlans === MAX_FUTILE_PLANS)
-      return { stopped: `planned ${MAX_FUTILE_PLANS} times in a row, and no server moved: ${replan}` };
-    ctx.log.info('planning the remaining moves again', { why: replan });
+      return {
+        stopped: `no server could be moved with ${MAX_FUTILE_PLANS} consecutive plans. The last problem was: ${replan}`,
+      };
+    ctx.log.info('making a new plan for the remaining migrations', { why: replan });
     const again = await tryStep(() =>
       planAgain(ctx, {
         round: round + 1,
@@ -38,7 +40,8 @@ export async function executeAndReplan(
         stay: Object.fromEntries([...night.failed].map(([id, { why }]) => [id, why])),
       }),
     );
-    if (!again.ok) return { stopped: `planning again failed: ${again.error.message}` };
+    if (!again.ok)
+      return { stopped: `the remaining migrations could not be planned: ${again.error.message}` };
     plan = again.value;
     night.avoided = plan.avoided;
     await giveUp(ctx, { night, plan, why: replan });

@@ -44,7 +44,7 @@ export async function executePlan(ctx: DefragmentContext, working: ExecutePlanIn
   night.expect(night.done + plan.plan.moves);
   if (plan.plan.moves > 0 && night.failed.size > maxFailed)
     return {
-      stopped: `${formatCount(night.failed.size, 'migration')} failed, more than maxFailed=${maxFailed}`,
+      stopped: `${formatCount(night.failed.size, 'migration')} failed, which is more than maxFailed=${maxFailed} allows`,
     };
   const execution = new PlanExecution(ctx, working);
   try {
@@ -132,7 +132,7 @@ class PlanExecution {
     const { until } = plan;
     const whole = isDue ? { whole: this.#leftUpTo(wave) } : {};
     const checked = await tryStep(() => checkMoves(ctx, { label, moves, until, ...whole }, night));
-    if (!checked.ok) return { stopped: `no further moves: ${checked.error.message}` };
+    if (!checked.ok) return { stopped: `the next migrations could not be checked: ${checked.error.message}` };
     if (isDue) this.#checked = { wave: Math.max(wave, this.#checked.wave), at: Date.parse(checked.value.at) };
     return this.#startValid(moves, checked.value);
   }
@@ -263,7 +263,9 @@ class PlanExecution {
 /** Why the server is not where the plan has it. */
 function whyStrayed(migrated: Migrated, to: string): string | undefined {
   if ('why' in migrated) return migrated.why;
-  return migrated.how === 'moved' && migrated.to !== to ? `it went to ${migrated.to}` : undefined;
+  return migrated.how === 'moved' && migrated.to !== to
+    ? `the server was migrated to ${migrated.to} instead of ${to}`
+    : undefined;
 }
 
 function serverOf({ move }: EndedMove): string {

@@ -68,12 +68,12 @@ export class NightResult {
     if (ended.how === 'moved') {
       this.moved += 1;
       this.movedMb += guest.ramMb;
-      if (isSecondTry) ctx.note({ subject, verdict: 'moved', why: `to ${ended.to}, at the second attempt` });
+      if (isSecondTry) ctx.note({ subject, verdict: 'moved', why: `to ${ended.to}, on the second attempt` });
     } else if (ended.how === 'refused') {
       this.#refused.set(guest.id, { name, why: `${name}: ${ended.why}` });
       ctx.note({ subject, verdict: 'stays', why: ended.why });
     } else if (ended.how === 'late') ctx.note({ subject, verdict: 'stays', why: ended.why });
-    else this.#leave(ctx, { name, why: `it was ${ended.how} in the meantime` });
+    else this.#leave(ctx, { name, why: `the server was ${ended.how} in the meantime` });
     this.reportProgress(ctx);
   }
 
@@ -98,7 +98,11 @@ export class NightResult {
     this.spoilt.set(name, why);
     const reason = 'why' in ended ? `${why}; ${ended.why}` : why;
     if (ended.to === 'a person') this.needYou.push({ name, why: reason });
-    else this.back.push({ name, why: ended.to === 'taken' ? `${why}; another run has it now` : reason });
+    else
+      this.back.push({
+        name,
+        why: ended.to === 'taken' ? `${why}; another run has taken over the hypervisor` : reason,
+      });
     const about = { subject: `hypervisor ${name}`, why: reason };
     ctx.note({ ...about, verdict: ended.to === 'a person' ? 'needs you' : verdict });
   }

@@ -230,8 +230,8 @@ function untilOf({ window, options }: DefragmentContext, { now }: Pick<StepScope
 
 function formatViolations(whys: readonly string[]): string {
   const [first = ''] = whys;
-  const more = whys.length > 1 ? `, and ${formatCount(whys.length - 1, 'fault')} more` : '';
-  return `the plan failed its check: ${first}${more}; nothing was moved`;
+  const more = whys.length > 1 ? ` (and ${formatCount(whys.length - 1, 'more violation')})` : '';
+  return `the plan was not carried out, because it is invalid: ${first}${more}`;
 }
 
 function staysInUse({ held }: DefragmentPlan, name: string): boolean {

@@ -48,7 +48,9 @@ export async function readSnapshot(
   const read = await ctx.cloud.fleet();
   const unseen = read.servers.filter(({ status }) => status === 'UNKNOWN').length;
   if (unseen > 0)
-    throw new PermanentError(`Nova cannot see ${formatCount(unseen, 'server')}: a cell is down`);
+    throw new PermanentError(
+      `the state of ${formatCount(unseen, 'server')} is unknown, because a Nova cell is down. Run the job again when the cell is back`,
+    );
   const reservations = await readReservations(scope);
   const isOurs = ({ name }: Hypervisor): boolean => reservations[name]?.run === ctx.runId;
   const kept = read.hypervisors.filter((one) => isReserved(reservations, one) && !isOurs(one));

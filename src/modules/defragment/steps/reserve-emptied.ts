@@ -57,7 +57,9 @@ export async function reserveEmptied(
     night.giveBack(
       ctx,
       name,
-      isEmpty ? { ended, why: `not kept: ${why}`, verdict: 'emptied' } : { ended, why },
+      isEmpty
+        ? { ended, why: `it was emptied, but is not reserved for a reboot: ${why}`, verdict: 'emptied' }
+        : { ended, why },
     );
   }
   return { emptied, kept: await keepAll(ctx, { night, until: plan.until, keep }) };
@@ -82,7 +84,7 @@ async function inspectClosed(
       const whyNone = cancelled
         ? 'the run was cancelled'
         : late
-          ? `it is ${formatInstant(new Date(until), 'UTC')}`
+          ? `the reservation period ended on ${formatInstant(new Date(until), 'UTC')}`
           : null;
       const { keep, open } =
         whyNone === null
@@ -118,7 +120,7 @@ async function whyNotClosed(
 ): Promise<string | undefined> {
   const { disabled } = await ctx.cloud.service(name);
   if (isReasonOf({ run: ctx.runId, until }, disabled)) return undefined;
-  return disabled === undefined ? 'somebody has enabled it in the meantime' : describeCordon(disabled);
+  return disabled === undefined ? 'someone else enabled it during the run' : describeCordon(disabled);
 }
 
 /** Names what runs on the hypervisor or migrates to or from it; undefined when nothing does. */
@@ -128,9 +130,12 @@ async function whyNotEmpty({ cloud, options }: DefragmentContext, name: string):
     (server) => decideDrain({ ...server, locked: false }, options).does !== 'stays',
   );
   if (there.length > 0)
-    return `not empty: ${formatCount(there.length, 'server')} ${there.length === 1 ? 'is' : 'are'} still there: ${formatList(there.map(serverName), 3)}`;
+    return `it still has ${formatCount(there.length, 'server')}: ${formatList(there.map(serverName), 3)}`;
   const [migration] = migrations;
-  return migration && `not empty: ${migration.kind} ${migration.id} is ${migration.status}`;
+  return (
+    migration &&
+    `it is not empty yet, because ${migration.kind} ${migration.id} has the status ${migration.status}`
+  );
 }
 
 /** Hypervisors that were empty before are disabled only now, because the moves did not involve them. */
@@ -142,7 +147,7 @@ async function keepAll(
   for (const name of keep) {
     const closed = night.closed.has(name) ? { ours: true as const } : await reserve(ctx, name, until);
     const why = closed.ours
-      ? `empty, and kept for reboot-hypervisors until ${formatInstant(new Date(until), 'UTC')}`
+      ? `it is empty and reserved for reboot-hypervisors until ${formatInstant(new Date(until), 'UTC')}`
       : closed.why;
     ctx.note({ subject: `hypervisor ${name}`, verdict: closed.ours ? 'kept' : 'held', why });
     if (closed.ours) kept.push(name);

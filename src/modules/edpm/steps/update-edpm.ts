@@ -42,7 +42,7 @@ export type Next = (edpm: EdpmState) => EdpmAction;
 const FLEET = 'fleet';
 /** Shown if Jobs are needed but cannot be listed. */
 export const MISSING_RIGHT =
-  'the token may not list Jobs, so it is not certain when Ansible ends: allow its role to `list` `jobs` of the API group `batch`';
+  'the Kubernetes token is not allowed to list Jobs, so Nightshift cannot be sure when Ansible has finished. Give its role the permission to `list` `jobs` in the API group `batch`';
 
 /**
  * Repeats until `next` returns `nothing`, and returns its reason. All state comes from the cluster, so a new run continues
@@ -84,10 +84,10 @@ interface Stage {
 function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAction> {
   const { stageWithinHours, blockedAfterMinutes, pollSeconds } = ctx.options;
   const subject = `update ${version}`;
-  let waitsFor = 'the control plane to do its part of the update';
+  let waitsFor = 'the control plane to update itself';
   const wait = { why: () => waitsFor, withinMs: stageWithinHours * HOUR_MS, everyMs: pollSeconds * 1000 };
   const stop = (why: string): never => {
-    ctx.note({ subject, verdict: 'stopped', why: 'it cannot continue without a person' });
+    ctx.note({ subject, verdict: 'stopped', why: 'the update cannot continue without manual intervention' });
     throw new PermanentError(why);
   };
   return ctx.waitUntil<EdpmAction>(`stage ${stage}`, wait, async (scope) => {
@@ -131,7 +131,7 @@ export async function readEdpmState(
   const edpm = edpmStateOf({ versions, nodeSets, services, deployments, jobs }, staleBefore);
   if (edpm === undefined)
     throw new PermanentError(
-      'there is no OpenStackVersion in the namespace of `kubernetes`: is it the right one?',
+      'no OpenStackVersion resource was found. Check `kubernetes.namespace` in the configuration',
     );
   return edpm;
 }
@@ -142,7 +142,10 @@ async function setTarget(ctx: Ctx, { stage, version, next }: Stage): Promise<voi
   await ctx.step(key, { effect: 'idempotent', disruptive: true }, async (scope) => {
     const edpm = await readEdpmState(ctx, scope);
     const due = next(edpm);
-    const whyNot = due.act === 'set target' ? whyClosed(ctx, scope) : `due now: ${formatNextAction(due)}`;
+    const whyNot =
+      due.act === 'set target'
+        ? whyClosed(ctx, scope)
+        : `the next step has changed to: ${formatNextAction(due)}`;
     if (whyNot !== undefined) return scope.skipped(whyNot);
     await clusterOf(ctx).patch(KINDS.versions, edpm.version.name, { spec: { targetVersion: version } });
   });
@@ -156,7 +159,7 @@ function whyClosed({ window, options }: Ctx, { now }: StepScope): string | undef
 
 /** Holds the lease `fleet` meanwhile, so that no other run moves servers or reboots hypervisors. */
 async function inFleet<T>(ctx: Ctx, work: () => Promise<T>): Promise<T> {
-  await ctx.lease(FLEET, 'updates the services of the nodes');
+  await ctx.lease(FLEET, 'updating the data plane nodes');
   const done = await work();
   await ctx.release(FLEET);
   return done;
@@ -200,7 +203,7 @@ async function make(
       }
       const closed = whyClosed(ctx, scope);
       if (closed !== undefined || due.act !== 'deploy' || nameOf(version, due) !== name) {
-        scope.skipped(closed ?? `due now: ${formatNextAction(due)}`);
+        scope.skipped(closed ?? `the next step has changed to: ${formatNextAction(due)}`);
         return 'not due';
       }
       const { nodeSets, services, extraVars = {} } = due;
@@ -228,14 +231,15 @@ async function follow(ctx: Ctx, followed: Followed): Promise<void> {
   const { deployment } = followed;
   const { state, why, hosts, logs = `\`oc ${logsOf(deployment)}\`` } = await awaitEnd(ctx, followed);
   if (state === 'done') return;
-  if (state === 'absent') throw new PermanentError(`somebody has removed ${deployment}`);
-  const look = `for Ansible's output, run ${logs}`;
+  if (state === 'absent')
+    throw new PermanentError(`the deployment ${deployment} was deleted while Nightshift was waiting for it`);
+  const look = `To see the Ansible output, run ${logs}`;
   if (state === 'late')
     throw new PermanentError(
-      `${deployment} is not deployed after ${ctx.options.stageWithinHours} h: ${why}; the operators are still trying; ${look}`,
+      `${deployment} has not finished after ${ctx.options.stageWithinHours} h, and openstack-operator is still retrying it: ${why}. ${look}`,
     );
   const where = hosts.length === 0 ? '' : ` on ${formatList(hosts)}`;
-  throw new PermanentError(`${deployment} failed${where}: ${why}; ${look}; a new run creates another one`);
+  throw new PermanentError(`${deployment} failed${where}: ${why}. ${look}. To try again, start a new run`);
 }
 
 function logsOf(deployment: string): string {
@@ -270,10 +274,10 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
       };
     waitsFor = [
       end.waitsFor,
-      ...(cancelled === undefined ? [] : ['the run is cancelled, but the deployment continues']),
+      ...(cancelled === undefined ? [] : ['the run was cancelled, but the deployment is still running']),
       ...doubtsOf(edpm),
     ].join('; ');
-    ctx.note({ subject, verdict: 'runs', why: `waits for ${waitsFor}`, since: since.toISOString() });
+    ctx.note({ subject, verdict: 'runs', why: `waiting for ${waitsFor}`, since: since.toISOString() });
     return undefined;
   });
   const { state, why, hosts, at, cancelled } = end;
@@ -282,11 +286,13 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     done: why || 'all its nodes are healthy',
     failed: `${why}${where}`,
     late: `${why}${where}`,
-    absent: 'it does not exist',
+    absent: 'the deployment does not exist',
   }[state];
-  const over = at === undefined ? '' : `, and was over ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
+  const over = at === undefined ? '' : `, and ended on ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
   const wentOn =
-    cancelled === undefined ? '' : `; it continued after the run was cancelled by ${cancelled}${over}`;
+    cancelled === undefined
+      ? ''
+      : `; the deployment continued after the run was cancelled by ${cancelled}${over}`;
   ctx.note({ subject, verdict: state, why: description + wentOn, ...(at !== undefined && { since: at }) });
   return end;
 }
@@ -306,7 +312,7 @@ function nameOf(version: string, { phase, attempt }: Deploy): string {
 function clusterOf({ kubernetes }: Context<unknown>): Kubernetes {
   if (kubernetes === undefined)
     throw new PermanentError(
-      '`kubernetes` is not configured, so the control plane cannot be reached: config/nightshift.example.yaml shows how',
+      'this job needs access to the control plane. Add the `kubernetes` section to the configuration, as shown in config/nightshift.example.yaml',
     );
   return kubernetes;
 }

@@ -17,6 +17,8 @@ const LABELS = labelsByPattern({
   'tell the owners on *': 'Notify the owners of servers on $1',
   'end the downtime of *': 'Record that $1 is up again',
   'wait for * to recover on *': 'Wait for the role $1 to recover',
+  'options of the reboot campaign': 'Read the options of the reboot campaign',
+  'start reboots': 'Start the reboot campaign',
   'remember lives': 'Record how long servers live',
   needs: 'Ask each hypervisor whether it needs a reboot',
   baseline: 'Record the health of the cloud',

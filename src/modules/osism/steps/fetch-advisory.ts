@@ -17,6 +17,6 @@ export async function fetchAdvisory(
   );
   if (status === 200) return body;
   throw new PermanentError(
-    `the advisory cannot be read: ${url} returned ${status}; give the address that a browser shows for it, or use the option services`,
+    `the advisory could not be downloaded: ${url} returned HTTP ${status}. Give the URL that your browser shows for the advisory, or use the option \`services\``,
   );
 }

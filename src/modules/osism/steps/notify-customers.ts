@@ -13,31 +13,36 @@ import type { OsismSettings } from './run-osism-command.ts';
 export const customerSettings = {
   customers: z
     .strictObject({
-      to: z.array(z.email()).default([]).describe('Addresses, such as a mailing list'),
-      owners: z.boolean().default(false).describe('Also write to the owner of every server'),
+      to: z.array(z.email()).default([]).describe('Email addresses to notify, such as a mailing list'),
+      owners: z.boolean().default(false).describe('Also notify the owner of every server'),
       message: z
         .string()
         .min(1)
         .optional()
-        .describe('A last paragraph for both mails, such as whom to contact'),
+        .describe(
+          'A closing paragraph for the announcement and the completion mail, such as whom to contact',
+        ),
     })
-    .refine(({ to, owners }) => owners || to.length > 0, 'needs `to` or `owners: true`')
+    .refine(({ to, owners }) => owners || to.length > 0, 'must have addresses in `to`, or `owners: true`')
     .optional()
-    .describe('Who is notified before APIs are interrupted, and afterwards; default: nobody'),
+    .describe(
+      'Who is notified by email before and after work that customers may notice. By default, nobody is notified',
+    ),
   noticeHours: z
     .number()
     .nonnegative()
     .default(24)
-    .describe('Time between the mail to customers and the first command'),
+    .describe('How many hours to wait between notifying customers and running the first command'),
 };
 
 type Ctx = Context<OsismSettings & z.output<z.ZodObject<typeof customerSettings>>>;
 
 /** For the dry run. */
 export function describeNotice({ options: { customers, noticeHours } }: Ctx): string {
-  if (customers === undefined) return 'customers will notice this but get no mail: see the option customers';
+  if (customers === undefined)
+    return 'Customers may notice this work, but they will not be notified. To notify them, set the option `customers`.';
   const recipients = [...customers.to, ...(customers.owners ? ['the owners of all servers'] : [])];
-  return `to ${formatList(recipients)}, at least ${noticeHours} h before the first command`;
+  return `An announcement will be sent to ${formatList(recipients)} at least ${noticeHours} h before the first command.`;
 }
 
 export async function withNotice<T>(
@@ -62,7 +67,7 @@ export async function withNotice<T>(
       const from = window === undefined ? earliest : firstStart(window, earliest, commandMinutes * 60_000);
       if (from === undefined)
         throw new PermanentError(
-          `no start can be announced: the window is never open for commandMinutes (${commandMinutes})`,
+          `no start time can be announced to customers, because the maintenance window is never open for ${commandMinutes} minutes. Extend the window, or reduce the option commandMinutes`,
         );
       const mail = announcement({ effects, from, zone, window, message });
       // One mail each, so that customers do not see each other.
@@ -75,10 +80,13 @@ export async function withNotice<T>(
   const start = formatInstant(from, zone);
   const missed =
     notice.ownerless === 0 ? '' : `; no owner is known for ${formatCount(notice.ownerless, 'server')}`;
-  const why = `${formatCount(notice.addresses.length, 'mail')} queued, announcing ${start}${missed}`;
+  const why = `queued ${formatCount(notice.addresses.length, 'mail')} announcing a start on ${start}${missed}`;
   ctx.note({ subject: 'customers', verdict: 'notified', why });
 
-  const wait = { why: `the start announced to customers, ${start}`, withinMs: Number.POSITIVE_INFINITY };
+  const wait = {
+    why: `the start time that was announced to customers (${start})`,
+    withinMs: Number.POSITIVE_INFINITY,
+  };
   await ctx.waitUntil('notice period', wait, async ({ now }) => (now() >= from ? true : undefined));
   const result = await work();
   await ctx.step('notify customers of the end', { effect: 'idempotent' }, async (scope) => {

@@ -12,15 +12,19 @@ import { ManagerQuery } from './survey-osism.ts';
 export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Survey): OsismPlan {
   const { warnings, unchecked, skipped } = assertWorkable(manager, compare(commands, survey));
   const leftOut = [...Map.groupBy(commands, (_, n) => skipped[n])].flatMap(([why, some]) =>
-    why ? `skip    ${formatList(some.map(({ name }) => name))}, as things stand: ${why}` : [],
+    why
+      ? `Will be skipped unless the configuration changes: ${formatList(some.map(({ name }) => name))} (${why})`
+      : [],
   );
   return {
     manager,
     commands: prepare(commands, survey),
     notes: [
-      ...survey.versions.map((version) => `now     ${version}`),
-      ...warnings.map((why) => `warning the run will stop unless its earlier commands change this: ${why}`),
-      ...unchecked.map((what) => `unknown ${what}`),
+      ...survey.versions.map((version) => `Installed: ${version}`),
+      ...warnings.map(
+        (why) => `Warning: the run will stop unless one of its earlier commands fixes this problem: ${why}`,
+      ),
+      ...unchecked.map((what) => `Could not check ${what}`),
       ...leftOut,
       ...notes,
     ],
@@ -65,6 +69,7 @@ export async function runPlan(
 
 function assertWorkable(manager: string, comparison: Comparison): Comparison {
   const { problems } = comparison;
-  if (problems.length > 0) throw new PermanentError(`on ${manager}, ${problems.join('; also, ')}`);
+  if (problems.length > 0)
+    throw new PermanentError(`the run cannot continue on ${manager}: ${problems.join('. Also, ')}`);
   return comparison;
 }

@@ -27,7 +27,7 @@ export function playResult(manager: Host): ClassifyResult {
     if (state === 'success') return { ...seen, state: 'ended', exit: 0 };
     if (state === 'runs') {
       missed = 0;
-      log.info(`\`osism\` has stopped waiting, but the play has no result yet (${task})`);
+      log.info(`\`osism apply\` has exited, but its play has not finished yet (task ${task})`);
       return undefined;
     }
     if (state === 'gone') {

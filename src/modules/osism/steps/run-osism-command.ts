@@ -19,17 +19,20 @@ export const osismSettings = {
     .number()
     .positive()
     .default(60)
-    .describe('Expected length of a command; a command that would not end within the window is not started'),
+    .describe(
+      'How many minutes a command is expected to take. A command starts only if it can finish within the maintenance window',
+    ),
   commandWithinHours: z
     .number()
     .positive()
     .default(12)
-    .describe('A command that takes longer needs a person to look at it'),
-  pollSeconds: z.number().positive().default(30).describe('Polling interval for the manager'),
-  outsideWindow: z
-    .boolean()
-    .default(false)
-    .describe('Act even if the configured maintenance window is closed'),
+    .describe('How many hours a command may take before an operator is asked to check its result'),
+  pollSeconds: z
+    .number()
+    .positive()
+    .default(30)
+    .describe('How many seconds to wait between checks of the OSISM manager'),
+  outsideWindow: z.boolean().default(false).describe('Run even if the maintenance window is closed'),
 };
 export type OsismSettings = z.output<z.ZodObject<typeof osismSettings>>;
 
@@ -76,14 +79,14 @@ function runningPlay(ctx: Ctx, manager: string, role: string): NonNullable<Remot
     const plays = playsOf(role, stdout);
     if (exit === 0 && plays.length === 0) {
       if (hasWaited || attempt > 1)
-        ctx.note({ subject, verdict: 'free', why: 'no other play is running any more' });
+        ctx.note({ subject, verdict: 'free', why: 'no other play of this role is running' });
       return undefined;
     }
     hasWaited = true;
     const why =
       exit === 0
-        ? `the running play of ${role} to end (task ${formatList(plays)})`
-        : `OSISM to list its running plays: \`osism get tasks\` fails (exit ${exit})`;
+        ? `another play of the role ${role} to finish (task ${formatList(plays)})`
+        : `OSISM to list its running plays (\`osism get tasks\` failed with exit code ${exit})`;
     ctx.note({ subject, verdict: 'waits', why: `for ${why}` });
     return why;
   };
@@ -93,7 +96,7 @@ function runningPlay(ctx: Ctx, manager: string, role: string): NonNullable<Remot
 export async function awaitTurn(ctx: Ctx, key: string, manager: string): Promise<void> {
   const needMs = ctx.options.commandMinutes * 60_000;
   for (let n = 1; ; n += 1) {
-    await ctx.lease(FLEET, 'upgrades the services of the cloud');
+    await ctx.lease(FLEET, 'running OSISM commands');
     const lock = await ctx.step(`lock ${n} before ${key}`, { effect: 'read' }, ({ signal }) =>
       askLock(ctx, manager, signal),
     );
@@ -106,7 +109,7 @@ export async function awaitTurn(ctx: Ctx, key: string, manager: string): Promise
 
 async function awaitUnlock(ctx: Ctx, key: string, manager: string, lock: string): Promise<void> {
   const wait = {
-    why: `\`osism unlock\`: OSISM is locked by ${lock}`,
+    why: `OSISM to be unlocked with \`osism unlock\` (locked by ${lock})`,
     withinMs: LOCKED_WITHIN_MS,
     everyMs: ctx.options.pollSeconds * 1000,
   };

@@ -22,7 +22,7 @@ const SHORT_MS = 60_000;
 export function osismOf({ osism }: Context<unknown>): OsismSite {
   if (osism === undefined)
     throw new PermanentError(
-      '`osism` is not configured, so the manager is not known: config/nightshift.example.yaml shows how',
+      'this job needs an OSISM manager. Add the `osism` section to the configuration, as shown in config/nightshift.example.yaml',
     );
   return osism;
 }
@@ -69,7 +69,9 @@ export class ManagerQuery {
     const { exit, stdout, stderr } = await this.#run(['osism', ...args]);
     if (exit === 0) return stdout;
     const lastLine = stderr.trim().split('\n').at(-1);
-    throw new PermanentError(`\`osism\` does not answer on ${this.#manager} (exit ${exit}): ${lastLine}`);
+    throw new PermanentError(
+      `the \`osism\` command failed on ${this.#manager} with exit code ${exit}: ${lastLine}`,
+    );
   }
 
   async #read<T>(argv: readonly string[], parse: (stdout: string) => T): Promise<T | undefined> {

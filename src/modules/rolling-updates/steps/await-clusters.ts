@@ -31,7 +31,7 @@ export function awaitHealthyClusters(
     const sick = sickIn(ctx.options.clusters, observed);
     return sick.length === 0
       ? { seen: invocationsOf(observed) }
-      : { fault: `nothing is started, because not all clusters are healthy: ${formatHeld(sick)}` };
+      : { fault: `no update was started, because some cluster members are unhealthy: ${formatHeld(sick)}` };
   });
 }
 
@@ -44,8 +44,11 @@ export function whyUnexpectedRestarts(
   const stirred = restartedSince(starts, observed);
   if (stirred.length === 0) return undefined;
   const sick = sickIn(options.clusters, observed);
-  const now = sick.length === 0 ? 'All clusters are healthy now' : `Not healthy now: ${formatHeld(sick)}`;
-  return `nothing more is started, because services restart before it is their turn: ${formatHeld(stirred)}. ${now}. All machines were offered packages at once (option before), and something restarts services although they refuse it; a command with {{ machine }} offers packages to one machine at a time. Once all clusters are healthy, a new run continues from there`;
+  const now =
+    sick.length === 0
+      ? 'All clusters are healthy now'
+      : `These members are unhealthy now: ${formatHeld(sick)}`;
+  return `the update was stopped, because services restarted unexpectedly: ${formatHeld(stirred)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
 }
 
 /** Polls until `look` returns a result. After `backWithinMinutes`, the last fault ends the run. */
@@ -65,7 +68,7 @@ export async function pollClusters<T extends RollingPlan | UnitInvocations | boo
     const tookMs = scope.now().getTime() - scope.since.getTime();
     if (tookMs >= withinMs)
       throw new PermanentError(
-        `${looked.fault}; this has lasted for ${formatDuration(tookMs)} and needs you. A new run continues from there`,
+        `${looked.fault}. Nightshift gave up after waiting for ${formatDuration(tookMs)}. Fix the problem, then start a new run to continue`,
       );
     return undefined;
   });

@@ -41,20 +41,20 @@ export async function whyNotGuarded(ctx: Ctx, scope: StepScope): Promise<string 
   const machines = machinesOf(ctx.options.clusters);
   const until = new Date(scope.now().getTime() + guardMinutes(ctx.options) * 60_000);
   await ctx.handback.write(SUBJECT, [
-    `# Until ${formatInstant(until, ctx.zone ?? 'UTC')}, clustered services refuse to be stopped or restarted, because packages are`,
-    '# offered to all machines at once. To allow it again (a machine that does not know the unit already allows it):',
+    `# Until ${formatInstant(until, ctx.zone ?? 'UTC')}, clustered services cannot be stopped or restarted, because all machines are getting`,
+    '# new packages at once. To allow restarts again, run these commands. If the unit is not found, restarts are already allowed.',
     ...machines.map((name) => `ssh ${name} ${END_GUARD_COMMAND}`),
   ]);
   const late = await scope.table(LATE_MACHINES).all();
   const open = await failuresOf(machines, (name) => guard(ctx, name, scope, late.has(name)));
   if (open.length === 0) return undefined;
-  return `it reaches all machines at once, and packages could restart services on several of them: ${formatHeld(open)}. With {{ machine }} in the command, it is run for one machine at a time`;
+  return `the command affects all machines at once, and service restarts could not be blocked on ${formatHeld(open)}. To run the command for one machine at a time, use {{ machine }} in it`;
 }
 
 /** Says so in the run, because it may end before the guards do. */
 export function noteGuards(ctx: Ctx): void {
   const until = new Date(ctx.now().getTime() + guardMinutes(ctx.options) * 60_000).toISOString();
-  const why = `packages are offered to all machines at once; \`${END_GUARD_COMMAND}\` on a machine allows them`;
+  const why = `all machines are getting new packages at once. To allow restarts on a machine, run \`${END_GUARD_COMMAND}\` there`;
   ctx.note({ subject: SUBJECT, verdict: 'refused', why, until });
 }
 
@@ -62,15 +62,22 @@ export function noteGuards(ctx: Ctx): void {
 export async function guardAgain(ctx: Ctx, name: string, key: string): Promise<void> {
   await ctx.step(key, { effect: 'idempotent' }, async (scope) => {
     const why = await guard(ctx, name, scope);
-    if (why !== undefined) scope.log.warn(`packages may restart services on ${name}: ${why}`);
+    if (why !== undefined)
+      scope.log.warn(
+        `the restart guard could not be set on ${name}, so package updates may restart its services: ${why}`,
+      );
   });
 }
 
 export async function allowRestarts(ctx: Ctx): Promise<void> {
   const left = await ctx.step('allow restarts', { effect: 'idempotent' }, (scope) => endGuards(ctx, scope));
-  const why = 'on all machines that expect no more packages';
+  const why = 'on all machines that are not waiting for packages';
   if (left === '') return ctx.note({ subject: SUBJECT, verdict: 'allowed', why });
-  ctx.note({ subject: SUBJECT, verdict: 'partly refused', why: `they are allowed again, except on ${left}` });
+  ctx.note({
+    subject: SUBJECT,
+    verdict: 'partly refused',
+    why: `restarts are allowed again, except on ${left}`,
+  });
 }
 
 /** Leaves out late machines. Returns the machines that could not be told, which keep their guards until the time limit. */
@@ -79,7 +86,10 @@ export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   const machines = machinesOf(ctx.options.clusters).filter((name) => !late.has(name));
   const left = await failuresOf(machines, (name) => endGuard(ctx, name, scope));
   if (left.length === 0) await ctx.handback.clear(SUBJECT);
-  else scope.log.warn(`services still refuse to be restarted, for a limited time: ${formatHeld(left)}`);
+  else
+    scope.log.warn(
+      `service restarts stay blocked on these machines until the restart guard expires: ${formatHeld(left)}`,
+    );
   return formatHeld(left);
 }
 
@@ -95,8 +105,8 @@ export async function guardLateMachine(
   scope: StepScope,
 ): Promise<string | undefined> {
   await ctx.handback.write(lateHandback(name), [
-    `# ${name} has not installed the packages that it was offered. So that they do no harm when they arrive, its`,
-    `# clustered services refuse to be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow it again:`,
+    `# ${name} has not installed its new packages yet. To keep them from causing an outage later, its clustered`,
+    `# services cannot be stopped or restarted for ${LATE_GUARD_DAYS} days. To allow restarts again, run:`,
     `ssh ${name} ${END_GUARD_COMMAND}`,
   ]);
   return guard(ctx, name, scope, true);
@@ -131,7 +141,7 @@ async function ask(
 ): Promise<string | undefined> {
   try {
     const { exit, stderr } = await ctx.host(name).run(request, { timeoutMs: REQUEST_MS, signal });
-    return exit === 0 ? undefined : stderr.trim().replaceAll('\n', ' / ') || `exit ${exit}`;
+    return exit === 0 ? undefined : stderr.trim().replaceAll('\n', ' / ') || `exit code ${exit}`;
   } catch (error) {
     signal.throwIfAborted();
     return whyOf(error);

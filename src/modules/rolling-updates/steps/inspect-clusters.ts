@@ -40,11 +40,12 @@ export async function inspectClusters(
 async function askMachine(ctx: Ctx, name: string, signal: AbortSignal): Promise<MachineNeed> {
   const { update, restartsOnly, ...rules } = ctx.options;
   const boot = await askBoot(ctx, name, signal);
-  if ('away' in boot) return { needs: 'unclear', why: `it does not answer: ${boot.away}` };
+  if ('away' in boot) return { needs: 'unclear', why: `it is not responding: ${boot.away}` };
   const { bootId } = boot;
   if (update !== undefined && !(await isUpdated(ctx, name, signal)))
-    return { needs: 'update', why: 'an update waits (option updateProbe)', bootId };
-  if (restartsOnly) return { needs: 'nothing', why: 'not asked (option restartsOnly)', bootId };
+    return { needs: 'update', why: 'updateProbe reports a pending update', bootId };
+  if (restartsOnly)
+    return { needs: 'nothing', why: 'not checked for a reboot, because restartsOnly is set', bootId };
   const found = await askNeed(ctx, name, { ...rules, isPolling: true }, { signal });
   const { why } = found;
   if (found.need === 'unclear') return { needs: 'unclear', why, bootId };
@@ -59,7 +60,7 @@ async function whyNoReboot(ctx: Ctx, name: string, signal: AbortSignal): Promise
   const guests = await askGuests(ctx, name, LIST_DOMAINS, signal);
   if (!guests.known) return guests.why;
   if (guests.processes === 0 && guests.domains.length === 0) return undefined;
-  return 'it needs a reboot, but servers are running on it: reboot-hypervisors drains it first';
+  return 'it needs a reboot, but it is hosting virtual machines. Use reboot-hypervisors, which drains it first';
 }
 
 /** Whether a machine has its packages, by the probe of the site. Permanent error if the probe fails. */
@@ -68,7 +69,7 @@ export async function isUpdated(ctx: Ctx, name: string, signal: AbortSignal): Pr
   const { exit, stderr } = await ctx.host(name).run(argv, { timeoutMs: UPDATE_PROBE_MS, signal });
   if (exit <= LAST_EXIT) return exit === 0;
   throw new PermanentError(
-    `updateProbe failed on ${name} (exit ${exit}): ${stderr.trim() || 'no error output'}`,
+    `updateProbe failed on ${name} with exit code ${exit}: ${stderr.trim() || 'no error output'}`,
   );
 }
 

@@ -48,7 +48,7 @@ export async function whyNoPackages(
   } catch (error) {
     scope.signal.throwIfAborted();
     if (isPermanent(error)) throw error;
-    return `it does not answer: ${whyOf(error)}`;
+    return `it is not responding: ${whyOf(error)}`;
   }
 }
 

@@ -41,7 +41,7 @@ export async function updateGuards(ctx: Ctx, key: string, { late, caughtUp }: La
     for (const { name } of late) await assertGuarded(ctx, name, scope);
     for (const name of caughtUp) {
       const why = await endGuard(ctx, name, scope);
-      if (why !== undefined) throw new Error(`the guard on ${name} could not be ended: ${why}`);
+      if (why !== undefined) throw new Error(`the restart guard on ${name} could not be removed: ${why}`);
       scope.table(LATE_MACHINES).delete(name);
       await ctx.handback.clear(lateHandback(name));
     }
@@ -52,7 +52,7 @@ async function assertGuarded(ctx: Ctx, name: string, scope: StepScope): Promise<
   const why = await guardLateMachine(ctx, name, scope);
   if (why === undefined) return;
   throw new PermanentError(
-    `nothing more is started, because packages may restart services on ${name} at any time: it has not installed them yet, and cannot be guarded (${why}). Once it has them, a new run continues from there`,
+    `the update was stopped, because ${name} has not installed its new packages yet, and they could restart its services at any time. The restart guard could not be set there (${why}). When the packages are installed, start a new run to continue`,
   );
 }
 
@@ -69,6 +69,6 @@ export function assertNoneOverdue(late: readonly LateMachine[]): void {
   const overdue = late.filter((one) => one.overdue);
   if (overdue.length === 0) return;
   throw new PermanentError(
-    `packages were not installed in time on ${formatHeld(overdue)}. Repair the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there refuse to be stopped or restarted; \`${END_GUARD_COMMAND}\` on the machine allows it again`,
+    `packages were not installed in time on ${formatHeld(overdue)}. Fix the package installation there, then start a new run. Until then, for up to ${LATE_GUARD_DAYS} days, the clustered services there cannot be stopped or restarted. To allow restarts sooner, run \`${END_GUARD_COMMAND}\` on the machine`,
   );
 }

@@ -86,9 +86,11 @@ async function guardIfIdle(ctx: Ctx, key: string, offered: Offered): Promise<voi
   await ctx.step(`${key}: guard`, { effect: 'idempotent' }, async (scope) => {
     const why = (await isIdle(ctx, name, scope))
       ? await guardLateMachine(ctx, name, scope)
-      : 'it may be installing';
+      : 'it may be installing packages';
     if (why === undefined) return scope.table(LATE_MACHINES).set(name, { due, snapshot } satisfies LateRow);
-    scope.log.warn(`the other machines wait for ${name}, because it cannot be guarded: ${why}`);
+    scope.log.warn(
+      `the other machines have to wait for ${name}, because the restart guard cannot be set there: ${why}`,
+    );
     // An earlier attempt may have left a guard.
     if ((await endGuard(ctx, name, scope)) === undefined) await ctx.handback.clear(lateHandback(name));
   });
@@ -121,7 +123,7 @@ export async function offerToAll(ctx: Ctx): Promise<UnitInvocations | undefined>
     const sick = sickIn(clusters, observed);
     return (
       whyUnexpectedRestarts(ctx, starts, observed) ??
-      (sick.length === 0 ? undefined : `not healthy: ${formatHeld(sick)}`) ??
+      (sick.length === 0 ? undefined : `some cluster members are unhealthy: ${formatHeld(sick)}`) ??
       whyNotGuarded(ctx, scope)
     );
   };

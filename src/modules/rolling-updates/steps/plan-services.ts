@@ -49,7 +49,12 @@ export async function planServices(
   const whyHeld = (turn: MachineAction) => {
     const { name, act, why } = turn;
     const wasFutile = hasMark(turn, futileActions.get(`${name} ${act}`) ?? futileActions.get(name));
-    return claimed(name) ?? (wasFutile ? `${why}, even after its last ${act}: needs manual work` : undefined);
+    return (
+      claimed(name) ??
+      (wasFutile
+        ? `${why}. The last ${act} did not fix this, so the machine needs manual attention`
+        : undefined)
+    );
   };
   const plan = planRolling(clusters, observed, whyHeld, { ...offers, late });
   return {

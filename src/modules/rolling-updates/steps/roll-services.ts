@@ -10,6 +10,7 @@ import { type Rebooted, requestReboot } from '../../hypervisors/reboot/steps/reb
 import { invocationsOf, type UnitInvocations } from '../offers.ts';
 import { restartRequest } from '../restart-units.ts';
 import {
+  actionName,
   type ClusterState,
   formatHeld,
   isSameAction,
@@ -79,7 +80,11 @@ export async function rollServices(ctx: Ctx, starts?: UnitInvocations): Promise<
       await guardAgain(ctx, turn.name, `guard ${turn.name} after turn ${nth}`);
     done.push(turn);
     before = now && { ...now, [turn.name]: {} };
-    ctx.note({ subject: `machine ${turn.name}`, verdict: 'done', why: `${turn.act}: ${turn.why}` });
+    ctx.note({
+      subject: `machine ${turn.name}`,
+      verdict: 'done',
+      why: `${actionName(turn.act)}: ${turn.why}`,
+    });
     await ctx.sleep(`settle after turn ${nth}`, ctx.options.settleMinutes * 60_000);
   }
 }
@@ -105,8 +110,8 @@ async function nextPlan(
     if (stirred !== undefined) throw new PermanentError(stirred);
     if (plan.order.length > 0 || plan.waits.length + plan.sick.length === 0)
       return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(observed) } };
-    if (plan.waits.length > 0) return { fault: `nothing more is started: ${formatHeld(plan.waits)}` };
-    return { fault: `not all clusters are healthy: ${formatHeld(plan.sick)}` };
+    if (plan.waits.length > 0) return { fault: `no more machines can be updated: ${formatHeld(plan.waits)}` };
+    return { fault: `some cluster members are unhealthy: ${formatHeld(plan.sick)}` };
   });
 }
 
@@ -123,16 +128,16 @@ async function begin(ctx: Ctx, turn: MachineAction, nth: number): Promise<void> 
   }
   await ctx.step(key, { effect: 'idempotent', disruptive: true }, async (scope) => {
     const observed = await inspectClusters(ctx, scope);
-    if (whyNotDone(observed, turn) === undefined) return scope.skipped('it is already done');
+    if (whyNotDone(observed, turn) === undefined) return scope.skipped(`the ${act} has already happened`);
     const changed = await whyChanged(ctx, turn, scope, observed);
-    if (changed !== undefined) throw new PermanentError(`${name} is left as it is: ${changed}`);
+    if (changed !== undefined) throw new PermanentError(`the ${act} of ${name} was not started: ${changed}`);
     if (act === 'restart') return restart(ctx, name, turn.units, scope);
     const unfit = await whyKernelChanged(ctx, name, turn, scope.signal);
     const asked: Rebooted =
       unfit === undefined ? await requestReboot(ctx, turn, scope) : { asked: false, why: unfit };
     // After an earlier attempt it may already be going down.
     if (!asked.asked && scope.attempt === 1)
-      throw new PermanentError(`${name} is not rebooted: ${asked.why}`);
+      throw new PermanentError(`${name} was not rebooted: ${asked.why}`);
   });
 }
 
@@ -140,7 +145,8 @@ async function restart(ctx: Ctx, name: string, units: readonly Unit[], { signal 
   const request = restartRequest(units);
   const { exit, stderr } = await ctx.host(name).run(request, { timeoutMs: REQUEST_MS, signal });
   const said = stderr.trim() || 'no error output';
-  if (exit !== 0) throw new PermanentError(`${name} does not restart its services (exit ${exit}): ${said}`);
+  if (exit !== 0)
+    throw new PermanentError(`the services on ${name} could not be restarted (exit code ${exit}): ${said}`);
 }
 
 /**
@@ -167,7 +173,10 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<vo
   const hadNoEffect = await pollClusters(ctx, wait, async (scope) => {
     const observed = await inspectClusters(ctx, scope);
     const fault = whyNotBack(ctx.options.clusters, observed, turn);
-    if (fault !== undefined) return { fault: `${name} is not back from its ${act}: ${fault}` };
+    if (fault !== undefined)
+      return {
+        fault: `${name} has not recovered from its ${actionName(act)}: ${fault}`,
+      };
     const next = act === 'restart' ? restartFor(observed, name) : nextActionFor(observed, name);
     if (next === undefined || !isSameAction(next, turn)) return { seen: false };
     const mark = markOf(next);
@@ -175,5 +184,7 @@ async function awaitBack(ctx: Ctx, turn: MachineAction, nth: number): Promise<vo
     return { seen: true };
   });
   if (hadNoEffect)
-    throw new PermanentError(`the ${act} of ${name} did not help: ${why}; the others are left as they are`);
+    throw new PermanentError(
+      `the ${act} of ${name} had no effect, so the remaining machines were not updated. The reason for the ${act} still applies: ${why}`,
+    );
 }

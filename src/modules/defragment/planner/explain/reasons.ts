@@ -44,22 +44,20 @@ function whyHeld(question: ReasonsInput, h: number): HeldExplanation | undefined
   if (!enabled) return alone(disabledReason ? `disabled: ${disabledReason}` : 'disabled');
   if (!up) return alone('down');
   if (model.wasEmpty[h] === 1)
-    return alone('was empty, and is filled because that empties more than one other');
-  if (policy.worth?.includes(name) === false) return alone('not among those that are worth emptying');
+    return alone('it is empty now, but filling it allows at least two other hypervisors to be emptied');
+  if (policy.worth?.includes(name) === false) return alone('it is not a candidate for emptying in this run');
   const fixed = whyFixed(draft, h);
   if (fixed !== undefined) return fixed;
   const own = originalServers(draft, h);
   const gib = own.reduce((sum, s) => sum + model.cost[s]!, 0) / MB_PER_GIB;
   if (gib > policy.maxGibPerHypervisor)
     return alone(
-      `too costly: ${Math.ceil(gib)} GiB would have to move, more than maxGibPerHypervisor=${policy.maxGibPerHypervisor}`,
+      `emptying it would move ${Math.ceil(gib)} GiB, which is more than maxGibPerHypervisor=${policy.maxGibPerHypervisor} allows`,
     );
   const before = givenBack.get(h);
   if (before !== undefined) return alone(before);
   if (policy.wanted !== 'max' && isEnough(draft, policy.wanted))
-    return alone(
-      `not needed: ${formatCount(policy.wanted, 'empty hypervisor')} wanted, and that many are empty`,
-    );
+    return alone(`the target of ${formatCount(policy.wanted, 'empty hypervisor')} is reached without it`);
   const needed = own.filter((s) => draft.placement.at[s] === h).length;
   return moves + needed > policy.maxMoves ? alone(whyBudget(policy.maxMoves, moves, needed)) : undefined;
 }
@@ -72,8 +70,8 @@ function isEnough({ model, placement }: CandidatePlan, wanted: number): boolean 
 }
 
 function whyBudget(maxMoves: number, moves: number, needed: number): string {
-  if (moves >= maxMoves) return `the budget of ${formatCount(maxMoves, 'move')} is used up`;
-  return `${formatCount(needed, 'move')} would be needed, but only ${maxMoves - moves} of the budget of ${maxMoves} are left`;
+  if (moves >= maxMoves) return `the limit of ${formatCount(maxMoves, 'migration')} has been reached`;
+  return `emptying it needs ${formatCount(needed, 'migration')}, but the limit of ${maxMoves} allows only ${maxMoves - moves} more`;
 }
 
 /** The servers that were on the hypervisor before the plan. */

@@ -38,7 +38,7 @@ export function noRoomExplainer(draft: CandidatePlan, weights: Weights): (h: num
     const missing = shortageOf(draft, h, spare);
     if (missing.length > 0)
       return {
-        why: `no room for ${its} on the other hypervisors in use: ${formatList(missing)} missing`,
+        why: `the other hypervisors in use have no room for ${its}: they are short of ${formatList(missing)}`,
         servers: [],
       };
     const mark = draft.mark();
@@ -80,11 +80,12 @@ function whyNoTarget({ model, placement }: CandidatePlan, server: number): strin
     inUse++;
     if (!placement.isApart(server, h)) barred++;
   }
-  if (allowed === 0) return 'no other hypervisor is allowed for it';
-  if (inUse === 0) return `may go to ${formatCount(allowed, 'other hypervisor')}, none of which stays in use`;
-  const targets = `may go to ${formatCount(inUse, 'other hypervisor')} in use`;
-  if (barred === 0) return `${targets}, and none has room`;
-  return `${targets}, but anti-affinity rules ${barred === inUse ? 'that out' : `out ${barred} and the rest have no room`}`;
+  if (allowed === 0) return 'the server is not allowed on any other hypervisor';
+  if (inUse === 0)
+    return `the server is allowed on ${formatCount(allowed, 'other hypervisor')}, which the plan keeps empty`;
+  const targets = `the server is allowed on ${formatCount(inUse, 'other hypervisor')} in use`;
+  if (barred === 0) return `${targets}, but there is no room for it there`;
+  return `${targets}, but anti-affinity ${barred === inUse ? 'prevents a move there' : `excludes ${barred} of them, and the rest have no room`}`;
 }
 
 function reachOf({ kinds, kindOf }: Model, server: number) {

@@ -25,19 +25,21 @@ export function whyServersStay(
     const members = units.items.subarray(units.start[unit], units.start[unit + 1]);
     if (members.length === 1) continue;
     if (members.some((s) => home[s] !== home[members[0]!])) {
-      whyUnit.set(unit, 'its affinity group is already on several hypervisors');
+      whyUnit.set(unit, 'its affinity group is already split across several hypervisors');
       const names = [...members].map((s) => servers[s]!.id).join(', ');
       warnings.push(
-        `affinity is already broken: ${names} are on several hypervisors; they stay where they are`,
+        `an affinity group is already split across several hypervisors, so its members are not moved: ${names}`,
       );
       continue;
     }
     const stays = members.find((s) => alone[s] !== undefined);
     if (stays !== undefined)
-      whyUnit.set(unit, `must stay together with ${servers[stays]!.id}, which cannot move`);
+      whyUnit.set(unit, `an affinity rule ties it to ${servers[stays]!.id}, which cannot move`);
   }
   if (policy.coolDownHours > 0 && fleet.takenAt === undefined && servers.some((one) => one.lastMovedAt))
-    warnings.push('the fleet file has no takenAt, so it is unknown which servers were moved recently');
+    warnings.push(
+      'the fleet file has no takenAt field, so the planner cannot tell which servers were moved recently',
+    );
   return { whyStays: alone.map((why, s) => why ?? whyUnit.get(unitOf[s]!)), warnings };
 }
 
@@ -53,5 +55,5 @@ function whyAlone(
   if (fleet.takenAt === undefined || server.lastMovedAt === undefined) return undefined;
   const hours = (Date.parse(fleet.takenAt) - Date.parse(server.lastMovedAt)) / HOUR_MS;
   if (hours >= policy.coolDownHours) return undefined;
-  return `last moved ${Math.max(0, Math.floor(hours))} h ago; servers stay for ${policy.coolDownHours} h after a move`;
+  return `last moved ${Math.max(0, Math.floor(hours))} h ago, within the cool-down of ${policy.coolDownHours} h`;
 }

@@ -99,7 +99,7 @@ function whyStuck({ to }: UnitMove, { placement, leaving, dropped }: SequencePro
   const { hypervisors, servers } = placement.model.fleet;
   const { name } = hypervisors[to]!;
   if (leaving[to]! > 0)
-    return `${name} has room for it only after other servers have left, which are blocked themselves; no hypervisor has room to hold one of them temporarily`;
+    return `${name} has room for the server only after other servers have left. Those servers are blocked, too, and no hypervisor can hold one of them temporarily`;
   const stay = dropped.filter(({ server }) => placement.at[server] === to);
   const since =
     stay.length === 0
@@ -108,5 +108,5 @@ function whyStuck({ to }: UnitMove, { placement, leaving, dropped }: SequencePro
           stay.map(({ server }) => servers[server]!.id),
           3,
         )} cannot leave`;
-  return `${name} has no room for it${since}`;
+  return `${name} has no room for the server${since}`;
 }

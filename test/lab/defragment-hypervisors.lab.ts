@@ -65,7 +65,7 @@ describe('five hypervisors with one server each', () => {
 
     expect(exit).toBe(0);
     expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
-    expect(out).toMatch(/\d+ moves? to empty \d hypervisors? \(\d is the most possible\)\./);
+    expect(out).toMatch(/The plan empties \d hypervisors? with \d+ migrations?\. No plan within your limits/);
     expect(await standing()).toEqual(before);
     expect(await disabled()).toEqual({});
   });
@@ -96,7 +96,7 @@ describe('five hypervisors with one server each', () => {
     expect(empty).toContain(HV01);
     expect(empty).not.toContain(HV03);
     expect(empty).not.toContain(HV05);
-    expect(night.out).toContain(`${empty.length} hypervisors emptied`);
+    expect(night.out).toContain(`${empty.length} hypervisors were emptied`);
     for (const name of empty) expect(domainsOn(name).running).toEqual([]);
   });
 
@@ -112,7 +112,7 @@ describe('five hypervisors with one server each', () => {
 
     expect(rehearsed.emptied.toSorted()).toEqual(await emptyOnes());
     expect(rehearsed.moved).toHaveLength(moved.length);
-    expect(night.out).toContain(`${moved.length} servers moved (${rehearsed.gib} GiB)`);
+    expect(night.out).toContain(`${moved.length} servers with ${rehearsed.gib} GiB of memory`);
   });
 
   it('loses no server, and never puts two members of an anti-affinity group on one hypervisor', async () => {
@@ -124,7 +124,7 @@ describe('five hypervisors with one server each', () => {
     expect(others['batch']).toBe(`ACTIVE on ${HV03}`);
     expect((await cloud.migrations(servers.batch)).map(({ status }) => status)).toEqual(['failed']);
     expect(await cloud.migrations(servers.gpu)).toEqual([]);
-    expect(night.out).toMatch(/^stays +batch \w{4}… did not leave /m);
+    expect(night.out).toMatch(/^ +batch \w{4}… did not leave /m);
   });
 
   it('keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {

@@ -76,7 +76,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await versions()).toBe('18.0.4 → 18.0.4');
     expect(await created()).toEqual([OVN, SERVICES]);
     expect(report?.headline).toBe(
-      'OpenStack 18.0.4 is deployed. A reboot is needed on 3 of 3 nodes checked.',
+      'OpenStack 18.0.4 is deployed. Nightshift checked 3 nodes, and 3 need a reboot.',
     );
     expect(report?.sheet?.rows).toContainEqual([
       'swift-0',
@@ -110,8 +110,8 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     cloud.controllers.failing.set(SERVICES, 'compute');
     cloud.controllers.held.add('storage');
     const run = await cloud.start();
-    const { waiting } = await run.waitsFor('Ansible to end on storage');
-    expect(waiting?.for).not.toContain('may not list Jobs');
+    const { waiting } = await run.waitsFor('Ansible to finish on storage');
+    expect(waiting?.for).not.toContain('not allowed to list Jobs');
     const other = await cloud.startLockTaker();
     await other.waitsFor('"fleet"');
 
@@ -128,7 +128,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     const run = await cloud.start();
     await run.waitsFor(OVN);
     await run.cancel();
-    await run.waitsFor('the run is cancelled, but the deployment continues');
+    await run.waitsFor('the run was cancelled, but the deployment is still running');
     const other = await cloud.startLockTaker();
     await other.waitsFor('"fleet"');
 
@@ -138,7 +138,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
     expect(await run.end()).toMatchObject({ state: 'cancelled' });
     expect(await other.end()).toMatchObject(SUCCEEDED);
     const { report } = await (await cloud.start()).end();
-    expect(report?.lines).toContainEqual(expect.stringContaining('already offer 18.0.5'));
+    expect(report?.lines).toContainEqual(expect.stringContaining('Version 18.0.5 is already available'));
     expect(await versions()).toBe('18.0.4 → 18.0.4');
   });
 
@@ -157,17 +157,17 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
         cloud.controllers.failing.set(OVN, 'compute');
         await (await cloud.start()).end();
       },
-      'even a failed one',
+      'including failed deployments',
     ],
     [
       'an unchanged OVN image and operators that reopen the stage once',
       async () => Object.assign(cloud.controllers, { isOvnUnchanged: true, reopensOvn: true }),
-      `missed or forgotten ${OVN}`,
+      `has no record of ${OVN}`,
     ],
     [
       'a node set without OVN that was deployed together with one that has it',
       () => deployByHand('together', 'compute', 'storage'),
-      'expect the new OVN image on storage',
+      'expects the new OVN image on storage',
     ],
   ])('stops and suggests commands to investigate: %s', async (_, arrange, reason) => {
     await arrange();
@@ -183,7 +183,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
 
   it('continues when it is resumed after a missing service was added', async () => {
     const run = await cloud.start('extraServices=[gpu-driver]');
-    expect((await run.end()).error).toContain('there is no OpenStackDataPlaneService gpu-driver');
+    expect((await run.end()).error).toContain('there is no OpenStackDataPlaneService named gpu-driver');
     expect(await versions()).toBe('18.0.3 → 18.0.3');
 
     await cloud.controllers.create(KINDS.services, { name: 'gpu-driver' }, {});
@@ -199,7 +199,7 @@ describe.skipIf(!CAN_RUN)('EDPM on a real API server (needs EDPM_CRDS and microm
   it('uses the service type update on older operators', async () => {
     await cloud.oc('delete osdps update-services update-system');
 
-    expect((await cloud.site.nightshift('run', 'update-edpm')).out).toContain('single-phase');
+    expect((await cloud.site.nightshift('run', 'update-edpm')).out).toContain('in a single phase');
     expect(await cloud.site.nightshift('run', 'update-edpm', '-o', 'phase=system')).toMatchObject({
       exit: 1,
     });

@@ -52,7 +52,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     const { error, report } = await daemon.until(id);
 
     expect(error).toBeUndefined();
-    expect(report?.headline).toBe('Done, one at a time: ctl1 (restart), ctl2 (restart) and ctl3 (restart).');
+    expect(report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (restart), ctl2 (restart) and ctl3 (restart).');
     expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS));
     expect(await installed()).toEqual(MEMBERS.map(() => '20260201'));
     expect(await guards()).toEqual(['no', 'no', 'no']);
@@ -64,15 +64,15 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     await using daemon = await daemonWith(offer('{{ snapshot }}', '{{ machine }}'));
     const select = ['--option', 'snapshot=20260301'];
     expect((await daemon.run(...select)).report?.lines).toEqual([
-      'snapshot  20260201  ctl1, ctl2 and ctl3 (wanted: 20260301)',
+      'Snapshot 20260201 is used by ctl1, ctl2 and ctl3 (the requested snapshot is 20260301).',
     ]);
 
     const { error, report } = await daemon.run('--go', ...select);
 
     expect(error).toBeUndefined();
     expect(report).toEqual({
-      headline: 'Done, one at a time: ctl1 (offer), ctl2 (offer) and ctl3 (offer).',
-      lines: ['snapshot  20260301  ctl1, ctl2 and ctl3'],
+      headline: 'These actions were completed, one machine at a time: ctl1 (package update), ctl2 (package update) and ctl3 (package update).',
+      lines: ['Snapshot 20260301 is used by ctl1, ctl2 and ctl3.'],
     });
     expect((await daemon.run('--go', ...select)).report?.headline).toBe('Nothing was done.');
     expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS));
@@ -98,7 +98,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     await machines.sh('ctl1', `rm ${BROKEN_MIRROR}; until ${UPDATE_PROBE} && ! pidof dpkg; do sleep 1; done`);
     expect(takeEvents(machines)).toEqual([]);
 
-    expect((await daemon.run('--go')).report?.headline).toBe('Done, one at a time: ctl1 (restart).');
+    expect((await daemon.run('--go')).report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (restart).');
     expect(await guards()).toEqual(['no', 'no', 'no']);
   });
 
@@ -111,9 +111,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
 
     const { report } = await daemon.run('--go');
 
-    expect(report?.headline).toBe('Done, one at a time: ctl1 (restart).');
+    expect(report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (restart).');
     expect(report?.lines).toEqual([
-      expect.stringMatching(/^held {2}ctl1 {2}the next kernel, 99\.0-new, is missing /),
+      expect.stringMatching(/^ctl1 is skipped: the next kernel, 99\.0-new, is missing /),
     ]);
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
@@ -121,7 +121,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
   it('reboots that member once its kernel is accepted', async () => {
     await using daemon = await daemonWith({});
 
-    expect((await daemon.run('--go')).report?.headline).toBe('Done, one at a time: ctl1 (reboot).');
+    expect((await daemon.run('--go')).report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (reboot).');
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 
@@ -132,7 +132,7 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     const { state, error } = await daemon.run('--go');
 
     expect(state).toBe('failed');
-    expect(error).toMatch(/^not all clusters are healthy: ctl1 \(database: mariadb is .*ctl2 .*ctl3 /);
-    expect(await daemon.mail('not all clusters are healthy')).toContain('To: ops@example.org');
+    expect(error).toMatch(/^some cluster members are unhealthy: ctl1 \(database: mariadb is .*ctl2 .*ctl3 /);
+    expect(await daemon.mail('some cluster members are unhealthy')).toContain('To: ops@example.org');
   });
 });

@@ -56,8 +56,8 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real RabbitMQ cluster', { timeout: PLATFO
     await machines.sh('ctl1', 'rabbitmq-queues add_member conductor rabbit@ctl3');
 
     expect(report?.lines).toEqual([
-      expect.stringMatching(/^waits {2}ctl1 .*conductor.* would lose quorum/),
-      expect.stringMatching(/^waits {2}ctl2 .*conductor.* would lose quorum/),
+      expect.stringMatching(/^ctl1 is waiting: .*conductor.* would lose quorum/),
+      expect.stringMatching(/^ctl2 is waiting: .*conductor.* would lose quorum/),
     ]);
   });
 

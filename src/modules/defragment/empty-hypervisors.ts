@@ -37,7 +37,7 @@ export function chooseReserved(
   for (const name of empty.toSorted(byName)) {
     const why =
       keep.length >= most
-        ? `the target of ${most} reserved ${most === 1 ? 'hypervisor' : 'hypervisors'} has been reached`
+        ? `the target number of reserved hypervisors (${most}) has been reached`
         : whyNeeded(fleet, [...keep, name], headroom);
     if (why === undefined) keep.push(name);
     else open.push({ name, why });

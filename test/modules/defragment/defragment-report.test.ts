@@ -49,44 +49,44 @@ function emptied(more: Partial<EmptiedNight> = {}): EmptiedNight {
   };
 }
 
-describe('a plan', () => {
+describe('the report of a defragmentation plan', () => {
   it.each<{ what: string; more: Partial<PlannedNight['plan']>; headline: string }>([
     {
-      what: 'nobody could better',
+      what: 'is optimal',
       more: {},
       headline: '61 moves to empty 9 hypervisors (9 is the most possible).',
     },
     {
-      what: 'that might be bettered',
+      what: 'may not be optimal',
       more: { bound: 11 },
       headline: '61 moves to empty 9 hypervisors (at most 11 are possible).',
     },
     {
-      what: 'beside some that are empty',
+      what: 'starts with an empty hypervisor',
       more: { emptyBefore: 1, emptyAfter: 10, bound: 10 },
       headline:
         '61 moves to empty 9 hypervisors (9 is the most possible). 1 hypervisor stands empty already.',
     },
-  ])('$what has a headline with its gain', ({ more, headline }) => {
+  ])('summarises a plan that $what', ({ more, headline }) => {
     expect(planned(more).headline).toBe(headline);
   });
 
   it.each<{ what: string; more: Partial<PlannedNight['plan']>; headline: string }>([
     {
-      what: 'as many are empty as are wanted',
+      what: 'enough hypervisors are already empty',
       more: { emptyBefore: 3, bound: 3 },
       headline: 'No hypervisor needs to be emptied. 3 hypervisors stand empty already.',
     },
     {
-      what: 'nothing is found',
+      what: 'the planner finds no solution',
       more: { bound: 2 },
       headline: 'No hypervisor can be emptied (at most 2 could be).',
     },
-  ])('explains why there is nothing to do when $what', ({ more, headline }) => {
+  ])('explains why no hypervisor is emptied when $what', ({ more, headline }) => {
     expect(planned({ moves: 0, ...more }, { emptying: [] })).toEqual({ headline, lines: [] });
   });
 
-  it('shows its cost, held hypervisors and what has stopped it', () => {
+  it('shows the cost of the plan, the hypervisors that are not emptied, and why the plan cannot be carried out', () => {
     const held = [{ name: 'hv13', why: 'the budget of 61 moves is used up' }];
 
     expect(
@@ -99,7 +99,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('truncates long lists', () => {
+  it('truncates a long list of hypervisors', () => {
     const held = Array.from({ length: 300 }, (_, i) => ({ name: `hv${i}`, why: 'no room' }));
 
     const { lines } = planned({ moves: 0 }, { held, emptying: [] });
@@ -109,8 +109,8 @@ describe('a plan', () => {
   });
 });
 
-describe('a night', () => {
-  it('is reported with every affected hypervisor and server', () => {
+describe('the report of a defragmentation run', () => {
+  it('names every affected hypervisor and server', () => {
     const night = emptied({
       avoided: [{ name: 'aggregate gpu', why: 'Nova refused 2 migrations into or out of it' }],
       failed: [{ name: 'a 3f2a…', why: 'a 3f2a… did not leave hv3' }],
@@ -139,7 +139,7 @@ describe('a night', () => {
   it.each<{ what: string; more: Partial<EmptiedNight>; subject: string }>([
     { what: 'that went well', more: {}, subject: '2 hypervisors emptied, 6 servers moved (48 GiB)' },
     {
-      what: 'that its gate stopped',
+      what: 'that a health check stopped',
       more: { red: true, moved: 0, movedMb: 0, emptied: [] },
       subject: 'stopped by its gate, no hypervisors emptied, no servers moved (0 GiB)',
     },
@@ -148,11 +148,11 @@ describe('a night', () => {
       more: { cancelled: true, emptied: [] },
       subject: 'cancelled, no hypervisors emptied, 6 servers moved (48 GiB)',
     },
-  ])('$what is mailed', ({ more, subject }) => {
+  ])('gives the result in the mail subject for a run $what', ({ more, subject }) => {
     expect(emptiedMail(emptied(more))?.subject).toBe(`[nightshift] Tue 24 Nov 2026: ${subject}`);
   });
 
-  it('in which nothing was moved is not mailed', () => {
+  it('is not mailed if no server was moved', () => {
     expect(emptiedMail(emptied({ moved: 0, movedMb: 0, emptied: [] }))).toBeUndefined();
   });
 });

@@ -50,7 +50,7 @@ const THREE = fleetOf(
 );
 
 describe('planDefragmentation', () => {
-  it('empties the one that costs the fewest moves', () => {
+  it('empties the hypervisor that needs the fewest migrations', () => {
     const plan = planOf(THREE);
 
     expect(plan).toMatchObject({ emptied: ['hv0'], emptyBefore: 0, emptyAfter: 1, bound: 1, moves: 1 });
@@ -58,39 +58,39 @@ describe('planDefragmentation', () => {
     expect(plan.held).toEqual([
       {
         hypervisor: 'hv1',
-        why: 'no room for its 3 servers (1 moved there by this plan) on the other hypervisors in use: 2 vCPUs and 8 GiB missing',
+        why: 'the other hypervisors in use have no room for its 3 servers (1 moved there by this plan): they are short of 2 vCPUs and 8 GiB',
       },
       {
         hypervisor: 'hv2',
-        why: 'no room for its 2 servers on the other hypervisors in use: 2 vCPUs and 8 GiB missing',
+        why: 'the other hypervisors in use have no room for its 2 servers: they are short of 2 vCPUs and 8 GiB',
       },
     ]);
   });
 
   it.each<[string, Partial<DefragmentPolicy>, Partial<DefragmentPlan>, string]>([
     [
-      'no budget at all',
+      'no migrations are allowed',
       { maxMoves: 0 },
       { emptyAfter: 0, moves: 0, bound: 0 },
-      'the budget of no moves is used up',
+      'the migration limit (0) has been reached',
     ],
     [
-      'as many wanted as there are',
+      'enough hypervisors are already empty',
       { wanted: 0 },
       { emptyAfter: 0, moves: 0, bound: 0 },
-      'not needed: no empty hypervisors wanted, and that many are empty',
+      'the target number of empty hypervisors (0) is reached without it',
     ],
     [
-      'it is not worth emptying',
+      'hv0 is not a candidate',
       { worth: ['hv1'] },
       { emptied: ['hv1'], moves: 2 },
-      'not among those that are worth emptying',
+      'it is not a candidate for emptying in this run',
     ],
     [
-      'nothing is worth a GiB',
+      'too much memory would have to move',
       { maxGibPerHypervisor: 3 },
       { emptyAfter: 0, moves: 0 },
-      'too costly: 4 GiB would have to move, more than maxGibPerHypervisor=3',
+      'emptying it would move 4 GiB, which is more than maxGibPerHypervisor=3 allows',
     ],
   ])('does not empty hv0 when %s, and says why', (_, policy, expected, why) => {
     const plan = planOf(THREE, policy);
@@ -130,32 +130,32 @@ describe('planDefragmentation', () => {
       'cannot move: not movable',
     ],
     [
-      'has a server of a trait that no other has',
+      'has a server that needs a trait which no other hypervisor has',
       { traits: ['X'] },
       { requiredTraits: ['X'] },
       'no other hypervisor in use can take its 1 server',
-      'no other hypervisor is allowed for it',
+      'the server is not allowed on any other hypervisor',
     ],
     [
       'has a server bound to its zone',
       { az: 'az1' },
       { az: 'az1' },
       'no other hypervisor in use can take its 1 server',
-      'no other hypervisor is allowed for it',
+      'the server is not allowed on any other hypervisor',
     ],
     [
-      'is in a cell of its own',
+      'is alone in its Nova cell',
       { cell: 'c2' },
       {},
       'no other hypervisor in use can take its 1 server',
-      'no other hypervisor is allowed for it',
+      'the server is not allowed on any other hypervisor',
     ],
     [
       'has a newer CPU',
       { cpu: ['HW_CPU_X86_AVX512F'] },
       {},
       'no other hypervisor in use can take its 1 server',
-      'no other hypervisor is allowed for it',
+      'the server is not allowed on any other hypervisor',
     ],
   ])('does not empty a hypervisor that %s', (_, hypervisorMore, serverMore, why, serverWhy) => {
     const fleet = fleetOf(
@@ -184,12 +184,12 @@ describe('planDefragmentation', () => {
     };
 
     expect(whyOf(planOf(fleet, { coolDownHours: 24 }), 'hv0')).toBe(
-      '1 of its servers cannot move (last moved 3 h ago; servers stay for 24 h after a move)',
+      '1 of its servers cannot move (last moved 3 h ago, within the cool-down of 24 h)',
     );
     expect(planOf(fleet, { coolDownHours: 3 }).emptied).toEqual(['hv0']);
   });
 
-  it('stops at the wanted number of empty hypervisors, including those that were empty before', () => {
+  it('stops at the target number of empty hypervisors, including hypervisors that were already empty', () => {
     const fleet = fleetOf(
       [...Array(6).keys()].map((h) => hypervisor(`hv${h}`)),
       [0, 1, 2, 3, 4].map((h) => server(`s${h}`, `hv${h}`, 1)),
@@ -207,7 +207,7 @@ describe('planDefragmentation', () => {
         [server('a', 'hv1', 5), server('b', 'hv2', 5)],
       );
 
-    it('fills it if that empties two others', () => {
+    it('fills the empty hypervisor if that empties two other hypervisors', () => {
       const fleet = withLarge(10);
       const plan = planOf(fleet);
 
@@ -218,23 +218,23 @@ describe('planDefragmentation', () => {
         bound: 2,
         moves: 2,
       });
-      expect(whyOf(plan, 'hv0')).toBe('was empty, and is filled because that empties more than one other');
+      expect(whyOf(plan, 'hv0')).toBe('it is empty now, but filling it allows at least two other hypervisors to be emptied');
       expect(checkPlan(fleet, plan).violations).toEqual([]);
       expect(planOf(after(fleet, plan)).moves).toBe(0);
     });
 
     it.each<[string, number, Partial<DefragmentPolicy>]>([
-      ['only one other fits', 9, {}],
-      ['the budget allows only one', 10, { maxMoves: 1 }],
-      ['only one is worth emptying', 10, { worth: ['hv1'] }],
-      ['enough are empty', 10, { wanted: 1 }],
-      ['both together cost too much for one gained', 10, { maxGibPerHypervisor: 30 }],
-    ])('leaves it empty if %s', (_, vcpus, policy) => {
+      ['it has room for the servers of only one other hypervisor', 9, {}],
+      ['only one migration is allowed', 10, { maxMoves: 1 }],
+      ['only one other hypervisor is a candidate', 10, { worth: ['hv1'] }],
+      ['enough hypervisors are already empty', 10, { wanted: 1 }],
+      ['too much memory would move for one additional empty hypervisor', 10, { maxGibPerHypervisor: 30 }],
+    ])('does not fill the empty hypervisor if %s', (_, vcpus, policy) => {
       expect(planOf(withLarge(vcpus), policy)).toMatchObject({ emptyAfter: 1, moves: 0 });
     });
   });
 
-  it('names anti-affinity, not room, if that keeps a server in place', () => {
+  it('gives anti-affinity as the reason, not lack of room, when anti-affinity keeps a server from moving', () => {
     const group = { id: 'g', policy: 'anti-affinity', members: ['a', 'b'] };
     const plan = planOf(
       fleetOf(
@@ -244,10 +244,10 @@ describe('planDefragmentation', () => {
       ),
     );
 
-    expect(whyOf(plan, 'a')).toBe('may go to 1 other hypervisor in use, but anti-affinity rules that out');
+    expect(whyOf(plan, 'a')).toBe('the server is allowed on 1 other hypervisor in use, but anti-affinity prevents a move there');
   });
 
-  it('moves an affinity group together, but no broken one', () => {
+  it('moves an affinity group together, but does not move a group that is already split', () => {
     const hypervisors = [hypervisor('hv0'), hypervisor('hv1')];
     const servers = [
       server('a', 'hv0', 1),
@@ -262,14 +262,14 @@ describe('planDefragmentation', () => {
     const broken = planOf(fleetOf(hypervisors, servers, together(['a', 'c'])));
     expect(broken.moves).toBe(0);
     expect(broken.warnings).toEqual([
-      'affinity is already broken: a, c are on several hypervisors; they stay where they are',
+      'an affinity group is already split across several hypervisors, so its members are not moved: a, c',
     ]);
   });
 
   it.each([
     { policy: 'soft-anti-affinity', to: 'hv2' },
     { policy: 'soft-affinity', to: 'hv1' },
-  ])('respects $policy if that costs nothing', ({ policy, to }) => {
+  ])('respects a $policy group if that needs no extra migrations', ({ policy, to }) => {
     const crowd = [...Array(6).keys()].map((i) => server(`p${i}`, `hv${i + 3}`, 8, { pinned: 'gpu' }));
     const plan = planOf(
       fleetOf(
@@ -306,13 +306,13 @@ describe('planDefragmentation', () => {
 
     expect(checkPlan(fleet, plan).violations).toEqual([]);
     expect(plan.warnings).toEqual([
-      '1 hypervisor already overcommitted, not used as targets: hv0',
-      'the NUMA cells of 1 server are unknown, so no server that needs cells is moved to their hypervisors: d',
-      'anti-affinity is already violated in 1 group; no move makes it worse: g',
+      'no servers are moved to 1 overcommitted hypervisor: hv0',
+      'the NUMA placement of 1 server is unknown, so their hypervisors receive no servers that need NUMA cells: d',
+      'anti-affinity is already violated in 1 server group, and the plan does not make this worse: g',
     ]);
   });
 
-  it('keeps hypervisors in use that are needed if the fullest fails, counting empty ones as room', () => {
+  it('keeps enough spare capacity for a failure of the fullest hypervisor, and counts empty hypervisors as spare capacity', () => {
     const packed = (spare: Given[]) =>
       fleetOf(
         [hypervisor('hv0', { vcpus: 16, ramMb: 64 * GIB }), hypervisor('hv1'), hypervisor('hv2'), ...spare],
@@ -323,12 +323,12 @@ describe('planDefragmentation', () => {
     const plan = planOf(packed([]), { keepEmpty: 1 });
     expect(plan).toMatchObject({ emptied: [], moves: 0 });
     expect(whyOf(plan, 'hv1')).toBe(
-      'emptying it would leave too little room if 1 hypervisor failed (keepEmpty)',
+      'emptying it would leave too little spare capacity to survive the failure of 1 hypervisor (option keepEmpty)',
     );
     expect(planOf(packed([hypervisor('hv3')]), { keepEmpty: 1 })).toMatchObject({ emptyAfter: 3 });
   });
 
-  it('keeps free resources in proportion where the tightest fit would strand them', () => {
+  it('balances free resources when choosing the tightest fit would leave some of them unusable', () => {
     const random = randomFrom(1);
     const hypervisors = [...Array(40).keys()].map((h) =>
       hypervisor(`hv${h}`, { vcpus: 400, ramMb: 400, diskGb: 400 }),
@@ -346,7 +346,7 @@ describe('planDefragmentation', () => {
     expect(plan.emptyAfter).toBe(plan.bound);
   });
 
-  it('ends immediately when time is up, with a legal plan', () => {
+  it('returns a valid plan immediately when the time limit is reached', () => {
     const plan = planDefragmentation(THREE, POLICY, { isOver: () => true });
 
     expect(checkPlan(THREE, plan).violations).toEqual([]);
@@ -359,7 +359,7 @@ const TINY = fc.sample(smallFleets({ hypervisors: [3, 5], servers: [5, 7] }), { 
 
 describe('planDefragmentation on small pools', () => {
   it.each(TINY.map((fleet, i) => ({ pool: i + 1, fleet })))(
-    'is as good as a walk through all states, in empty hypervisors and in moves, in pool $pool',
+    'matches an exhaustive search in the number of empty hypervisors and migrations, for pool $pool',
     ({ fleet }) => {
       const best = bestOf(fleet).at(-1)!;
       const plan = planOf(fleet);
@@ -378,7 +378,7 @@ describe('planDefragmentation on any fleet', () => {
   const budgets = fc.constantFrom(3, 8, Infinity);
   const runs = { numRuns: 60 };
 
-  it('gives a legal plan within budget and bound, with correct totals', () => {
+  it('returns a valid plan with correct totals that respects the migration limit and the upper bound', () => {
     fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
@@ -392,7 +392,7 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('counts exactly the servers that no other hypervisor in use can take', () => {
+  it('correctly counts the servers that do not fit on any other hypervisor in use', () => {
     fc.assert(
       fc.property(fleets, (fleet) => {
         const plan = planDefragmentation(fleet, POLICY, { isOver: () => false });
@@ -409,7 +409,7 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('keeps the maximum cost per hypervisor', () => {
+  it('never moves more memory per emptied hypervisor than maxGibPerHypervisor allows', () => {
     fc.assert(
       fc.property(fleets, fc.integer({ min: 1, max: 40 }), (fleet, gib) => {
         const plan = planOf(fleet, { maxGibPerHypervisor: gib });
@@ -423,7 +423,7 @@ describe('planDefragmentation on any fleet', () => {
     );
   });
 
-  it('is never worse than greedy', () => {
+  it('never empties fewer hypervisors than a greedy algorithm', () => {
     fc.assert(
       fc.property(fleets, budgets, (fleet, maxMoves) => {
         const plan = planOf(fleet, { maxMoves });
@@ -446,7 +446,7 @@ describe('planDefragmentation on any fleet', () => {
     { kind: 'small', some: fleets, numRuns: 100 },
     { kind: 'realistic', some: realistic, numRuns: 25 },
   ])(
-    'finds nothing to do on its own result, however early it was cut off, on a $kind fleet',
+    'plans no further migrations for a $kind fleet that it has already defragmented, even if the first search was interrupted',
     ({ some, numRuns }) => {
       const patience = fc.constantFrom(0, 3, 40, Infinity);
       fc.assert(
@@ -468,7 +468,7 @@ describe('planDefragmentation on any fleet', () => {
     },
   );
 
-  it('is the same for the same seed', () => {
+  it('returns the same plan for the same seed', () => {
     fc.assert(
       fc.property(fleets, fc.nat(), (fleet, seed) => {
         expect(planOf(fleet, { seed })).toEqual(planOf(fleet, { seed }));

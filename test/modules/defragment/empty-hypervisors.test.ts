@@ -15,7 +15,7 @@ describe('hypervisorsToDisable', () => {
     expect(hypervisorsToDisable([a, b], { emptied, left: [a, b] })).toEqual(['hv1', 'hv2']);
   });
 
-  it('disables a temporary host only after the last temporary move to it', () => {
+  it('disables a hypervisor that holds servers temporarily only after the last of them has arrived', () => {
     const [a, b] = [move('a', 'hv1', 'hv3'), move('b', 'hv2', 'hv1')];
     const [again, c] = [move('b', 'hv1', 'hv2'), move('c', 'hv1', 'hv3')];
 
@@ -39,7 +39,7 @@ describe('chooseReserved', () => {
     groups: [],
   };
 
-  it('keeps the wanted number, in natural order', () => {
+  it('reserves the requested number of hypervisors, in order of their names', () => {
     const headroom = { hypervisors: 0, pools: [] };
 
     expect(chooseReserved(fleet, ['hv10', 'hv3', 'hv2'], { most: 2, headroom })).toEqual({
@@ -48,7 +48,7 @@ describe('chooseReserved', () => {
     });
   });
 
-  it('re-enables hypervisors needed for the servers of one that fails', () => {
+  it('enables empty hypervisors again if they are needed as spare capacity for a failure', () => {
     const headroom = { hypervisors: 1, pools: [] };
 
     const { keep, open } = chooseReserved(fleet, ['hv2', 'hv3', 'hv10'], { most: Infinity, headroom });

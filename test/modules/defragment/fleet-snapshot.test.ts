@@ -37,14 +37,14 @@ function takenServer(more: Partial<Server>, rules: Partial<SnapshotRules> = {}) 
   return taken({ servers: [server('a', 'hv1', more)] }, rules).fleet.servers[0];
 }
 
-describe('a snapshot', () => {
-  it('has Placement’s capacity, with ratios of 1', () => {
+describe('the planner’s snapshot of a cloud', () => {
+  it('takes capacities from Placement, and sets the allocation ratios to 1', () => {
     const [hv1] = taken().fleet.hypervisors;
 
     expect(hv1).toMatchObject({ vcpus: 32, ramMb: 131_072, diskGb: 1000, cpuRatio: 1, ramRatio: 1 });
   });
 
-  it('reserves allocations beyond the listed servers, but no more than the total', () => {
+  it('marks allocations without a known server as reserved, up to the total capacity', () => {
     const used = { ramMb: 12 * 1024, vcpus: 3, diskGb: 2000 };
 
     const { fleet } = taken({ hypervisors: [hypervisor('hv1', { used })] });
@@ -62,7 +62,7 @@ describe('a snapshot', () => {
     expect(hv1).toMatchObject({ reservedRamMb: 0, reservedVcpus: 0, reservedDiskGb: 0 });
   });
 
-  it('derives zone, rack, cell and CPU by the rules of the site', () => {
+  it('derives the zone, rack, cell and CPU features of a hypervisor from the configured rules', () => {
     const traits = ['HW_CPU_X86_AVX2', 'COMPUTE_NODE'];
     const aggregates = ['general', 'rack-a12', 'cell-3'];
     const reach = { ...ANYWHERE, cpuDirection: true, cellPrefixes: ['cell-'] };
@@ -79,7 +79,7 @@ describe('a snapshot', () => {
     });
   });
 
-  it('has the migration bandwidth configured by the site', () => {
+  it('uses the configured migration bandwidth', () => {
     expect(taken().fleet.migrationGbps).toBe(1);
   });
 
@@ -91,47 +91,47 @@ describe('a snapshot', () => {
     },
     { what: 'down', hv: { up: false }, seen: { enabled: true, up: false } },
     {
-      what: 'left alone',
+      what: 'excluded from the run',
       hv: {},
       rules: { whyLeft: ({ name }) => (name === 'hv1' ? 'claimed by kim' : undefined) },
       seen: { enabled: false, disabledReason: 'claimed by kim' },
     },
-  ])('shows a hypervisor that is $what', ({ hv, rules = {}, seen }) => {
+  ])('records the state of a hypervisor that is $what', ({ hv, rules = {}, seen }) => {
     expect(taken({ hypervisors: [hypervisor('hv1', hv)] }, rules).fleet.hypervisors[0]).toMatchObject(seen);
   });
 
   it.each<{ what: string; more: Partial<Server>; rules?: Partial<SnapshotRules>; why?: string }>([
     { what: 'runs', more: {} },
     { what: 'is paused', more: { status: 'PAUSED' } },
-    { what: 'does not run', more: { status: 'SHUTOFF' }, why: 'does not run' },
+    { what: 'is not running', more: { status: 'SHUTOFF' }, why: 'does not run' },
     { what: 'is locked', more: { locked: true }, why: 'is locked' },
     { what: 'is in ERROR', more: { status: 'ERROR' }, why: 'is in ERROR and may still run' },
     { what: 'is being migrated', more: { status: 'MIGRATING' }, why: 'is being migrated' },
     { what: 'has a device', more: { pinned: 'PCI device of class gpu' }, why: 'PCI device of class gpu' },
     {
-      what: 'has a device that moves along here',
+      what: 'has a device that this cloud can live-migrate',
       more: { pinned: 'PCI device of class gpu' },
       rules: { policy: { ...LIVE, movable: ['PCI device of class gpu'] } },
     },
     {
-      what: 'is to be stopped, where the site allows that',
+      what: 'has the drain policy to stop it, and the site allows that',
       more: { metadata: { 'nightshift:drain': 'stop' } },
       rules: { policy: { ...LIVE, allow: { cold: true, stop: true } } },
       why: 'may only be stopped, as its owner prefers',
     },
     {
-      what: 'is to be asked for',
+      what: 'has an owner who must be asked first',
       more: { metadata: { 'nightshift:drain': 'ask' } },
       why: 'has an owner who wants to be asked first (nightshift:drain = ask)',
     },
-    { what: 'failed to move', more: {}, rules: { stay: { a: 'did not leave' } }, why: 'did not leave' },
+    { what: 'has already failed to migrate', more: {}, rules: { stay: { a: 'did not leave' } }, why: 'did not leave' },
     {
-      what: 'is on a hypervisor that is left alone',
+      what: 'is on an excluded hypervisor',
       more: {},
       rules: { whyLeft: () => 'not armed' },
       why: 'its hypervisor is left alone: not armed',
     },
-  ])('decides whether a server can move that $what', ({ more, rules, why }) => {
+  ])('records whether a server can be moved if it $what', ({ more, rules, why }) => {
     const seen = takenServer(more, rules);
 
     expect({ movable: seen?.movable, pinned: seen?.pinned }).toEqual({
@@ -141,17 +141,17 @@ describe('a snapshot', () => {
   });
 
   it.each<{ what: string; zone?: string | null; crossAzAttach: boolean; az: string | undefined }>([
-    { what: 'where Nova does not tell', crossAzAttach: true, az: 'nova' },
-    { what: 'that nothing keeps', zone: null, crossAzAttach: true, az: undefined },
-    { what: 'that Nova keeps', zone: 'az2', crossAzAttach: true, az: 'az2' },
-    { what: 'whose volumes keep it', zone: null, crossAzAttach: false, az: 'nova' },
-  ])('keeps a server in its zone: one $what', ({ zone, crossAzAttach, az }) => {
+    { what: 'keeps a server in its current zone if Nova does not say whether it is pinned to a zone', crossAzAttach: true, az: 'nova' },
+    { what: 'lets a server leave its zone if it is not pinned to a zone', zone: null, crossAzAttach: true, az: undefined },
+    { what: 'keeps a server in the zone to which Nova has pinned it', zone: 'az2', crossAzAttach: true, az: 'az2' },
+    { what: 'keeps a server in its zone if its volumes cannot be attached from another zone', zone: null, crossAzAttach: false, az: 'nova' },
+  ])('$what', ({ zone, crossAzAttach, az }) => {
     const more = zone === undefined ? {} : { zone };
 
     expect(takenServer(more, { reach: { ...ANYWHERE, crossAzAttach } })?.az).toBe(az);
   });
 
-  it('keeps the servers of an isolated aggregate in it', () => {
+  it('does not let servers leave an isolated aggregate', () => {
     const hypervisors = [hypervisor('hv1', { aggregates: ['licensed', 'general'] }), hypervisor('hv2')];
     const servers = [server('a', 'hv1'), server('b', 'hv2')];
 
@@ -161,7 +161,7 @@ describe('a snapshot', () => {
     expect(fleet.isolatedAggregates).toEqual(['licensed']);
   });
 
-  it('has the time of a server’s latest move', () => {
+  it('records when a server was last moved', () => {
     expect(takenServer({}, { lastMoved: { a: TAKEN_AT } })?.lastMovedAt).toBe(TAKEN_AT);
   });
 
@@ -188,10 +188,10 @@ describe('a snapshot', () => {
   });
 });
 
-describe('the fleet as a drain sees it', () => {
+describe('a fleet without its stopped servers', () => {
   const resting = { status: 'SHUTOFF', size: size(4) };
 
-  it('counts the resources of a stopped server, but not the server', () => {
+  it('still counts the resources of a stopped server as used', () => {
     const servers = [server('a', 'hv1'), server('off', 'hv1', resting)];
 
     const seen = withoutResting(taken({ servers }).fleet);
@@ -200,7 +200,7 @@ describe('the fleet as a drain sees it', () => {
     expect(seen.hypervisors[0]).toMatchObject({ reservedRamMb: 4096, reservedVcpus: 1, reservedDiskGb: 10 });
   });
 
-  it('keeps a stopped server that matters for its group', () => {
+  it('keeps a stopped server in the fleet if its server group constrains other servers', () => {
     const servers = [server('a', 'hv1'), server('off', 'hv2', resting), server('soft', 'hv2', resting)];
     const groups = [group('g', ['a', 'off']), group('s', ['a', 'soft'], { policy: 'soft-anti-affinity' })];
 

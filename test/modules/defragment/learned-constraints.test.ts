@@ -39,36 +39,36 @@ function tried(...moves: readonly string[]): TriedMove[] {
 
 describe('learnConstraints', () => {
   it.each<{ what: string; moves: string[]; isolated?: string[]; closed?: string[]; stay?: string[] }>([
-    { what: 'nothing was refused', moves: ['c1 g1', 'c1 c2'] },
-    { what: 'one was refused, which may be chance', moves: ['c1 !g1'], stay: ['c1 !g1'] },
+    { what: 'Nova has refused no migration', moves: ['c1 g1', 'c1 c2'] },
+    { what: 'Nova has refused only one migration', moves: ['c1 !g1'], stay: ['c1 !g1'] },
     {
-      what: 'each comes from the same hypervisor, which may be the reason',
+      what: 'all refused migrations have the same source',
       moves: ['c1 !g1', 'c1 !g2'],
       stay: ['c1 !g1', 'c1 !g2'],
     },
-    { what: 'nobody gets into an aggregate', moves: ['c1 !g1', 'c2 !g2', 'c3 c4'], isolated: ['gpu'] },
-    { what: 'nobody gets out of it', moves: ['g1 !c1', 'g2 !c2'], isolated: ['gpu'] },
+    { what: 'Nova has refused every migration into an aggregate', moves: ['c1 !g1', 'c2 !g2', 'c3 c4'], isolated: ['gpu'] },
+    { what: 'Nova has refused every migration out of an aggregate', moves: ['g1 !c1', 'g2 !c2'], isolated: ['gpu'] },
     {
-      what: 'somebody got in all the same',
+      what: 'one migration into the aggregate has succeeded despite the refusals',
       moves: ['c1 !g1', 'c2 !g2', 'c3 g2'],
       stay: ['c1 !g1', 'c2 !g2'],
     },
     {
-      what: 'one hypervisor refuses all',
+      what: 'Nova has refused every migration to one hypervisor',
       moves: ['c1 !g1', 'c2 !g1', 'c3 !c4'],
       closed: ['g1'],
       stay: ['c3 !c4'],
     },
-    { what: 'it took others before', moves: ['c3 c2', 'c1 !c2', 'c4 !c2'], closed: ['c2'] },
-    { what: 'it takes others again', moves: ['c1 !c2', 'c4 !c2', 'c3 c2'], stay: ['c1 !c2', 'c4 !c2'] },
+    { what: 'a hypervisor accepted a server before the refusals', moves: ['c3 c2', 'c1 !c2', 'c4 !c2'], closed: ['c2'] },
+    { what: 'a hypervisor accepted a server after the refusals', moves: ['c1 !c2', 'c4 !c2', 'c3 c2'], stay: ['c1 !c2', 'c4 !c2'] },
     {
-      what: 'there is more than one reason',
+      what: 'the refusals have several causes',
       moves: ['c1 !g1', 'c2 !g2', 'c3 !c4', 'c1 !c4', 'c4 !c3'],
       isolated: ['gpu'],
       closed: ['c4'],
       stay: ['c4 !c3'],
     },
-  ])('when $what', ({ moves, isolated = [], closed = [], stay = [] }) => {
+  ])('draws the right conclusion when $what', ({ moves, isolated = [], closed = [], stay = [] }) => {
     const lessons = learnConstraints(tried(...moves), site(AGGREGATES));
 
     expect(Object.keys(lessons.isolated)).toEqual(isolated);
@@ -128,7 +128,7 @@ describe('learnConstraints', () => {
     };
   }
 
-  it('never repeats a refused move', () => {
+  it('never lets the planner repeat a migration that Nova has refused', () => {
     fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);
@@ -138,7 +138,7 @@ describe('learnConstraints', () => {
     );
   });
 
-  it('never allows what is forbidden without it', () => {
+  it('never allows a migration that was forbidden before it learned from refusals', () => {
     fc.assert(
       fc.property(anySite, anyMoves, ({ aggregates, told }, moves) => {
         const ways = tried(...moves);

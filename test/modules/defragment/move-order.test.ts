@@ -64,26 +64,26 @@ function orderOf(
 describe('MoveOrder', () => {
   it.each<[string, string[][], ConcurrencyLimits, string[]]>([
     [
-      'all, where nothing keeps them apart',
+      'all migrations at once if they are independent',
       [['a hv1>hv2', 'b hv1>hv2'], ['c hv1>hv2']],
       ANY,
       ['a', 'b', 'c'],
     ],
-    ['one off each hypervisor', [['a hv1>hv3'], ['b hv1>hv4'], ['c hv2>hv5']], FEW, ['a', 'c']],
-    ['two onto each', [['a hv1>hv9', 'b hv2>hv9'], ['c hv3>hv9']], FEW, ['a', 'b']],
-    ['so many in all', [['a hv1>hv2'], ['b hv3>hv4']], { ...FEW, parallel: 1 }, ['a']],
+    ['only one migration from each hypervisor', [['a hv1>hv3'], ['b hv1>hv4'], ['c hv2>hv5']], FEW, ['a', 'c']],
+    ['at most two migrations to each hypervisor', [['a hv1>hv9', 'b hv2>hv9'], ['c hv3>hv9']], FEW, ['a', 'b']],
+    ['no more migrations than the total limit allows', [['a hv1>hv2'], ['b hv3>hv4']], { ...FEW, parallel: 1 }, ['a']],
     [
-      'one, whatever the limits',
+      'at least one migration, regardless of the limits',
       [['a hv1>hv2']],
       { parallel: 0, outPerHypervisor: 0, inPerHypervisor: 0 },
       ['a'],
     ],
-    ['none to where an earlier wave makes room', [['a hv1>hv2'], ['b hv3>hv1']], FEW, ['a']],
-    ['those to where the same wave leaves', [['a hv1>hv2', 'b hv3>hv1']], FEW, ['a', 'b']],
-    ['those to where a later wave leaves', [['b hv3>hv1'], ['a hv1>hv2']], FEW, ['b', 'a']],
-    ['a server once', [['a hv1>hv2'], ['a hv2>hv3']], ANY, ['a']],
+    ['no migration to a hypervisor on which an earlier wave still has to make room', [['a hv1>hv2'], ['b hv3>hv1']], FEW, ['a']],
+    ['a migration to a hypervisor that another server leaves in the same wave', [['a hv1>hv2', 'b hv3>hv1']], FEW, ['a', 'b']],
+    ['a migration to a hypervisor that another server leaves in a later wave', [['b hv3>hv1'], ['a hv1>hv2']], FEW, ['b', 'a']],
+    ['only one migration of the same server at a time', [['a hv1>hv2'], ['a hv2>hv3']], ANY, ['a']],
     [
-      'first in a wave what leaves the hypervisor with most to give away',
+      'migrations from the hypervisor that takes longest to empty first',
       [['a hv1>hv5 30', 'b hv2>hv6 20'], ['c hv2>hv7 20']],
       { ...FEW, parallel: 1 },
       ['b'],
@@ -92,7 +92,7 @@ describe('MoveOrder', () => {
     expect(orderOf(waves, limits).go()).toEqual(begun);
   });
 
-  it('starts the next move off a hypervisor as soon as one has ended, without waiting for the wave', () => {
+  it('starts the next migration from a hypervisor as soon as the previous migration has ended, without waiting for the wave', () => {
     const order = orderOf([['a hv1>hv3', 'b hv2>hv4'], ['c hv1>hv5'], ['d hv1>hv6']], FEW);
 
     expect(order.go()).toEqual(['a', 'b']);
@@ -102,7 +102,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['d']);
   });
 
-  it('waits only for moves off the target in earlier waves', () => {
+  it('makes a migration wait only for earlier migrations that leave its target', () => {
     const order = orderOf([['a hv1>hv3', 'b hv1>hv4'], ['c hv5>hv1'], ['d hv1>hv6']], {
       ...ANY,
       outPerHypervisor: 2,
@@ -115,7 +115,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['c']);
   });
 
-  it('blocks only the dependants of a failed move', () => {
+  it('blocks only the migrations that depend on a failed migration', () => {
     const order = orderOf([['a hv1>hv2'], ['b hv3>hv1', 'c hv1>hv4'], ['a hv2>hv5']], FEW);
 
     expect(order.go()).toEqual(['a']);
@@ -126,7 +126,7 @@ describe('MoveOrder', () => {
     expect(order.left()).toEqual([['a'], ['b'], ['a']]);
   });
 
-  it('does not wait for a move that is no longer needed', () => {
+  it('does not wait for a migration that is no longer needed', () => {
     const order = orderOf([['a hv1>hv2'], ['b hv3>hv1']], FEW);
 
     order.drop('a');
@@ -134,7 +134,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['b']);
   });
 
-  it('runs a wave with members of an affinity group alone', () => {
+  it('does not overlap other waves with a wave that moves an affinity group', () => {
     const order = orderOf([['a hv1>hv2', 'b hv3>hv4'], ['c hv1>hv5'], ['d hv3>hv6']], FEW, {
       isBound: ({ server }) => server === 'c',
     });
@@ -148,7 +148,7 @@ describe('MoveOrder', () => {
     expect(order.go()).toEqual(['d']);
   });
 
-  it('moves servers with the same key one at a time', () => {
+  it('moves servers that belong to the same cluster one at a time', () => {
     const order = orderOf([['a hv1>hv2', 'b hv3>hv4', 'c hv5>hv6']], FEW, {
       apartAs: ({ server }) => (server === 'c' ? undefined : 'db'),
     });
@@ -175,7 +175,7 @@ describe('MoveOrder on any plan', () => {
     size: 'max',
   });
 
-  it('always has room on both hosts, respects the limits, and never gets stuck', () => {
+  it('never overfills a source or target, respects the concurrency limits, and never deadlocks', () => {
     let moves = 0;
     fc.assert(
       fc.property(fleets, wishes, limits, ends, fc.boolean(), (fleet, wishes, limits, ends, mayFail) => {

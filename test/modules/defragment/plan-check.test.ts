@@ -151,8 +151,8 @@ function whys(data: Small, edited: DefragmentPlan = plan, limits: PlanLimits = {
   );
 }
 
-describe('a legal plan', () => {
-  it('passes, with correct totals', () => {
+describe('a valid plan', () => {
+  it('passes the check, and its totals are confirmed', () => {
     expect(checkPlan(fleet(), plan)).toEqual({
       ok: true,
       violations: [],
@@ -167,77 +167,77 @@ describe('a legal plan', () => {
     });
   });
 
-  it('passes with limits that it exactly reaches', () => {
+  it('passes the check when it reaches the limits exactly', () => {
     const limits = { maxMoves: 4, parallel: 2, outPerHypervisor: 2, inPerHypervisor: 2, coolDownHours: 24 };
 
     expect(whys(small(), plan, limits)).toEqual([]);
   });
 });
 
-describe('violations of the fleet’s rules', () => {
+describe('the check of placement rules', () => {
   const full = { ramMb: 48 * 1024 - 1 };
   it.each<[string, Small, string[]]>([
-    ['a server is pinned', where('a1', { pinned: 'sriov' }), ['1 a1: a1 cannot be moved: sriov']],
-    ['a server is not movable', where('a1', { movable: false }), ['1 a1: a1 cannot be moved']],
-    ['a server is locked', where('x1', { locked: true }), ['2 x1: x1 is locked']],
+    ['reports a violation when a pinned server is moved', where('a1', { pinned: 'sriov' }), ['1 a1: a1 cannot be moved: sriov']],
+    ['reports a violation when a server that is not movable is moved', where('a1', { movable: false }), ['1 a1: a1 cannot be moved']],
+    ['reports a violation when a locked server is moved', where('x1', { locked: true }), ['2 x1: x1 is locked']],
     [
-      'a server needs another zone',
+      'reports a violation when a server needs another zone',
       where('x1', { az: 'b' }),
       ['2 x1: x1 must stay in zone b, but hv2 is in a'],
     ],
     [
-      'the target is in another zone',
+      'reports a violation when the target is in another zone',
       where('hv2', { az: 'b' }, where('n1', { az: 'a' })),
       ['1 n1: n1 must stay in zone a, but hv2 is in b'],
     ],
     [
-      'the target is in another cell',
+      'reports a violation when the target is in another cell',
       where('hv2', { cell: 'c2' }),
       ['1 a1', '1 n1', '2 a2', '2 x1'].map(
         (at) => `${at}: ${at.slice(2)} must stay in cell c1, but hv2 is in c2`,
       ),
     ],
     [
-      'the target is in an isolated aggregate',
+      'reports a violation when the target is in an isolated aggregate',
       where('hv2', { aggregates: ['gpu'] }, where(['a1', 'a2', 'n1'], { aggregate: 'gpu' })),
       ['2 x1: hv2 is in the isolated aggregate gpu, which x1 is not assigned to'],
     ],
     [
-      'a server needs an aggregate',
+      'reports a violation when the target is outside the aggregate that a server requires',
       where('hv2', { aggregates: ['ssd'] }, where('x1', { aggregate: 'nvme' })),
       ['2 x1: x1 requires aggregate nvme, but hv2 is not in it'],
     ],
     [
-      'a server needs a trait',
+      'reports a violation when the target lacks a trait that a server requires',
       where('x1', { requiredTraits: ['T', 'U'] }),
       ['2 x1: x1 needs U, which hv2 does not have'],
     ],
     [
-      'the target has an older CPU',
+      'reports a violation when the target has an older CPU',
       where('hv1', { cpu: ['AVX2', 'AVX512'] }),
       ['1 a1', '1 n1', '2 a2', '2 x1'].map(
         (at) => `${at}: the CPU of hv2 lacks AVX512, which the CPU of hv1 has`,
       ),
     ],
-    ['memory is 1 MiB short', where('hv2', full), ['2 x1: no room on hv2 for x1: 0.1 GiB of memory missing']],
+    ['reports a violation when the target has 1 MiB too little memory', where('hv2', full), ['2 x1: no room on hv2 for x1: 0.1 GiB of memory missing']],
     [
-      'memory is reserved',
+      'reports a violation when the required memory is reserved on the target',
       where('hv2', { reservedRamMb: 20_480 }),
       ['2 x1: no room on hv2 for x1: 4 GiB of memory missing'],
     ],
     [
-      'the ratio leaves 11.2 vCPU, which is 11',
+      'reports a violation when a server only fits if a capacity of 11.2 vCPUs is rounded up',
       where('hv2', { vcpus: 16, cpuRatio: 0.7 }),
       ['2 x1: no room on hv2 for x1: 1 vCPU missing'],
     ],
-    ['disk is short', where('hv2', { diskGb: 45 }), ['2 x1: no room on hv2 for x1: 5 GiB of disk missing']],
+    ['reports a violation when the target has too little disk space', where('hv2', { diskGb: 45 }), ['2 x1: no room on hv2 for x1: 5 GiB of disk missing']],
     [
-      'an extra resource is short',
+      'reports a violation when the target has too little of an additional resource class',
       where(['b', 'a1', 'x1'], { extra: [1] }),
       ['2 x1: no room on hv2 for x1: 1 VGPU missing'],
     ],
     [
-      'the cell is taken',
+      'reports a violation when the NUMA cell is already in use',
       where('b', { numa: 1, cells: [1], vcpus: 5 }),
       ['1 n1: no room on hv2 for n1: no room on cell 1'],
     ],
@@ -247,22 +247,22 @@ describe('violations of the fleet’s rules', () => {
       ['1 n1: no room on hv2 for n1: no room on cell 1'],
     ],
     [
-      'nobody knows which cells are taken',
+      'reports a violation when the usage of the NUMA cells on the target is unknown',
       where('b', { numa: 1 }),
       ['1 n1: no room on hv2 for n1: it is unknown which of its NUMA cells are in use'],
     ],
     [
-      'the group keeps a server apart from one there',
+      'reports a violation when the target already has a member of the same anti-affinity group',
       where('apart', { members: ['x1', 'b'] }),
       ['2 x1: server group apart (anti-affinity) allows 1 on hv2, and b is already there'],
     ],
     [
-      'the group allows two, and has them there',
+      'reports a violation when the target already has the two members that an anti-affinity group allows',
       where('apart', { members: ['b', 'n1', 'x1'], maxPerHost: 2 }),
       ['2 x1: server group apart (anti-affinity) allows 2 on hv2, and b and n1 are already there'],
     ],
     [
-      'a server that migrates counts on both ends',
+      'reports a violation when a member of the same anti-affinity group is still migrating away from the target',
       where('apart', { members: ['a1', 'n1'] }),
       ['1 n1: server group apart (anti-affinity) allows 1 on hv2, and a1 is already there'],
     ],
@@ -273,17 +273,17 @@ describe('violations of the fleet’s rules', () => {
   it.each<[string, Given, string]>([
     ['disabled', { enabled: false }, 'hv2 is disabled and cannot receive servers'],
     ['down', { up: false }, 'hv2 is down and cannot receive servers'],
-  ])('the target is %s', (_, more, why) => {
+  ])('reports a violation when the target is %s', (_, more, why) => {
     expect(whys(where('hv2', more)).filter((line) => line.includes(why))).toHaveLength(4);
   });
 
-  it('the source is down', () => {
+  it('reports a violation when the source is down', () => {
     expect(whys(where('hv1', { up: false }))).toContain(
       '1 a1: hv1 is down, so its servers cannot be migrated',
     );
   });
 
-  it('a server was moved lately', () => {
+  it('reports a violation when a server is moved again during its cool-down', () => {
     const data = where('a1', { lastMovedAt: '2026-11-23T23:30:00Z' });
 
     expect(whys(data, plan, { coolDownHours: 3 })).toEqual([]);
@@ -293,27 +293,27 @@ describe('violations of the fleet’s rules', () => {
   });
 });
 
-describe('an existing violation', () => {
+describe('a violation that existed before the plan', () => {
   it.each<[string, Small]>([
-    ['a source that is over-full', where('hv1', { ramMb: 16_384 })],
-    ['a target that has none of what the server does not need', where(['b', 'hv2'], { extra: [5] })],
-    ['a third that is over-full', where('hv3', { ramMb: 1024 })],
-    ['a third with too many of a group', where('apart', { members: ['x2', 'y2'] }, withY2())],
-    ['a group of affinity that is split, and stays so', where('pair', { members: ['a1', 'a2', 'x2'] })],
-    ['soft groups', where('apart', { policy: 'soft-anti-affinity', members: ['x1', 'b'] })],
-    ['a server where its zone is not', where('b', { az: 'z' })],
-  ])('is accepted: %s', (_, data) => {
+    ['an overcommitted source', where('hv1', { ramMb: 16_384 })],
+    ['a target that lacks a resource which the server does not need', where(['b', 'hv2'], { extra: [5] })],
+    ['an overcommitted hypervisor that the plan does not involve', where('hv3', { ramMb: 1024 })],
+    ['an anti-affinity violation on a hypervisor that the plan does not involve', where('apart', { members: ['x2', 'y2'] }, withY2())],
+    ['an affinity group that is already split', where('pair', { members: ['a1', 'a2', 'x2'] })],
+    ['server groups with soft rules', where('apart', { policy: 'soft-anti-affinity', members: ['x1', 'b'] })],
+    ['a server that is already outside its zone', where('b', { az: 'z' })],
+  ])('is tolerated in the case of %s', (_, data) => {
     const { violations } = checkPlan(fleet(data), plan);
 
     expect(violations).toEqual([]);
   });
 
-  it('is reported if a move makes it worse', () => {
+  it('is reported if a migration makes it worse', () => {
     expect(whys(where('hv2', { ramMb: 4096 }))).toHaveLength(4);
   });
 });
 
-describe('faults of a plan', () => {
+describe('the check of the plan itself', () => {
   const [first, second] = plan.waves as [PlannedMove[], PlannedMove[]];
   const edit = (w: number, server: string, more: Partial<PlannedMove>): DefragmentPlan => ({
     ...plan,
@@ -323,84 +323,84 @@ describe('faults of a plan', () => {
   });
 
   it.each<[string, DefragmentPlan, string]>([
-    ['an unknown server', edit(0, 'a1', { server: 's9' }), '1 s9: no server has the id s9'],
-    ['an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: no hypervisor is called hv9'],
-    ['a server that is elsewhere', edit(0, 'a1', { from: 'hv3' }), '1 a1: a1 is on hv1, not on hv3'],
-    ['a move to where it is', edit(0, 'a1', { to: 'hv1' }), '1 a1: a1 is on hv1 already'],
+    ['reports a violation when the plan moves an unknown server', edit(0, 'a1', { server: 's9' }), '1 s9: no server has the id s9'],
+    ['reports a violation when the plan names an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: no hypervisor is called hv9'],
+    ['reports a violation when a server is not on the source that the plan names', edit(0, 'a1', { from: 'hv3' }), '1 a1: a1 is on hv1, not on hv3'],
+    ['reports a violation when a server is moved to its current hypervisor', edit(0, 'a1', { to: 'hv1' }), '1 a1: a1 is on hv1 already'],
     [
-      'a server twice in a wave',
+      'reports a violation when a server is moved twice in one wave',
       { ...plan, waves: [[...first, { ...toHv2('a1') }], second] },
       '1 a1: a1 is moved twice in one wave',
     ],
     [
-      'a server moved twice from the same place',
+      'reports a violation when a server is moved twice from the same source',
       { ...plan, waves: [first, [...second, toHv2('n1')]] },
       '2 n1: n1 is on hv2, not on hv1',
     ],
     [
-      'a cell that is not there',
+      'reports a violation when the plan names a NUMA cell that does not exist',
       edit(0, 'n1', { toCells: [2] }),
       '1 n1: no room on hv2 for n1: there is no cell 2',
     ],
     [
-      'too few cells',
+      'reports a violation when the plan names too few NUMA cells for a server',
       edit(0, 'n1', { toCells: [] }),
       '1 n1: no room on hv2 for n1: the server needs 1 NUMA cell, but is assigned to none',
     ],
     [
-      'cells for a server that needs none',
+      'reports a violation when the plan names NUMA cells for a server that needs none',
       edit(0, 'a1', { toCells: [0, 1] }),
       '1 a1: no room on hv2 for a1: the server needs no NUMA cells, but is assigned to 0 and 1',
     ],
     [
-      'affinity that the next wave does not mend',
+      'reports a violation when an affinity group is still split after the next wave',
       { ...plan, waves: [first, [], second] },
       '1 –: server group pair (affinity) is left on hv2 and hv1',
     ],
     [
-      'affinity that nothing mends',
+      'reports a violation when an affinity group is still split at the end of the plan',
       { ...plan, waves: [first, second.slice(1)] },
       '1 –: server group pair (affinity) is left on hv2 and hv1',
     ],
     [
-      'affinity that the next wave splits elsewhere',
+      'reports a violation when the next wave moves the rest of an affinity group to a different hypervisor',
       edit(1, 'a2', { to: 'hv3' }),
       '2 –: server group pair (affinity) is left on hv2 and hv3',
     ],
     [
-      'a server that ends where it was empty',
+      'reports a violation when a server ends up on a hypervisor that was empty',
       edit(1, 'x1', { to: 'hv4' }),
       '2 x1: x1 ends on hv4, which was empty',
     ],
     [
-      'a server that ends where the plan empties',
+      'reports a violation when a server ends up on a hypervisor that the plan is supposed to empty',
       { ...plan, emptied: ['hv1', 'hv2'] },
       '2 x1: x1 ends on hv2, which the plan empties',
     ],
-    ['another fleet', { ...plan, fleet: 'other' }, '– –: the plan is for the fleet other, this one is small'],
-    ['an emptied one left out', { ...plan, emptied: [] }, '– –: emptied: hv1 is missing'],
+    ['reports a violation when the plan was made for a different fleet', { ...plan, fleet: 'other' }, '– –: the plan is for the fleet other, this one is small'],
+    ['reports a violation when an emptied hypervisor is not listed', { ...plan, emptied: [] }, '– –: emptied: hv1 is missing'],
     [
-      'an emptied one that is not',
+      'reports a violation when a hypervisor is listed as emptied but still has servers',
       { ...plan, waves: [first, second.slice(0, 1)] },
       '– –: emptied: hv1 has 1 server at the end',
     ],
     [
-      'an emptied one that was empty',
+      'reports a violation when a hypervisor is listed as emptied but was already empty',
       { ...plan, emptied: ['hv1', 'hv4'] },
       '– –: emptied: hv4 was empty before, or does not count',
     ],
     [
-      'an emptied one named twice',
+      'reports a violation when an emptied hypervisor is listed twice',
       { ...plan, emptied: ['hv1', 'hv1'] },
       '– –: emptied: lists a hypervisor twice',
     ],
-    ['another count before', { ...plan, emptyBefore: 2 }, '– –: emptyBefore: the plan says 2, but it is 1'],
-    ['another count after', { ...plan, emptyAfter: 1 }, '– –: emptyAfter: the plan says 1, but it is 2'],
-    ['a bound below', { ...plan, bound: 1 }, '– –: bound: the plan says at most 1, but leaves 2 empty'],
-    ['another count of moves', { ...plan, moves: 3 }, '– –: moves: the plan says 3, but it is 4'],
-    ['another amount', { ...plan, ramMovedMb: 1 }, '– –: ramMovedMb: the plan says 1, but it is 40960'],
+    ['reports a violation when the number of empty hypervisors before the plan is wrong', { ...plan, emptyBefore: 2 }, '– –: emptyBefore: the plan says 2, but it is 1'],
+    ['reports a violation when the number of empty hypervisors after the plan is wrong', { ...plan, emptyAfter: 1 }, '– –: emptyAfter: the plan says 1, but it is 2'],
+    ['reports a violation when the upper bound is lower than the result of the plan', { ...plan, bound: 1 }, '– –: bound: the plan says at most 1, but leaves 2 empty'],
+    ['reports a violation when the number of migrations is wrong', { ...plan, moves: 3 }, '– –: moves: the plan says 3, but it is 4'],
+    ['reports a violation when the amount of migrated memory is wrong', { ...plan, ramMovedMb: 1 }, '– –: ramMovedMb: the plan says 1, but it is 40960'],
     [
-      'another duration',
+      'reports a violation when the duration of the plan is wrong',
       { ...plan, makespanSeconds: 31 },
       '– –: makespanSeconds: the plan says 31, but its moves take 35',
     ],
@@ -410,37 +410,37 @@ describe('faults of a plan', () => {
       '– –: makespanBound: 40 is more than the 35.2 that the plan takes',
     ],
     [
-      'another prediction',
+      'reports a violation when the predicted duration of a migration is wrong',
       edit(1, 'a2', { seconds: 9 }),
       '– a2: seconds: the plan says 9, the formula gives 14',
     ],
     [
-      'no reason',
+      'reports a violation when the plan does not say why a hypervisor is not emptied',
       { ...plan, held: plan.held.slice(1) },
       '– –: held: hv2 not empty at the end, but no reason is given',
     ],
     [
-      'no reason for a disabled one',
+      'reports a violation when the plan gives no reason for a disabled hypervisor',
       { ...plan, held: plan.held.filter((each) => !('hypervisor' in each && each.hypervisor === 'hv5')) },
       '– –: held: hv5 not empty at the end, but no reason is given',
     ],
     [
-      'a reason for what is emptied',
+      'reports a violation when an emptied hypervisor is also listed as not emptied',
       { ...plan, held: [...plan.held, { hypervisor: 'hv1', why: 'full' }] },
       '– –: held: hv1 empty at the end, or unknown',
     ],
     [
-      'two reasons',
+      'reports a violation when the plan gives two reasons for one hypervisor',
       { ...plan, held: [...plan.held, { hypervisor: 'hv2', why: 'full' }] },
       '– –: held: hv2 listed twice',
     ],
     [
-      'a reason for a stranger',
+      'reports a violation when the plan gives a reason for something that is not in the fleet',
       { ...plan, held: [...plan.held, { server: 's9', why: 'stays' }] },
       '– –: held: s9 not a server of this fleet',
     ],
     [
-      'an empty reason',
+      'reports a violation when a reason is empty',
       { ...plan, held: plan.held.map((each, i) => (i === 0 ? { ...each, why: ' ' } : each)) },
       '– –: held: a reason is empty',
     ],
@@ -452,12 +452,12 @@ describe('faults of a plan', () => {
   it.each<[string, PlanLimits, string[]]>([
     ['moves', { maxMoves: 3 }, ['– –: 4 moves, but at most 3 are allowed']],
     [
-      'migrations together',
+      'concurrent migrations',
       { parallel: 1 },
       [...[1, 2].map((wave) => `${wave} –: 2 migrations at once, but at most 1 are allowed`), TOO_SOON],
     ],
     [
-      'migrations off one',
+      'concurrent migrations from one hypervisor',
       { outPerHypervisor: 1 },
       [
         ...[1, 2].map((wave) => `${wave} –: 2 migrations at once off hv1, but at most 1 are allowed`),
@@ -465,18 +465,18 @@ describe('faults of a plan', () => {
       ],
     ],
     [
-      'migrations onto one',
+      'concurrent migrations to one hypervisor',
       { inPerHypervisor: 1 },
       [
         ...[1, 2].map((wave) => `${wave} –: 2 migrations at once onto hv2, but at most 1 are allowed`),
         TOO_SOON,
       ],
     ],
-  ])('too many %s', (_, limits, found) => {
+  ])('reports a plan with too many %s', (_, limits, found) => {
     expect(whys(small(), plan, limits)).toEqual(found);
   });
 
-  it('a migration occupies both hosts until the wave is complete', () => {
+  it('counts a migrating server on both hypervisors until its wave is complete', () => {
     const data = where('hv2', { ramMb: 40_960 });
     const swap = [{ server: 'b', from: 'hv2', to: 'hv3' }];
 
@@ -488,7 +488,7 @@ describe('faults of a plan', () => {
     ).toEqual([]);
   });
 
-  it('a server may move temporarily to an empty hypervisor', () => {
+  it('allows a server to move to an empty hypervisor temporarily', () => {
     const over = [{ server: 'x1', from: 'hv1', to: 'hv4' }];
     const on = [toHv2('a2'), { server: 'x1', from: 'hv4', to: 'hv2' }];
     const detour = {
@@ -501,7 +501,7 @@ describe('faults of a plan', () => {
     expect(whys(small(), detour)).toEqual([]);
   });
 
-  it('uses the cells with the fewest free vCPUs if none are given', () => {
+  it('assumes the NUMA cells with the fewest free vCPUs if the plan names no cells', () => {
     const n2 = server('n2', 'hv3', { vcpus: 8, ramMb: 16_384, numa: 1, cells: [0] });
     const data = small();
     const waves = [

@@ -5,18 +5,18 @@ import { boundServers, endsOf, makespanOf } from '../../../src/modules/defragmen
 const limits = { parallel: 2, outPerHypervisor: 1, inPerHypervisor: 2 };
 const move = (server: string, from: string, to: string, seconds: number) => ({ server, from, to, seconds });
 
-describe('the duration of a plan', () => {
+describe('the estimated duration of a plan', () => {
   it.each<[string, ReturnType<typeof move>[][], number]>([
     ['nothing', [], 0],
-    ['one move', [[move('a', 'hv1', 'hv2', 30)]], 30],
-    ['the longest of those together', [[move('a', 'hv1', 'hv2', 30), move('b', 'hv3', 'hv2', 20)]], 30],
+    ['equals the duration of its only migration', [[move('a', 'hv1', 'hv2', 30)]], 30],
+    ['equals the longest of several concurrent migrations', [[move('a', 'hv1', 'hv2', 30), move('b', 'hv3', 'hv2', 20)]], 30],
     [
-      'the sum of those one after the other',
+      'equals the sum of consecutive migrations',
       [[move('a', 'hv1', 'hv3', 30)], [move('b', 'hv1', 'hv3', 20)]],
       50,
     ],
     [
-      'no more where short ones end beside a long one',
+      'does not grow if short migrations finish during a long migration',
       [
         [move('a', 'hv1', 'hv3', 90), move('b', 'hv2', 'hv4', 30)],
         [move('c', 'hv2', 'hv4', 30)],
@@ -25,15 +25,15 @@ describe('the duration of a plan', () => {
       90,
     ],
     [
-      'the way through what waits for room',
+      'includes the time that migrations wait for room on their targets',
       [[move('a', 'hv1', 'hv3', 90)], [move('b', 'hv2', 'hv1', 30)]],
       120,
     ],
-  ])('is %s', (_, waves, seconds) => {
+  ])('%s', (_, waves, seconds) => {
     expect(makespanOf(waves, { limits })).toBe(seconds);
   });
 
-  it('is known for each move', () => {
+  it('includes the end time of each migration', () => {
     const [a, b, c] = [move('a', 'hv1', 'hv3', 40), move('b', 'hv2', 'hv4', 30), move('c', 'hv2', 'hv4', 30)];
 
     expect([...endsOf([[a, b], [c]], { limits })]).toEqual([
@@ -51,7 +51,7 @@ describe('the duration of a plan', () => {
 });
 
 describe('boundServers', () => {
-  it('returns servers that a hard affinity group keeps together', () => {
+  it('returns the servers that a hard affinity rule keeps together', () => {
     const group = (policy: 'affinity' | 'anti-affinity' | 'soft-affinity', ...members: string[]) => ({
       id: members.join(''),
       policy,

@@ -23,12 +23,12 @@ const plan: DefragmentPlan = {
   warnings: ['hv2 is over-full'],
 };
 
-describe('a plan in a file', () => {
-  it('is read as written, without unknown fields', () => {
+describe('a plan file', () => {
+  it('is read back as it was written, and unknown fields are dropped', () => {
     expect(parsePlan(JSON.stringify({ ...plan, note: 'by hand' }), 'plan.json')).toEqual(plan);
   });
 
-  it('is rejected with a list of all faults', () => {
+  it('is rejected with a list of all its errors', () => {
     const broken = {
       ...plan,
       format: 'plan/2',

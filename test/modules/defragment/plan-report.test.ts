@@ -48,7 +48,7 @@ const plan: DefragmentPlan = {
 };
 
 describe('the report of a plan', () => {
-  it('shows gain and cost', () => {
+  it('shows how many hypervisors are emptied and how much memory is moved', () => {
     const { headline, facts } = describeDefragmentation(fleet, plan, LIMITS);
 
     expect(headline).toBe(
@@ -73,21 +73,21 @@ describe('the report of a plan', () => {
     });
   });
 
-  it('truncates a long list', () => {
+  it('truncates a long list of hypervisors', () => {
     const { emptied } = describeDefragmentation(fleet, { ...plan, emptied: names }, LIMITS);
 
     expect(emptied.rows).toHaveLength(12);
     expect(emptied.more).toBe(18);
   });
 
-  it('groups similar reasons, the most frequent first', () => {
+  it('groups similar reasons, and lists the most frequent reason first', () => {
     expect(describeDefragmentation(fleet, plan, LIMITS).held.rows).toEqual([
       [3, 'hv4, hv5 and hv7', 'hv4: 1 of its servers cannot move (sriov)'],
       [2, 'hv6 and hv8', 'disabled'],
     ]);
   });
 
-  it('does not mention moves if there are none', () => {
+  it('does not mention migrations if the plan has none', () => {
     const none = { ...plan, waves: [], emptied: [], emptyAfter: 2, moves: 0, makespanSeconds: 0 };
 
     expect(describeDefragmentation(fleet, none, LIMITS).facts).toEqual([
@@ -99,7 +99,7 @@ describe('the report of a plan', () => {
     [{ moves: 61, emptyBefore: 0, bound: 9 }, 9, '61 moves to empty 9 hypervisors (9 is the most possible).'],
     [{ moves: 1, emptyBefore: 0, bound: 2 }, 1, '1 move to empty 1 hypervisor (at most 2 are possible).'],
     [{ moves: 0, emptyBefore: 0, bound: 3 }, 0, 'No hypervisor can be emptied (at most 3 could be).'],
-  ])('has a headline for %j', (given, emptied, headline) => {
+  ])('has the right headline for the totals %j', (given, emptied, headline) => {
     expect(headlineOf({ ...given, emptyAfter: given.emptyBefore + emptied }, emptied)).toBe(headline);
   });
 });

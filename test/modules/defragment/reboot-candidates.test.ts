@@ -19,20 +19,20 @@ const TWO = [hypervisor('hv1'), hypervisor('hv2')];
 
 it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandidatesInput>; names: string[] }>(
   [
-    { what: 'needs a reboot', names: ['hv1', 'hv2'] },
+    { what: 'includes hypervisors that need a reboot', names: ['hv1', 'hv2'] },
     {
-      what: 'needs one, and not what needs none or cannot say',
+      what: 'excludes hypervisors that need no reboot or could not be checked',
       more: { needs: { hv1: needsNone(), hv2: { need: 'unclear', why: 'no answer' } } },
       names: [],
     },
     {
-      what: 'nobody has disabled',
+      what: 'excludes disabled hypervisors',
       hypervisors: [hypervisor('hv1', { disabled: 'disk swap' }), hypervisor('hv2')],
       names: ['hv2'],
     },
-    { what: 'is up', hypervisors: [hypervisor('hv1', { up: false }), hypervisor('hv2')], names: ['hv2'] },
+    { what: 'excludes hypervisors that are down', hypervisors: [hypervisor('hv1', { up: false }), hypervisor('hv2')], names: ['hv2'] },
     {
-      what: 'nobody has claimed',
+      what: 'excludes claimed hypervisors',
       more: {
         holds: {
           ...NO_HOLDS,
@@ -42,22 +42,22 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
       names: ['hv2'],
     },
     {
-      what: 'its ring lets go, each by itself',
+      what: 'includes every hypervisor that its ring would admit on its own',
       more: { admission: { ...ADMIT_ALL, rings: [{ hypervisors: 1 }, 'all'] } },
       names: ['hv1', 'hv2'],
     },
     {
-      what: 'is in the ring that is open',
+      what: 'includes only hypervisors of the current ring',
       hypervisors: [hypervisor('hv1', { aggregates: ['canary'] }), hypervisor('hv2')],
       more: { admission: { ...ADMIT_ALL, rings: [{ aggregate: 'canary' }, 'all'] } },
       names: ['hv1'],
     },
     {
-      what: 'has a budget left',
+      what: 'is empty if the reboot budget is used up',
       more: { admission: { ...ADMIT_ALL, budgets: [{ per: 'window', atMost: 0 }] } },
       names: [],
     },
   ],
-)('is what $what', ({ hypervisors = TWO, more = {}, names }) => {
+)('the list of reboot candidates $what', ({ hypervisors = TWO, more = {}, names }) => {
   expect(worth(hypervisors, more)).toEqual(names);
 });

@@ -35,7 +35,7 @@ function fresh(
 }
 
 describe('revalidateWave', () => {
-  it('keeps valid moves', () => {
+  it('keeps migrations that are still valid', () => {
     const servers = [server('a', 'hv1'), server('b', 'hv1')];
 
     expect(fresh({ servers }, [move('a'), move('b')])).toEqual({
@@ -45,7 +45,7 @@ describe('revalidateWave', () => {
     });
   });
 
-  it('drops moves that are no longer needed, with the reason', () => {
+  it('drops migrations that are no longer needed, and gives the reason', () => {
     const servers = [server('moved', 'hv3'), server('off', 'hv1', { status: 'SHUTOFF' }), server('a', 'hv1')];
 
     const { moves, dropped, misfits } = fresh(
@@ -64,36 +64,36 @@ describe('revalidateWave', () => {
 
   it.each<{ what: string; world: Partial<Fleet>; why: RegExp }>([
     {
-      what: 'is locked meanwhile',
+      what: 'its server has been locked in the meantime',
       world: { servers: [server('a', 'hv1', { locked: true })] },
       why: /locked/,
     },
     {
-      what: 'finds no room any more',
+      what: 'its target no longer has room',
       world: { servers: [server('a', 'hv1'), server('big', 'hv2', { size: size(124) })] },
       why: /\S/,
     },
     {
-      what: 'would meet a member of its group',
+      what: 'its target now has a member of the same anti-affinity group',
       world: { servers: [server('a', 'hv1'), server('b', 'hv2')], groups: [group('g', ['a', 'b'])] },
       why: /g/,
     },
     {
-      what: 'was to go where somebody has disabled the hypervisor',
+      what: 'its target has been disabled',
       world: {
         hypervisors: [hypervisor('hv1'), hypervisor('hv2', { disabled: 'disk swap' })],
         servers: [server('a', 'hv1')],
       },
       why: /disabled|takes/,
     },
-  ])('rejects a move that $what', ({ world, why }) => {
+  ])('rejects a migration if $what', ({ world, why }) => {
     const { moves, misfits } = fresh(world, [move('a')]);
 
     expect(moves).toEqual([]);
     expect(misfits).toEqual([{ server: 'a', why: expect.stringMatching(why) }]);
   });
 
-  it('keeps the other moves if one is invalid', () => {
+  it('keeps the other migrations if one migration is invalid', () => {
     const servers = [server('a', 'hv1', { locked: true }), server('b', 'hv1')];
 
     const { moves, misfits } = fresh({ servers }, [move('a'), move('b')]);
@@ -102,7 +102,7 @@ describe('revalidateWave', () => {
     expect(misfits.map(({ server }) => server)).toEqual(['a']);
   });
 
-  it('respects the limits of a wave', () => {
+  it('respects the concurrency limits of a wave', () => {
     const servers = [server('a', 'hv1'), server('b', 'hv1')];
 
     const { moves, misfits } = fresh({ servers }, [move('a'), move('b')], {
@@ -119,12 +119,12 @@ describe('revalidateWave', () => {
     const servers = [server('a', 'hv1', { size: big }), server('b', 'hv2', { size: big })];
     const waves = [[move('b', 'hv2', 'hv3')], [move('a')]];
 
-    it('counts servers of earlier waves as gone', () => {
+    it('treats servers from earlier waves as having left their source', () => {
       expect(fresh({ servers }, [], { waves })).toMatchObject({ misfits: [], moves: waves.flat() });
       expect(fresh({ servers }, [move('a')]).misfits).toHaveLength(1);
     });
 
-    it('counts the allocation on the other host only once', () => {
+    it('does not count the second allocation of a migrating server twice', () => {
       const hypervisors = [
         hypervisor('hv1'),
         hypervisor('hv2', { used: big }),
@@ -141,7 +141,7 @@ describe('revalidateWave', () => {
       });
     });
 
-    it('occupies both hosts for a server that is already shown on its target', () => {
+    it('counts a migrating server on both hypervisors, even if Nova already lists it on the target', () => {
       const moved = [server('a', 'hv1', { size: big }), server('b', 'hv3', { size: big })];
       const [first = [], second = []] = waves;
 
@@ -153,7 +153,7 @@ describe('revalidateWave', () => {
       ]);
     });
 
-    it('checks the second move of a server from its temporary host', () => {
+    it('uses the temporary hypervisor as the source when it checks the second migration of a server', () => {
       const twice = [[move('a')], [move('a', 'hv2', 'hv3')]];
       const small = [server('a', 'hv1')];
 

@@ -66,17 +66,17 @@ const COMPLETE = ended('SuccessCriteriaMet', 'Complete');
 const FAILED = ended('FailureTarget', 'Failed');
 const HALF_FAILED = deployment(BACKOFF, { compute: BACKOFF, storage: IN_PROGRESS });
 
-describe('a deployment', () => {
+describe('an EDPM deployment', () => {
   it.each<[string, object, readonly object[] | undefined, object, boolean]>([
     [
-      'runs while Ansible is running on one of its node sets',
+      'is in progress while Ansible is running on one of its node sets',
       deployment(IN_PROGRESS, { compute: COMPLETED, storage: IN_PROGRESS }),
       [job('compute', COMPLETE), job('storage', RUNS)],
       { state: 'runs', why: 'Deployment in progress', workingOn: ['storage'] },
       false,
     ],
     [
-      'runs between two of its services',
+      'is in progress between two of its services',
       deployment(IN_PROGRESS, { compute: IN_PROGRESS }),
       [job('compute', COMPLETE)],
       { state: 'runs', workingOn: [] },
@@ -93,35 +93,35 @@ describe('a deployment', () => {
       false,
     ],
     [
-      'is over when it is done',
+      'is finished when it has succeeded',
       deployment(COMPLETED, { compute: COMPLETED }),
       [job('compute', COMPLETE)],
       { state: 'done', workingOn: [] },
       true,
     ],
     [
-      'that has failed on one node set is not over while Ansible is running on another',
+      'that has failed on one node set is not finished while Ansible is running on another node set',
       HALF_FAILED,
       [job('compute', FAILED), job('storage', RUNS), job('compute', RUNS, 'another')],
       { state: 'failed', workingOn: ['storage'] },
       false,
     ],
     [
-      'that has failed is not over while a pod of its Job is still terminating',
+      'that has failed is not finished while a pod of its Job is still terminating',
       HALF_FAILED,
       [job('compute', ended('FailureTarget')), job('storage', COMPLETE)],
       { state: 'failed', workingOn: ['compute'] },
       false,
     ],
     [
-      'that has failed is over when all its Jobs are, whatever its last conditions say',
+      'that has failed is finished when all its Jobs have ended, regardless of its status conditions',
       HALF_FAILED,
       [job('compute', FAILED), job('storage', COMPLETE)],
       { state: 'failed', workingOn: [] },
       true,
     ],
     [
-      'that has failed may still run where its last conditions say so, if Jobs cannot be listed',
+      'that has failed is judged by its status conditions if Jobs cannot be listed',
       HALF_FAILED,
       undefined,
       { state: 'failed', workingOn: ['storage'] },
@@ -141,14 +141,14 @@ describe('a deployment', () => {
     expect(isOver(one!)).toBe(over);
   });
 
-  it('that is old is over, even if a node set has no final condition', () => {
+  it('counts as finished if it failed long ago, even if a node set has no final status condition', () => {
     const [one] = deploymentsIn([HALF_FAILED], undefined, AFTER);
 
     expect(isOver(one!)).toBe(true);
   });
 });
 
-it('an open deployment is described by its name, its node sets and its state', () => {
+it('an unfinished deployment is described by its name, its node sets and its state', () => {
   const missing = deployment(
     { status: 'False', reason: 'Error', severity: 'Warning', message: NOT_FOUND },
     { compute: IN_PROGRESS, storage: IN_PROGRESS },
@@ -161,7 +161,7 @@ it('an open deployment is described by its name, its node sets and its state', (
   ]);
 });
 
-it('Jobs are selected for unfinished deployments, and for those that are named', () => {
+it('the label selector matches the Jobs of unfinished deployments and of explicitly named deployments', () => {
   const done = deployment(COMPLETED, { compute: COMPLETED });
 
   expect(selectJobs([done], [])).toBe('openstackdataplanedeployment in ()');

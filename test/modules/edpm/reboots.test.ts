@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { describeReboots } from '../../../src/modules/edpm/reboots.ts';
 
-it('counts unknown nodes separately, and says how to reboot those that are not hypervisors', () => {
+it('the reboot report counts unchecked nodes separately, and says how to reboot nodes that are not hypervisors', () => {
   const nodes = (['no', 'unknown', 'yes'] as const).map((need, n) => ({
     node: `net-${n}`,
     nodeSet: 'networker',

@@ -87,21 +87,21 @@ const foreign = (condition: object) => ({
   status: { conditions: [{ type: 'DeploymentReady', ...condition }] },
 });
 
-describe('a minor update', () => {
+describe('a minor EDPM update', () => {
   it.each<[string, World & Choices, object]>([
     [
       'names the part of the control plane that it waits for',
       { done: 2 },
       { why: expect.stringMatching(/^RabbitMQ/) },
     ],
-    ['falls back to the type update', { done: 4, services: [service('update')] }, { services: ['update'] }],
+    ['falls back to the service type `update` on older releases', { done: 4, services: [service('update')] }, { services: ['update'] }],
     [
-      'uses the type update on request',
+      'uses the service type `update` on request',
       { done: 4, services: [...SERVICES, service('update')], serviceType: 'update' },
       { services: ['update'] },
     ],
     [
-      'deploys OVN to further node sets on request',
+      'deploys OVN to additional node sets on request',
       {
         done: 1,
         sets: { a: ['ovn'], c: [] },
@@ -111,7 +111,7 @@ describe('a minor update', () => {
       { nodeSets: ['c'], attempt: 2 },
     ],
     [
-      'takes a free name after a deployment was deleted',
+      'chooses an unused deployment name after a deployment was deleted',
       { done: 1, deployments: [deployment('x-a2', 'ovn', FAILED)] },
       { attempt: 3 },
     ],
@@ -120,21 +120,21 @@ describe('a minor update', () => {
       { done: 4, excludePackages: ['podman'] },
       { extraVars: { edpm_update_services_exclude_packages: ['podman'] } },
     ],
-    ['is over', { deployed: '1.0.1' }, { act: 'nothing' }],
-    ['starts by setting the target', { target: '1.0.0' }, { act: 'set target', version: '1.0.1' }],
-    ['waits until the operators have noticed the target', {}, { act: 'wait' }],
+    ['does nothing when it is already complete', { deployed: '1.0.1' }, { act: 'nothing' }],
+    ['starts by setting the target version', { target: '1.0.0' }, { act: 'set target', version: '1.0.1' }],
+    ['waits until openstack-operator has noticed the target version', {}, { act: 'wait' }],
     [
-      'waits for OVN of the control plane',
+      'waits for OVN to be updated on the control plane',
       { done: 0 },
       { act: 'wait', why: expect.stringMatching(/^OVN of the control plane to be updated.*oc describe/) },
     ],
     [
-      'deploys OVN to the nodes that have it',
+      'deploys OVN to the nodes that run OVN',
       { done: 1, sets: { a: ['ovn'], b: ['nova'] } },
       { act: 'deploy', phase: 'ovn', services: ['ovn'], nodeSets: ['a'], attempt: 1 },
     ],
     [
-      'deploys OVN with the service that the site has for it',
+      'deploys OVN with the custom OVN service of the site',
       {
         done: 1,
         sets: { a: ['my-ovn'] },
@@ -143,27 +143,27 @@ describe('a minor update', () => {
       { act: 'deploy', phase: 'ovn', services: ['my-ovn'], nodeSets: ['a'] },
     ],
     [
-      'follows what it has deployed',
+      'waits for its own deployment to finish',
       { done: 1, deployments: [deployment('one', 'ovn', RUNS)] },
       { act: 'follow', deployment: 'one' },
     ],
     [
-      'follows one that the operators retry by themselves',
+      'keeps waiting for a deployment that openstack-operator is retrying',
       { done: 1, deployments: [deployment('one', 'ovn', { ...RUNS, severity: 'Warning', reason: 'Error' })] },
       { act: 'follow', deployment: 'one' },
     ],
     [
-      'creates another one if the last has failed',
+      'creates a new deployment if the previous deployment has failed',
       { done: 1, deployments: [deployment('one', 'ovn', FAILED)] },
       { act: 'deploy', attempt: 2 },
     ],
     [
-      'waits for a deployment that a person has created on one of the node sets',
+      'waits for a manually created deployment on one of the node sets',
       { done: 1, deployments: [foreign({ ...RUNS, message: 'Deployment in progress' })] },
       { act: 'wait', why: 'by-hand to be deployed to b (Deployment in progress)' },
     ],
     [
-      'waits for one that has no status yet',
+      'waits for a deployment that has no status yet',
       { done: 1, deployments: [{ ...foreign({}), status: undefined }] },
       { act: 'wait', why: 'by-hand to be deployed to b (not started yet)' },
     ],
@@ -173,17 +173,17 @@ describe('a minor update', () => {
       { act: 'deploy', nodeSets: ['a'] },
     ],
     [
-      'does not wait for deployments that are over',
+      'does not wait for finished deployments',
       { done: 1, deployments: [foreign(DONE), foreign(FAILED)] },
       { act: 'deploy', attempt: 1 },
     ],
     [
-      'waits for the operators to notice the deployment',
+      'waits for openstack-operator to notice the deployment',
       { done: 1, deployments: [deployment('one', 'ovn', DONE)] },
       { act: 'wait' },
     ],
     [
-      'ignores its deployments of another version',
+      'ignores its own deployments for another version',
       { done: 1, deployments: [deployment('one', 'ovn', DONE, '1.0.0')] },
       { act: 'deploy', attempt: 1 },
     ],
@@ -197,7 +197,7 @@ describe('a minor update', () => {
       { done: 4, sets: { a: ['ovn'], b: ['nova'] } },
       { act: 'deploy', phase: 'update-services', services: ['update-services'], nodeSets: ['a', 'b'] },
     ],
-    ['waits for the operators to report it as deployed', { done: 5 }, { act: 'wait' }],
+    ['waits for openstack-operator to report the version as deployed', { done: 5 }, { act: 'wait' }],
     ['does not interfere with another update', { target: '1.0.2', available: '1.0.2' }, { act: 'none' }],
     [
       'does not start without a service that updates the nodes',
@@ -205,13 +205,13 @@ describe('a minor update', () => {
       { act: 'none', why: expect.stringContaining('of type update-services') },
     ],
     [
-      'does not deploy with a missing service',
+      'creates no deployment if a service is missing',
       { done: 4, services: [service('ovn')] },
       { act: 'none', why: expect.stringContaining('of type update-services') },
     ],
-    ['needs a version that is offered', { target: '1.0.0', available: '1.0.2' }, { act: 'none' }],
+    ['requires a version that is available', { target: '1.0.0', available: '1.0.2' }, { act: 'none' }],
     [
-      'needs a person for what the operators cannot do',
+      'stops if openstack-operator reports an error that it cannot fix',
       {
         conditions: [
           {
@@ -235,7 +235,7 @@ describe('a minor update', () => {
   });
 });
 
-describe('a stage that does not end although its nodes are deployed', () => {
+describe('a stage that stays open after its deployment has finished', () => {
   const NEW = { containerImages: { OvnControllerImage: 'ovn:2' }, deployedVersion: '1.0.1' };
   const ready = (status: string, message: string) => ({ conditions: [{ type: 'Ready', status, message }] });
   const waits = (done: number, phase: Phase, states: Readonly<Record<string, object>>, more: World = {}) => {
@@ -246,61 +246,61 @@ describe('a stage that does not end although its nodes are deployed', () => {
 
   it.each([
     [
-      'a node set that has changed since',
+      'a node set that has changed since its deployment',
       waits(1, 'ovn', { a: NEW, b: { containerImages: { OvnControllerImage: 'ovn:1' } } }),
       'the old OVN image is still recorded for b',
     ],
     [
-      'a deployment with OVN that has failed',
+      'a failed OVN deployment',
       waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)], oldOvn: 'ovn:2' }),
       'remove it with `oc delete openstackdataplanedeployment by-hand',
     ],
     [
-      'an unknown reason, not a failed deployment, if the image is new',
+      'an unknown problem instead of an old failed deployment if the OVN image is new',
       waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)] }),
       'the resources show no reason',
     ],
     [
-      'node sets that are not ready, or at another version',
+      'node sets that are not ready or have another version',
       waits(4, 'update-services', {
         a: { ...NEW, ...ready('False', 'Deployment in progress') },
         b: { ...ready('True', 'NodeSet Ready'), deployedVersion: '1.0.0' },
       }),
       'a is not ready (Deployment in progress) and b is at 1.0.0',
     ],
-  ])('waits for %s', (_, why, words) => {
+  ])('is explained by %s', (_, why, words) => {
     expect(why).toContain(words);
   });
 });
 
-describe('the rest of the packages', () => {
+describe('the update of the system packages', () => {
   it.each<[string, World, readonly string[], object]>([
     [
-      'goes to all node sets',
+      'is deployed to all node sets',
       {},
       [],
       { act: 'deploy', phase: 'update-system', nodeSets: ['a', 'b'], attempt: 1 },
     ],
-    ['goes only to the named node sets', {}, ['b'], { act: 'deploy', nodeSets: ['b'] }],
+    ['is deployed only to the selected node sets', {}, ['b'], { act: 'deploy', nodeSets: ['b'] }],
     [
-      'needs existing node sets',
+      'rejects node sets that do not exist',
       {},
       ['c'],
       { act: 'none', why: 'there is no node set c with nodes; known: a, b' },
     ],
     [
-      'is followed',
+      'waits for its deployment to finish',
       { deployments: [deployment('one', 'update-system', RUNS, 'run-1')] },
       [],
       { act: 'follow', deployment: 'one' },
     ],
-    ['is over', { deployments: [deployment('one', 'update-system', DONE, 'run-1')] }, [], { act: 'nothing' }],
+    ['does nothing when it is already complete', { deployments: [deployment('one', 'update-system', DONE, 'run-1')] }, [], { act: 'nothing' }],
   ])('%s', (_, world, sets, act) => {
     expect(nextSystemAction(seen(world), 'run-1', { nodeSets: sets })).toMatchObject(act);
   });
 });
 
-it('names the nodes on which a deployment failed', () => {
+it('the result of a failed deployment names the nodes on which it failed', () => {
   const summaries = { x: { failedHostList: ['compute-2'], unreachableHostList: ['compute-1'] } };
   const { metadata, status } = deployment('one', 'ovn', FAILED);
   const { deployments } = seen({
@@ -319,13 +319,13 @@ it.each([
   ],
   [['kernel'], { nodeSets: ['a', 'b'], extraVars: { edpm_update_system_exclude_packages: ['kernel'] } }],
   ['{{ pinned }}', { act: 'none', why: expect.stringContaining('of node set a is not a plain list') }],
-])('never replaces the exclusions %j of a node set', (own, action) => {
+])('the option excludePackages never replaces the exclusions %j of a node set', (own, action) => {
   const edpm = seen({ ansible: { a: { ansibleVars: { edpm_update_system_exclude_packages: own } } } });
 
   expect(nextSystemAction(edpm, 'run-1', { excludePackages: ['kernel'] })).toMatchObject(action);
 });
 
-it('warns in a dry run of exclusions that it cannot read, and of a stage that will block', () => {
+it('the dry run warns about exclusions that it cannot read, and about a stage that will be blocked', () => {
   const edpm = seen({
     target: '1.0.0',
     sets: { a: ['swift'] },
@@ -342,14 +342,14 @@ it('warns in a dry run of exclusions that it cannot read, and of a stage that wi
 it.each([
   ['1.0.0', '1.0.2'],
   ['1.0.1', '1.0.1'],
-])('with the target %s and 1.0.2 on offer, updates to %s', (target, version) => {
+])('with the target version %s and version 1.0.2 available, the job updates to %s', (target, version) => {
   expect(defaultVersion(seen({ target, available: '1.0.2' }))).toBe(version);
 });
 
 it.each([
   ['2026-11-24T22:00:00Z', Date.UTC(2026, 10, 24, 22)],
   [null, 5],
-])('counts the end of a deployment at %s as progress', (lastTransitionTime, ms) => {
+])('the end of a deployment at %s counts as progress of the update', (lastTransitionTime, ms) => {
   expect(lastProgress(seen({ deployments: [foreign({ ...DONE, lastTransitionTime })] }), new Date(5))).toBe(
     ms,
   );

@@ -42,19 +42,22 @@ it.each<[Parameters<typeof commandOf>[0], Partial<Survey>, Record<string, string
   [MIGRATE, site('om_rpc_vhost: openstack'), { problems: 'only partly configured' }],
   [MANAGER, { account: accountIn('nightshift dragon \n') }, { problems: 'nightshift ALL=(dragon)' }],
   [{ name: 'vault', run: ['cat', '.vault_pass'] }, site('no vault password'), { problems: 'is missing' }],
-])('compares %j with the manager (%#)', (command, survey, found) => {
-  const expected = Object.entries(found).map(([kind, words]) => [kind, [expect.stringContaining(words)]]);
+])(
+  'the command %j is checked against the roles and settings of the OSISM manager (case %#)',
+  (command, survey, found) => {
+    const expected = Object.entries(found).map(([kind, words]) => [kind, [expect.stringContaining(words)]]);
 
-  expect(compare([commandOf(command)], { ...SURVEY, ...survey })).toEqual({
-    problems: [],
-    warnings: [],
-    unchecked: [],
-    skipped: [null],
-    ...Object.fromEntries(expected),
-  });
-});
+    expect(compare([commandOf(command)], { ...SURVEY, ...survey })).toEqual({
+      problems: [],
+      warnings: [],
+      unchecked: [],
+      skipped: [null],
+      ...Object.fromEntries(expected),
+    });
+  },
+);
 
-it('only warns of a role that the update of the manager may bring, and checks again after it', () => {
+it('a missing role is only a warning if the manager update may add it, and is checked again after that update', () => {
   const commands = [MANAGER, { apply: 'valkey' }].map(commandOf);
   const survey = { ...SURVEY, account: accountIn('nightshift dragon sudo\n') };
 
@@ -77,13 +80,13 @@ it.each([
   ['nova_tag: "2024.2" # or "2025.1"', 'nova_tag: "2024.2"', 'needs `nova_tag: "2025.1"`'],
   ['nova_tag: "2025.1"', 'nova_tag: "2025.1"\nnova_api_tag: old', 'needs `nova_api_tag: "2025.1"`'],
   ['nova_tag: "2024.2"', 'nova_tag: "2024.2"', 'the manager deploys 2025.1'],
-])('checks the advisory %j against the images %j', (advisory, images, why) => {
+])('the tags in the advisory %j are checked against the image tags %j', (advisory, images, why) => {
   const reasons = fixedTagsIn(advisory).map((tag) => whyNotFixed(tag, { ...SURVEY, tags: tagsIn(images) }));
 
   expect(reasons).toEqual([why && expect.stringContaining(why)]);
 });
 
-it('shows the tags of each service, and claims nothing about a file that it cannot read', () => {
+it('the dry run shows the image tags of each service, or says that images.yml cannot be read', () => {
   const tags = tagsIn(
     'nova_compute_tag: "fix-1"  # for now\nnova_image: x\nnovnc_tag: other\nhaproxy_tag: fix-2\n',
   );

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { issuesOf, zodMessage } from '../../../src/common/validation-messages.ts';
 import { commandsOf, commandsOfFix, OsismSequenceSchema } from '../../../src/modules/osism/osism.ts';
 
-describe('a command of the sequence', () => {
+describe('an entry of an OSISM upgrade sequence', () => {
   const argvOf = (command: object) =>
     commandsOf(OsismSequenceSchema.parse({ commands: [command] })).map(({ argv }) => argv.join(' '));
 
@@ -20,7 +20,7 @@ describe('a command of the sequence', () => {
       'osism apply cleanup-docker-images -e ireallymeanit=yes',
     ],
     [{ run: ['osism', 'update', 'docker'], name: 'docker' }, 'osism update docker'],
-  ])('%j becomes %s', (command, typed) => {
+  ])('%j is converted to the command %s', (command, typed) => {
     expect(argvOf(command)).toEqual([typed]);
   });
 
@@ -35,7 +35,7 @@ describe('a command of the sequence', () => {
     [{ apply: 'nutshell' }, 'name its roles one by one'],
     [{ apply: 'collection-openstack' }, 'name its roles one by one'],
     [{ apply: '-a' }, 'does not match'],
-  ])('%j is refused', (command, why) => {
+  ])('%j is rejected as invalid', (command, why) => {
     const { error } = OsismSequenceSchema.safeParse({ commands: [command] }, { error: zodMessage });
     expect(issuesOf(error).map(({ message }) => message)).toEqual([expect.stringContaining(why)]);
   });
@@ -45,6 +45,6 @@ it.each([
   ['compute', 'compute'],
   ['compute:&rack1', "'compute:&rack1'"],
   ["'compute:&rack1'", "'compute:&rack1'"],
-])('passes the limit %s to the shell of the worker as %s', (limit, passed) => {
+])('the Ansible limit %s is quoted as %s for the shell of the OSISM worker', (limit, passed) => {
   expect(commandsOfFix(['nova'], limit, []).map(({ argv }) => argv.at(-1))).toEqual([passed, passed]);
 });

@@ -5,19 +5,19 @@ import { faultsIn, lockIn, playsOf, stateOf, taskIn, versionsIn } from '../../..
 const PLAY = '11111111-2222-4333-8444-555555555555';
 const at = (level: string, text: string) => `2026-11-24 22:41:07 | ${level.padEnd(8)} | ${text}`;
 
-describe('output of `osism apply`', () => {
+describe('the parser for the output of `osism apply`', () => {
   it.each([
-    ['when it starts', at('INFO', `Task ${PLAY} (nova) was prepared for execution.`)],
-    ['when it gives up', at('INFO', `Task ${PLAY} is still running in background`)],
-  ])('names the play %s', (_, line) => {
+    ['when the play starts', at('INFO', `Task ${PLAY} (nova) was prepared for execution.`)],
+    ['when `osism apply` stops waiting', at('INFO', `Task ${PLAY} is still running in background`)],
+  ])('finds the task ID of the play %s', (_, line) => {
     expect(taskIn(['PLAY [Apply role nova] ***', line, 'ok: [compute-1]'])).toBe(PLAY);
   });
 
-  it('names no play if none was started', () => {
+  it('finds no task ID if no play was started', () => {
     expect(taskIn([at('ERROR', 'Tasks are currently locked by kim at 2026-11-24T20:00:00')])).toBeUndefined();
   });
 
-  it('contains the errors of Ansible, which are shortened', () => {
+  it('extracts the Ansible errors and shortens them', () => {
     const lines = [
       'TASK [nova : Run it] ***',
       'ok: [compute-1]',
@@ -36,16 +36,16 @@ it.each([
   ['Tasks are UNLOCKED', null],
   ["osism: 'lock status' is not an osism command.", null],
   ['Tasks are LOCKED by kim at 2026-11-24T20:00:00', 'kim since 2026-11-24T20:00:00'],
-])('`osism lock status` that says "%s" means: %s', (said, lock) => {
+])('the output "%s" of `osism lock status` is parsed as %s', (said, lock) => {
   expect(lockIn(`${at('INFO', said)}\n`)).toBe(lock);
 });
 
-it('a lock includes its reason if there is one', () => {
+it('the description of an OSISM lock includes its reason, if one was given', () => {
   const said = `${at('INFO', 'Tasks are LOCKED by kim at 2026-11-24T20:00:00')}\n${at('INFO', 'Reason: new disks')}\n`;
   expect(lockIn(said)).toBe('kim since 2026-11-24T20:00:00: "new disks"');
 });
 
-describe('a play that `osism` no longer waits for', () => {
+describe('a play for which `osism apply` has stopped waiting', () => {
   const line = (result: string) => `{"request_id": "${PLAY}", "role": "nova", "result": "${result}"}\n`;
   const begun = line('started');
   const answer = (exit: number, stdout = '') => ({ exit, stdout, stderr: '' });
@@ -53,26 +53,26 @@ describe('a play that `osism` no longer waits for', () => {
   const busy = answer(0, `| Worker | ID |\n| celery@kolla | ${PLAY} |`);
 
   it.each([
-    ['has succeeded', idle, answer(0, begun + line('success')), 'success'],
-    ['has failed', idle, answer(0, begun + line('failure')), 'failure'],
+    ['is recognised as successful from the history', idle, answer(0, begun + line('success')), 'success'],
+    ['is recognised as failed from the history', idle, answer(0, begun + line('failure')), 'failure'],
     [
-      'has ended after the list of running tasks was read',
+      'is recognised as finished if it ended just after the running tasks were listed',
       busy,
       answer(0, begun + line('success')),
       'success',
     ],
-    ['is still running', busy, answer(0, begun), 'runs'],
-    ['has a partly written result', busy, answer(0, `${begun}{"request_id": "${PLAY}", "res`), 'runs'],
-    ['waits for a worker', idle, answer(1), 'runs'],
+    ['is recognised as running from the list of tasks', busy, answer(0, begun), 'runs'],
+    ['is not judged by a partly written result', busy, answer(0, `${begun}{"request_id": "${PLAY}", "res`), 'runs'],
+    ['counts as running while it waits for a worker', idle, answer(1), 'runs'],
     ['counts as running while OSISM restarts', answer(1), answer(126), 'runs'],
-    ['was lost with its worker', idle, answer(0, begun), 'gone'],
-    ['has no known state without a history', idle, answer(2), undefined],
+    ['is recognised as lost if its worker has disappeared', idle, answer(0, begun), 'gone'],
+    ['has an unknown state if OSISM keeps no history', idle, answer(2), undefined],
   ])('%s', (_, running, history, state) => {
     expect(stateOf(PLAY, { running, history })).toBe(state);
   });
 });
 
-describe('running plays', () => {
+describe('the parser for running plays', () => {
   const row = (id: string, name: string, args: string) =>
     `| celery@osism | ${id} | osism.tasks.${name} | ACTIVE   | 2026-08-22 02:10:01.500000 | ${args} |`;
   const tasks = [
@@ -91,12 +91,12 @@ describe('running plays', () => {
     ['mariadb-backup', ['2']],
     ['ceph-osds', ['3']],
     ['nova', []],
-  ])('of %s: %j', (role, plays) => {
+  ])('finds the running plays of the role %s: %j', (role, plays) => {
     expect(playsOf(role, tasks)).toEqual(plays);
   });
 });
 
-it('reads the installed versions from the table', () => {
+it('the installed versions are read from the table that `osism get versions` prints', () => {
   const table = `
 +---------------+-----------------+------------------+
 | Module        | OSISM version   | Module release   |

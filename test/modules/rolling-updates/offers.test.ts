@@ -12,7 +12,7 @@ import type { ClusterState } from '../../../src/modules/rolling-updates/rolling.
 
 const offer = (on: string, ...run: readonly string[]) => ({ on, run, withinMinutes: 60 });
 
-it('offers packages to one machine if any argument of the command contains {{ machine }}', () => {
+it('a `before` command runs for one machine at a time if any of its arguments contains {{ machine }}', () => {
   const before = [
     offer('aquilon', 'aq', 'snapshot', '{{ name }}'),
     offer('aquilon', 'aq', 'compile', '--hostname={{machine}}.example.org'),
@@ -25,13 +25,13 @@ it('offers packages to one machine if any argument of the command contains {{ ma
   );
 });
 
-describe('a snapshot', () => {
+describe('a package snapshot', () => {
   const before = [offer('aquilon', 'select', '{{ machine }}', '{{snapshot}}')];
   const locked = { old: { name: 's1' }, ahead: { name: 's3' }, silent: { unknown: 'no answer' } };
   const plan = (settings: object) =>
     planOffers({ before, ...settings }, Object.keys(locked), { locked, late: [] });
 
-  it('is not selected where that may be a downgrade', () => {
+  it('is not selected for a machine on which it could be a downgrade', () => {
     expect(plan({ snapshot: 's2' })).toEqual({
       offers: { old: 'select old s2 on aquilon' },
       withheld: [
@@ -44,18 +44,18 @@ describe('a snapshot', () => {
     });
   });
 
-  it('is selected everywhere if downgrades are allowed', () => {
+  it('is selected for every machine if downgrades are allowed', () => {
     expect(Object.keys(plan({ snapshot: 's2', allowOlderSnapshot: true }).offers)).toEqual(
       Object.keys(locked),
     );
   });
 
-  it('is not selected unless one is named', () => {
+  it('is not selected unless the option `snapshot` is set', () => {
     expect(plan({})).toEqual({ offers: {}, withheld: [] });
   });
 });
 
-describe('a service', () => {
+describe('the detection of unexpected restarts', () => {
   const snapshotOf = (...units: readonly Unit[]): ClusterState => ({
     needs: {},
     members: { database: { ctl1: { units } }, bus: { ctl1: { units } } },
@@ -64,12 +64,12 @@ describe('a service', () => {
   const starts = invocationsOf(snapshotOf(mariadb, { name: 'exporter', invocation: '1', off: 'failed' }));
 
   it.each<[string, readonly Unit[], readonly string[]]>([
-    ['has not changed', [mariadb], []],
-    ['was restarted', [{ ...mariadb, invocation: '2' }], ['mariadb was restarted']],
-    ['was stopped', [{ ...mariadb, off: 'inactive' }], ['mariadb is inactive']],
-    ['may be reloading', [{ ...mariadb, off: 'reloading' }], []],
-    ['is unknown if its machine does not answer', [], []],
-    ['may start if it was not running before', [mariadb, { name: 'exporter', invocation: '2' }], []],
+    ['ignores a service that has not changed', [mariadb], []],
+    ['reports a service that was restarted', [{ ...mariadb, invocation: '2' }], ['mariadb was restarted']],
+    ['reports a service that was stopped', [{ ...mariadb, off: 'inactive' }], ['mariadb is inactive']],
+    ['ignores a service that is reloading', [{ ...mariadb, off: 'reloading' }], []],
+    ['ignores the services of a machine that is not responding', [], []],
+    ['ignores the start of a service that was not running before', [mariadb, { name: 'exporter', invocation: '2' }], []],
   ])('%s', (_, units, whys) => {
     expect(restartedSince(starts, snapshotOf(...units)).map(({ why }) => why)).toEqual(whys);
   });

@@ -14,19 +14,22 @@ it.each([
   ],
   [0, '\n', { unknown: 'snapshotProbe printed nothing' }],
   [2, '20261201\n', { unknown: 'snapshotProbe failed (exit 2): no error output' }],
-])('parses a snapshot probe with exit code %i and output %j', (exit, stdout, locked) => {
-  expect(parseSnapshot({ exit, stdout, stderr: '' })).toEqual(locked);
-});
+])(
+  'the result of a snapshot probe with exit code %i and output %j is parsed correctly',
+  (exit, stdout, locked) => {
+    expect(parseSnapshot({ exit, stdout, stderr: '' })).toEqual(locked);
+  },
+);
 
 it.each([
   ['prod-10', 'prod-9', true],
   ['prod-9', 'prod-10', false],
   ['testing', 'production', false],
-])('from snapshot %s to %s is a downgrade: %s', (name, wanted, is) => {
+])('a change from snapshot %s to %s counts as a downgrade: %s', (name, wanted, is) => {
   expect(whyDowngrade({ name }, wanted) !== undefined).toBe(is);
 });
 
-it('orders dated snapshots by their dates', () => {
+it('snapshots with dates in their names are ordered by date', () => {
   const day = fc.nat(30_000);
   fc.assert(
     fc.property(day, day, fc.constantFrom('', '-', '/'), (now, wanted, separator) => {
@@ -37,7 +40,7 @@ it('orders dated snapshots by their dates', () => {
   );
 });
 
-it('compares snapshots with the wanted one, and within each cluster', () => {
+it('the report compares each snapshot with the requested snapshot, and with the other members of its cluster', () => {
   const services = {
     database: { units: [], members: ['a', 'b', 'c'] },
     proxy: { units: [], members: ['c', 'd'] },

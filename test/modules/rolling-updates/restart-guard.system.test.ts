@@ -38,15 +38,15 @@ const guard = guardRequest(['mariadb'], 10);
 const quote = (argv: readonly string[]) => argv.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
 const CAN_VIEW = inView('test -x /usr/bin/deb-systemd-invoke').status === 0;
 
-describe.skipIf(!CAN_VIEW)('a guarded unit', () => {
-  it('is neither stopped nor restarted by package scripts of Debian, under any of its names', () => {
+describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
+  it('cannot be stopped or restarted by Debian package scripts, under any of its names', () => {
     const { stdout, stderr, status } = inView(`"$@" || exit; : >/run/told; ${UPDATE}; cat /run/told`, guard);
 
     expect({ stdout, status }).toEqual({ stdout: '', status: 0 });
     expect(stderr).toContain('denied execution of stop');
   });
 
-  it('is restarted again after the guard, of which nothing is left', () => {
+  it('can be restarted again after the guard is removed, and no files of the guard remain', () => {
     const { stdout } = inView(
       `"$@" || exit; ${quote(endGuardRequest())}; : >/run/told; find /run/systemd /usr/sbin/policy-rc.d -type f; ${UPDATE}; cat /run/told`,
       guard,
@@ -57,7 +57,7 @@ describe.skipIf(!CAN_VIEW)('a guarded unit', () => {
     expect(stdout).not.toContain('policy-rc.d');
   });
 
-  it('leaves other units alone', () => {
+  it('does not keep other units from being stopped', () => {
     const { stdout } = inView(
       `"$@" || exit; : >/run/told; deb-systemd-invoke stop ssh.service; cat /run/told`,
       guard,
@@ -68,13 +68,13 @@ describe.skipIf(!CAN_VIEW)('a guarded unit', () => {
 
   it.each([
     [
-      'that allows restarts is refused',
+      'allows restarts cannot be set up',
       0,
       1,
       'its /usr/sbin/policy-rc.d lets packages stop mariadb.service\n',
     ],
-    ['that denies them is relied upon', 101, 0, ''],
-  ])('with a policy of somebody else %s', (_, policy, status, stderr) => {
+    ['denies restarts relies on that policy', 101, 0, ''],
+  ])('on a machine whose existing policy-rc.d %s', (_, policy, status, stderr) => {
     const file = '/usr/sbin/policy-rc.d';
     const script = `printf '#!/bin/sh\\nexit ${policy}\\n' >${file}; chmod 755 ${file}; "$@"; exit=$?; cat ${file}; exit $exit`;
 
@@ -89,14 +89,14 @@ const LOCKED = `perl -MFcntl -e '
   fcntl($file, F_SETLK, $lock) or die $!;
   system(@ARGV)'`;
 
-describe.skipIf(!CAN_VIEW)('a machine', () => {
+describe.skipIf(!CAN_VIEW)('the probe for a running package manager', () => {
   it.each([
     [
-      'installs packages while dpkg has its lock',
+      'detects an installation while dpkg holds its lock',
       `${LOCKED} /var/lib/dpkg/lock "$@"`,
       '/var/lib/dpkg/lock\n',
     ],
-    ['installs none while nobody has the lock', '"$@"', ''],
+    ['detects no installation while the lock is free', '"$@"', ''],
   ])('%s', (_, script, stdout) => {
     const prepare = 'mount -t tmpfs none /var/lib/dpkg; : >/var/lib/dpkg/lock; ';
 

@@ -17,27 +17,27 @@ function clusterOf(text: string): Cluster {
   };
 }
 
-describe('the order', () => {
+describe('the order of a rolling update', () => {
   it.each<[string, string[], string, string]>([
-    ['follows the list', ['db: a b c'], 'b a', 'b a'],
+    ['follows the configured list of members', ['db: a b c'], 'b a', 'b a'],
     ['puts the leader last', ['db: a* b c'], 'a b c', 'b c a'],
-    ['puts the leader of most clusters last', ['db: a* b* c', 'bus: a* b c'], 'a b c', 'c b a'],
+    ['puts the machine that leads the most clusters last', ['db: a* b* c', 'bus: a* b c'], 'a b c', 'c b a'],
     ['puts an unhealthy machine first', ['db: a b? c*'], 'a b c', 'b a c'],
-    ['contains a machine whose own cluster is healthy', ['db: a b c?', 'bus: d e f'], 'a d', 'd'],
+    ['includes a machine if its own cluster is healthy', ['db: a b c?', 'bus: d e f'], 'a d', 'd'],
   ])('%s', (_, clusters, wanted, order) => {
     expect(rollingOrder(clusters.map(clusterOf), wanted.split(' ')).order).toEqual(order.split(' '));
   });
 
   it.each<[string, string, string]>([
-    ['another one is unhealthy', 'db: a b? c?', 'db is unhealthy on b (it is behind) and c (it is behind)'],
-    ['it must stay', 'db: a. b c', 'db: it sends its state to another'],
+    ['another member is unhealthy', 'db: a b? c?', 'db is unhealthy on b (it is behind) and c (it is behind)'],
+    ['its cluster currently depends on it', 'db: a. b c', 'db: it sends its state to another'],
     ['its cluster has only two members', 'db: a b', 'db has 2 members, and 2 must stay up (option keep)'],
-    ['it is alone', 'db: a', 'db has 1 member, and 1 must stay up (option keep)'],
-  ])('leaves out a machine if %s', (_, cluster, why) => {
+    ['it is the only member of its cluster', 'db: a', 'db has 1 member, and 1 must stay up (option keep)'],
+  ])('excludes a machine if %s', (_, cluster, why) => {
     expect(rollingOrder([clusterOf(cluster)], ['a'])).toEqual({ order: [], held: [{ name: 'a', why }] });
   });
 
-  it('contains both members of a cluster if one is enough', () => {
+  it('includes both members of a two-member cluster if only one has to stay up', () => {
     expect(rollingOrder([{ ...clusterOf('db: a b'), keep: 1 }], ['a', 'b']).order).toEqual(['a', 'b']);
   });
 });

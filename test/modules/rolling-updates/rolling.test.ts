@@ -38,10 +38,10 @@ function snapshotOf(
 
 const plan = (observed: ClusterState) => planRolling(SERVICES, observed, () => undefined);
 
-describe('what a machine needs', () => {
+describe('the next action for a machine', () => {
   it.each<[string, ClusterState, Partial<MachineAction> | undefined]>([
     ['nothing', snapshotOf(), undefined],
-    ['its packages first', snapshotOf({ a: { ...KERNEL, needs: 'update' } }), { act: 'update' }],
+    ['a package update before any restart or reboot', snapshotOf({ a: { ...KERNEL, needs: 'update' } }), { act: 'update' }],
     [
       'a reboot without an extra restart',
       snapshotOf({ a: KERNEL }, { a: { units: [OLD] } }),
@@ -54,7 +54,7 @@ describe('what a machine needs', () => {
     ],
     ['unknown', snapshotOf({ a: { needs: 'unclear', why: 'no grubby' } }), undefined],
     [
-      'its restart, even if it is unclear whether it needs a reboot',
+      'a restart of its services, even if it is unclear whether it needs a reboot',
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
       { act: 'restart' },
     ],
@@ -63,7 +63,7 @@ describe('what a machine needs', () => {
     else expect(nextActionFor(observed, 'a')).toMatchObject(turn);
   });
 
-  it('has the same mark until it has restarted or needs something else', () => {
+  it('keeps the same identifier until the machine has restarted or needs a different action', () => {
     const mark = (unit: Partial<Unit>) =>
       markOf(nextActionFor(snapshotOf({}, { a: { units: [{ ...OLD, ...unit }] } }), 'a')!);
     expect(mark({})).toBe(mark({}));
@@ -76,7 +76,7 @@ describe('what a machine needs', () => {
     ['i1 mariadb runs the old /lib/libssl.so', true],
     ['i1 mariadb was updated', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
-  ])('is compared with the stored mark "%s" by its code, not by its wording', (mark, isSame) => {
+  ])('is matched with the stored identifier "%s" by its reason code, not by its wording', (mark, isSame) => {
     const unit = {
       name: 'mariadb',
       invocation: 'i1',
@@ -87,8 +87,8 @@ describe('what a machine needs', () => {
   });
 });
 
-describe('a plan', () => {
-  it('shows the order, and the waiting, held and unhealthy machines', () => {
+describe('the plan of a rolling update', () => {
+  it('shows the order of the machines, and lists the waiting, skipped and unhealthy machines', () => {
     const observed = snapshotOf(
       { a: KERNEL, c: KERNEL, d: { needs: 'unclear', why: 'no grubby' } },
       { c: { sick: 'Joining' } },
@@ -107,14 +107,14 @@ describe('a plan', () => {
     });
   });
 
-  it('mentions unhealthy members even if no machine needs anything', () => {
+  it('mentions unhealthy members even if no machine needs an update', () => {
     const sick = { sick: 'mariadb is failed' };
     expect(describePlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
       'No machine needs an update, but 3 members of clusters are unhealthy.',
     );
   });
 
-  it('holds an unclear reboot, but still restarts old services', () => {
+  it('skips a reboot if it is unclear whether it is safe, but still restarts outdated services', () => {
     const unclear: MachineNeed = { needs: 'unclear', why: 'no initramfs', bootId: '1' };
     const { order, held } = plan(snapshotOf({ a: unclear }, { a: { units: [OLD] } }));
     expect({ order, held }).toMatchObject({
@@ -123,7 +123,7 @@ describe('a plan', () => {
     });
   });
 
-  it('starts with packages that still have to be offered, unless the machine does not answer', () => {
+  it('starts by making new packages available to a machine, unless the machine is not responding', () => {
     const observed = snapshotOf({ a: KERNEL, b: { needs: 'unclear', why: 'it does not answer' } });
     const offers = { a: 'aq compile a', b: 'aq compile b' };
     expect(planRolling(SERVICES, observed, () => undefined, { offers })).toMatchObject({
@@ -132,7 +132,7 @@ describe('a plan', () => {
     });
   });
 
-  it('lets a machine wait while another member of its cluster is unhealthy', () => {
+  it('makes a machine wait while another member of its cluster is unhealthy', () => {
     expect(plan(snapshotOf({ a: KERNEL, d: KERNEL }, { b: { sick: 'Joining' } }))).toMatchObject({
       order: [{ name: 'd' }],
       waits: [{ name: 'a', why: 'db is unhealthy on b (Joining)' }],
@@ -140,24 +140,24 @@ describe('a plan', () => {
   });
 });
 
-describe('a machine', () => {
+describe('an updated machine', () => {
   const reboot = nextActionFor(snapshotOf({ a: KERNEL }), 'a')!;
   const restart = nextActionFor(snapshotOf({}, { a: { units: [OLD] } }), 'a')!;
   const rebooted = { ...FINE, bootId: '2' };
 
   it.each<[string, MachineAction, ClusterState, string | undefined]>([
-    ['a missing reboot', reboot, snapshotOf(), 'it has not rebooted yet'],
-    ['silence', reboot, snapshotOf({ a: { needs: 'unclear', why: 'no answer' } }), 'no answer'],
-    ['an unhealthy cluster', reboot, snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }), 'b (db: Donor)'],
-    ['an old service', restart, snapshotOf(), 'mariadb has not restarted'],
-    ['nothing', reboot, snapshotOf({ a: rebooted }), undefined],
-    ['nothing', restart, snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }), undefined],
-  ])('is kept from being back by %s', (_, turn, observed, why) => {
+    ['has not recovered until it has rebooted', reboot, snapshotOf(), 'it has not rebooted yet'],
+    ['has not recovered while it is not responding', reboot, snapshotOf({ a: { needs: 'unclear', why: 'no answer' } }), 'no answer'],
+    ['has not recovered while its cluster is unhealthy', reboot, snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }), 'b (db: Donor)'],
+    ['has not recovered until its service has restarted', restart, snapshotOf(), 'mariadb has not restarted'],
+    ['has recovered after a successful reboot', reboot, snapshotOf({ a: rebooted }), undefined],
+    ['has recovered after a successful restart', restart, snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }), undefined],
+  ])('%s', (_, turn, observed, why) => {
     expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
   });
 });
 
-describe('whatever happens in between', () => {
+describe('a rolling update with random failures', () => {
   /** The real state of machines and clusters. */
   class World {
     readonly services: ClusteredServices;
@@ -204,7 +204,7 @@ describe('whatever happens in between', () => {
     machine,
   });
 
-  it('no action leaves a cluster without its quorum', () => {
+  it('never takes an action that would cost a cluster its quorum', () => {
     let actions = 0;
     fc.assert(
       fc.property(clusters, fc.array(event, { maxLength: 60 }), (clusters, events) => {
@@ -234,7 +234,7 @@ describe('whatever happens in between', () => {
     expect(actions).toBeGreaterThan(100);
   });
 
-  it('every machine gets its turn once all are healthy', () => {
+  it('updates every machine once all members are healthy', () => {
     fc.assert(
       fc.property(fc.uniqueArray(machine, { minLength: 3 }), machine, (members, ill) => {
         const world = new World([members]);

@@ -36,7 +36,7 @@ async function nightshift(...args: readonly string[]) {
 }
 
 describe('nightshift plan defragment', () => {
-  it('shows the gain, the moves and the limit, and writes a plan that passes the check', async () => {
+  it('shows how many hypervisors are emptied with how many migrations, and writes a plan that passes the check', async () => {
     const made = await nightshift(
       'defragment',
       '--fleet',
@@ -74,7 +74,7 @@ describe('nightshift plan defragment', () => {
     });
   });
 
-  it('prints the plan with --json, the same for the same seed', async () => {
+  it('prints the plan as JSON, and prints the same plan for the same seed', async () => {
     const args = [
       'defragment',
       '--fleet',
@@ -114,7 +114,7 @@ describe('nightshift plan defragment', () => {
     expect(checked).toMatchObject({ exit: 0, err: '' });
   });
 
-  it('stops at the time limit with the best plan so far', async () => {
+  it('stops at the time limit and returns the best plan so far', async () => {
     const { exit, out } = await nightshift(
       'defragment',
       '--fleet',
@@ -128,7 +128,7 @@ describe('nightshift plan defragment', () => {
     expect(JSON.parse(out)).toMatchObject({ format: 'plan/1', fleet: fleet.name });
   });
 
-  it('reports all errors in a file', async () => {
+  it('reports every error in an invalid fleet file', async () => {
     const [first, ...others] = fleet.servers;
     write(
       'broken.json',
@@ -152,7 +152,7 @@ describe('nightshift plan defragment', () => {
     ['--parallel', '0', 'Must be an integer >= 1.'],
     ['--max-moves', '-1', 'Must be an integer >= 0.'],
     ['--wanted', 'many', 'Must be an integer >= 0, or max.'],
-  ])('refuses %s %s', async (option, value, why) => {
+  ])('rejects the invalid flag value %s %s', async (option, value, why) => {
     const { exit, err } = await nightshift('defragment', '--fleet', 'fleet.json.gz', option, value);
 
     expect(exit).toBe(2);
@@ -161,7 +161,7 @@ describe('nightshift plan defragment', () => {
 });
 
 describe('nightshift plan check', () => {
-  it('lists violations of the rules, and fails', async () => {
+  it('lists the rules that a plan breaks, and exits with an error', async () => {
     const plan: DefragmentPlan = {
       format: 'plan/1',
       fleet: fleet.name,
@@ -190,7 +190,7 @@ describe('nightshift plan check', () => {
     expect(JSON.parse(programs.out) as PlanCheck).toMatchObject({ ok: false, outcome: { emptyAfter: 0 } });
   });
 
-  it('reports violations that exist in the fleet separately from those of the plan', async () => {
+  it('reports existing violations in the fleet separately from the violations that the plan causes', async () => {
     const crowded = { id: 'crowd', policy: 'anti-affinity', members: alike(2).map(({ id }) => id) };
     write('crowded.json', JSON.stringify({ ...fleet, groups: [crowded] }));
     await nightshift('defragment', '--fleet', 'crowded.json', '--max-moves', '0', '--out', 'still.json');

@@ -125,7 +125,7 @@ function timeless(value: unknown): string {
   );
 }
 
-it('has the same result wherever in the journal its owner dies', async () => {
+it('a defragmentation has the same result if its daemon crashes at any point in the journal', async () => {
   const whole = await night({ place: 'whole' });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, violations, end } = await night({ place: `boundary-${boundary}`, boundary });
@@ -148,11 +148,11 @@ it('has the same result wherever in the journal its owner dies', async () => {
     ],
   });
   expect(whole.end.kept).toContain('kept empty for reboot-hypervisors until then');
-  expect(whole.end.mails).toMatch(/^\["\[nightshift\] that day: 1 hypervisor emptied,[^"]*"\]$/);
+  expect(whole.end.mails).toMatch(/^\["\[nightshift\] Defragmentation: 1 hypervisor emptied,[^"]*"\]$/);
 });
 
 it.each(['cordon hv1', 'migrate a to hv3', 'migrate b to hv3', 'uncordon hv2', 'uncordon hv1'])(
-  'has the same result if its owner dies during "%s"',
+  'a defragmentation has the same result if its daemon crashes during "%s"',
   async (call) => {
     const whole = await night({ place: `beside ${call}` });
 

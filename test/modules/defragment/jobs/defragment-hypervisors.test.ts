@@ -71,7 +71,7 @@ function names({ run }: Worked, verdict: string): string[] {
 }
 
 describe('defragment-hypervisors', () => {
-  it('empties hypervisors, and reserves for the campaign what the headroom allows', async () => {
+  it('empties hypervisors, and reserves as many of them for the campaign as the spare capacity allows', async () => {
     const worked = await night();
 
     expect(worked.outcome).toBe('succeeded');
@@ -86,7 +86,7 @@ describe('defragment-hypervisors', () => {
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1', 'hypervisor hv2']);
   });
 
-  it('disables a hypervisor before its first server leaves, and names each target', async () => {
+  it('disables a hypervisor before its first server leaves, and gives Nova a target for each migration', async () => {
     await night({ keepEmpty: 0 });
 
     const closed = cloud.calls.filter((call) => call.startsWith('cordon'));
@@ -121,7 +121,7 @@ describe('defragment-hypervisors', () => {
     });
   });
 
-  it('fills a large empty hypervisor to empty two, and leaves it enabled', async () => {
+  it('fills a large empty hypervisor to empty two others, and leaves the large hypervisor enabled', async () => {
     const large = hypervisor('hv3', { capacity: { ...size(256), diskGb: 1000 } });
     const guests = ['hv1', 'hv2'].map((on) => server(`on-${on}`, on, { size: size(100) }));
     cloud = new FakeCloud([hypervisor('hv1'), hypervisor('hv2'), large], guests);
@@ -136,7 +136,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.violations).toEqual([]);
   });
 
-  it('moves nothing in a second run', async () => {
+  it('moves no servers in a second run', async () => {
     const process = await open();
     await work(process, await start(process, { keepEmpty: 0 }));
     const calls = cloud.calls.length;
@@ -147,7 +147,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls.slice(calls)).toEqual([]);
   });
 
-  it('leaves hypervisors alone that the campaign can reboot without a migration', async () => {
+  it('leaves empty hypervisors that the campaign then reboots without a migration', async () => {
     const process = await open();
     await work(process, await start(process));
     const calls = cloud.calls.length;
@@ -169,7 +169,7 @@ describe('defragment-hypervisors', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('empties only hypervisors that need a reboot if it works for the campaign', async () => {
+  it('empties only hypervisors that need a reboot when it prepares a campaign', async () => {
     for (const name of ['hv1', 'hv2', 'hv4']) cloud.hosts.get(name)!.kernel = '6.1.0-28';
 
     const { run } = await night();
@@ -191,19 +191,19 @@ describe('defragment-hypervisors', () => {
     { wanted: 1, empty: ['hv1'] },
     { wanted: 2, empty: ['hv1', 'hv2'] },
     { wanted: 'max', empty: ['hv1', 'hv2', 'hv3'] },
-  ])('empties as many as are wanted: $wanted', async ({ wanted, empty }) => {
+  ])('empties the requested number of hypervisors with wanted=$wanted', async ({ wanted, empty }) => {
     await night({ wanted, keepEmpty: 0 });
 
     expect(emptyOnes()).toEqual(empty);
   });
 
-  it('does not ask hosts for their kernel if a number of hypervisors is given', async () => {
+  it('does not check the kernels of hypervisors if `wanted` is a number', async () => {
     const { run } = await night({ wanted: 1 });
 
     expect(run.steps.map(({ key }) => key)).not.toContain('needs');
   });
 
-  it('keeps to the budget of moves', async () => {
+  it('does not exceed the migration limit', async () => {
     const { run } = await night({ maxMoves: 3, keepEmpty: 0 });
 
     expect(cloud.calls.filter((call) => call.startsWith('migrate'))).toHaveLength(3);
@@ -211,7 +211,7 @@ describe('defragment-hypervisors', () => {
     expect(run.report?.headline).toBe('2 hypervisors emptied, 3 servers moved (24 GiB).');
   });
 
-  it('replans around a server that does not move, and gives its hypervisor back', async () => {
+  it('makes a new plan when a server fails to migrate, and returns its hypervisor to service', async () => {
     cloud.faults.set('c1', 'rolled back');
 
     const worked = await night({ keepEmpty: 0 });
@@ -226,7 +226,7 @@ describe('defragment-hypervisors', () => {
     expect(worked.run.report?.lines).toContainEqual(expect.stringMatching(/^enabled again {2}hv3 {2}/));
   });
 
-  it('does not fail if Nova finds no valid host, and does not retry on the same day', async () => {
+  it('does not fail if Nova finds no valid host, and does not retry that migration on the same day', async () => {
     cloud.faults.set('a1', 'refused');
     const process = await open();
     const options = { keepEmpty: 0, maxFailed: 0 };
@@ -253,7 +253,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls.filter((call) => call.startsWith('migrate a1'))).toHaveLength(2);
   });
 
-  it('replans as long as servers move', async () => {
+  it('keeps making new plans as long as servers are being moved', async () => {
     const alone = Array.from({ length: 14 }, (_, i) => `s${i + 1}`);
     const guests = [...alone, 'l1', 'l2'].map((id) => server(id, id.startsWith('l') ? 'large' : `of-${id}`));
     const names = new Set(guests.map((one) => one.hypervisor));
@@ -270,7 +270,7 @@ describe('defragment-hypervisors', () => {
     expect(emptyOnes()).toHaveLength(7);
   });
 
-  it('leaves servers alone that an affinity group ties to one hypervisor', async () => {
+  it('does not move servers that an affinity group ties to one hypervisor', async () => {
     cloud.groups.push(group('db', ['b1', 'b2'], { policy: 'affinity' }));
 
     const worked = await night({ keepEmpty: 0 });
@@ -281,7 +281,7 @@ describe('defragment-hypervisors', () => {
     );
   });
 
-  it('stops if too many migrations fail, and reserves what is empty', async () => {
+  it('stops if too many migrations fail, and reserves the hypervisors that are already empty', async () => {
     for (const id of ['a1', 'b1', 'c1']) cloud.faults.set(id, 'rolled back');
 
     const { outcome, run } = await night({ maxFailed: 0, keepEmpty: 0 });
@@ -291,7 +291,7 @@ describe('defragment-hypervisors', () => {
     expect([...cloud.hosts.values()].filter(({ disabled }) => disabled !== undefined)).toEqual([]);
   });
 
-  it('leaves a hypervisor disabled if a migration broke a server, and reports that a person is needed', async () => {
+  it('leaves a hypervisor disabled if a migration broke a server, and reports that it needs attention', async () => {
     cloud.faults.set('a1', 'left in ERROR');
 
     const worked = await night({ keepEmpty: 0, gate: { errorServers: false } });
@@ -303,7 +303,7 @@ describe('defragment-hypervisors', () => {
     expect([...world.handback.keys()]).toContain('hypervisor hv1');
   });
 
-  describe('with migrations of any length', () => {
+  describe('with migrations of different durations', () => {
     /** In the order of their migration requests. */
     function onMove(act: (id: string, nth: number) => void): readonly string[] {
       const asked: string[] = [];
@@ -316,7 +316,7 @@ describe('defragment-hypervisors', () => {
       return asked;
     }
 
-    it('continues with all others while one takes long', async () => {
+    it('continues with the other migrations while one migration is slow', async () => {
       cloud.faults.set('a1', 'stuck');
       const asked = onMove((_, nth) => {
         if (nth === 6) cloud.faults.delete('a1');
@@ -330,7 +330,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.violations).toEqual([]);
     });
 
-    it('starts nothing more after a failure, and completes running migrations', async () => {
+    it('starts no new migrations after a failure, and lets running migrations finish', async () => {
       const asked = onMove((id, nth) => cloud.faults.set(id, nth === 1 ? 'rolled back' : 'stuck'));
       const process = await open();
       const id = await start(process, { keepEmpty: 0, maxFailed: 0 });
@@ -348,7 +348,7 @@ describe('defragment-hypervisors', () => {
     });
   });
 
-  describe('during a run', () => {
+  describe('when something changes during a run', () => {
     /** Changes the cloud as soon as the first hypervisor is disabled. */
     function meanwhile(act: () => void): void {
       cloud.onCall = () => {
@@ -357,7 +357,7 @@ describe('defragment-hypervisors', () => {
       };
     }
 
-    it('skips a deleted server, and continues with the others', async () => {
+    it('skips a deleted server, and continues with the other servers', async () => {
       meanwhile(() => {
         cloud.servers.delete('b2');
         cloud.allocations.delete('b2');
@@ -370,7 +370,7 @@ describe('defragment-hypervisors', () => {
       expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     });
 
-    it('replans around a server that its owner has locked', async () => {
+    it('makes a new plan when an owner locks a server', async () => {
       meanwhile(() => (cloud.servers.get('c2')!.locked = true));
 
       await night({ keepEmpty: 0 });
@@ -380,7 +380,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.calls).not.toContain('migrate c2 to hv4');
     });
 
-    it('leaves a hypervisor alone that a person disables', async () => {
+    it('stops emptying a hypervisor that an operator has disabled', async () => {
       meanwhile(() => (cloud.hosts.get('hv4')!.disabled = 'disk swap, ask Kim'));
 
       const { outcome } = await night({ keepEmpty: 0 });
@@ -404,7 +404,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.calls).toContain('migrate late to hv4');
     });
 
-    it('waits until the end of a freeze, then continues', async () => {
+    it('pauses during a freeze, and continues when the freeze is lifted', async () => {
       const process = await open();
       cloud.onCall = (call) => {
         if (!call.startsWith('migrate')) return;
@@ -425,7 +425,7 @@ describe('defragment-hypervisors', () => {
     });
 
     it.each(['frozen', 'killed'])(
-      'gives its hypervisors back if it is %s until it is too late',
+      'returns its hypervisors to service if the run is %s until their reservation has ended',
       async (how) => {
         const process = await open();
         cloud.onCall = (call) => {
@@ -451,7 +451,7 @@ describe('defragment-hypervisors', () => {
       },
     );
 
-    it('leaves a hypervisor enabled that a person has enabled', async () => {
+    it('does not disable a hypervisor again after an operator has enabled it', async () => {
       cloud.onCall = (call) => {
         if (!call.startsWith('migrate a1')) return;
         cloud.onCall = () => {};
@@ -465,7 +465,7 @@ describe('defragment-hypervisors', () => {
       expect(cloud.calls.filter((call) => call.endsWith('cordon hv1'))).toEqual(['cordon hv1']);
     });
 
-    it('gives everything back at once when it is cancelled', async () => {
+    it('immediately returns all hypervisors to service when the run is cancelled', async () => {
       const process = await open();
       let asked = 0;
       cloud.onCall = (call) => {
@@ -483,7 +483,7 @@ describe('defragment-hypervisors', () => {
     });
   });
 
-  it('asks before it moves anything if the site requires that', async () => {
+  it('asks for approval before the first migration if approval is required', async () => {
     const process = await open();
     const id = await start(process, { approval: { hours: 1 }, keepEmpty: 0 });
     const { run } = await work(process, id);
@@ -496,7 +496,7 @@ describe('defragment-hypervisors', () => {
     expect(emptyOnes()).toEqual(['hv1', 'hv2', 'hv3']);
   });
 
-  it('moves nothing if a person says no', async () => {
+  it('moves no servers if an operator rejects the plan', async () => {
     const process = await open();
     const id = await start(process, { approval: { hours: 1 } });
     await work(process, id);
@@ -508,7 +508,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('touches one member of a cluster at a time', async () => {
+  it('migrates only one member of a cluster at a time', async () => {
     const member = { metadata: { 'nightshift:cluster': 'db' } };
     const members = ['a1', 'b1', 'b2', 'c1', 'c2', 'c3'];
     for (const id of members) Object.assign(cloud.servers.get(id)!, member);
@@ -526,7 +526,7 @@ describe('defragment-hypervisors', () => {
     expect(together).toEqual([0, 0, 0, 0, 0, 0]);
   });
 
-  it('leaves alone what is not armed, claimed, or not to be moved', async () => {
+  it('skips hypervisors that are claimed or outside the armed scope, and servers that must not be moved', async () => {
     world = { ...world, armed: { aggregates: ['canary'] } };
 
     const { run } = await night({ keepEmpty: 0 });
@@ -535,7 +535,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.calls).toEqual([]);
   });
 
-  it('does nothing while Nova cannot see some servers', async () => {
+  it('moves no servers while Nova cannot report the state of some servers', async () => {
     cloud.cellDown.set('hv3', 'unknown');
 
     const { outcome, run } = await night();
@@ -554,7 +554,7 @@ describe('defragment-hypervisors', () => {
     expect(cloud.servers.get('off')).toMatchObject({ status: 'SHUTOFF', hypervisor: 'hv1' });
   });
 
-  it('mails operators once what was done', async () => {
+  it('sends operators exactly one mail with the result', async () => {
     const process = await open();
     const before = testBed.sent.length;
 
@@ -569,7 +569,7 @@ describe('defragment-hypervisors', () => {
     expect(mails[0]?.text).toContain('kept empty for reboot-hypervisors until');
   });
 
-  it('notifies the contacts of affected projects if the site announces migrations', async () => {
+  it('notifies the contacts of affected projects if migration announcements are enabled', async () => {
     cloud.contacts.set('alpha', { email: 'pi@alpha.example', by: 'project' });
     const process = await open();
     const before = testBed.sent.length;

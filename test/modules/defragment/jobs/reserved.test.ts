@@ -63,7 +63,7 @@ async function kept(process: Awaited<ReturnType<typeof open>>, names: string[]) 
 }
 
 describe('a hypervisor reserved for a campaign', () => {
-  it('is disabled with a reason that names the campaign and the end, and with a handback file', async () => {
+  it('is disabled with a reason that names the campaign and the end of the reservation, and gets a recovery file', async () => {
     await kept(await open(), ['hv1']);
 
     const { disabled } = await cloud.service('hv1');
@@ -71,7 +71,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
   });
 
-  it('is left alone if somebody else has disabled it', async () => {
+  it('is not changed if someone else has already disabled it', async () => {
     cloud.hosts.get('hv1')!.disabled = 'disk swap, ask Kim';
 
     await kept(await open(), ['hv1']);
@@ -107,7 +107,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('is given back when the reservation ends, unless a person has changed it', async () => {
+  it('returns to service when the reservation ends, unless an operator has changed its state', async () => {
     const process = await open();
     cloud.onCall = (call) => {
       if (call === 'cordon hv2') cloud.hosts.get('hv2')!.disabled = 'disk swap, ask Kim';
@@ -132,7 +132,7 @@ describe('a hypervisor reserved for a campaign', () => {
     ]);
   });
 
-  it('is given back at once if a person cancels the wait', async () => {
+  it('returns to service immediately if an operator cancels the run that waits for the reservation to end', async () => {
     const process = await open();
     await kept(process, ['hv1']);
 
@@ -144,7 +144,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(world.handback).toEqual(new Map());
   });
 
-  it('ends the wait once the campaign has taken it', async () => {
+  it('no longer keeps the cleanup run waiting after the campaign has taken it over', async () => {
     const process = await open();
     await kept(process, ['hv1']);
     const options = { ...QUICK, hypervisor: 'hv1' };

@@ -95,14 +95,14 @@ async function night(place: string, dies: (boundary: string) => boolean = () => 
   }
 }
 
-it('moves servers and reserves hypervisors', () => {
+it('a defragmentation on the simulated cloud moves servers and reserves hypervisors', () => {
   expect(whole.end.state).toBe('succeeded');
   expect(whole.end.moved.length).toBeGreaterThan(2);
   expect(whole.migrations).toBe(whole.end.moved.length);
   expect(whole.end.handback.length).toBeGreaterThan(0);
 });
 
-it('has the same result as without a crash, at whichever journal boundary its owner dies', async () => {
+it('a defragmentation on the simulated cloud has the same result if its daemon crashes at any point in the journal', async () => {
   const others: object[] = [];
   const queue = whole.boundaries.keys();
   const next = async (): Promise<void> => {

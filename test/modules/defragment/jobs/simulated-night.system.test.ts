@@ -20,7 +20,7 @@ afterEach(async () => {
   open = undefined;
 });
 
-interface Wish {
+interface Scenario {
   readonly hypervisors?: number;
   readonly servers?: number;
   /** Replaces the generated cloud. */
@@ -31,7 +31,7 @@ interface Wish {
 }
 
 /** Every hypervisor is enabled and needs a reboot. */
-async function rehearse({ hypervisors = 8, servers = 40, fleet, rules = [], prepare, more }: Wish = {}) {
+async function rehearse({ hypervisors = 8, servers = 40, fleet, rules = [], prepare, more }: Scenario = {}) {
   const rehearsal = await openRehearsal(DEFRAGMENT_JOBS, { hypervisors, servers, fleet }, more);
   open = rehearsal;
   const { world } = rehearsal.simulator;
@@ -73,8 +73,8 @@ function moves(world: World, what = 'moved'): number {
   return world.log.filter((each) => each.what === what).length;
 }
 
-describe('a night that empties hypervisors', () => {
-  it('empties as many hypervisors as reported, without harm to servers', async () => {
+describe('a defragmentation on the simulated cloud', () => {
+  it('empties as many hypervisors as it reports, and harms no server', async () => {
     const rehearsal = await rehearse({ more: campaign({ limit: 4 }) });
     const { world, play } = rehearsal;
     const before = emptyOnes(world);
@@ -86,13 +86,13 @@ describe('a night that empties hypervisors', () => {
     const emptied = emptyOnes(world).length - before.length;
     expect(emptied).toBeGreaterThan(0);
     expect(run.report?.headline).toMatch(
-      new RegExp(`^${emptied} hypervisors? emptied, ${moves(world)} servers? moved`),
+      new RegExp(`^${emptied} hypervisors? (was|were) emptied, and ${moves(world)} servers? with `),
     );
     expect(keptOnes(world).length).toBeGreaterThan(0);
     for (const name of keptOnes(world)) expect(emptyOnes(world)).toContain(name);
   });
 
-  it('is followed by a campaign that reboots the reserved hypervisors without any move', async () => {
+  it('lets the next campaign reboot the reserved hypervisors without any migration', async () => {
     const rehearsal = await rehearse({ more: campaign({ limit: 3 }) });
     const { world, play } = rehearsal;
     await play('defragment-hypervisors', OPTIONS);
@@ -124,7 +124,7 @@ describe('a night that empties hypervisors', () => {
     expect(handback.size).toBe(0);
   });
 
-  it('plans around failed migrations, and stops at the limit', async () => {
+  it('makes new plans after failed migrations, and stops when maxFailed is exceeded', async () => {
     const rules: FaultRule[] = [{ what: 'fail', when: { probability: 0.3 } }];
     const rehearsal = await rehearse({ rules, more: campaign({ limit: 4 }) });
 
@@ -135,8 +135,8 @@ describe('a night that empties hypervisors', () => {
     expect(run.notes.filter(({ verdict }) => verdict === 'stays').length).toBeGreaterThan(0);
   });
 
-  describe('with unknown scheduler restrictions', () => {
-    it('avoids and reports an isolated aggregate, and finds nothing to do afterwards', async () => {
+  describe('with scheduler restrictions that Nightshift cannot see', () => {
+    it('avoids and reports an isolated aggregate, and requests no migrations in the next run', async () => {
       const names = Array.from({ length: 8 }, (_, i) => `hv${i + 1}`);
       const isGpu = (i: number): boolean => i % 3 === 0;
       const fleet = fleetFile({
@@ -162,7 +162,7 @@ describe('a night that empties hypervisors', () => {
       expect(run.state).toBe('succeeded');
       expect(faultsOf(rehearsal, run)).toEqual([]);
       expect(run.report?.lines).toContainEqual(
-        expect.stringMatching(/^avoided {2}aggregate gpu {2}Nova refused \d+ migrations into or out of it/),
+        expect.stringMatching(/^ {2}aggregate gpu: Nova refused all \d+ migrations into or out of this aggregate/),
       );
       const asked = moves(world, 'migration asked');
 
@@ -171,7 +171,7 @@ describe('a night that empties hypervisors', () => {
       expect(moves(world, 'migration asked')).toBe(asked);
     });
 
-    it('avoids a hypervisor that accepts no server', async () => {
+    it('avoids a hypervisor to which Nova refuses every migration', async () => {
       const rules: FaultRule[] = [{ what: 'CPU differs', when: { hypervisor: 'hv08' } }];
       const rehearsal = await rehearse({ rules });
 
@@ -185,12 +185,12 @@ describe('a night that empties hypervisors', () => {
       expect(faultsOf(rehearsal, run)).toEqual([]);
       expect(emptyOnes(rehearsal.world).length).toBeGreaterThan(2);
       expect(run.report?.lines).toContainEqual(
-        expect.stringMatching(/^avoided {2}hypervisor hv08 {2}Nova refused the last \d migrations/),
+        expect.stringMatching(/^ {2}hypervisor hv08: Nova refused the last \d migrations/),
       );
     });
   });
 
-  it('does not start moves that would exceed the window, and continues the next night', async () => {
+  it('does not start migrations that would outlast the maintenance window, and continues the next night', async () => {
     const times = { open: '22:00', startBy: '22:33', backBy: '22:34', days: ALL_DAYS, except: [] };
     const window = { name: 'nightly', times, zone: 'UTC' };
     const rehearsal = await rehearse({ more: { ...campaign({ limit: 5 }), window } });
@@ -198,7 +198,7 @@ describe('a night that empties hypervisors', () => {
 
     const first = await play('defragment-hypervisors', OPTIONS);
 
-    expect(first.report?.lines?.join('\n')).toMatch(/stopped {2}.*\(window nightly\)/);
+    expect(first.report?.lines?.join('\n')).toMatch(/The run stopped early: .*\(window nightly\)/);
     expect(faultsOf(rehearsal, first)).toEqual([]);
     const after = moves(world);
     await play('return-reserved', { run: first.id, until: new Date(world.now).toISOString() });
@@ -212,14 +212,14 @@ describe('a night that empties hypervisors', () => {
     expect(faultsOf(rehearsal, second)).toEqual([]);
   });
 
-  it('finds nothing to do the night after', async () => {
+  it('moves no servers on the following night', async () => {
     const { world, play } = await rehearse({ more: campaign({ limit: 4 }) });
     await play('defragment-hypervisors', { ...OPTIONS, coolDownHours: 0 });
     const after = moves(world);
 
     const run = await play('defragment-hypervisors', { ...OPTIONS, coolDownHours: 0 });
 
-    expect(run.report?.headline).toMatch(/^No hypervisor|^no hypervisors emptied, no servers moved/);
+    expect(run.report?.headline).toMatch(/^No hypervisor needs|^No way was found|^No servers were moved/);
     expect(moves(world)).toBe(after);
   });
 });

@@ -19,7 +19,7 @@ const loadsOf = (draft: ReturnType<typeof drafted>) =>
     .toSorted((a, b) => b - a);
 
 describe('balanceLoad', () => {
-  it('sends a server that moves anyway to the least loaded hypervisor', () => {
+  it('sends a server that has to move anyway to the least loaded hypervisor', () => {
     const draft = drafted(
       fleetOf(
         [hypervisor('hv0'), hypervisor('hv1'), hypervisor('hv2')],
@@ -33,7 +33,7 @@ describe('balanceLoad', () => {
     expect(loadsOf(draft)).toEqual([6 / 8, 5 / 8]);
   });
 
-  it('does not move servers that stay', () => {
+  it('does not move servers that the plan leaves in place', () => {
     const draft = drafted(
       fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 6), server('b', 'hv1', 3)]),
     );
@@ -42,7 +42,7 @@ describe('balanceLoad', () => {
     expect([...draft.placement.at]).toEqual([0, 1]);
   });
 
-  it('keeps the number of empty hypervisors, moves and cost, and never raises the peak, on any fleet', () => {
+  it('never raises the peak load, and does not change the number of empty hypervisors, the number of migrations or the cost', () => {
     const fleets = smallFleets({ hypervisors: [3, 8], servers: [3, 20] });
     fc.assert(
       fc.property(fleets, (fleet) => {

@@ -22,7 +22,7 @@ describe('boundOf', () => {
 
   it.each<[string, number, number]>([
     [
-      'by volume: 12 of 32 vCPUs need two of four',
+      'by capacity: 12 of 32 vCPUs need two of the four hypervisors',
       boundFor(
         four,
         each(4, (i) => server(`s${i}`, `hv${i}`, 3)),
@@ -30,7 +30,7 @@ describe('boundOf', () => {
       2,
     ],
     [
-      'by number: two of 5 vCPUs never share 8',
+      'by server size: two servers with 5 vCPUs cannot share a hypervisor with 8',
       boundFor(
         four,
         each(4, (i) => server(`s${i}`, `hv${i}`, 5)),
@@ -38,7 +38,7 @@ describe('boundOf', () => {
       0,
     ],
     [
-      'by the budget: each costs two moves, five are allowed',
+      'by the migration limit: each hypervisor needs two migrations, and five are allowed',
       boundFor(
         four,
         each(8, (i) => server(`s${i}`, `hv${i % 4}`, 1)),
@@ -47,7 +47,7 @@ describe('boundOf', () => {
       2,
     ],
     [
-      'by NUMA cell: a cell takes one of 3 vCPUs, a hypervisor two',
+      'by NUMA cells: only one server with 3 vCPUs fits into each of two cells',
       boundFor(
         each(4, (h) =>
           hypervisor(`hv${h}`, {
@@ -61,16 +61,18 @@ describe('boundOf', () => {
       1,
     ],
     [
-      'by two budgets of room at once: zones do not help each other',
+      'for each zone separately, because zones cannot share capacity',
       boundFor(
         each(4, (h) => hypervisor(`hv${h}`, { az: `az${h % 2}` })),
         each(4, (i) => server(`s${i}`, `hv${i}`, i % 2 === 0 ? 2 : 5, { az: `az${i % 2}` })),
       ),
       1,
     ],
-  ])('knows %s', (_, bound, expected) => expect(bound).toBe(expected));
+  ])('limits the number of hypervisors that can be emptied %s', (_, bound, expected) =>
+    expect(bound).toBe(expected),
+  );
 
-  it('is never below the result of an exhaustive search', () => {
+  it('returns an upper bound that is never below the result of an exhaustive search', () => {
     fc.assert(
       fc.property(smallFleets({ hypervisors: [2, 4], servers: [3, 6] }), fc.nat(6), (fleet, maxMoves) => {
         const model = modelOf(fleet, { coolDownHours: 0, maxGibPerHypervisor: Infinity });

@@ -33,7 +33,7 @@ describe('emptyCheapest', () => {
     { fleet: TWO_MAKE_WAY, others: 2, makeWay: 1, emptied: 0 },
     { fleet: TWO_MAKE_WAY, others: 2, makeWay: 2, emptied: 1 },
   ])(
-    'where $others must make way and $makeWay may, empties $emptied',
+    'empties $emptied hypervisor(s) if $others other server(s) must move to make room and makeWay is $makeWay',
     ({ fleet, others, makeWay, emptied }) => {
       const model = modelOf(fleet, POLICY);
       const done = emptyCheapest(model, { ...LIMITS, makeWay }, { solve });
@@ -45,7 +45,7 @@ describe('emptyCheapest', () => {
     },
   );
 
-  it('empties no more than wanted', () => {
+  it('empties no more hypervisors than requested', () => {
     const model = modelOf(ONE_MAKES_WAY, POLICY);
 
     expect(emptyCheapest(model, { ...LIMITS, most: 0 }, { solve }).draft.moves).toBe(0);
@@ -53,7 +53,7 @@ describe('emptyCheapest', () => {
 });
 
 describe('planDefragmentation', () => {
-  it('moves nothing if even the first hypervisor is too costly, but something if cost is unlimited', () => {
+  it('moves no servers if every hypervisor is too expensive to empty, but does move servers if there is no cost limit', () => {
     const plan = (makeWay: number) =>
       planDefragmentation(TWO_MAKE_WAY, { ...POLICY, makeWay }, { solve, isOver: () => false });
 

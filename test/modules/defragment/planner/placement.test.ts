@@ -27,36 +27,36 @@ function fits(
 
 describe('Placement', () => {
   it.each<[string, boolean]>([
-    ['where just so much is free', fits({})],
-    ['where the ratio makes room', fits({ vcpus: 12 }, { cpuRatio: 2 })],
-    ['on the one cell that is free', fits({ numa: 1 }, { numa: halves }, { b: { numa: 1, cells: [0] } })],
+    ['that needs exactly the free capacity', fits({})],
+    ['that fits because of the allocation ratio', fits({ vcpus: 12 }, { cpuRatio: 2 })],
+    ['on the only free NUMA cell', fits({ numa: 1 }, { numa: halves }, { b: { numa: 1, cells: [0] } })],
     [
-      'in an isolated aggregate that it names',
+      'in an isolated aggregate to which it is assigned',
       fits({ aggregate: 'gpu' }, { aggregates: ['gpu'] }, { more: { isolatedAggregates: ['gpu'] } }),
     ],
-    ['on a CPU that has more', fits({}, { cpu: ['X', 'Y'] }, { from: { cpu: ['X'] } })],
+    ['on a CPU with additional features', fits({}, { cpu: ['X', 'Y'] }, { from: { cpu: ['X'] } })],
     [
-      'beside a member of its group, where two may be',
+      'next to a member of its anti-affinity group if the group allows two per host',
       fits({}, {}, { groups: [{ id: 'g', policy: 'anti-affinity', maxPerHost: 2, members: ['a', 'b'] }] }),
     ],
     [
-      'beside a member of a soft group',
+      'next to a member of its soft anti-affinity group',
       fits({}, {}, { groups: [{ id: 'g', policy: 'soft-anti-affinity', members: ['a', 'b'] }] }),
     ],
-  ])('fits a server %s', (_, does) => expect(does).toBe(true));
+  ])('accepts a server %s', (_, does) => expect(does).toBe(true));
 
   it.each<[string, boolean]>([
-    ['with a vCPU too many', fits({ vcpus: 5 })],
-    ['with a GiB too many', fits({ ramMb: 17 * GIB })],
-    ['where that much is reserved', fits({}, { reservedRamMb: 1 * GIB })],
-    ['where a fraction is lacking', fits({}, { vcpus: 7, cpuRatio: 1.1 })],
+    ['that needs one vCPU more than is free', fits({ vcpus: 5 })],
+    ['that needs one GiB more than is free', fits({ ramMb: 17 * GIB })],
+    ['if the capacity that it needs is reserved', fits({}, { reservedRamMb: 1 * GIB })],
+    ['if a fraction of a unit is missing', fits({}, { vcpus: 7, cpuRatio: 1.1 })],
     [
-      'that needs two cells where one is free',
+      'that needs two NUMA cells if only one is free',
       fits({ numa: 2 }, { numa: halves }, { b: { numa: 1, cells: [0] } }),
     ],
-    ['that needs a cell, on one that has none', fits({ numa: 1 })],
+    ['that needs a NUMA cell on a hypervisor without NUMA cells', fits({ numa: 1 })],
     [
-      'that needs a cell, beside one of which nobody knows the cells',
+      'that needs a NUMA cell next to a server whose NUMA placement is unknown',
       fits({ numa: 1 }, { numa: halves }, { b: { numa: 1, vcpus: 1 } }),
     ],
     [
@@ -64,19 +64,19 @@ describe('Placement', () => {
       fits({}, { aggregates: ['gpu'] }, { more: { isolatedAggregates: ['gpu'] } }),
     ],
     ['outside its aggregate', fits({ aggregate: 'gpu' })],
-    ['on a hypervisor without its trait', fits({ requiredTraits: ['X'] })],
-    ['in another zone than its own', fits({ az: 'az1' }, { az: 'az2' })],
-    ['in another cell', fits({}, { cell: 'c2' })],
-    ['on a CPU that lacks something', fits({}, { cpu: ['Y'] }, { from: { cpu: ['X', 'Y'] } })],
+    ['on a hypervisor that lacks a required trait', fits({ requiredTraits: ['X'] })],
+    ['outside its zone', fits({ az: 'az1' }, { az: 'az2' })],
+    ['in another Nova cell', fits({}, { cell: 'c2' })],
+    ['on a CPU that lacks a feature', fits({}, { cpu: ['Y'] }, { from: { cpu: ['X', 'Y'] } })],
     ['on a disabled hypervisor', fits({}, { enabled: false })],
-    ['on one that is down', fits({}, { up: false })],
+    ['on a hypervisor that is down', fits({}, { up: false })],
     [
-      'beside a member of its group',
+      'next to a member of its anti-affinity group',
       fits({}, {}, { groups: [{ id: 'g', policy: 'anti-affinity', members: ['a', 'b'] }] }),
     ],
-  ])('does not fit a server %s', (_, does) => expect(does).toBe(false));
+  ])('rejects a server %s', (_, does) => expect(does).toBe(false));
 
-  it('counts extra resources', () => {
+  it('takes additional resource classes into account', () => {
     const fleet = {
       ...fleetOf([hypervisor('hv0'), hypervisor('hv1')], [server('a', 'hv0', 1), server('b', 'hv0', 1)]),
       extraResources: ['PGPU'],
@@ -98,7 +98,7 @@ describe('Placement', () => {
     expect([placement.fits(0, 1), placement.fits(1, 1)]).toEqual([true, false]);
   });
 
-  it('chooses the cells with the fewest free vCPUs, then the lowest index', () => {
+  it('chooses the NUMA cells with the fewest free vCPUs, and breaks ties by the lowest index', () => {
     const fleet = fleetOf(
       [hypervisor('hv0', { vcpus: 12, numa: [4, 3, 2, 3].map((vcpus) => ({ vcpus, ramMb: 16 * GIB })) })],
       [server('a', 'hv0', 3, { numa: 1, cells: [0] }), server('b', 'hv0', 4, { numa: 2, cells: [1, 3] })],
@@ -111,7 +111,7 @@ describe('Placement', () => {
     expect(placement.cellsFor(placement.model.kindOf[1]!, 0)).toBe(0b0110);
   });
 
-  it('is unchanged after any changes are undone', () => {
+  it('returns to its original state when any sequence of changes is undone', () => {
     fc.assert(
       fc.property(
         smallFleets({ hypervisors: [3, 5], servers: [5, 9] }),

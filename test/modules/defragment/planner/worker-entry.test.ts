@@ -14,7 +14,7 @@ const POLICY = { ...UNBOUND, iterations: 20 };
 const shared = () => new Int32Array(new SharedArrayBuffer(8));
 
 describe('planUntil', () => {
-  it('plans in a worker thread and reports its rounds', async () => {
+  it('plans in a worker thread and reports its progress', async () => {
     const stop = shared();
     const plan = await openComputeThread(new AbortController().signal)(
       MODULE,

@@ -16,7 +16,7 @@ afterEach(() => api.close());
 const open = (more: object = {}) =>
   openKubernetes({ url: api.url, token: 'secret', namespace: 'openstack', ...more });
 
-it('lists resources, creates missing ones, and merges changes into existing ones', async () => {
+it('the Kubernetes client lists resources, creates missing resources, and patches existing resources', async () => {
   const cluster = open();
   const deployment = {
     metadata: { name: 'one' },
@@ -31,7 +31,7 @@ it('lists resources, creates missing ones, and merges changes into existing ones
   expect(await cluster.list(KINDS.versions)).toMatchObject([{ spec: { targetVersion: '18.0.4' } }]);
 });
 
-it('lists the Jobs of a selector, and reports missing permissions', async () => {
+it('the Kubernetes client lists Jobs by label selector, and reports missing permissions', async () => {
   operators.deployByHand('one', ['compute'], ['ovn']);
   operators.deployByHand('two', ['edge'], ['nova']);
   await open().list(KINDS.versions);
@@ -48,7 +48,7 @@ it('lists the Jobs of a selector, and reports missing permissions', async () => 
 it.each([
   [{ token: 'another' }, 'Kubernetes at 127.0.0.1:…: GET …/openstackversions returned 401: Unauthorized'],
   [{ namespace: 'default' }, 'returned 403: cannot list resource in the namespace "default"'],
-])('reports errors with the message of the API: %j', async (more, why) => {
+])('the Kubernetes client includes the message of the API in its error: %j', async (more, why) => {
   const [first, second = ''] = why.split('…: ');
   const error = await open(more)
     .list(KINDS.versions)

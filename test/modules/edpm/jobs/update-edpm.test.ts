@@ -89,8 +89,8 @@ const UPDATED = [
   'create nightshift-update-services-18-0-4-a1',
 ];
 
-describe('a minor update', () => {
-  it('sets the target, then deploys OVN where it is used, then the services of all nodes', async () => {
+describe('a minor EDPM update', () => {
+  it('sets the target version, deploys OVN to the nodes that use it, and then updates the services on all nodes', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators);
@@ -115,7 +115,7 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual(UPDATED);
   });
 
-  it('reports the next action and changes nothing in a dry run', async () => {
+  it('reports the next step in a dry run, and changes nothing', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators, { acting: false });
@@ -124,7 +124,7 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('stops if a deployment fails, names its nodes, and creates another one in the next run', async () => {
+  it('stops if a deployment fails, names the failed nodes, and creates a new deployment in the next run', async () => {
     const operators = new OpenStackOperators();
     operators.failing.set('nightshift-ovn-18-0-4-a1', 'compute-1');
 
@@ -138,7 +138,7 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual(UPDATED.toSpliced(2, 0, 'create nightshift-ovn-18-0-4-a2'));
   });
 
-  it('touches neither the control plane nor the nodes before the window opens', async () => {
+  it('changes neither the control plane nor the nodes before the maintenance window opens', async () => {
     const operators = new OpenStackOperators();
     const never = { open: '22:00', startBy: '04:00', backBy: '05:00', days: [], except: [] };
 
@@ -148,7 +148,7 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('is refused if the version is not offered', async () => {
+  it('is rejected if the requested version is not available', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators, { options: { pollSeconds: 0.005, version: '18.0.9' } });
@@ -162,7 +162,7 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('does not start if its services are missing', async () => {
+  it('does not start if a required data plane service is missing', async () => {
     const operators = new OpenStackOperators({ services: ['bootstrap', 'ovn', 'nova'] });
 
     const { state, error } = await play(operators);
@@ -171,13 +171,13 @@ describe('a minor update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('is refused for single node sets, because the operators need it on all', async () => {
+  it('cannot be limited to some node sets, because openstack-operator waits for all of them', async () => {
     await expect(play(new OpenStackOperators(), { options: { nodeSets: ['edge'] } })).rejects.toThrow(
       'goes with `phase: system`',
     );
   });
 
-  it('has the same result wherever in the journal its owner dies', async () => {
+  it('has the same result if its daemon crashes at any point in the journal', async () => {
     const boundaries: string[] = [];
     const note = ({ when, script, key }: DeathPoint): boolean => {
       if (BOUNDARIES.has(script)) boundaries.push(`${when} ${script} ${key ?? ''}`);
@@ -200,10 +200,10 @@ describe('a minor update', () => {
   });
 });
 
-describe('while Ansible is running on the nodes, nothing else acts there', () => {
+describe('while Ansible is running on the nodes', () => {
   const BY_HAND = 'edpm-deployment-ipam-update';
 
-  it('for a deployment that a person has created, which is named in the wait', async () => {
+  it('the update waits for a manually created deployment, and shows its name', async () => {
     const operators = new OpenStackOperators();
     operators.deployByHand(BY_HAND, ['compute'], ['ovn']);
     operators.held.add('compute');
@@ -220,7 +220,7 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     expect(operators.overlaps).toEqual(new Set());
   });
 
-  it('for one that a person creates while the run waits for the lease', async () => {
+  it('the update waits for a deployment that was created manually while the run was waiting for its lease', async () => {
     const operators = new OpenStackOperators();
     operators.held.add('edge');
     const first = await begin(operators, {
@@ -245,9 +245,9 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
   });
 
   it.each([
-    ['known from its Jobs', true],
-    ['known from its last conditions if the token may not list Jobs', false],
-  ])('for one that has failed on another node set, %s', async (_, mayListJobs) => {
+    ['based on its Jobs', true],
+    ['based on its status conditions if the token cannot list Jobs', false],
+  ])('the update waits for a deployment that has failed on another node set, %s', async (_, mayListJobs) => {
     const operators = new OpenStackOperators();
     operators.mayListJobs = mayListJobs;
     operators.failing.set('nightshift-update-services-18-0-4-a1', 'compute-1');
@@ -273,7 +273,7 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
     expect(operators.overlaps).toEqual(new Set());
   });
 
-  it('even if the run is cancelled, which reports that the deployment continues', async () => {
+  it('a cancelled run keeps other jobs off the nodes, and reports that the deployment is still running', async () => {
     const operators = new OpenStackOperators();
     operators.held.add('compute');
     const run = await begin(operators);
@@ -300,8 +300,8 @@ describe('while Ansible is running on the nodes, nothing else acts there', () =>
   });
 });
 
-describe('all other packages', () => {
-  it('are updated without an update of OpenStack, except for excluded ones', async () => {
+describe('the update of the system packages', () => {
+  it('updates all packages except the excluded packages, without updating OpenStack', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators, {
@@ -322,7 +322,7 @@ describe('all other packages', () => {
   });
 });
 
-it('fails to list the nodes that need a reboot if some do not say, and names them', async () => {
+it('the reboot check fails if some nodes cannot be checked, and names those nodes', async () => {
   const run = await play(new OpenStackOperators(), {
     options: { phase: 'reboots', nodeSets: ['edge'] },
     acting: false,

@@ -53,7 +53,7 @@ it('exports an anonymized fleet file that can be read back', async () => {
   expect(err).toBe('');
   expect(exit).toBe(0);
   expect(out).toMatch(
-    /^fleet\.json: 5 hypervisors, \d+ servers, 1 server group \(names and ids replaced, free-text reasons removed\)\.\n/,
+    /^Wrote 5 hypervisors, \d+ servers and 1 server group to fleet\.json\. Names and IDs were anonymised, and free-text reasons were removed\.\n/,
   );
   const fleet = parseFleet(written('fleet.json'), 'fleet.json');
   expect(fleet.hypervisors.map(({ name }) => name)).toEqual(['hv001', 'hv002', 'hv003', 'hv004', 'hv005']);

@@ -6,7 +6,7 @@ import { commandsOf } from '../../../../src/modules/osism/osism.ts';
 const namesOf = async (path?: string) => commandsOf(await readOsismSequence(path)).map(({ name }) => name);
 const shipped = (name: string) => new URL(`../../../../config/osism/${name}`, import.meta.url).pathname;
 
-describe.each(['scs.yaml', 'testbed.yaml'])('%s', (file) => {
+describe.each(['scs.yaml', 'testbed.yaml'])('the upgrade sequence %s', (file) => {
   it.each([
     ['manager', 'workers'],
     ['workers', 'vault'],
@@ -25,13 +25,13 @@ describe.each(['scs.yaml', 'testbed.yaml'])('%s', (file) => {
     ['upgrade keystone', 'upgrade placement'],
     ['upgrade placement', 'upgrade nova'],
     ['upgrade prometheus', 'upgrade grafana'],
-  ])('has %s before %s', async (earlier, later) => {
+  ])('runs "%s" before "%s"', async (earlier, later) => {
     const names = await namesOf(shipped(file));
     expect(names).toContain(earlier);
     expect(names.indexOf(earlier)).toBeLessThan(names.indexOf(later));
   });
 });
 
-it('defaults to the sequence of the Sovereign Cloud Stack', async () => {
+it('the default upgrade sequence is the sequence of the Sovereign Cloud Stack', async () => {
   expect(await namesOf()).toEqual(await namesOf(shipped('scs.yaml')));
 });

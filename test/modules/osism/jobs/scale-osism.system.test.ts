@@ -22,7 +22,7 @@ async function open() {
   return { manager, cloud, scale };
 }
 
-it('adds a node, and deploys its roles nowhere else', async () => {
+it('scale-osism adds a node, and deploys the roles only to that node', async () => {
   const { manager, cloud, scale } = await open();
   cloud.isNew = true;
 
@@ -37,14 +37,14 @@ it('adds a node, and deploys its roles nowhere else', async () => {
   ]);
 });
 
-it('does not bootstrap a whole group', async () => {
+it('scale-osism refuses to bootstrap an inventory group in place of a single node', async () => {
   const { manager, scale } = await open();
 
   expect((await scale({ add: 'compute' })).error).toContain('has no host compute');
   expect(manager.told).toEqual(['apply configuration', 'reconciler sync']);
 });
 
-it('drains a node, stops its services and deletes its records, but not in a dry run', async () => {
+it('scale-osism drains a node, stops its services and deletes its records, but changes nothing in a dry run', async () => {
   const { manager, cloud, scale } = await open();
   expect(await scale({ remove: 'hv1' }, false)).toMatchObject({ state: 'succeeded' });
   expect([...cloud.calls, ...manager.told]).toEqual([]);
@@ -62,7 +62,7 @@ it('drains a node, stops its services and deletes its records, but not in a dry 
   ]);
 });
 
-it('stops no service if a server appears after the drain', async () => {
+it('scale-osism stops no services if a server appears on the node after the drain', async () => {
   const { manager, cloud, scale } = await open();
   manager.hold('ensure-no-instances');
   const ended = scale({ remove: 'hv1' });
@@ -86,7 +86,7 @@ it.each<[string, object, (cloud: ScaledCloud) => unknown]>([
   ],
   ['disabled by somebody else', { remove: 'hv1' }, (cloud) => cloud.cordon('hv1', 'bad disk')],
   ['is enabled again', { remove: 'hv1' }, (cloud) => cloud.faults.set('a', 'refused')],
-])('leaves the cloud as it was, and says "%s"', async (why, options, arrange) => {
+])('scale-osism leaves the cloud unchanged when it fails with "%s"', async (why, options, arrange) => {
   const { manager, cloud, scale } = await open();
   await arrange(cloud);
   const before = cloud.state;

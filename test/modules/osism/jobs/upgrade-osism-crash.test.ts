@@ -39,7 +39,7 @@ async function upgrade(dieAt?: number) {
   return { state, told, boundaries };
 }
 
-it('has the same result if its owner dies between any two entries of the journal', async () => {
+it('an OSISM upgrade has the same result if its daemon crashes between any two journal entries', async () => {
   const { boundaries, ...whole } = await upgrade();
 
   const others = await everywhere(Array(boundaries).keys(), AT_ONCE, async (dieAt) => {
@@ -54,7 +54,7 @@ it('has the same result if its owner dies between any two entries of the journal
   expect(others).toEqual([]);
 });
 
-it('has the same result if the daemon is killed during a play, which continues', async () => {
+it('an OSISM upgrade has the same result if its daemon is killed while a play is running', async () => {
   const manager = await OsismManager.start();
   const { sshd } = manager;
   const site = await openSite({
@@ -93,7 +93,7 @@ engine: { leaseMs: 3000, renewMs: 200, reconcileMs: 200 }`,
 });
 
 it.each(['cordon hv1', 'migrate a off hv1', 'delete-service'])(
-  'removes a node once if the owner dies before "%s" is journalled',
+  'scale-osism removes a node only once if its daemon crashes before the step "%s" is recorded',
   async (step) => {
     const [testBed, manager] = await Promise.all([openTestBed(), OsismManager.start()]);
     onTestFinished(() => testBed.close());

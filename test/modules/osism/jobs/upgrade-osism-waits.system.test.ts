@@ -23,14 +23,14 @@ afterEach(async () => {
   await testBed.close();
 });
 
-describe('a play that `osism` no longer waits for', () => {
-  it.each(['is silent', 'awaits a worker'] as const)('%s, and is followed to its end', async (how) => {
+describe('a play that is still running after `osism apply` has exited', () => {
+  it.each(['is silent', 'awaits a worker'] as const)('is monitored until it ends if it %s', async (how) => {
     manager.set('keystone', how);
     manager.hold('keystone');
     const id = await begin(engine);
     const ended = workUntil(engine, id, hasEnded);
     const log = () => engine.engine.logs.read(id, 0, 1_000_000).text.toString();
-    await eventually('it to be followed', async () => log().includes('the play has no result yet'));
+    await eventually('it to be followed', async () => log().includes('its play has not finished yet'));
     expect(manager.told).toEqual(ALL.slice(0, 2));
     expect(log()).toContain('| INFO     | Task 00000002-');
     expect(log()).not.toContain(String.raw`\u001b`);
@@ -42,8 +42,8 @@ describe('a play that `osism` no longer waits for', () => {
   });
 
   it.each([
-    ['has failed when Ansible has, whatever its task says', 'is silent and fails', 'no space left'],
-    ['is for a person to judge when its worker was restarted', 'is lost', 'disappeared without an exit code'],
+    ['counts as failed if Ansible has failed, regardless of the state of its task', 'is silent and fails', 'no space left'],
+    ['has to be checked by an operator if its worker was restarted', 'is lost', 'disappeared without an exit code'],
   ] as const)('%s', async (_, how, why) => {
     manager.set('keystone', how);
 
@@ -54,7 +54,7 @@ describe('a play that `osism` no longer waits for', () => {
   });
 });
 
-describe('a play of a role that is already running', () => {
+describe('when another play is already running', () => {
   const waits = (id: string) =>
     eventually('it to wait', async () =>
       (await engine.engine.runs.get(id))?.notes.some(
@@ -62,7 +62,7 @@ describe('a play of a role that is already running', () => {
       ),
     );
 
-  it('starts when the play of a person has ended', async () => {
+  it('the upgrade waits until a manually started play of the same role has ended', async () => {
     const foreign = manager.beginByHand('keystone');
     const id = await begin(engine);
     const ended = workUntil(engine, id, hasEnded);
@@ -75,13 +75,13 @@ describe('a play of a role that is already running', () => {
     expect(manager.told).toEqual(ALL);
   });
 
-  it('starts at once if the play of a person has another role', async () => {
+  it('the upgrade does not wait for a manually started play of a different role', async () => {
     manager.beginByHand('glance');
 
     expect(await workUntil(engine, await begin(engine), hasEnded)).toMatchObject({ state: 'succeeded' });
   });
 
-  it('waits for it even after the run is resumed by another owner', async () => {
+  it('the upgrade keeps waiting for that play after another daemon has taken over the run', async () => {
     manager.set('keystone', 'fails');
     // A dead process cannot run commands.
     let isGone = false;
@@ -113,25 +113,25 @@ describe('a play of a role that is already running', () => {
   });
 });
 
-describe('nothing starts', () => {
+describe('an OSISM upgrade starts no command', () => {
   const waitsFor = async (id: string, why: string, on = engine) => {
     const run = await workUntil(on, id, ({ waiting }) => waiting?.for.includes(why) === true);
     expect(run.state).toBe('waiting');
     expect(manager.told).toEqual([]);
   };
 
-  it('while OSISM is locked, and the run says who locked it', async () => {
+  it('while OSISM is locked, and shows who locked it', async () => {
     manager.lock(true);
     const id = await begin(engine);
 
-    await waitsFor(id, 'OSISM is locked by dragon since 2026-08-22T00:00:00: "db maintenance"');
+    await waitsFor(id, 'locked by dragon since 2026-08-22T00:00:00: "db maintenance"');
 
     manager.lock(false);
     expect(await workUntil(engine, id, hasEnded)).toMatchObject({ state: 'succeeded' });
     expect(manager.told).toEqual(ALL);
   });
 
-  it('until the window opens', async () => {
+  it('until the maintenance window opens', async () => {
     const bound = await engineOn(testBed, manager, {
       window: { name: 'nightly', times: NEVER, zone: 'UTC' },
     });
@@ -140,7 +140,7 @@ describe('nothing starts', () => {
   });
 });
 
-it('an upgrade waits for the next window and releases the lease `fleet` until then', async () => {
+it('an OSISM upgrade releases the lease `fleet` while it waits for the next maintenance window', async () => {
   const window = { name: 'nightly', times: openAround(new Date()), zone: 'UTC' };
   const bound = await engineOn(testBed, manager, { window });
   manager.hold('keystone');
@@ -157,7 +157,7 @@ it('an upgrade waits for the next window and releases the lease `fleet` until th
   expect(await workUntil(engine, fix, hasEnded)).toMatchObject({ state: 'succeeded' });
 });
 
-describe('if two runs are started, the second waits for the first and does nothing', () => {
+describe('when an OSISM upgrade is started twice', () => {
   const startTwice = async () => {
     manager.hold('keystone');
     const first = await begin(engine);
@@ -169,7 +169,7 @@ describe('if two runs are started, the second waits for the first and does nothi
     return { first, second, states: [await ended, await workUntil(engine, second, hasEnded)] };
   };
 
-  it('if that succeeded', async () => {
+  it('the second run starts no command if the first run succeeds', async () => {
     const { states } = await startTwice();
 
     expect(states.map(({ state }) => state)).toEqual(['succeeded', 'succeeded']);
@@ -179,7 +179,7 @@ describe('if two runs are started, the second waits for the first and does nothi
     expect(manager.told).toEqual(ALL);
   });
 
-  it('if that failed, until a person resumes it', async () => {
+  it('the second run fails if the first run fails, and an operator can resume it', async () => {
     manager.set('keystone', 'fails');
 
     const { first, second, states } = await startTwice();

@@ -35,7 +35,7 @@ async function play(
   return workUntil(engine, await begin(engine, options, { acting }), hasEnded);
 }
 
-it('runs the commands of the site one after another, and reports the installed versions', async () => {
+it('an OSISM upgrade runs the configured commands in order, and reports the installed versions', async () => {
   expect(await play({})).toMatchObject({
     state: 'succeeded',
     report: {
@@ -50,7 +50,7 @@ it('runs the commands of the site one after another, and reports the installed v
   expect(manager.told).toEqual(ALL);
 });
 
-it('reports its commands, who notices them and the manual steps, and changes nothing, in a dry run', async () => {
+it('the dry run of an OSISM upgrade lists the commands, their effects and the manual steps, and changes nothing', async () => {
   const { report } = await play({}, { acting: false });
 
   expect(report).toEqual({
@@ -74,7 +74,7 @@ it('reports its commands, who notices them and the manual steps, and changes not
   expect(manager.told).toEqual([]);
 });
 
-it('stops at the first failure, reports the error of Ansible, and continues there when it is resumed', async () => {
+it('an OSISM upgrade stops at the first failure, reports the Ansible error, and retries that command when it is resumed', async () => {
   manager.set('keystone', 'fails');
   const engine = await engineOn(testBed, manager);
   const id = await begin(engine);
@@ -91,7 +91,7 @@ it('stops at the first failure, reports the error of Ansible, and continues ther
   expect(manager.told).toEqual(ALL.toSpliced(1, 0, ALL[1]!));
 });
 
-it('continues when connections break, and starts no play twice', async () => {
+it('an OSISM upgrade continues after SSH connections drop, and starts no play twice', async () => {
   manager.hold('nova');
   const ended = play({});
   await eventually('the play', async () => manager.told.length === 3);
@@ -103,12 +103,12 @@ it('continues when connections break, and starts no play twice', async () => {
   expect(manager.told).toEqual(ALL);
 });
 
-it('starts at a given role', async () => {
+it('an OSISM upgrade starts at the role in the option `from`', async () => {
   expect(await play({ from: 'nova' })).toMatchObject({ state: 'succeeded' });
   expect(manager.told).toEqual(ALL.slice(2));
 });
 
-it('replaces the containers of a few services once all images are pulled', async () => {
+it('a security fix pulls all images before it replaces the containers of the selected services', async () => {
   await play({ services: ['nova', 'cinder'], limit: 'compute' });
 
   expect(manager.told).toEqual([
@@ -128,14 +128,14 @@ it.each([
   [{ advisory: 'OSSA-2026-999' }, page(404, ''), 'security/ossa-2026-999/ returned 404'],
   [{ limit: 'compute' }, {}, '`limit` goes with `services`'],
   [{}, { host: () => NO_OSISM }, '`osism` does not answer on manager1 (exit 127): sh: osism: not found'],
-])('does not start with %j', async (options, clients, why) => {
+])('an OSISM upgrade refuses to start with the options %j', async (options, clients, why) => {
   const { state, error } = await play(options, clients);
 
   expect([state, error]).toEqual(['failed', expect.stringContaining(why)]);
   expect(manager.told).toEqual([]);
 });
 
-it('installs the fix from an advisory once its tag has reached the manager', async () => {
+it('the fix from an advisory is installed only after its image tag is set on the manager', async () => {
   const engine = await engineOn(testBed, manager, page(200, ADVISORY));
   const id = await begin(engine, { advisory: 'OSSA-2026-022', syncConfiguration: true });
   expect((await workUntil(engine, id, hasEnded)).error).toContain('nova_api_tag');
@@ -156,7 +156,7 @@ async function mailsTo(address: string) {
   return testBed.sent.filter(({ to }) => to.includes(address));
 }
 
-it('notifies customers, and starts nothing during the notice period', async () => {
+it('an OSISM upgrade notifies customers, and starts no command during the notice period', async () => {
   const engine = await engineOn(testBed, manager);
   const id = await begin(engine, { services: ['nova'], customers: { to: ['users@example.org'] } });
 
@@ -169,7 +169,7 @@ it('notifies customers, and starts nothing during the notice period', async () =
   expect(manager.told).toEqual([]);
 });
 
-it('writes to each owner once before and once after the work', async () => {
+it('an OSISM upgrade mails each server owner once before and once after the work', async () => {
   const cloud = new FakeCloud(
     [hypervisor('hv1')],
     [server('a', 'hv1'), server('b', 'hv1'), server('c', 'hv1', { userId: 'gone' })],

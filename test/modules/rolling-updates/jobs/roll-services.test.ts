@@ -122,8 +122,8 @@ function aged(): ServiceMachines {
 
 const ROLLED = ['reboot ctl2', 'restart ctl3', 'restart ctl1'];
 
-describe('clustered services', () => {
-  it('are updated one machine at a time, the leader last, and left alone afterwards', async () => {
+describe('a rolling update', () => {
+  it('updates one machine at a time with the leader last, and changes nothing in a second run', async () => {
     const run = await play(machines);
 
     expect(run).toMatchObject({
@@ -138,7 +138,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('are inspected but not changed in a dry run', async () => {
+  it('inspects the machines in a dry run, and changes nothing', async () => {
     const { report } = await play(machines, {
       acting: false,
       options: { before: [{ on: 'aquilon', run: ['aq', 'compile'] }] },
@@ -158,7 +158,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('keep their other machines until one that does not come back is repaired', async () => {
+  it('does not update any other machine until a machine that failed to recover has been repaired', async () => {
     machines.onAction = (machine) => {
       machine.away = Infinity;
     };
@@ -178,7 +178,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('are not touched if SSH leads to another machine', async () => {
+  it('changes nothing if an SSH connection reaches the wrong machine', async () => {
     machines.host('ctl2').uname = 'web7';
 
     const { error } = await play(machines, { options: { backWithinMinutes: 0.002 } });
@@ -189,7 +189,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('leave a claimed machine as it is', async () => {
+  it('skips a machine that an operator has claimed', async () => {
     const run = await play(machines, { claimed: 'ctl3' });
 
     expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl1']);
@@ -198,7 +198,7 @@ describe('clustered services', () => {
     ]);
   });
 
-  it('are not rebooted into an initramfs that cannot be unpacked', async () => {
+  it('does not reboot a machine whose initramfs cannot be unpacked', async () => {
     machines.host('ctl2').hasDamagedInitramfs = true;
 
     const { error } = await play(machines, { options: { bootFiles: true } });
@@ -209,7 +209,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('are not touched outside the window', async () => {
+  it('changes nothing outside the maintenance window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: openAround(new Date()) };
     machines.onAction = () => {
       window.times = { ...window.times, days: [] };
@@ -223,7 +223,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual(['reboot ctl2']);
   });
 
-  it('are not restarted every night if that does not help', async () => {
+  it('does not repeat a restart every night if the restart had no effect', async () => {
     machines.host('ctl3').runsOld = 'for good';
     const place = 'in vain';
 
@@ -238,7 +238,7 @@ describe('clustered services', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('are restarted if a reboot does not bring up the next kernel', async () => {
+  it('restarts the services if a reboot does not activate the new kernel', async () => {
     const place = 'old kernel';
     const machines = new ServiceMachines();
     const ctl2 = machines.host('ctl2');
@@ -252,7 +252,7 @@ describe('clustered services', () => {
     expect(report?.lines).toEqual([expect.stringContaining('even after its last reboot')]);
   });
 
-  it('reach the same state wherever in the journal the owner of the run dies', async () => {
+  it('has the same result if its daemon crashes at any point in the journal', async () => {
     const boundaries: string[] = [];
     const note = ({ when, script, key }: DeathPoint): boolean => {
       if (BOUNDARIES.has(script)) boundaries.push(`${when} ${script} ${key ?? ''}`);
@@ -289,7 +289,7 @@ describe('an unhealthy cluster', () => {
       (machines) => void (machines.host('ctl2').hasFailed = true),
       /: ctl2 \(etcd: etcd is failed\);/,
     ],
-  ])('%s fails the run, even if no machine needs anything', async (_, harm, error) => {
+  ])('%s fails the run, even if no machine needs an update', async (_, harm, error) => {
     const machines = new ServiceMachines();
     harm(machines);
 
@@ -303,7 +303,7 @@ describe('an unhealthy cluster', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('has time to recover', async () => {
+  it('is given time to recover before the run fails', async () => {
     const machines = new ServiceMachines();
     machines.host('ctl2').away = 3;
 
@@ -313,7 +313,7 @@ describe('an unhealthy cluster', () => {
     });
   });
 
-  it('fails the run outside its window, too', async () => {
+  it('fails the run even outside the maintenance window', async () => {
     const window = { name: 'nightly', zone: 'UTC', times: { ...openAround(new Date()), days: [] } };
     const machines = new ServiceMachines();
     machines.host('ctl2').hasFailed = true;
@@ -322,7 +322,7 @@ describe('an unhealthy cluster', () => {
   });
 });
 
-describe('packages that restart their own service', () => {
+describe('a rolling update with packages that restart their own service', () => {
   const OFFERED = { updateProbe: UPDATE_PROBE, backWithinMinutes: 0.05 };
   const toAll = { on: 'aquilon', run: ['aq', 'compile'] };
   const toOne = { on: 'aquilon', run: ['aq', 'compile', '{{ machine }}'] };
@@ -334,7 +334,7 @@ describe('packages that restart their own service', () => {
   const guarded = ({ machines }: ServiceMachines): string[] =>
     machines.filter(({ isGuarded }) => isGuarded).map(({ name }) => name);
 
-  it('are offered to one machine at a time if the command contains {{ machine }}, the leader last', async () => {
+  it('makes the packages available to one machine at a time if the command contains {{ machine }}, with the leader last', async () => {
     const machines = restarting();
 
     const run = await play(machines, { options: { ...OFFERED, before: [toOne] } });
@@ -348,7 +348,7 @@ describe('packages that restart their own service', () => {
     ]);
   });
 
-  it('are not offered to claimed machines', async () => {
+  it('does not make the packages available to claimed machines', async () => {
     const machines = restarting();
 
     await play(machines, { options: { ...OFFERED, before: [toOne] }, claimed: 'ctl3' });
@@ -356,7 +356,7 @@ describe('packages that restart their own service', () => {
     expect(machines.actions).toEqual(['packages restart ctl2', 'packages restart ctl1']);
   });
 
-  it('restart nothing if they are offered to all machines at once: the run does, one at a time', async () => {
+  it('blocks those restarts when all machines get the packages at once, and then restarts one machine at a time', async () => {
     const machines = restarting();
 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
@@ -367,7 +367,7 @@ describe('packages that restart their own service', () => {
   });
 
   it.each(['packages of ctl1', 'allow restarts'])(
-    'restart nothing if the owner of the run dies in the step "%s"',
+    'still blocks those restarts if its daemon crashes in the step "%s"',
     async (step) => {
       const machines = restarting();
       let deaths = 0;
@@ -385,7 +385,7 @@ describe('packages that restart their own service', () => {
     },
   );
 
-  it('do not stop a run that offered them before there were guards', async () => {
+  it('completes a run from an earlier release that distributed the packages without restart guards', async () => {
     const run = await play(machines, {
       options: { ...OFFERED, before: [toAll] },
       earlier: {
@@ -409,7 +409,7 @@ describe('packages that restart their own service', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  it('restart nothing either if nobody can tell when they come', async () => {
+  it('also blocks those restarts if no probe can tell when the packages are installed', async () => {
     const machines = restarting();
     for (const one of machines.machines) one.runsOld = true;
     machines.onAction = (machine) => {
@@ -424,7 +424,7 @@ describe('packages that restart their own service', () => {
     expect(guarded(machines)).toEqual(['ctl1', 'ctl2', 'ctl3']);
   });
 
-  it('are not offered to all machines at once if one of them cannot be guarded', async () => {
+  it('does not make the packages available to all machines at once if a restart guard cannot be set on one machine', async () => {
     const machines = restarting();
     machines.host('ctl2').unguardable = 'its /usr/sbin/policy-rc.d lets packages stop etcd.service';
 
@@ -437,7 +437,7 @@ describe('packages that restart their own service', () => {
     expect(guarded(machines)).toEqual([]);
   });
 
-  it('fail the run if they restart services of machines that were all offered them at once', async () => {
+  it('fails if services restart despite their restart guards', async () => {
     const machines = restarting();
     for (const one of machines.machines) one.packagesRestart = 'by force';
     machines.host('ctl2').awaitsKernel = true;
@@ -451,7 +451,7 @@ describe('packages that restart their own service', () => {
     expect(machines.actions.filter((action) => !action.startsWith('packages restart'))).toEqual([]);
   });
 
-  it('are not offered while a cluster is unhealthy', async () => {
+  it('does not make the packages available while a cluster is unhealthy', async () => {
     const machines = restarting();
     machines.host('ctl2').hasFailed = true;
 
@@ -461,7 +461,7 @@ describe('packages that restart their own service', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('may be offered to all machines at once if they restart no service', async () => {
+  it('can make packages available to all machines at once if they restart no service', async () => {
     const machines = aged();
 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
@@ -470,7 +470,7 @@ describe('packages that restart their own service', () => {
     expect(machines.actions).toEqual(ROLLED);
   });
 
-  describe('that a machine does not install', () => {
+  describe('when a machine does not install the packages', () => {
     const SOON = { ...OFFERED, updateWithinMinutes: 0.002 };
     const breaking = (...names: readonly string[]): ServiceMachines => {
       const machines = restarting();
@@ -482,7 +482,7 @@ describe('packages that restart their own service', () => {
       ['all at once', toAll, ['restart ctl3', 'restart ctl1']],
       ['one at a time', toOne, ['packages restart ctl3', 'packages restart ctl1']],
     ])(
-      'delay only that machine, and restart nothing when they arrive: offered %s',
+      'delays only that machine, and blocks restarts when its packages arrive later (machines get the packages %s)',
       async (place, offer, actions) => {
         const machines = breaking('ctl2');
 
@@ -502,27 +502,30 @@ describe('packages that restart their own service', () => {
     it.each([
       ['all at once', toAll],
       ['one at a time', toOne],
-    ])('are waited for only after the other machines are done: offered %s', async (_, offer) => {
-      const machines = breaking('ctl2');
-      // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
-      const repair = () => {
-        if (machines.actions.length >= 2) machines.host('ctl2').hasBrokenMirror = false;
-        return false;
-      };
+    ])(
+      'waits for that machine only after the other machines are updated (machines get the packages %s)',
+      async (_, offer) => {
+        const machines = breaking('ctl2');
+        // The mirror is repaired only then, so a run that waited for ctl2 first would take an hour.
+        const repair = () => {
+          if (machines.actions.length >= 2) machines.host('ctl2').hasBrokenMirror = false;
+          return false;
+        };
 
-      const { error } = await play(machines, {
-        options: { ...OFFERED, before: [offer], startWithinSeconds: 0 },
-        deathAt: repair,
-      });
+        const { error } = await play(machines, {
+          options: { ...OFFERED, before: [offer], startWithinSeconds: 0 },
+          deathAt: repair,
+        });
 
-      expect([error, machines.actions.slice(2), guarded(machines)]).toEqual([
-        undefined,
-        ['restart ctl2'],
-        [],
-      ]);
-    });
+        expect([error, machines.actions.slice(2), guarded(machines)]).toEqual([
+          undefined,
+          ['restart ctl2'],
+          [],
+        ]);
+      },
+    );
 
-    it('are offered again by the next run, which waits for them only when the others are done', async () => {
+    it('makes the packages available again in the next run, and waits for that machine last', async () => {
       const place = 'offered again';
       const machines = breaking('ctl2');
       await play(machines, { place, options: { ...SOON, before: [toOne] } });
@@ -541,7 +544,7 @@ describe('packages that restart their own service', () => {
       expect(machines.actions.slice(4)).toEqual(['restart ctl2']);
     });
 
-    it('are offered to no more machines after the second', async () => {
+    it('stops distributing the packages when a second machine is late', async () => {
       const machines = breaking('ctl2', 'ctl3');
 
       const { report } = await play(machines, { options: { ...SOON, before: [toOne] } });
@@ -552,7 +555,7 @@ describe('packages that restart their own service', () => {
       expect([machines.actions, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
     });
 
-    it('stop the run if that machine cannot be guarded', async () => {
+    it('stops if a restart guard cannot be set on that machine', async () => {
       const machines = breaking('ctl2');
       machines.host('ctl2').unguardable = 'it does not run systemd';
 
@@ -569,12 +572,12 @@ describe('packages that restart their own service', () => {
     [{ snapshot: '1 December', snapshotProbe: 'probe' }, 'snapshot'],
     [{ snapshot: '--all', snapshotProbe: 'probe' }, 'snapshot'],
     [{ before: [{ on: 'aquilon', run: ['aq', '{{ snapshot }}'] }], snapshotProbe: 'probe' }, 'before'],
-  ])('have their snapshot options checked: %j', (options, fault) => {
+  ])('rejects the invalid snapshot options %j', (options, fault) => {
     const { error } = rollServices.options.safeParse({ clusters: machines.clusters, ...options });
     expect(error?.issues[0]?.path[0]).toBe(fault);
   });
 
-  it('need a probe that tells when a machine has them', () => {
+  it('requires a probe that reports when a machine has installed the packages', () => {
     const { clusters } = new ServiceMachines();
     expect(rollServices.options.safeParse({ clusters, before: [toOne] }).error?.issues[0]?.path).toEqual([
       'updateProbe',

@@ -57,7 +57,7 @@ function whyHeld(question: ReasonsInput, h: number): HeldExplanation | undefined
   const before = givenBack.get(h);
   if (before !== undefined) return alone(before);
   if (policy.wanted !== 'max' && isEnough(draft, policy.wanted))
-    return alone(`the target of ${formatCount(policy.wanted, 'empty hypervisor')} is reached without it`);
+    return alone(`the target number of empty hypervisors (${policy.wanted}) is reached without it`);
   const needed = own.filter((s) => draft.placement.at[s] === h).length;
   return moves + needed > policy.maxMoves ? alone(whyBudget(policy.maxMoves, moves, needed)) : undefined;
 }
@@ -70,7 +70,7 @@ function isEnough({ model, placement }: CandidatePlan, wanted: number): boolean 
 }
 
 function whyBudget(maxMoves: number, moves: number, needed: number): string {
-  if (moves >= maxMoves) return `the limit of ${formatCount(maxMoves, 'migration')} has been reached`;
+  if (moves >= maxMoves) return `the migration limit (${maxMoves}) has been reached`;
   return `emptying it needs ${formatCount(needed, 'migration')}, but the limit of ${maxMoves} allows only ${maxMoves - moves} more`;
 }
 

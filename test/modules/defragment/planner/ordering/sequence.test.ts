@@ -33,14 +33,14 @@ function whys({ servers }: FleetFile, { dropped }: Sequence): Record<string, str
 
 const three = (more: Given = {}) => ['hv1', 'hv2', 'hv3'].map((name) => hypervisor(name, more));
 
-describe('sequence', () => {
-  it('moves nothing if nothing changes', () => {
+describe('the ordering of migrations', () => {
+  it('returns no migrations if the placement does not change', () => {
     const fleet = fleetOf(three(), [server('a', 'hv1', 8)]);
 
     expect(tried(fleet, {}, FEW)).toEqual({ waves: [], detours: 0, dropped: {} });
   });
 
-  it('moves a server before the one that needs its room', () => {
+  it('moves a server away before another server needs its room', () => {
     const fleet = fleetOf(three(), [server('a', 'hv1', 8), server('b', 'hv2', 6)]);
 
     expect(tried(fleet, { a: 'hv2', b: 'hv3' }, FEW)).toEqual({
@@ -50,14 +50,14 @@ describe('sequence', () => {
     });
   });
 
-  it('moves independent servers together', () => {
+  it('moves independent servers at the same time', () => {
     const fleet = fleetOf(three(), [server('a', 'hv1', 4), server('b', 'hv2', 4)]);
 
     expect(tried(fleet, { a: 'hv3', b: 'hv3' }, FEW).waves).toEqual([['a hv1>hv3', 'b hv2>hv3']]);
     expect(tried(fleet, { a: 'hv3', b: 'hv3' }, ALONE).waves).toEqual([['a hv1>hv3'], ['b hv2>hv3']]);
   });
 
-  it('does not use room that another server needs to make way for a third', () => {
+  it('does not fill room that another server needs in order to unblock a third server', () => {
     const fleet = fleetOf(
       [hypervisor('hv1'), hypervisor('hv2', { vcpus: 16, ramMb: 65_536 }), hypervisor('hv3')],
       [server('small', 'hv1', 4), server('out', 'hv2', 8), server('big', 'hv3', 8)],
@@ -70,7 +70,7 @@ describe('sequence', () => {
     });
   });
 
-  it('swaps servers of two full hypervisors with a temporary move to a third', () => {
+  it('swaps servers between two full hypervisors by moving one server to a third hypervisor temporarily', () => {
     const fleet = fleetOf(three(), [server('a', 'hv1', 8), server('b', 'hv2', 6)]);
 
     expect(tried(fleet, { a: 'hv2', b: 'hv1' }, FEW)).toEqual({
@@ -80,7 +80,7 @@ describe('sequence', () => {
     });
   });
 
-  it('prefers a hypervisor in use to an empty one for a temporary move', () => {
+  it('prefers a hypervisor in use over an empty hypervisor for a temporary migration', () => {
     const fleet = fleetOf(
       [...three(), hypervisor('hv4')],
       [server('a', 'hv1', 8), server('b', 'hv2', 6), server('c', 'hv4', 2)],
@@ -89,7 +89,7 @@ describe('sequence', () => {
     expect(tried(fleet, { a: 'hv2', b: 'hv1' }, FEW).waves[0]).toEqual(['b hv2>hv4']);
   });
 
-  it('leaves servers where they are, with the reason, if no order is possible', () => {
+  it('leaves servers in place and gives the reason if there is no valid order', () => {
     const fleet = fleetOf(three().slice(0, 2), [server('a', 'hv1', 8), server('b', 'hv2', 6)]);
 
     expect(tried(fleet, { a: 'hv2', b: 'hv1' }, FEW)).toEqual({
@@ -102,7 +102,7 @@ describe('sequence', () => {
     });
   });
 
-  it('names the hypervisor that has no room at all', () => {
+  it('names the target hypervisor if it can never have room for a server', () => {
     const fleet = fleetOf(three(), [server('a', 'hv1', 6), server('b', 'hv2', 3)]);
 
     expect(tried(fleet, { a: 'hv2' }, FEW)).toMatchObject({
@@ -111,7 +111,7 @@ describe('sequence', () => {
     });
   });
 
-  describe('server groups', () => {
+  describe('with server groups', () => {
     const trio = [
       server('a1', 'hv1', 1),
       server('a2', 'hv1', 3),
@@ -120,7 +120,7 @@ describe('sequence', () => {
     ];
     const together = [{ id: 'g', policy: 'affinity', members: ['a1', 'a2', 'a3'] }];
 
-    it('moves members of an affinity group in consecutive waves, the longest first', () => {
+    it('moves the members of an affinity group in consecutive waves, starting with the longest migration', () => {
       const found = tried(
         fleetOf(three(), trio, together),
         { a1: 'hv3', a2: 'hv3', a3: 'hv3', b: 'hv1' },
@@ -134,7 +134,7 @@ describe('sequence', () => {
       ]);
     });
 
-    it('moves as many of them at once as allowed', () => {
+    it('moves as many members of an affinity group at once as the limits allow', () => {
       const limits = { parallel: 2, outPerHypervisor: 3, inPerHypervisor: 3 };
       const found = tried(fleetOf(three(), trio, together), { a1: 'hv3', a2: 'hv3', a3: 'hv3' }, limits);
 
@@ -150,7 +150,7 @@ describe('sequence', () => {
       });
     });
 
-    it('respects anti-affinity during migrations, too', () => {
+    it('respects anti-affinity even while servers are migrating', () => {
       const fleet = fleetOf(
         three(),
         [server('a', 'hv1', 2), server('b', 'hv2', 2)],
@@ -190,7 +190,7 @@ describe('sequence', () => {
   const fleets = smallFleets({ hypervisors: [2, 6], servers: [4, 16] });
   const wish = fc.array(fc.option(fc.nat(5), { freq: 2 }), { minLength: 16, maxLength: 16 });
 
-  it('leads only through legal states; every server reaches its target or stays with a reason', () => {
+  it('never passes through an invalid placement, and either moves each server to its target or explains why not', () => {
     fc.assert(
       fc.property(fleets, wish, limits, fc.boolean(), (fleet, wishes, limits, isFeasible) => {
         const model = modelOf(fleet, POLICY);
@@ -212,7 +212,7 @@ describe('sequence', () => {
     );
   });
 
-  it('needs no temporary moves or drops if no hypervisor both sends and receives servers', () => {
+  it('needs no temporary migrations and skips no server if no hypervisor is both a source and a target', () => {
     fc.assert(
       fc.property(fleets, wish, limits, (fleet, wishes, limits) => {
         const model = modelOf(fleet, POLICY);
@@ -224,7 +224,7 @@ describe('sequence', () => {
     );
   });
 
-  it('is deterministic', () => {
+  it('returns the same order for the same input', () => {
     fc.assert(
       fc.property(fleets, wish, limits, (fleet, wishes, limits) => {
         const model = modelOf(fleet, POLICY);

@@ -51,10 +51,10 @@ const alone = (from: number, to: number, ...seconds: number[]) =>
 
 describe('migrationSeconds', () => {
   it.each([
-    ['memory over the network', {}, 8 + 8 * 0.8],
-    ['more for a server that writes its memory meanwhile', { dirtyRatio: 0.5 }, 8 + 8 * 1.6],
-    ['a disk of its own as well', { localDisk: true }, 8 + 18 * 0.8],
-  ])('counts %s', (_, more, seconds) => {
+    ['the memory size and the network bandwidth', {}, 8 + 8 * 0.8],
+    ['the rate at which the server changes its memory', { dirtyRatio: 0.5 }, 8 + 8 * 1.6],
+    ['the size of a local disk in addition to the memory', { localDisk: true }, 8 + 18 * 0.8],
+  ])('estimates the duration of a migration from %s', (_, more, seconds) => {
     const fleet = fleetOf([hypervisor('hv1')], [server('a', 'hv1', 2, more)]);
 
     expect(migrationSeconds(fleet, fleet.servers[0]!)).toBeCloseTo(seconds);
@@ -62,33 +62,33 @@ describe('migrationSeconds', () => {
   });
 });
 
-describe('bounds of the makespan', () => {
+describe('the lower bounds on the duration of a plan', () => {
   it.each([
-    ['nothing to do', [], FEW, { any: 0, waves: 0 }],
-    ['one long move', [move(0, 1, 90), move(2, 3, 20)], FEW, { any: 90, waves: 90 }],
-    ['all that leaves a hypervisor', [move(0, 1, 30), move(0, 2, 20)], FEW, { any: 50, waves: 50 }],
-    ['all that comes to one', [1, 2, 3].map((h) => move(h, 0, 20)), FEW, { any: 30, waves: 40 }],
+    ['a plan without migrations', [], FEW, { any: 0, waves: 0 }],
+    ['a single long migration', [move(0, 1, 90), move(2, 3, 20)], FEW, { any: 90, waves: 90 }],
+    ['all migrations from one hypervisor', [move(0, 1, 30), move(0, 2, 20)], FEW, { any: 50, waves: 50 }],
+    ['all migrations to one hypervisor', [1, 2, 3].map((h) => move(h, 0, 20)), FEW, { any: 30, waves: 40 }],
     [
-      'how many may run in all',
+      'the total concurrency limit',
       [1, 3, 5].map((h) => move(h, h + 1, 20)),
       { ...FEW, parallel: 2 },
       { any: 30, waves: 40 },
     ],
     [
-      'a hypervisor that is done late, with others that take long at first',
+      'a hypervisor that finishes late while other hypervisors start with long migrations',
       [move(0, 1, 10), move(0, 2, 10), move(3, 4, 90)],
       FEW,
       { any: 90, waves: 100 },
     ],
-    ['no limits', [move(0, 1, 30), move(0, 1, 20)], ANY, { any: 30, waves: 30 }],
-  ])('consider %s', (_, moves, limits, bounds) => {
+    ['unlimited concurrency', [move(0, 1, 30), move(0, 1, 20)], ANY, { any: 30, waves: 30 }],
+  ])('account for %s', (_, moves, limits, bounds) => {
     expect(makespanBound(moves, limits)).toBeCloseTo(bounds.any);
     expect(wavesBound(moves, limits)).toBeCloseTo(bounds.waves);
   });
 });
 
 describe('wavesOf', () => {
-  it('groups moves of similar length, regardless of their order', () => {
+  it('puts migrations of similar duration into the same wave, regardless of their input order', () => {
     const timed = [...alone(0, 9, 20, 90), ...alone(1, 8, 90, 20), ...alone(2, 7, 20, 90)];
 
     expect(lengths(wavesFor(timed, FEW))).toEqual([
@@ -97,7 +97,7 @@ describe('wavesOf', () => {
     ]);
   });
 
-  it('runs moves that others depend on first, even short ones', () => {
+  it('schedules a migration first if others depend on it, even if it is short', () => {
     const timed = [
       { from: 0, to: 1, seconds: [10] },
       { from: 2, to: 0, seconds: [90], waits: [0] },
@@ -113,11 +113,11 @@ describe('wavesOf', () => {
     expect(oneByOne(waves)).toBe(100);
   });
 
-  it('gives a single wave if no limit applies', () => {
+  it('returns a single wave if there is no concurrency limit', () => {
     expect(lengths(wavesFor(alone(0, 1, 30, 20, 10), ANY))).toEqual([[30, 20, 10]]);
   });
 
-  it('comes close to the bound if only the total number is limited', () => {
+  it('comes close to the shortest possible duration if only the total concurrency is limited', () => {
     const random = randomFrom(3);
     const timed = Array.from({ length: 300 }, (_, i) => alone(2 * i, 2 * i + 1, 10 + 200 * random())).flat();
 
@@ -142,7 +142,7 @@ describe('wavesOf', () => {
     inPerHypervisor: fc.integer({ min: 1, max: 3 }),
   });
 
-  it('contains each move once, within the limits, after its dependencies, and no faster than the bounds', () => {
+  it('schedules each migration once, after its dependencies and within the limits, and never beats the lower bounds', () => {
     fc.assert(
       fc.property(legs, limits, (given, limits) => {
         const timed = given.map((leg, i) => ({ ...leg, waits: leg.waits.filter((before) => before < i) }));

@@ -55,7 +55,7 @@ function hard(): LinearProgram {
 }
 
 describe('the solver', () => {
-  it('finds the same integer optimum as trying all solutions', () => {
+  it('finds the same integer optimum as a brute-force search', () => {
     const random = randomFrom(7);
     for (let round = 0; round < 20; round++) {
       const things = Array.from(
@@ -69,7 +69,7 @@ describe('the solver', () => {
     }
   });
 
-  it('gives a bound and reduced costs for a relaxed program', () => {
+  it('returns a bound and reduced costs for a linear relaxation', () => {
     const { objective, bound, x, reducedCost } = solve(
       bag(
         [
@@ -88,9 +88,9 @@ describe('the solver', () => {
   });
 
   it.each([
-    { rows: 'allow nothing', lower: -1, status: 'optimal' },
-    { rows: 'want something', lower: 1, status: 'infeasible' },
-  ])('reports a program without columns as $status if its rows $rows', ({ lower, status }) => {
+    { rows: 'are satisfied by zero', lower: -1, status: 'optimal' },
+    { rows: 'require a positive value', lower: 1, status: 'infeasible' },
+  ])('reports a program without variables as $status if its constraints $rows', ({ lower, status }) => {
     const draft = new ProgramDraft();
     draft.row(lower, 5, new Entries());
     expect(solve(draft.done(), {}).status).toBe(status);
@@ -105,7 +105,7 @@ describe('the solver', () => {
     expect(solve(draft.done(), {}).status).toBe('infeasible');
   });
 
-  it('returns the best known solution at the node limit, the same each time', () => {
+  it('returns the best known solution when it reaches the node limit, and returns the same solution every time', () => {
     const first = solve(hard(), { nodes: 30, seed: 5 });
     expect(first.status).toBe('feasible');
     expect(first.bound).toBeLessThan(first.objective);
@@ -114,7 +114,7 @@ describe('the solver', () => {
     expect(solve(hard(), { nodes: 1, start }).objective).toBeLessThanOrEqual(first.objective);
   });
 
-  it('stops on request, with the solution that it started from', () => {
+  it('stops on request, and returns its initial solution', () => {
     const start = solve(hard(), { nodes: 1 }).x;
     let asked = 0;
     const { status, objective } = solve(hard(), {
@@ -129,7 +129,7 @@ describe('the solver', () => {
     expect(objective).toBeLessThan(Infinity);
   });
 
-  it('accepts a program reduced to some columns, without rows that become empty', () => {
+  it('solves a program that is reduced to some of its variables, and drops constraints that become empty', () => {
     const draft = new ProgramDraft();
     const [a, b] = [draft.column(-1, 5), draft.column(-1, 5)];
     const onlyA = new Entries();

@@ -79,21 +79,24 @@ const HALF = fleetOf(
 );
 
 describe('solveClasses', () => {
-  it.each(FLEETS)('finds the optimal placement and proves it: fleet $number', ({ fleet }) => {
-    for (const maxMoves of [ALL, 2]) {
-      const { placement, isProven } = solveClasses(startOf(fleet), ask({ maxMoves }), solve);
-      expect(endOf(placement)).toEqual(bestEnd(fleet, maxMoves));
-      expect(isProven).toBe(true);
-      expect(faultsOf(placement)).toEqual([]);
-    }
-  });
+  it.each(FLEETS)(
+    'finds the optimal placement for fleet $number, and proves that it is optimal',
+    ({ fleet }) => {
+      for (const maxMoves of [ALL, 2]) {
+        const { placement, isProven } = solveClasses(startOf(fleet), ask({ maxMoves }), solve);
+        expect(endOf(placement)).toEqual(bestEnd(fleet, maxMoves));
+        expect(isProven).toBe(true);
+        expect(faultsOf(placement)).toEqual([]);
+      }
+    },
+  );
 
   it.each([
-    { how: 'with servers leaving only what is emptied', more: { isShuffling: false } },
-    { how: 'with few places looked at', more: { isSketch: true } },
-    { how: 'with hardly any search', more: { nodes: 0 } },
+    { how: 'only moves servers from emptied hypervisors', more: { isShuffling: false } },
+    { how: 'considers only a few targets', more: { isSketch: true } },
+    { how: 'has a very low search limit', more: { nodes: 0 } },
   ])(
-    '$how is legal, within the budget, no better than the optimum, and not claimed as proven',
+    'returns a valid placement within the migration limit when it $how, and does not claim that the placement is optimal',
     ({ more }) => {
       for (const { fleet } of FLEETS) {
         const start = startOf(fleet);
@@ -107,7 +110,7 @@ describe('solveClasses', () => {
     },
   );
 
-  it('finds the optimum among the relevant columns of a large program', () => {
+  it('finds the optimum of a large program by considering only the relevant variables', () => {
     const names = Array.from({ length: 75 }, (_, h) => `hv${h}`);
     // 70 sizes; three servers fit on a hypervisor, never four.
     const fleet = fleetOf(
@@ -127,7 +130,7 @@ describe('solveClasses', () => {
     expect(isProven).toBe(false);
   });
 
-  it('returns the input if nothing is better, and proves it', () => {
+  it('returns the initial placement if it is already optimal, and proves that it is', () => {
     const full = fleetOf(
       [hypervisor('a'), hypervisor('b')],
       [server('a1', 'a', 5), server('b1', 'b', 4), server('b2', 'b', 2)],
@@ -136,7 +139,7 @@ describe('solveClasses', () => {
     expect(solveClasses(start, ask(), solve)).toMatchObject({ placement: start, isProven: true });
   });
 
-  it('moves servers only among the given hypervisors, and counts moves made elsewhere', () => {
+  it('moves servers only among the given hypervisors, and counts migrations elsewhere towards the limit', () => {
     const start = startOf(HALF);
     goTo(start, { d1: 'c', d2: 'c' });
     const look = (maxMoves: number) =>
@@ -145,12 +148,12 @@ describe('solveClasses', () => {
     expect(look(3)).toEqual({ emptied: 1, moves: 2 });
   });
 
-  it('empties no more than wanted', () => {
+  it('empties no more hypervisors than requested', () => {
     const { placement } = solveClasses(startOf(HALF), ask({ maxEmpty: 1 }), solve);
     expect(endOf(placement)).toEqual({ emptied: 1, moves: 2 });
   });
 
-  it('empties the requested number with the fewest moves, or reports that it is impossible', () => {
+  it('empties the requested number of hypervisors with the fewest migrations, or reports that this is impossible', () => {
     const start = startOf(HALF);
     const one = solveClasses(start, ask({ minEmpty: 1 }), solve);
     expect(endOf(one.placement)).toEqual({ emptied: 1, moves: 2 });
@@ -158,14 +161,14 @@ describe('solveClasses', () => {
     expect(three).toMatchObject({ placement: start, isSettled: true, isProven: true });
   });
 
-  it('is deterministic', () => {
+  it('returns the same placement for the same input', () => {
     for (const { fleet } of FLEETS.slice(0, 5)) {
       const [one, other] = [1, 2].map(() => solveClasses(startOf(fleet), ask({ seed: 3 }), solve));
       expect(one!.placement.at).toEqual(other!.placement.at);
     }
   });
 
-  it('returns the input if the solver fails', () => {
+  it('returns the initial placement if the solver fails', () => {
     const start = startOf(HALF);
     const { placement, isProven } = solveClasses(start, ask(), () => ({
       status: 'unknown',
@@ -177,7 +180,7 @@ describe('solveClasses', () => {
     expect([placement, isProven]).toEqual([start, false]);
   });
 
-  it('leaves an overcommitted hypervisor as it is, and does not claim a proof', () => {
+  it('does not change an overcommitted hypervisor, and does not claim that the result is optimal', () => {
     const fleet = fleetOf(
       [hypervisor('a'), hypervisor('b', { vcpus: 4 }), hypervisor('c')],
       [
@@ -210,7 +213,7 @@ describe('improveWithSolver', () => {
     expect(isProven).toBe(true);
   });
 
-  it('saves moves if no more hypervisors can be emptied', () => {
+  it('reduces the number of migrations if no more hypervisors can be emptied', () => {
     const start = startOf(HALF);
     goTo(start, { a1: 'd', a2: 'd', b1: 'c', b2: 'c', d1: 'c', d2: 'c', c1: 'd', c2: 'd' });
     expect(endOf(start)).toEqual({ emptied: 2, moves: 8 });
@@ -219,7 +222,7 @@ describe('improveWithSolver', () => {
     expect(isProven).toBe(true);
   });
 
-  it('stops on request', () => {
+  it('stops the search on request', () => {
     const start = startOf(HALF);
     expect(improveWithSolver(start, { ...limits, isOver: () => true }, solve)).toEqual({
       placement: start,
@@ -229,7 +232,7 @@ describe('improveWithSolver', () => {
 });
 
 describe('classBound', () => {
-  it('is never below what can be emptied', () => {
+  it('is never lower than the number of hypervisors that can be emptied', () => {
     for (const { fleet } of FLEETS)
       for (const maxMoves of [ALL, 2])
         expect(classBound(startOf(fleet).model, maxMoves, solve)).toBeGreaterThanOrEqual(
@@ -237,7 +240,7 @@ describe('classBound', () => {
         );
   });
 
-  it('is unknown if the rows cannot express all rules', () => {
+  it('returns no bound if the linear constraints cannot express all placement rules', () => {
     const overFull = fleetOf(
       [hypervisor('a', { vcpus: 2 }), hypervisor('b')],
       [server('a1', 'a', 3), server('b1', 'b', 2)],
@@ -247,7 +250,7 @@ describe('classBound', () => {
 });
 
 describe('classOrder', () => {
-  it('contains each candidate once, the cheapest to empty first', () => {
+  it('lists each candidate hypervisor once, starting with the cheapest to empty', () => {
     const fleet = fleetOf(
       [hypervisor('full'), hypervisor('light'), hypervisor('half'), hypervisor('pinned')],
       [
@@ -260,7 +263,7 @@ describe('classOrder', () => {
     expect(classOrder(startOf(fleet).model, { maxMoves: 3 }, solve)).toEqual([1, 2, 0]);
   });
 
-  it('contains each candidate of a large fleet once, and is deterministic', () => {
+  it('lists each candidate hypervisor of a large fleet once, in the same order every time', () => {
     const names = Array.from({ length: 1200 }, (_, h) => `hv${h}`);
     const fleet = fleetOf(
       names.map((name) => hypervisor(name)),
@@ -276,7 +279,7 @@ describe('classOrder', () => {
     expect(classOrder(model, { maxMoves: 300 }, solve)).toEqual(order);
   });
 
-  it('is unknown when the solver is stopped', () => {
+  it('returns no order when the solver is stopped', () => {
     const stopped = () => solve(IMPOSSIBLE, {});
     expect(classOrder(startOf(HALF).model, { maxMoves: ALL }, stopped)).toBeUndefined();
   });

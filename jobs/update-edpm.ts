@@ -13,7 +13,7 @@ import { describeExclusions, describeNewerVersion, previewMinorUpdate } from '..
 import { describeReboots } from '../src/modules/edpm/reboots.ts';
 import { checkReboots } from '../src/modules/edpm/steps/check-edpm-reboots.ts';
 import {
-  MISSING_RIGHT,
+  MISSING_PERMISSION,
   type Next,
   readEdpmState,
   updateEdpm,
@@ -175,7 +175,7 @@ async function preview(ctx: Ctx, what: string, next: Next, remarks: Remarks): Pr
     return [
       ...open.filter((one) => !says.includes(one)).map((one) => `The update will also wait for ${one}.`),
       ...remarks(edpm),
-      ...(edpm.atWork === undefined ? [`Warning: ${MISSING_RIGHT}.`] : []),
+      ...(edpm.activeNodeSets === undefined ? [`Warning: ${MISSING_PERMISSION}.`] : []),
     ];
   });
   ctx.report({ headline: `${what}. Next step: ${says}.`, lines });

@@ -52,7 +52,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     const { error, report } = await daemon.until(id);
 
     expect(error).toBeUndefined();
-    expect(report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (restart), ctl2 (restart) and ctl3 (restart).');
+    expect(report?.headline).toBe(
+      'These actions were completed, one machine at a time: ctl1 (restart), ctl2 (restart) and ctl3 (restart).',
+    );
     expect(takeEvents(machines)).toEqual(oneByOne(...MEMBERS));
     expect(await installed()).toEqual(MEMBERS.map(() => '20260201'));
     expect(await guards()).toEqual(['no', 'no', 'no']);
@@ -71,7 +73,8 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
 
     expect(error).toBeUndefined();
     expect(report).toEqual({
-      headline: 'These actions were completed, one machine at a time: ctl1 (package update), ctl2 (package update) and ctl3 (package update).',
+      headline:
+        'These actions were completed, one machine at a time: ctl1 (package update), ctl2 (package update) and ctl3 (package update).',
       lines: ['Snapshot 20260301 is used by ctl1, ctl2 and ctl3.'],
     });
     expect((await daemon.run('--go', ...select)).report?.headline).toBe('Nothing was done.');
@@ -98,7 +101,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
     await machines.sh('ctl1', `rm ${BROKEN_MIRROR}; until ${UPDATE_PROBE} && ! pidof dpkg; do sleep 1; done`);
     expect(takeEvents(machines)).toEqual([]);
 
-    expect((await daemon.run('--go')).report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (restart).');
+    expect((await daemon.run('--go')).report?.headline).toBe(
+      'These actions were completed, one machine at a time: ctl1 (restart).',
+    );
     expect(await guards()).toEqual(['no', 'no', 'no']);
   });
 
@@ -121,7 +126,9 @@ describe.skipIf(!CAN_BOOT_MACHINES)('a real Galera cluster', { timeout: PLATFORM
   it('reboots that member once its kernel is accepted', async () => {
     await using daemon = await daemonWith({});
 
-    expect((await daemon.run('--go')).report?.headline).toBe('These actions were completed, one machine at a time: ctl1 (reboot).');
+    expect((await daemon.run('--go')).report?.headline).toBe(
+      'These actions were completed, one machine at a time: ctl1 (reboot).',
+    );
     expect(takeEvents(machines)).toEqual(oneByOne('ctl1'));
   });
 

@@ -116,7 +116,7 @@ function countComplaints(plan: DefragmentPlan, outcome: ReplayedTotals): Complai
     outcome.emptyAfter > plan.bound
       ? [
           {
-            why: `bound: the plan says that at most ${plan.bound} hypervisors can be empty, but it leaves ${outcome.emptyAfter} empty`,
+            why: `bound: the plan says that the upper bound is ${plan.bound}, but it leaves ${formatCount(outcome.emptyAfter, 'hypervisor')} empty`,
           },
         ]
       : [];

@@ -43,7 +43,7 @@ export interface EmptiedNight {
   /** Hypervisors that were disabled and are enabled again. */
   readonly back: readonly NamedReason[];
   /** Hypervisors that stay disabled until a person acts. */
-  readonly needYou: readonly NamedReason[];
+  readonly needAttention: readonly NamedReason[];
   /** Why the remaining moves were not started. */
   readonly stopped?: string | undefined;
   readonly red?: true;
@@ -94,18 +94,19 @@ export function describeEmptied(night: EmptiedNight) {
 export function emptiedMail(
   night: EmptiedNight,
 ): { readonly subject: string; readonly text: string } | undefined {
-  const { moved, failed, needYou, red, cancelled } = night;
-  if (moved === 0 && failed.length === 0 && needYou.length === 0 && !red && !cancelled) return undefined;
+  const { moved, failed, needAttention, red, cancelled } = night;
+  if (moved === 0 && failed.length === 0 && needAttention.length === 0 && !red && !cancelled)
+    return undefined;
   const paragraphs = paragraphsOf(night).map((lines) => lines.join('\n'));
   return { subject: subjectOf(night), text: `${[summaryOf(night), ...paragraphs].join('\n\n')}\n` };
 }
 
-function subjectOf({ emptied, moved, failed, needYou, red, cancelled, at }: EmptiedNight): string {
+function subjectOf({ emptied, moved, failed, needAttention, red, cancelled, at }: EmptiedNight): string {
   const counts = [
     emptied.length > 0 && `${formatCount(emptied.length, 'hypervisor')} emptied`,
     moved > 0 && `${formatCount(moved, 'server')} moved`,
     failed.length > 0 && `${formatCount(failed.length, 'server')} could not be moved`,
-    needYou.length > 0 && formatAttention(needYou),
+    needAttention.length > 0 && formatAttention(needAttention),
   ].filter((count) => count !== false);
   const ending = cancelled ? ' was cancelled' : red ? ' was stopped by a health check' : '';
   const result = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
@@ -113,11 +114,11 @@ function subjectOf({ emptied, moved, failed, needYou, red, cancelled, at }: Empt
 }
 
 function summaryOf(night: EmptiedNight): string {
-  const { failed, needYou } = night;
+  const { failed, needAttention } = night;
   return [
     formatResult(night),
     ...(failed.length === 0 ? [] : [`${formatCount(failed.length, 'server')} could not be moved.`]),
-    ...(needYou.length === 0 ? [] : [`${formatAttention(needYou)}.`]),
+    ...(needAttention.length === 0 ? [] : [`${formatAttention(needAttention)}.`]),
   ].join(' ');
 }
 
@@ -135,14 +136,14 @@ function formatAttention({ length }: readonly NamedReason[]): string {
 
 /** The body of the report, with the most urgent paragraph first. */
 function paragraphsOf(night: EmptiedNight): string[][] {
-  const { emptied, kept, until, avoided, failed, dropped, back, needYou, stopped } = night;
-  const attention = needYou.flatMap(({ name, why }) => [
+  const { emptied, kept, until, avoided, failed, dropped, back, needAttention, stopped } = night;
+  const attention = needAttention.flatMap(({ name, why }) => [
     `  ${name} is still disabled: ${why}`,
     `  See what happened:  nightshift why ${name}`,
   ]);
   const reserved = `${formatNames(kept)} ${kept.length === 1 ? 'is' : 'are'} disabled and reserved for reboot-hypervisors until ${formatInstant(new Date(until), 'UTC')}.`;
   return [
-    needYou.length === 0 ? [] : ['Needs attention', ...attention],
+    needAttention.length === 0 ? [] : ['Needs attention', ...attention],
     stopped === undefined ? [] : [`The run stopped early: ${stopped}`],
     [
       ...(emptied.length === 0 ? [] : [`The run emptied ${formatNames(emptied)}.`]),

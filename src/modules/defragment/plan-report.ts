@@ -48,11 +48,11 @@ export function describeDefragmentation(
         ? []
         : [
             [
-              'moves',
+              'migrated',
               `${gib(plan.ramMovedMb)} GiB of memory, in ${formatCount(waves.length, 'wave')} of migrations`,
             ] as const,
             [
-              'takes',
+              'duration',
               `about ${formatDuration(makespanSeconds * 1000)}; in any order, these migrations need at least ${formatDuration(makespanBound * 1000)}`,
             ] as const,
           ]),
@@ -89,7 +89,9 @@ export function headlineOf(
   if (filled > 0)
     return `The plan empties ${formatCount(emptied, 'hypervisor')} with ${formatCount(moves, 'migration')}, and fills ${formatCount(filled, 'empty hypervisor')} to do so. Afterwards, ${emptyAfter} will be empty instead of ${emptyBefore}. The theoretical limit is ${bound}.`;
   const possible =
-    emptied >= most ? 'No plan within your limits can empty more.' : `The theoretical limit is ${most}.`;
+    emptied >= most
+      ? 'No plan within your limits can empty more.'
+      : `In theory, up to ${most} could be emptied.`;
   return `The plan empties ${formatCount(emptied, 'hypervisor')} with ${formatCount(moves, 'migration')}. ${possible}${already}`;
 }
 

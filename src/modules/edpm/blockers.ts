@@ -41,7 +41,7 @@ export function servicesBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]
   });
   return behind.length === 0
     ? unknownBlocker(edpm)
-    : `${formatList(behind)}; ${ignoredAfterChange(edpm, done)}`;
+    : `${formatList(behind)}. ${ignoredAfterChange(edpm, done)}`;
 }
 
 /**

@@ -78,7 +78,7 @@ export interface DeploymentInfo {
 }
 
 /** Node sets on which Ansible is running, by name of the deployment; undefined if Jobs cannot be listed. */
-export type AtWork = Readonly<Record<string, readonly string[]>> | undefined;
+export type ActiveNodeSets = Readonly<Record<string, readonly string[]>> | undefined;
 
 /** Label selector for the Jobs of unfinished deployments, and of those in `also`. */
 export function selectJobs(deployments: readonly unknown[], also: readonly string[]): string {
@@ -90,7 +90,7 @@ export function selectJobs(deployments: readonly unknown[], also: readonly strin
   return `${OF_DEPLOYMENT} in (${[...new Set([...open, ...also])].join(',')})`;
 }
 
-export function atWork(jobs: readonly unknown[]): NonNullable<AtWork> {
+export function activeNodeSets(jobs: readonly unknown[]): NonNullable<ActiveNodeSets> {
   const sets: Record<string, string[]> = {};
   for (const { metadata, status } of z.array(Job).parse(jobs)) {
     const isOver = status.conditions.some(
@@ -107,7 +107,7 @@ export function atWork(jobs: readonly unknown[]): NonNullable<AtWork> {
 /** `staleBefore`: conditions older than this say nothing about Ansible any more. */
 export function deploymentsIn(
   found: readonly unknown[],
-  atWork: AtWork,
+  activeNodeSets: ActiveNodeSets,
   staleBefore: Date,
 ): readonly DeploymentInfo[] {
   return z
@@ -119,7 +119,9 @@ export function deploymentsIn(
       const summaries = Object.values(status.ansibleExecutionSummaries);
       const hosts = summaries.flatMap((one) => [...one.failedHostList, ...one.unreachableHostList]);
       const working =
-        atWork === undefined ? unfinished(deployment, staleBefore) : (atWork[metadata.name] ?? []);
+        activeNodeSets === undefined
+          ? unfinished(deployment, staleBefore)
+          : (activeNodeSets[metadata.name] ?? []);
       return {
         name: metadata.name,
         labels: metadata.labels,

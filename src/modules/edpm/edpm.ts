@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
 import {
-  type AtWork,
-  atWork,
+  type ActiveNodeSets,
+  activeNodeSets,
   type Condition,
   Conditions,
   type DeploymentInfo,
@@ -116,7 +116,7 @@ export interface EdpmState {
   /** Name → type of all defined services. */
   readonly types: Readonly<Record<string, string>>;
   readonly deployments: readonly DeploymentInfo[];
-  readonly atWork: AtWork;
+  readonly activeNodeSets: ActiveNodeSets;
 }
 
 type RawResources = Readonly<Record<Exclude<keyof typeof KINDS, 'jobs'>, readonly unknown[]>> & {
@@ -138,7 +138,7 @@ export function edpmStateOf(found: RawResources, staleBefore: Date): EdpmState |
       .map(({ metadata: { name }, spec }) => [name, spec.edpmServiceType ?? name]),
   );
   const nodeSets = z.array(NodeSet).parse(found.nodeSets);
-  const working = found.jobs && atWork(found.jobs);
+  const working = found.jobs && activeNodeSets(found.jobs);
   return {
     version: {
       name: version.metadata.name,
@@ -158,7 +158,7 @@ export function edpmStateOf(found: RawResources, staleBefore: Date): EdpmState |
     nodeSets: nodeSets.map((set) => nodeSetOf(set, types)).filter(({ hosts }) => hosts.length > 0),
     types,
     deployments: deploymentsIn(found.deployments, working, staleBefore),
-    atWork: working,
+    activeNodeSets: working,
   };
 }
 

@@ -153,13 +153,13 @@ export type DeploymentEnd = Pick<DeploymentInfo, 'why' | 'hosts'> & {
 
 /** How it ended, once Ansible is not running on any node for it; until then, what completes "waits for …". */
 export function endOf(
-  { deployments, atWork }: EdpmState,
+  { deployments, activeNodeSets }: EdpmState,
   name: string,
   isLate: boolean,
 ): DeploymentEnd | { readonly waitsFor: string } {
   const found = deployments.find((one) => one.name === name);
   if (found === undefined) {
-    const workingOn = atWork?.[name] ?? [];
+    const workingOn = activeNodeSets?.[name] ?? [];
     return workingOn.length === 0
       ? { state: 'absent', why: '', hosts: [] }
       : {
@@ -197,7 +197,7 @@ function start(edpm: EdpmState, wanted: string, choices: Choices): EdpmAction {
 
 /** Undefined once the phase is deployed to all its node sets. */
 function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices): EdpmAction | undefined {
-  const ours = oursOf(edpm, phase, version);
+  const ours = ownDeployments(edpm, phase, version);
   const running = ours.find(({ state }) => state === 'runs');
   if (running !== undefined) return { act: 'follow', deployment: running.name, phase };
   const done = new Set(ours.flatMap(({ state, nodeSets }) => (state === 'done' ? nodeSets : [])));
@@ -226,7 +226,7 @@ function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices
 }
 
 function awaitOperators(edpm: EdpmState, phase: Phase): EdpmAction {
-  const done = oursOf(edpm, phase, edpm.version.target).filter(({ state }) => state === 'done');
+  const done = ownDeployments(edpm, phase, edpm.version.target).filter(({ state }) => state === 'done');
   const blocker = phase === 'ovn' ? ovnBlocker(edpm, done) : servicesBlocker(edpm, done);
   return (
     awaitOthers(edpm, edpm.nodeSets) ?? {
@@ -285,7 +285,11 @@ export function openOn({ deployments }: EdpmState, nodeSets: readonly string[]):
   return deployments.filter((one) => !isOver(one) && one.nodeSets.some((name) => nodeSets.includes(name)));
 }
 
-function oursOf({ deployments }: EdpmState, phase: Phase, version: string): readonly DeploymentInfo[] {
+function ownDeployments(
+  { deployments }: EdpmState,
+  phase: Phase,
+  version: string,
+): readonly DeploymentInfo[] {
   return deployments.filter(
     ({ labels }) => labels[LABELS.phase] === phase && labels[LABELS.version] === version,
   );

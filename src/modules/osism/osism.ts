@@ -30,13 +30,13 @@ const Condition = z.enum(['offered', 'traefik', 'netbox', 'rabbitmq-migration'])
 const INTERNAL = new Set(['common', 'grafana', 'opensearch', 'prometheus']);
 
 /** Plays that ask for confirmation, which nobody could give. */
-const ASKING = new Set([
+const NEEDS_CONFIRMATION = new Set([
   'ceph-rolling_update',
   'cleanup-container-images',
   'cleanup-docker',
   'cleanup-docker-images',
 ]);
-const MEANT = 'ireallymeanit=yes';
+const CONFIRMATION = 'ireallymeanit=yes';
 
 /** Roles that are not allowed, and why. */
 const REFUSED: readonly (readonly [RegExp, string])[] = [
@@ -139,7 +139,7 @@ export function commandsOfFix(
   limit: string | undefined,
   fixes: readonly FixedTag[],
 ): readonly OsismCommand[] {
-  const where = limit === undefined ? [] : ['-l', forWorker(limit)];
+  const where = limit === undefined ? [] : ['-l', quoteForWorker(limit)];
   return [
     ...services.map((apply) => ({
       ...commandOf({ apply, action: 'pull', arguments: where }),
@@ -155,7 +155,7 @@ export function commandsOfFix(
 }
 
 /** OSISM's workers pass arguments through a shell unquoted, where `compute:&rack1` would mean all of `compute`. */
-function forWorker(limit: string): string {
+function quoteForWorker(limit: string): string {
   return /^(['"]).*\1$/.test(limit) ? limit : asTyped([limit]);
 }
 
@@ -163,7 +163,7 @@ export function commandOf(command: z.input<typeof CommandSchema>): OsismCommand 
   const { apply, action, arguments: more = [], run, name, ...rest } = command;
   const { environment } = rest;
   if (apply === undefined) return { name: name!, argv: run!, ...rest };
-  const isAnswered = !ASKING.has(apply) || more.includes(MEANT);
+  const isAnswered = !NEEDS_CONFIRMATION.has(apply) || more.includes(CONFIRMATION);
   // Arguments after the role go to Ansible, where -e and -a mean something else.
   const argv = [
     'osism',
@@ -172,7 +172,7 @@ export function commandOf(command: z.input<typeof CommandSchema>): OsismCommand 
     ...(action === undefined ? [] : ['-a', action]),
     apply,
     ...more,
-    ...(isAnswered ? [] : ['-e', MEANT]),
+    ...(isAnswered ? [] : ['-e', CONFIRMATION]),
   ];
   return { name: action === undefined ? apply : `${action} ${apply}`, argv, role: apply, ...rest };
 }

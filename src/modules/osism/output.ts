@@ -57,12 +57,12 @@ export function stateOf(
 }
 
 /** A running play, as printed by `osism get tasks`: `['kolla', 'nova', ['-e kolla_action=upgrade']]`. */
-const PLAYED = /^\|[^|]+\| (\S+) +\|.*\| *[[(]'([^']+)', '([^']+)'/;
+const RUNNING_PLAY = /^\|[^|]+\| (\S+) +\|.*\| *[[(]'([^']+)', '([^']+)'/;
 
 /** IDs of the running plays of a role, whoever started them and whatever their action. */
 export function playsOf(role: string, tasks: string): readonly string[] {
   return tasks.split('\n').flatMap((row) => {
-    const [, id, environment, play] = PLAYED.exec(row) ?? [];
+    const [, id, environment, play] = RUNNING_PLAY.exec(row) ?? [];
     // For workers, `ceph-osds` is `osds` in the environment `ceph`, or in a part of it, `ceph.zone-a`.
     const isSame = play === role || `${environment?.split('.')[0]}-${play}` === role;
     return id !== undefined && isSame ? [id] : [];

@@ -76,7 +76,7 @@ export function invocationsOf({ members }: ClusterState): UnitInvocations {
 
 /** Units that have restarted or stopped since. Units of machines that do not answer are left out. */
 export function restartedSince(starts: UnitInvocations, { members }: ClusterState): readonly HeldMachine[] {
-  const stirred = Object.values(members).flatMap((service) =>
+  const restarted = Object.values(members).flatMap((service) =>
     Object.entries(service).flatMap(([name, { units }]) =>
       units.flatMap((unit) => {
         const before = starts[name]?.[unit.name];
@@ -87,5 +87,5 @@ export function restartedSince(starts: UnitInvocations, { members }: ClusterStat
     ),
   );
   // A unit may belong to several clusters.
-  return [...new Map(stirred.map((one) => [`${one.name} ${one.why}`, one])).values()];
+  return [...new Map(restarted.map((one) => [`${one.name} ${one.why}`, one])).values()];
 }

@@ -43,7 +43,7 @@ function emptied(more: Partial<EmptiedNight> = {}): EmptiedNight {
     failed: [],
     dropped: [],
     back: [],
-    needYou: [],
+    needAttention: [],
     at: new Date('2026-11-24T23:00:00Z'),
     ...more,
   };
@@ -54,18 +54,19 @@ describe('the report of a defragmentation plan', () => {
     {
       what: 'is optimal',
       more: {},
-      headline: '61 moves to empty 9 hypervisors (9 is the most possible).',
+      headline:
+        'The plan empties 9 hypervisors with 61 migrations. No plan within your limits can empty more.',
     },
     {
       what: 'may not be optimal',
       more: { bound: 11 },
-      headline: '61 moves to empty 9 hypervisors (at most 11 are possible).',
+      headline: 'The plan empties 9 hypervisors with 61 migrations. In theory, up to 11 could be emptied.',
     },
     {
       what: 'starts with an empty hypervisor',
       more: { emptyBefore: 1, emptyAfter: 10, bound: 10 },
       headline:
-        '61 moves to empty 9 hypervisors (9 is the most possible). 1 hypervisor stands empty already.',
+        'The plan empties 9 hypervisors with 61 migrations. No plan within your limits can empty more. 1 hypervisor is already empty.',
     },
   ])('summarises a plan that $what', ({ more, headline }) => {
     expect(planned(more).headline).toBe(headline);
@@ -75,12 +76,12 @@ describe('the report of a defragmentation plan', () => {
     {
       what: 'enough hypervisors are already empty',
       more: { emptyBefore: 3, bound: 3 },
-      headline: 'No hypervisor needs to be emptied. 3 hypervisors stand empty already.',
+      headline: 'No hypervisor needs to be emptied. 3 hypervisors are already empty.',
     },
     {
       what: 'the planner finds no solution',
       more: { bound: 2 },
-      headline: 'No hypervisor can be emptied (at most 2 could be).',
+      headline: 'No way was found to empty a hypervisor, although the theoretical limit is 2.',
     },
   ])('explains why no hypervisor is emptied when $what', ({ more, headline }) => {
     expect(planned({ moves: 0, ...more }, { emptying: [] })).toEqual({ headline, lines: [] });
@@ -92,10 +93,12 @@ describe('the report of a defragmentation plan', () => {
     expect(
       planned({ warnings: ['hv4 is over-full'] }, { held, stopped: 'reboots are stopped' }).lines,
     ).toEqual([
-      'in 2 waves, 412 GiB, ~13 min',
-      'warning  hv4 is over-full',
-      'held  hv13  the budget of 61 moves is used up',
-      'stopped  reboots are stopped',
+      'The plan moves 412 GiB of memory in 2 waves of migrations, and takes about 13 min.',
+      'This plan cannot be carried out now: reboots are stopped',
+      'Warnings',
+      '  hv4 is over-full',
+      'Not emptied',
+      '  hv13: the budget of 61 moves is used up',
     ]);
   });
 
@@ -104,8 +107,8 @@ describe('the report of a defragmentation plan', () => {
 
     const { lines } = planned({ moves: 0 }, { held, emptying: [] });
 
-    expect(lines).toHaveLength(21);
-    expect(lines.at(-1)).toBe('… and 280 more like these');
+    expect(lines).toHaveLength(22);
+    expect(lines.at(-1)).toBe('  … and 280 more');
   });
 });
 
@@ -116,40 +119,62 @@ describe('the report of a defragmentation run', () => {
       failed: [{ name: 'a 3f2a…', why: 'a 3f2a… did not leave hv3' }],
       dropped: [{ name: 'b 91cc…', why: 'it is gone' }],
       back: [{ name: 'hv3', why: 'a 3f2a… did not leave hv3' }],
-      needYou: [{ name: 'hv4', why: 'c is in ERROR' }],
+      needAttention: [{ name: 'hv4', why: 'c is in ERROR' }],
       stopped: '4 migrations failed, more than maxFailed=3',
     });
 
     expect(describeEmptied(night)).toEqual({
-      headline: '2 hypervisors emptied, 6 servers moved (48 GiB), 1 did not move, 1 needs you.',
+      headline:
+        '2 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated. 1 server could not be moved. 1 hypervisor needs attention.',
       lines: [
-        'Needs you',
-        '  hv4  c is in ERROR. It is disabled (by nightshift).',
-        'emptied  2: hv2 and hv10',
-        'kept empty for reboot-hypervisors until Wed 25 Nov 2026 05:00 UTC  1: hv2',
-        'enabled again  hv3  a 3f2a… did not leave hv3',
-        'stays  a 3f2a… did not leave hv3',
-        'not moved  b 91cc…  it is gone',
-        'avoided  aggregate gpu  Nova refused 2 migrations into or out of it',
-        'stopped  4 migrations failed, more than maxFailed=3',
+        'Needs attention',
+        '  hv4 is still disabled: c is in ERROR',
+        '  See what happened:  nightshift why hv4',
+        'The run stopped early: 4 migrations failed, more than maxFailed=3',
+        'The run emptied hv2 and hv10.',
+        'hv2 is disabled and reserved for reboot-hypervisors until Wed 25 Nov 2026 05:00 UTC.',
+        'No longer reserved',
+        '  hv3: a 3f2a… did not leave hv3',
+        'Could not be moved',
+        '  a 3f2a… did not leave hv3',
+        'No longer had to be moved',
+        '  b 91cc…: it is gone',
+        'Avoided after refused or failed migrations',
+        '  aggregate gpu: Nova refused 2 migrations into or out of it',
       ],
     });
   });
 
   it.each<{ what: string; more: Partial<EmptiedNight>; subject: string }>([
-    { what: 'that went well', more: {}, subject: '2 hypervisors emptied, 6 servers moved (48 GiB)' },
+    { what: 'that went well', more: {}, subject: 'Defragmentation: 2 hypervisors emptied, 6 servers moved' },
     {
       what: 'that a health check stopped',
       more: { red: true, moved: 0, movedMb: 0, emptied: [] },
-      subject: 'stopped by its gate, no hypervisors emptied, no servers moved (0 GiB)',
+      subject: 'Defragmentation was stopped by a health check',
     },
     {
       what: 'that was cancelled',
       more: { cancelled: true, emptied: [] },
-      subject: 'cancelled, no hypervisors emptied, 6 servers moved (48 GiB)',
+      subject: 'Defragmentation was cancelled: 6 servers moved',
     },
   ])('gives the result in the mail subject for a run $what', ({ more, subject }) => {
-    expect(emptiedMail(emptied(more))?.subject).toBe(`[nightshift] Tue 24 Nov 2026: ${subject}`);
+    expect(emptiedMail(emptied(more))?.subject).toBe(`[nightshift] ${subject} (Tue 24 Nov 2026)`);
+  });
+
+  it.each<{ what: string; more: Partial<EmptiedNight>; headline: string }>([
+    { what: 'nothing has changed', more: { moved: 0, emptied: [] }, headline: 'No servers were moved.' },
+    {
+      what: 'no hypervisor became empty',
+      more: { moved: 1, movedMb: 8192, emptied: [] },
+      headline: '1 server with 8 GiB of memory was live-migrated, but no hypervisor was emptied.',
+    },
+    {
+      what: 'the servers were deleted before they had to move',
+      more: { moved: 0 },
+      headline: '2 hypervisors were emptied without a migration.',
+    },
+  ])('contains no zero counts if $what', ({ more, headline }) => {
+    expect(describeEmptied(emptied(more)).headline).toBe(headline);
   });
 
   it('is not mailed if no server was moved', () => {

@@ -218,7 +218,9 @@ describe('planDefragmentation', () => {
         bound: 2,
         moves: 2,
       });
-      expect(whyOf(plan, 'hv0')).toBe('it is empty now, but filling it allows at least two other hypervisors to be emptied');
+      expect(whyOf(plan, 'hv0')).toBe(
+        'it is empty now, but filling it allows at least two other hypervisors to be emptied',
+      );
       expect(checkPlan(fleet, plan).violations).toEqual([]);
       expect(planOf(after(fleet, plan)).moves).toBe(0);
     });
@@ -244,7 +246,9 @@ describe('planDefragmentation', () => {
       ),
     );
 
-    expect(whyOf(plan, 'a')).toBe('the server is allowed on 1 other hypervisor in use, but anti-affinity prevents a move there');
+    expect(whyOf(plan, 'a')).toBe(
+      'the server is allowed on 1 other hypervisor in use, but anti-affinity prevents a move there',
+    );
   });
 
   it('moves an affinity group together, but does not move a group that is already split', () => {

@@ -44,7 +44,7 @@ describe('chooseReserved', () => {
 
     expect(chooseReserved(fleet, ['hv10', 'hv3', 'hv2'], { most: 2, headroom })).toEqual({
       keep: ['hv2', 'hv3'],
-      open: [{ name: 'hv10', why: 'only 2 are wanted, and that many are kept' }],
+      open: [{ name: 'hv10', why: 'the target number of reserved hypervisors (2) has been reached' }],
     });
   });
 

@@ -124,12 +124,17 @@ describe('the planner’s snapshot of a cloud', () => {
       more: { metadata: { 'nightshift:drain': 'ask' } },
       why: 'has an owner who wants to be asked first (nightshift:drain = ask)',
     },
-    { what: 'has already failed to migrate', more: {}, rules: { stay: { a: 'did not leave' } }, why: 'did not leave' },
+    {
+      what: 'has already failed to migrate',
+      more: {},
+      rules: { stay: { a: 'did not leave' } },
+      why: 'did not leave',
+    },
     {
       what: 'is on an excluded hypervisor',
       more: {},
       rules: { whyLeft: () => 'not armed' },
-      why: 'its hypervisor is left alone: not armed',
+      why: 'its hypervisor is excluded: not armed',
     },
   ])('records whether a server can be moved if it $what', ({ more, rules, why }) => {
     const seen = takenServer(more, rules);
@@ -141,10 +146,29 @@ describe('the planner’s snapshot of a cloud', () => {
   });
 
   it.each<{ what: string; zone?: string | null; crossAzAttach: boolean; az: string | undefined }>([
-    { what: 'keeps a server in its current zone if Nova does not say whether it is pinned to a zone', crossAzAttach: true, az: 'nova' },
-    { what: 'lets a server leave its zone if it is not pinned to a zone', zone: null, crossAzAttach: true, az: undefined },
-    { what: 'keeps a server in the zone to which Nova has pinned it', zone: 'az2', crossAzAttach: true, az: 'az2' },
-    { what: 'keeps a server in its zone if its volumes cannot be attached from another zone', zone: null, crossAzAttach: false, az: 'nova' },
+    {
+      what: 'keeps a server in its current zone if Nova does not say whether it is pinned to a zone',
+      crossAzAttach: true,
+      az: 'nova',
+    },
+    {
+      what: 'lets a server leave its zone if it is not pinned to a zone',
+      zone: null,
+      crossAzAttach: true,
+      az: undefined,
+    },
+    {
+      what: 'keeps a server in the zone to which Nova has pinned it',
+      zone: 'az2',
+      crossAzAttach: true,
+      az: 'az2',
+    },
+    {
+      what: 'keeps a server in its zone if its volumes cannot be attached from another zone',
+      zone: null,
+      crossAzAttach: false,
+      az: 'nova',
+    },
   ])('$what', ({ zone, crossAzAttach, az }) => {
     const more = zone === undefined ? {} : { zone };
 

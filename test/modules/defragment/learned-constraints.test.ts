@@ -46,8 +46,16 @@ describe('learnConstraints', () => {
       moves: ['c1 !g1', 'c1 !g2'],
       stay: ['c1 !g1', 'c1 !g2'],
     },
-    { what: 'Nova has refused every migration into an aggregate', moves: ['c1 !g1', 'c2 !g2', 'c3 c4'], isolated: ['gpu'] },
-    { what: 'Nova has refused every migration out of an aggregate', moves: ['g1 !c1', 'g2 !c2'], isolated: ['gpu'] },
+    {
+      what: 'Nova has refused every migration into an aggregate',
+      moves: ['c1 !g1', 'c2 !g2', 'c3 c4'],
+      isolated: ['gpu'],
+    },
+    {
+      what: 'Nova has refused every migration out of an aggregate',
+      moves: ['g1 !c1', 'g2 !c2'],
+      isolated: ['gpu'],
+    },
     {
       what: 'one migration into the aggregate has succeeded despite the refusals',
       moves: ['c1 !g1', 'c2 !g2', 'c3 g2'],
@@ -59,8 +67,16 @@ describe('learnConstraints', () => {
       closed: ['g1'],
       stay: ['c3 !c4'],
     },
-    { what: 'a hypervisor accepted a server before the refusals', moves: ['c3 c2', 'c1 !c2', 'c4 !c2'], closed: ['c2'] },
-    { what: 'a hypervisor accepted a server after the refusals', moves: ['c1 !c2', 'c4 !c2', 'c3 c2'], stay: ['c1 !c2', 'c4 !c2'] },
+    {
+      what: 'a hypervisor accepted a server before the refusals',
+      moves: ['c3 c2', 'c1 !c2', 'c4 !c2'],
+      closed: ['c2'],
+    },
+    {
+      what: 'a hypervisor accepted a server after the refusals',
+      moves: ['c1 !c2', 'c4 !c2', 'c3 c2'],
+      stay: ['c1 !c2', 'c4 !c2'],
+    },
     {
       what: 'the refusals have several causes',
       moves: ['c1 !g1', 'c2 !g2', 'c3 !c4', 'c1 !c4', 'c4 !c3'],

@@ -177,9 +177,21 @@ describe('a valid plan', () => {
 describe('the check of placement rules', () => {
   const full = { ramMb: 48 * 1024 - 1 };
   it.each<[string, Small, string[]]>([
-    ['reports a violation when a pinned server is moved', where('a1', { pinned: 'sriov' }), ['1 a1: a1 cannot be moved: sriov']],
-    ['reports a violation when a server that is not movable is moved', where('a1', { movable: false }), ['1 a1: a1 cannot be moved']],
-    ['reports a violation when a locked server is moved', where('x1', { locked: true }), ['2 x1: x1 is locked']],
+    [
+      'reports a violation when a pinned server is moved',
+      where('a1', { pinned: 'sriov' }),
+      ['1 a1: a1 cannot be moved: sriov'],
+    ],
+    [
+      'reports a violation when a server that is not movable is moved',
+      where('a1', { movable: false }),
+      ['1 a1: a1 cannot be moved'],
+    ],
+    [
+      'reports a violation when a locked server is moved',
+      where('x1', { locked: true }),
+      ['2 x1: x1 is locked'],
+    ],
     [
       'reports a violation when a server needs another zone',
       where('x1', { az: 'b' }),
@@ -219,52 +231,60 @@ describe('the check of placement rules', () => {
         (at) => `${at}: the CPU of hv2 lacks AVX512, which the CPU of hv1 has`,
       ),
     ],
-    ['reports a violation when the target has 1 MiB too little memory', where('hv2', full), ['2 x1: no room on hv2 for x1: 0.1 GiB of memory missing']],
+    [
+      'reports a violation when the target has 1 MiB too little memory',
+      where('hv2', full),
+      ['2 x1: hv2 has no room for x1: it is short of 0.1 GiB of memory'],
+    ],
     [
       'reports a violation when the required memory is reserved on the target',
       where('hv2', { reservedRamMb: 20_480 }),
-      ['2 x1: no room on hv2 for x1: 4 GiB of memory missing'],
+      ['2 x1: hv2 has no room for x1: it is short of 4 GiB of memory'],
     ],
     [
       'reports a violation when a server only fits if a capacity of 11.2 vCPUs is rounded up',
       where('hv2', { vcpus: 16, cpuRatio: 0.7 }),
-      ['2 x1: no room on hv2 for x1: 1 vCPU missing'],
+      ['2 x1: hv2 has no room for x1: it is short of 1 vCPU'],
     ],
-    ['reports a violation when the target has too little disk space', where('hv2', { diskGb: 45 }), ['2 x1: no room on hv2 for x1: 5 GiB of disk missing']],
+    [
+      'reports a violation when the target has too little disk space',
+      where('hv2', { diskGb: 45 }),
+      ['2 x1: hv2 has no room for x1: it is short of 5 GiB of disk'],
+    ],
     [
       'reports a violation when the target has too little of an additional resource class',
       where(['b', 'a1', 'x1'], { extra: [1] }),
-      ['2 x1: no room on hv2 for x1: 1 VGPU missing'],
+      ['2 x1: hv2 has no room for x1: it is short of 1 VGPU'],
     ],
     [
       'reports a violation when the NUMA cell is already in use',
       where('b', { numa: 1, cells: [1], vcpus: 5 }),
-      ['1 n1: no room on hv2 for n1: no room on cell 1'],
+      ['1 n1: hv2 has no room for n1: no room on cell 1'],
     ],
     [
-      "the cell's memory is taken",
+      'reports a violation when the memory of the NUMA cell is already in use',
       where('b', { numa: 1, cells: [1], ramMb: 16_385 }, where('hv2', { ramMb: 131_072 })),
-      ['1 n1: no room on hv2 for n1: no room on cell 1'],
+      ['1 n1: hv2 has no room for n1: no room on cell 1'],
     ],
     [
       'reports a violation when the usage of the NUMA cells on the target is unknown',
       where('b', { numa: 1 }),
-      ['1 n1: no room on hv2 for n1: it is unknown which of its NUMA cells are in use'],
+      ['1 n1: hv2 has no room for n1: the usage of its NUMA cells is unknown'],
     ],
     [
       'reports a violation when the target already has a member of the same anti-affinity group',
       where('apart', { members: ['x1', 'b'] }),
-      ['2 x1: server group apart (anti-affinity) allows 1 on hv2, and b is already there'],
+      ['2 x1: the anti-affinity group apart allows 1 member on hv2, and b is already there'],
     ],
     [
       'reports a violation when the target already has the two members that an anti-affinity group allows',
       where('apart', { members: ['b', 'n1', 'x1'], maxPerHost: 2 }),
-      ['2 x1: server group apart (anti-affinity) allows 2 on hv2, and b and n1 are already there'],
+      ['2 x1: the anti-affinity group apart allows 2 members on hv2, and b and n1 are already there'],
     ],
     [
       'reports a violation when a member of the same anti-affinity group is still migrating away from the target',
       where('apart', { members: ['a1', 'n1'] }),
-      ['1 n1: server group apart (anti-affinity) allows 1 on hv2, and a1 is already there'],
+      ['1 n1: the anti-affinity group apart allows 1 member on hv2, and a1 is already there'],
     ],
   ])('%s', (_, data, found) => {
     expect(whys(data).toSorted()).toEqual(found.toSorted());
@@ -298,7 +318,10 @@ describe('a violation that existed before the plan', () => {
     ['an overcommitted source', where('hv1', { ramMb: 16_384 })],
     ['a target that lacks a resource which the server does not need', where(['b', 'hv2'], { extra: [5] })],
     ['an overcommitted hypervisor that the plan does not involve', where('hv3', { ramMb: 1024 })],
-    ['an anti-affinity violation on a hypervisor that the plan does not involve', where('apart', { members: ['x2', 'y2'] }, withY2())],
+    [
+      'an anti-affinity violation on a hypervisor that the plan does not involve',
+      where('apart', { members: ['x2', 'y2'] }, withY2()),
+    ],
     ['an affinity group that is already split', where('pair', { members: ['a1', 'a2', 'x2'] })],
     ['server groups with soft rules', where('apart', { policy: 'soft-anti-affinity', members: ['x1', 'b'] })],
     ['a server that is already outside its zone', where('b', { az: 'z' })],
@@ -323,10 +346,26 @@ describe('the check of the plan itself', () => {
   });
 
   it.each<[string, DefragmentPlan, string]>([
-    ['reports a violation when the plan moves an unknown server', edit(0, 'a1', { server: 's9' }), '1 s9: no server has the id s9'],
-    ['reports a violation when the plan names an unknown target', edit(0, 'a1', { to: 'hv9' }), '1 a1: no hypervisor is called hv9'],
-    ['reports a violation when a server is not on the source that the plan names', edit(0, 'a1', { from: 'hv3' }), '1 a1: a1 is on hv1, not on hv3'],
-    ['reports a violation when a server is moved to its current hypervisor', edit(0, 'a1', { to: 'hv1' }), '1 a1: a1 is on hv1 already'],
+    [
+      'reports a violation when the plan moves an unknown server',
+      edit(0, 'a1', { server: 's9' }),
+      '1 s9: there is no server with the ID s9',
+    ],
+    [
+      'reports a violation when the plan names an unknown target',
+      edit(0, 'a1', { to: 'hv9' }),
+      '1 a1: there is no hypervisor named hv9',
+    ],
+    [
+      'reports a violation when a server is not on the source that the plan names',
+      edit(0, 'a1', { from: 'hv3' }),
+      '1 a1: a1 is on hv1, not on hv3',
+    ],
+    [
+      'reports a violation when a server is moved to its current hypervisor',
+      edit(0, 'a1', { to: 'hv1' }),
+      '1 a1: a1 is already on hv1',
+    ],
     [
       'reports a violation when a server is moved twice in one wave',
       { ...plan, waves: [[...first, { ...toHv2('a1') }], second] },
@@ -340,109 +379,137 @@ describe('the check of the plan itself', () => {
     [
       'reports a violation when the plan names a NUMA cell that does not exist',
       edit(0, 'n1', { toCells: [2] }),
-      '1 n1: no room on hv2 for n1: there is no cell 2',
+      '1 n1: hv2 has no room for n1: there is no cell 2',
     ],
     [
       'reports a violation when the plan names too few NUMA cells for a server',
       edit(0, 'n1', { toCells: [] }),
-      '1 n1: no room on hv2 for n1: the server needs 1 NUMA cell, but is assigned to none',
+      '1 n1: hv2 has no room for n1: the server needs 1 NUMA cell, but is assigned to none',
     ],
     [
       'reports a violation when the plan names NUMA cells for a server that needs none',
       edit(0, 'a1', { toCells: [0, 1] }),
-      '1 a1: no room on hv2 for a1: the server needs no NUMA cells, but is assigned to 0 and 1',
+      '1 a1: hv2 has no room for a1: the server needs no NUMA cells, but is assigned to 0 and 1',
     ],
     [
       'reports a violation when an affinity group is still split after the next wave',
       { ...plan, waves: [first, [], second] },
-      '1 –: server group pair (affinity) is left on hv2 and hv1',
+      '1 –: the affinity group pair would be split across hv2 and hv1',
     ],
     [
       'reports a violation when an affinity group is still split at the end of the plan',
       { ...plan, waves: [first, second.slice(1)] },
-      '1 –: server group pair (affinity) is left on hv2 and hv1',
+      '1 –: the affinity group pair would be split across hv2 and hv1',
     ],
     [
       'reports a violation when the next wave moves the rest of an affinity group to a different hypervisor',
       edit(1, 'a2', { to: 'hv3' }),
-      '2 –: server group pair (affinity) is left on hv2 and hv3',
+      '2 –: the affinity group pair would be split across hv2 and hv3',
     ],
     [
       'reports a violation when a server ends up on a hypervisor that was empty',
       edit(1, 'x1', { to: 'hv4' }),
-      '2 x1: x1 ends on hv4, which was empty',
+      '2 x1: x1 ends up on hv4, which was empty before the plan',
     ],
     [
       'reports a violation when a server ends up on a hypervisor that the plan is supposed to empty',
       { ...plan, emptied: ['hv1', 'hv2'] },
-      '2 x1: x1 ends on hv2, which the plan empties',
+      '2 x1: x1 ends up on hv2, which the plan is supposed to empty',
     ],
-    ['reports a violation when the plan was made for a different fleet', { ...plan, fleet: 'other' }, '– –: the plan is for the fleet other, this one is small'],
-    ['reports a violation when an emptied hypervisor is not listed', { ...plan, emptied: [] }, '– –: emptied: hv1 is missing'],
+    [
+      'reports a violation when the plan was made for a different fleet',
+      { ...plan, fleet: 'other' },
+      '– –: the plan was made for the fleet other, but the fleet file describes small',
+    ],
+    [
+      'reports a violation when an emptied hypervisor is not listed',
+      { ...plan, emptied: [] },
+      '– –: emptied: the list is missing hv1',
+    ],
     [
       'reports a violation when a hypervisor is listed as emptied but still has servers',
       { ...plan, waves: [first, second.slice(0, 1)] },
-      '– –: emptied: hv1 has 1 server at the end',
+      '– –: emptied: hv1 still has 1 server at the end of the plan',
     ],
     [
       'reports a violation when a hypervisor is listed as emptied but was already empty',
       { ...plan, emptied: ['hv1', 'hv4'] },
-      '– –: emptied: hv4 was empty before, or does not count',
+      '– –: emptied: hv4 was already empty, or is disabled, down or unknown',
     ],
     [
       'reports a violation when an emptied hypervisor is listed twice',
       { ...plan, emptied: ['hv1', 'hv1'] },
-      '– –: emptied: lists a hypervisor twice',
+      '– –: emptied: the list contains a hypervisor twice',
     ],
-    ['reports a violation when the number of empty hypervisors before the plan is wrong', { ...plan, emptyBefore: 2 }, '– –: emptyBefore: the plan says 2, but it is 1'],
-    ['reports a violation when the number of empty hypervisors after the plan is wrong', { ...plan, emptyAfter: 1 }, '– –: emptyAfter: the plan says 1, but it is 2'],
-    ['reports a violation when the upper bound is lower than the result of the plan', { ...plan, bound: 1 }, '– –: bound: the plan says at most 1, but leaves 2 empty'],
-    ['reports a violation when the number of migrations is wrong', { ...plan, moves: 3 }, '– –: moves: the plan says 3, but it is 4'],
-    ['reports a violation when the amount of migrated memory is wrong', { ...plan, ramMovedMb: 1 }, '– –: ramMovedMb: the plan says 1, but it is 40960'],
+    [
+      'reports a violation when the number of empty hypervisors before the plan is wrong',
+      { ...plan, emptyBefore: 2 },
+      '– –: emptyBefore: the plan says 2, but the actual value is 1',
+    ],
+    [
+      'reports a violation when the number of empty hypervisors after the plan is wrong',
+      { ...plan, emptyAfter: 1 },
+      '– –: emptyAfter: the plan says 1, but the actual value is 2',
+    ],
+    [
+      'reports a violation when the upper bound is lower than the result of the plan',
+      { ...plan, bound: 1 },
+      '– –: bound: the plan says that the upper bound is 1, but it leaves 2 hypervisors empty',
+    ],
+    [
+      'reports a violation when the number of migrations is wrong',
+      { ...plan, moves: 3 },
+      '– –: moves: the plan says 3, but the actual value is 4',
+    ],
+    [
+      'reports a violation when the amount of migrated memory is wrong',
+      { ...plan, ramMovedMb: 1 },
+      '– –: ramMovedMb: the plan says 1, but the actual value is 40960',
+    ],
     [
       'reports a violation when the duration of the plan is wrong',
       { ...plan, makespanSeconds: 31 },
       '– –: makespanSeconds: the plan says 31, but its moves take 35',
     ],
     [
-      "another duration's bound",
+      'reports a violation when the lower bound exceeds the duration of the plan',
       { ...plan, makespanBound: 40 },
-      '– –: makespanBound: 40 is more than the 35.2 that the plan takes',
+      '– –: makespanBound: the lower bound of 40 s is more than the 35.2 s that the plan takes',
     ],
     [
       'reports a violation when the predicted duration of a migration is wrong',
       edit(1, 'a2', { seconds: 9 }),
-      '– a2: seconds: the plan says 9, the formula gives 14',
+      '– a2: seconds: the plan says 9, but the expected duration is 14',
     ],
     [
       'reports a violation when the plan does not say why a hypervisor is not emptied',
       { ...plan, held: plan.held.slice(1) },
-      '– –: held: hv2 not empty at the end, but no reason is given',
+      '– –: held: no reason is given why these hypervisors are not emptied: hv2',
     ],
     [
       'reports a violation when the plan gives no reason for a disabled hypervisor',
       { ...plan, held: plan.held.filter((each) => !('hypervisor' in each && each.hypervisor === 'hv5')) },
-      '– –: held: hv5 not empty at the end, but no reason is given',
+      '– –: held: no reason is given why these hypervisors are not emptied: hv5',
     ],
     [
       'reports a violation when an emptied hypervisor is also listed as not emptied',
       { ...plan, held: [...plan.held, { hypervisor: 'hv1', why: 'full' }] },
-      '– –: held: hv1 empty at the end, or unknown',
+      '– –: held: these hypervisors are listed, but they are unknown or empty at the end: hv1',
     ],
     [
       'reports a violation when the plan gives two reasons for one hypervisor',
       { ...plan, held: [...plan.held, { hypervisor: 'hv2', why: 'full' }] },
-      '– –: held: hv2 listed twice',
+      '– –: held: these hypervisors are listed twice: hv2',
     ],
     [
       'reports a violation when the plan gives a reason for something that is not in the fleet',
       { ...plan, held: [...plan.held, { server: 's9', why: 'stays' }] },
-      '– –: held: s9 not a server of this fleet',
+      '– –: held: these servers are not in the fleet: s9',
     ],
     [
       'reports a violation when a reason is empty',
       { ...plan, held: plan.held.map((each, i) => (i === 0 ? { ...each, why: ' ' } : each)) },
-      '– –: held: a reason is empty',
+      '– –: held: an entry has an empty reason',
     ],
   ])('%s', (_, edited, found) => {
     expect(whys(small(), edited)).toContain(found);
@@ -450,17 +517,17 @@ describe('the check of the plan itself', () => {
 
   const TOO_SOON = '– –: makespanSeconds: the plan says 35.2, but its moves take 64';
   it.each<[string, PlanLimits, string[]]>([
-    ['moves', { maxMoves: 3 }, ['– –: 4 moves, but at most 3 are allowed']],
+    ['migrations', { maxMoves: 3 }, ['– –: the plan has 4 migrations, but the limit is 3']],
     [
       'concurrent migrations',
       { parallel: 1 },
-      [...[1, 2].map((wave) => `${wave} –: 2 migrations at once, but at most 1 are allowed`), TOO_SOON],
+      [...[1, 2].map((wave) => `${wave} –: there are 2 concurrent migrations, but the limit is 1`), TOO_SOON],
     ],
     [
       'concurrent migrations from one hypervisor',
       { outPerHypervisor: 1 },
       [
-        ...[1, 2].map((wave) => `${wave} –: 2 migrations at once off hv1, but at most 1 are allowed`),
+        ...[1, 2].map((wave) => `${wave} –: there are 2 concurrent migrations from hv1, but the limit is 1`),
         TOO_SOON,
       ],
     ],
@@ -468,7 +535,7 @@ describe('the check of the plan itself', () => {
       'concurrent migrations to one hypervisor',
       { inPerHypervisor: 1 },
       [
-        ...[1, 2].map((wave) => `${wave} –: 2 migrations at once onto hv2, but at most 1 are allowed`),
+        ...[1, 2].map((wave) => `${wave} –: there are 2 concurrent migrations to hv2, but the limit is 1`),
         TOO_SOON,
       ],
     ],
@@ -481,7 +548,7 @@ describe('the check of the plan itself', () => {
     const swap = [{ server: 'b', from: 'hv2', to: 'hv3' }];
 
     expect(whys(data, { ...plan, waves: [first, [...second, ...swap]] })).toContain(
-      '2 x1: no room on hv2 for x1: 8 GiB of memory missing',
+      '2 x1: hv2 has no room for x1: it is short of 8 GiB of memory',
     );
     expect(
       whys(data, { ...plan, waves: [first, swap, second] }).filter((line) => line.includes('no room')),
@@ -511,6 +578,6 @@ describe('the check of the plan itself', () => {
 
     const found = whys({ ...data, servers: [...data.servers, n2] }, { ...plan, waves });
 
-    expect(found).toContain('2 n2: no room on hv2 for n2: no room on cell 0');
+    expect(found).toContain('2 n2: hv2 has no room for n2: no room on cell 0');
   });
 });

@@ -9,7 +9,11 @@ describe('the estimated duration of a plan', () => {
   it.each<[string, ReturnType<typeof move>[][], number]>([
     ['nothing', [], 0],
     ['equals the duration of its only migration', [[move('a', 'hv1', 'hv2', 30)]], 30],
-    ['equals the longest of several concurrent migrations', [[move('a', 'hv1', 'hv2', 30), move('b', 'hv3', 'hv2', 20)]], 30],
+    [
+      'equals the longest of several concurrent migrations',
+      [[move('a', 'hv1', 'hv2', 30), move('b', 'hv3', 'hv2', 20)]],
+      30,
+    ],
     [
       'equals the sum of consecutive migrations',
       [[move('a', 'hv1', 'hv3', 30)], [move('b', 'hv1', 'hv3', 20)]],

@@ -52,12 +52,12 @@ describe('the report of a plan', () => {
     const { headline, facts } = describeDefragmentation(fleet, plan, LIMITS);
 
     expect(headline).toBe(
-      '3 moves to empty 3 hypervisors (at most 4 are possible). 2 hypervisors stand empty already.',
+      'The plan empties 3 hypervisors with 3 migrations. In theory, up to 4 could be emptied. 2 hypervisors are already empty.',
     );
     expect(facts).toEqual([
-      ['empty', '2 before, 5 after, of 30 hypervisors'],
-      ['moves', '24 GiB of memory, in 2 waves'],
-      ['takes', '~4 min; no order of these moves takes less than 3 min'],
+      ['empty', '5 of 30 hypervisors after the plan, and 2 before it'],
+      ['migrated', '24 GiB of memory, in 2 waves of migrations'],
+      ['duration', 'about 4 min; in any order, these migrations need at least 3 min'],
     ]);
   });
 
@@ -91,14 +91,26 @@ describe('the report of a plan', () => {
     const none = { ...plan, waves: [], emptied: [], emptyAfter: 2, moves: 0, makespanSeconds: 0 };
 
     expect(describeDefragmentation(fleet, none, LIMITS).facts).toEqual([
-      ['empty', '2 before, 2 after, of 30 hypervisors'],
+      ['empty', '2 of 30 hypervisors after the plan, and 2 before it'],
     ]);
   });
 
   it.each([
-    [{ moves: 61, emptyBefore: 0, bound: 9 }, 9, '61 moves to empty 9 hypervisors (9 is the most possible).'],
-    [{ moves: 1, emptyBefore: 0, bound: 2 }, 1, '1 move to empty 1 hypervisor (at most 2 are possible).'],
-    [{ moves: 0, emptyBefore: 0, bound: 3 }, 0, 'No hypervisor can be emptied (at most 3 could be).'],
+    [
+      { moves: 61, emptyBefore: 0, bound: 9 },
+      9,
+      'The plan empties 9 hypervisors with 61 migrations. No plan within your limits can empty more.',
+    ],
+    [
+      { moves: 1, emptyBefore: 0, bound: 2 },
+      1,
+      'The plan empties 1 hypervisor with 1 migration. In theory, up to 2 could be emptied.',
+    ],
+    [
+      { moves: 0, emptyBefore: 0, bound: 3 },
+      0,
+      'No way was found to empty a hypervisor, although the theoretical limit is 3.',
+    ],
   ])('has the right headline for the totals %j', (given, emptied, headline) => {
     expect(headlineOf({ ...given, emptyAfter: given.emptyBefore + emptied }, emptied)).toBe(headline);
   });

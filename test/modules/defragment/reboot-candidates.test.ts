@@ -30,7 +30,11 @@ it.each<{ what: string; hypervisors?: Hypervisor[]; more?: Partial<RebootCandida
       hypervisors: [hypervisor('hv1', { disabled: 'disk swap' }), hypervisor('hv2')],
       names: ['hv2'],
     },
-    { what: 'excludes hypervisors that are down', hypervisors: [hypervisor('hv1', { up: false }), hypervisor('hv2')], names: ['hv2'] },
+    {
+      what: 'excludes hypervisors that are down',
+      hypervisors: [hypervisor('hv1', { up: false }), hypervisor('hv2')],
+      names: ['hv2'],
+    },
     {
       what: 'excludes claimed hypervisors',
       more: {

@@ -55,9 +55,9 @@ describe('revalidateWave', () => {
 
     expect(moves).toEqual([move('a')]);
     expect(dropped).toEqual([
-      { server: 'gone', why: 'it is gone' },
-      { server: 'moved', why: 'it is now on hv3' },
-      { server: 'off', why: 'it is no longer running' },
+      { server: 'gone', why: 'the server no longer exists' },
+      { server: 'moved', why: 'the server is now on hv3' },
+      { server: 'off', why: 'the server is no longer running' },
     ]);
     expect(misfits).toEqual([]);
   });
@@ -149,7 +149,7 @@ describe('revalidateWave', () => {
       const beside = [...first, move('c', 'hv1', 'hv3')];
       const crowded = [...moved, server('c', 'hv1', { size: big })];
       expect(fresh({ servers: crowded }, [], { waves: [beside], underWay: first }).misfits).toEqual([
-        { server: 'c', why: expect.stringContaining('no room on hv3') },
+        { server: 'c', why: expect.stringContaining('hv3 has no room') },
       ]);
     });
 

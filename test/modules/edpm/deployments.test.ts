@@ -1,7 +1,7 @@
 /** Objects recorded from a real API server, without the fields that are not used. */
 import { describe, expect, it } from 'vitest';
 import {
-  atWork,
+  activeNodeSets,
   deploymentsIn,
   formatOpen,
   isOver,
@@ -135,7 +135,7 @@ describe('an EDPM deployment', () => {
       false,
     ],
   ])('%s', (_, found, jobs, deployed, over) => {
-    const [one] = deploymentsIn([found], jobs && atWork(jobs), BEFORE);
+    const [one] = deploymentsIn([found], jobs && activeNodeSets(jobs), BEFORE);
 
     expect(one).toMatchObject(deployed);
     expect(isOver(one!)).toBe(over);
@@ -153,11 +153,11 @@ it('an unfinished deployment is described by its name, its node sets and its sta
     { status: 'False', reason: 'Error', severity: 'Warning', message: NOT_FOUND },
     { compute: IN_PROGRESS, storage: IN_PROGRESS },
   );
-  const found = deploymentsIn([missing, HALF_FAILED], atWork([job('storage', RUNS)]), BEFORE);
+  const found = deploymentsIn([missing, HALF_FAILED], activeNodeSets([job('storage', RUNS)]), BEFORE);
 
   expect(found.map(formatOpen)).toEqual([
     `a1 to be deployed to compute and storage (${NOT_FOUND})`,
-    'Ansible to end on storage, where it is still running for a1, which has failed elsewhere',
+    'Ansible to finish on storage (deployment a1 has failed on another node set, but is still running there)',
   ]);
 });
 

@@ -14,7 +14,7 @@ it('the reboot report counts unchecked nodes separately, and says how to reboot 
   const { headline, sheet, lines } = describeReboots(nodes);
 
   expect(headline).toBe(
-    'A reboot is needed on 1 of 2 nodes checked. 1 node could not be checked for a pending reboot.',
+    'Nightshift checked 2 nodes, and 1 needs a reboot. 1 node could not be checked for a pending reboot.',
   );
   expect(sheet?.rows.map(([node]) => node)).toEqual(['net-2', 'net-1']);
   expect(lines).toEqual([expect.stringContaining('reboot-os')]);

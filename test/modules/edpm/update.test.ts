@@ -94,7 +94,11 @@ describe('a minor EDPM update', () => {
       { done: 2 },
       { why: expect.stringMatching(/^RabbitMQ/) },
     ],
-    ['falls back to the service type `update` on older releases', { done: 4, services: [service('update')] }, { services: ['update'] }],
+    [
+      'falls back to the service type `update` on older releases',
+      { done: 4, services: [service('update')] },
+      { services: ['update'] },
+    ],
     [
       'uses the service type `update` on request',
       { done: 4, services: [...SERVICES, service('update')], serviceType: 'update' },
@@ -126,7 +130,7 @@ describe('a minor EDPM update', () => {
     [
       'waits for OVN to be updated on the control plane',
       { done: 0 },
-      { act: 'wait', why: expect.stringMatching(/^OVN of the control plane to be updated.*oc describe/) },
+      { act: 'wait', why: expect.stringMatching(/^OVN on the control plane to be updated.*oc describe/) },
     ],
     [
       'deploys OVN to the nodes that run OVN',
@@ -226,7 +230,7 @@ describe('a minor EDPM update', () => {
       {
         act: 'none',
         why: expect.stringMatching(
-          /^OVN of the control plane cannot be updated: images do not match.*oc describe/,
+          /^OVN on the control plane cannot be updated: images do not match.*oc describe/,
         ),
       },
     ],
@@ -253,12 +257,12 @@ describe('a stage that stays open after its deployment has finished', () => {
     [
       'a failed OVN deployment',
       waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)], oldOvn: 'ovn:2' }),
-      'remove it with `oc delete openstackdataplanedeployment by-hand',
+      'Delete them with `oc delete openstackdataplanedeployment by-hand',
     ],
     [
       'an unknown problem instead of an old failed deployment if the OVN image is new',
       waits(1, 'ovn', { a: NEW, b: NEW }, { deployments: [foreign(FAILED)] }),
-      'the resources show no reason',
+      'the Kubernetes resources do not show a reason',
     ],
     [
       'node sets that are not ready or have another version',
@@ -266,7 +270,7 @@ describe('a stage that stays open after its deployment has finished', () => {
         a: { ...NEW, ...ready('False', 'Deployment in progress') },
         b: { ...ready('True', 'NodeSet Ready'), deployedVersion: '1.0.0' },
       }),
-      'a is not ready (Deployment in progress) and b is at 1.0.0',
+      'a is not ready (Deployment in progress) and b reports version 1.0.0',
     ],
   ])('is explained by %s', (_, why, words) => {
     expect(why).toContain(words);
@@ -286,7 +290,7 @@ describe('the update of the system packages', () => {
       'rejects node sets that do not exist',
       {},
       ['c'],
-      { act: 'none', why: 'there is no node set c with nodes; known: a, b' },
+      { act: 'none', why: 'the node set c does not exist or has no nodes. Available node sets: a, b' },
     ],
     [
       'waits for its deployment to finish',
@@ -294,7 +298,12 @@ describe('the update of the system packages', () => {
       [],
       { act: 'follow', deployment: 'one' },
     ],
-    ['does nothing when it is already complete', { deployments: [deployment('one', 'update-system', DONE, 'run-1')] }, [], { act: 'nothing' }],
+    [
+      'does nothing when it is already complete',
+      { deployments: [deployment('one', 'update-system', DONE, 'run-1')] },
+      [],
+      { act: 'nothing' },
+    ],
   ])('%s', (_, world, sets, act) => {
     expect(nextSystemAction(seen(world), 'run-1', { nodeSets: sets })).toMatchObject(act);
   });
@@ -318,7 +327,10 @@ it.each([
     { nodeSets: ['a'], extraVars: { edpm_update_system_exclude_packages: ['kernel', 'qemu-kvm'] } },
   ],
   [['kernel'], { nodeSets: ['a', 'b'], extraVars: { edpm_update_system_exclude_packages: ['kernel'] } }],
-  ['{{ pinned }}', { act: 'none', why: expect.stringContaining('of node set a is not a plain list') }],
+  [
+    '{{ pinned }}',
+    { act: 'none', why: expect.stringContaining('of node set a, because that variable is not a plain list') },
+  ],
 ])('the option excludePackages never replaces the exclusions %j of a node set', (own, action) => {
   const edpm = seen({ ansible: { a: { ansibleVars: { edpm_update_system_exclude_packages: own } } } });
 
@@ -334,8 +346,10 @@ it('the dry run warns about exclusions that it cannot read, and about a stage th
   });
 
   expect(previewMinorUpdate(edpm, '1.0.1', { excludePackages: ['podman'] }).slice(1)).toEqual([
-    expect.stringContaining('replaces any exclusions in its ansibleVarsFrom'),
-    expect.stringContaining('will stop at OVN: the operators expect the new OVN image on a'),
+    expect.stringContaining('replaces any exclusions in the ansibleVarsFrom'),
+    expect.stringContaining(
+      'will be blocked at the OVN stage: openstack-operator expects the new OVN image on a',
+    ),
   ]);
 });
 

@@ -27,13 +27,13 @@ it.each<[Parameters<typeof commandOf>[0], Partial<Survey>, Record<string, string
   [{ apply: 'blazar', environment: 'kolla' }, {}, { unchecked: 'does not list' }],
   [{ apply: 'heat' }, { roles: undefined }, { unchecked: 'lists no roles' }],
   [{ apply: 'own' }, { repository: undefined }, { unchecked: 'cannot be read' }],
-  [{ apply: 'heat', when: 'offered' }, {}, { skipped: 'not offered' }],
+  [{ apply: 'heat', when: 'offered' }, {}, { skipped: 'does not offer' }],
   [{ apply: 'heat', when: 'offered' }, { roles: undefined }, { problems: 'cannot be evaluated' }],
   [{ apply: 'traefik', when: 'traefik' }, {}, { skipped: 'traefik_enable' }],
   [{ apply: 'traefik', when: 'traefik' }, site('traefik_enable: True\r\n'), {}],
   [RABBITMQ, {}, { problems: 'only classic queues' }],
-  [RABBITMQ, { versions: ['kolla-ansible 9.5.0 (2024.2)'] }, { unchecked: 'leads to OSISM 10' }],
-  [RABBITMQ, { migration: undefined }, { unchecked: 'gives no result' }],
+  [RABBITMQ, { versions: ['kolla-ansible 9.5.0 (2024.2)'] }, { unchecked: 'is an upgrade to OSISM 10' }],
+  [RABBITMQ, { migration: undefined }, { unchecked: 'gave no result' }],
   [RABBITMQ, VHOSTS, {}],
   [MIGRATE, {}, { skipped: 'om_rpc_vhost' }],
   [MIGRATE, { ...VHOSTS, migration: 'IN PROGRESS' }, {}],
@@ -94,7 +94,9 @@ it('the dry run shows the image tags of each service, or says that images.yml ca
   expect(formatTags(tags, ['nova', 'loadbalancer', 'cinder'])).toEqual([
     'nova: images.yml sets nova_compute fix-1',
     'loadbalancer: images.yml sets haproxy fix-2',
-    'cinder: images.yml sets no tag for it',
+    'cinder: images.yml sets no tag',
   ]);
-  expect(formatTags(undefined, ['nova'])).toEqual([expect.stringContaining('not known')]);
+  expect(formatTags(undefined, ['nova'])).toEqual([
+    expect.stringContaining('unknown, because images.yml cannot be read'),
+  ]);
 });

@@ -25,15 +25,15 @@ describe('an entry of an OSISM upgrade sequence', () => {
   });
 
   it.each([
-    [{}, 'is either `apply`, a role, or `run`, a program with its arguments, and its `name`'],
-    [{ run: ['true'] }, 'and its `name`'],
-    [{ apply: 'nova', run: ['true'], name: 'x' }, 'is either `apply`'],
-    [{ run: ['true'], name: 'x', action: 'pull' }, 'belong to `apply`'],
-    [{ apply: 'reboot' }, 'the job reboot-hypervisors moves them away first'],
-    [{ apply: 'halt' }, 'ignores running servers'],
+    [{}, 'must have either `apply` with a role, or both `run` with a command and `name`'],
+    [{ run: ['true'] }, 'and `name`'],
+    [{ apply: 'nova', run: ['true'], name: 'x' }, 'must have either `apply`'],
+    [{ run: ['true'], name: 'x', action: 'pull' }, 'can only be used with `apply`'],
+    [{ apply: 'reboot' }, 'the job reboot-hypervisors, which migrates the servers first'],
+    [{ apply: 'halt' }, 'would disrupt running servers'],
     [{ apply: 'kolla-purge' }, 'destroys data'],
-    [{ apply: 'nutshell' }, 'name its roles one by one'],
-    [{ apply: 'collection-openstack' }, 'name its roles one by one'],
+    [{ apply: 'nutshell' }, 'List its roles individually'],
+    [{ apply: 'collection-openstack' }, 'List its roles individually'],
     [{ apply: '-a' }, 'does not match'],
   ])('%j is rejected as invalid', (command, why) => {
     const { error } = OsismSequenceSchema.safeParse({ commands: [command] }, { error: zodMessage });

@@ -62,7 +62,12 @@ describe('a play for which `osism apply` has stopped waiting', () => {
       'success',
     ],
     ['is recognised as running from the list of tasks', busy, answer(0, begun), 'runs'],
-    ['is not judged by a partly written result', busy, answer(0, `${begun}{"request_id": "${PLAY}", "res`), 'runs'],
+    [
+      'is not judged by a partly written result',
+      busy,
+      answer(0, `${begun}{"request_id": "${PLAY}", "res`),
+      'runs',
+    ],
     ['counts as running while it waits for a worker', idle, answer(1), 'runs'],
     ['counts as running while OSISM restarts', answer(1), answer(126), 'runs'],
     ['is recognised as lost if its worker has disappeared', idle, answer(0, begun), 'gone'],

@@ -35,7 +35,7 @@ describe('a package snapshot', () => {
     expect(plan({ snapshot: 's2' })).toEqual({
       offers: { old: 'select old s2 on aquilon' },
       withheld: [
-        { name: 'ahead', why: expect.stringMatching(/s3, which is newer than s2; .*allowOlderSnapshot/) },
+        { name: 'ahead', why: expect.stringMatching(/s3, which is newer than s2\. .*allowOlderSnapshot/) },
         {
           name: 'silent',
           why: expect.stringMatching(/^the package snapshot of the host is unknown: no answer/),
@@ -69,7 +69,11 @@ describe('the detection of unexpected restarts', () => {
     ['reports a service that was stopped', [{ ...mariadb, off: 'inactive' }], ['mariadb is inactive']],
     ['ignores a service that is reloading', [{ ...mariadb, off: 'reloading' }], []],
     ['ignores the services of a machine that is not responding', [], []],
-    ['ignores the start of a service that was not running before', [mariadb, { name: 'exporter', invocation: '2' }], []],
+    [
+      'ignores the start of a service that was not running before',
+      [mariadb, { name: 'exporter', invocation: '2' }],
+      [],
+    ],
   ])('%s', (_, units, whys) => {
     expect(restartedSince(starts, snapshotOf(...units)).map(({ why }) => why)).toEqual(whys);
   });

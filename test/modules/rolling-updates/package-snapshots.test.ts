@@ -53,9 +53,9 @@ it('the report compares each snapshot with the requested snapshot, and with the 
   };
 
   expect(describeSnapshots(services, locked, 's10')).toEqual([
-    'snapshot  s9  b and c (wanted: s10)',
-    'snapshot  s10  a',
-    'snapshot  unknown  d: connection refused',
-    'mixed  database  its members are on snapshots s9 and s10',
+    'Snapshot s9 is used by b and c (the requested snapshot is s10).',
+    'Snapshot s10 is used by a.',
+    'The snapshot of d is unknown: connection refused',
+    'The members of cluster database use different snapshots: s9 and s10.',
   ]);
 });

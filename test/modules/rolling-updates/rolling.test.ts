@@ -41,7 +41,11 @@ const plan = (observed: ClusterState) => planRolling(SERVICES, observed, () => u
 describe('the next action for a machine', () => {
   it.each<[string, ClusterState, Partial<MachineAction> | undefined]>([
     ['nothing', snapshotOf(), undefined],
-    ['a package update before any restart or reboot', snapshotOf({ a: { ...KERNEL, needs: 'update' } }), { act: 'update' }],
+    [
+      'a package update before any restart or reboot',
+      snapshotOf({ a: { ...KERNEL, needs: 'update' } }),
+      { act: 'update' },
+    ],
     [
       'a reboot without an extra restart',
       snapshotOf({ a: KERNEL }, { a: { units: [OLD] } }),
@@ -52,7 +56,11 @@ describe('the next action for a machine', () => {
       snapshotOf({}, { a: { units: [OLD] } }),
       { act: 'restart', units: [OLD] },
     ],
-    ['unknown', snapshotOf({ a: { needs: 'unclear', why: 'no grubby' } }), undefined],
+    [
+      'nothing if it is unclear what the machine needs',
+      snapshotOf({ a: { needs: 'unclear', why: 'no grubby' } }),
+      undefined,
+    ],
     [
       'a restart of its services, even if it is unclear whether it needs a reboot',
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
@@ -95,22 +103,22 @@ describe('the plan of a rolling update', () => {
     );
 
     expect(describePlan(plan(observed))).toEqual({
-      headline: '3 machines to update: 2 ready, 0 waiting, 1 held.',
+      headline: '3 machines need an update: 2 are ready and 1 is skipped.',
       sheet: {
-        columns: ['#', 'machine', 'act', 'why', 'leads'],
+        columns: ['#', 'machine', 'action', 'reason', 'leader of'],
         rows: [
           [1, 'c', 'reboot', KERNEL.why, ''],
           [2, 'a', 'reboot', KERNEL.why, ''],
         ],
       },
-      lines: ['held  d  no grubby', 'unhealthy  c  db: Joining'],
+      lines: ['d is skipped: no grubby', 'c is unhealthy in cluster db: Joining'],
     });
   });
 
   it('mentions unhealthy members even if no machine needs an update', () => {
     const sick = { sick: 'mariadb is failed' };
     expect(describePlan(plan(snapshotOf({}, { a: sick, b: sick, c: sick }))).headline).toBe(
-      'No machine needs an update, but 3 members of clusters are unhealthy.',
+      'No machine needs an update, but 3 cluster members are unhealthy.',
     );
   });
 
@@ -147,11 +155,26 @@ describe('an updated machine', () => {
 
   it.each<[string, MachineAction, ClusterState, string | undefined]>([
     ['has not recovered until it has rebooted', reboot, snapshotOf(), 'it has not rebooted yet'],
-    ['has not recovered while it is not responding', reboot, snapshotOf({ a: { needs: 'unclear', why: 'no answer' } }), 'no answer'],
-    ['has not recovered while its cluster is unhealthy', reboot, snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }), 'b (db: Donor)'],
+    [
+      'has not recovered while it is not responding',
+      reboot,
+      snapshotOf({ a: { needs: 'unclear', why: 'no answer' } }),
+      'no answer',
+    ],
+    [
+      'has not recovered while its cluster is unhealthy',
+      reboot,
+      snapshotOf({ a: rebooted }, { b: { sick: 'Donor' } }),
+      'b (db: Donor)',
+    ],
     ['has not recovered until its service has restarted', restart, snapshotOf(), 'mariadb has not restarted'],
     ['has recovered after a successful reboot', reboot, snapshotOf({ a: rebooted }), undefined],
-    ['has recovered after a successful restart', restart, snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }), undefined],
+    [
+      'has recovered after a successful restart',
+      restart,
+      snapshotOf({}, { a: { units: [{ ...OLD, invocation: '2' }] } }),
+      undefined,
+    ],
   ])('%s', (_, turn, observed, why) => {
     expect(whyNotBack(SERVICES, observed, turn)).toBe(why);
   });

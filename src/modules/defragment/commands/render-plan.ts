@@ -40,7 +40,10 @@ export function renderCheck(
 ): string[] {
   const { moves, emptied, emptyAfter } = outcome;
   const more = violations.length - MAX_VIOLATIONS;
-  const counts = `It empties ${formatCount(emptied.length, 'hypervisor')} with ${formatCount(moves, 'migration')}, and leaves ${emptyAfter || 'none'} empty in total`;
+  const counts =
+    moves === 0
+      ? 'It moves no servers'
+      : `It empties ${formatCount(emptied.length, 'hypervisor')} with ${formatCount(moves, 'migration')}, and leaves ${emptyAfter || 'none'} empty in total`;
   return [
     toSingleLine(
       ok

@@ -75,10 +75,10 @@ async function executeNight(ctx: DefragmentContext, plan: NightPlan): Promise<vo
   await recordDefragmentation(ctx, emptied);
   await reportNight(ctx, sum);
   if (error !== undefined) throw error;
-  const [first] = sum.needYou;
+  const [first] = sum.needAttention;
   if (first !== undefined)
     throw new PermanentError(
-      `these hypervisors are still disabled and need attention: ${formatList(sum.needYou.map(({ name }) => name))}`,
+      `these hypervisors are still disabled and need attention: ${formatList(sum.needAttention.map(({ name }) => name))}`,
     );
 }
 

@@ -36,7 +36,7 @@ export async function executeAndReplan(
         round: round + 1,
         before: first,
         movesLeft: Math.max(0, ctx.options.maxMoves - night.asked),
-        spoilt: [...night.spoilt.keys()],
+        abandoned: [...night.abandoned.keys()],
         stay: Object.fromEntries([...night.failed].map(([id, { why }]) => [id, why])),
       }),
     );
@@ -44,7 +44,7 @@ export async function executeAndReplan(
       return { stopped: `the remaining migrations could not be planned: ${again.error.message}` };
     plan = again.value;
     night.avoided = plan.avoided;
-    await giveUp(ctx, { night, plan, why: replan });
+    await releaseUnneeded(ctx, { night, plan, why: replan });
     if (plan.stopped !== null) return { stopped: plan.stopped };
     if (plan.plan.moves === 0) return {};
   }
@@ -69,7 +69,7 @@ async function findLateArrival(
   const found = await tryStep(() =>
     ctx.step(`look after plan ${round}`, { effect: 'read' }, async () => {
       const { servers } = await ctx.cloud.fleet();
-      const late = servers.find((one) => night.closed.has(one.hypervisor) && night.isInTheWay(ctx, one));
+      const late = servers.find((one) => night.closed.has(one.hypervisor) && night.blocksEmptying(ctx, one));
       return late === undefined ? null : `${late.name} arrived on ${late.hypervisor} before it was disabled`;
     }),
   );
@@ -77,13 +77,13 @@ async function findLateArrival(
 }
 
 /** Immediately re-enables hypervisors that the new plan no longer empties. */
-async function giveUp(
+async function releaseUnneeded(
   ctx: DefragmentContext,
   { night, plan, why }: { night: NightResult; plan: NightPlan; why: string },
 ): Promise<void> {
   const wanted = new Set([...plan.plan.emptied, ...plan.emptyNow]);
   for (const name of [...night.closed].filter((each) => !wanted.has(each))) {
     const ended = await endReservation(ctx, name, { run: ctx.runId, moved: night.movedOff(name) });
-    night.giveBack(ctx, name, { ended, why });
+    night.recordRelease(ctx, name, { ended, why });
   }
 }

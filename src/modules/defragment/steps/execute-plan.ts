@@ -59,7 +59,7 @@ type EndedMove = {
   readonly move: PlannedMove;
   readonly migrated?: Migrated;
   /** Why the plan no longer holds. */
-  readonly strayed?: string;
+  readonly deviation?: string;
   /** Set when the run is cancelled. */
   readonly error?: unknown;
 };
@@ -153,8 +153,8 @@ class PlanExecution {
     const [misfit] = checked.misfits;
     if (misfit !== undefined)
       return { replan: `${misfit.name} can no longer move as planned: ${misfit.why}` };
-    const spoilt = await this.#close([...moves, ...dropped]);
-    if (spoilt !== undefined) return { replan: spoilt };
+    const abandoned = await this.#close([...moves, ...dropped]);
+    if (abandoned !== undefined) return { replan: abandoned };
     const guests = new Map(checked.guests.map((guest) => [guest.id, guest]));
     for (const move of moves) {
       const guest = guests.get(move.server);
@@ -183,7 +183,7 @@ class PlanExecution {
       if (night.closed.has(name)) continue;
       const closed = await reserve(this.#ctx, name, plan.until);
       if (!closed.ours) {
-        night.spoilt.set(name, closed.why);
+        night.abandoned.set(name, closed.why);
         return `${name} is ${closed.why}`;
       }
       night.closed.add(name);
@@ -208,12 +208,12 @@ class PlanExecution {
     );
     if (!ended.ok) {
       night.fail(this.#ctx, guest, ended.error.message);
-      return { move, strayed: ended.error.message };
+      return { move, deviation: ended.error.message };
     }
     const migrated = ended.value;
     night.finish(this.#ctx, guest, migrated);
-    const strayed = whyStrayed(migrated, to);
-    return { move, migrated, ...(strayed !== undefined && { strayed: `${guest.name}: ${strayed}` }) };
+    const deviation = deviationOf(migrated, to);
+    return { move, migrated, ...(deviation !== undefined && { deviation: `${guest.name}: ${deviation}` }) };
   }
 
   /** Waits until at least one move has ended. Returns why the plan cannot be continued, if it cannot. */
@@ -235,14 +235,14 @@ class PlanExecution {
     const all = await Promise.all(ids.map((id) => this.#underWay.get(id)!));
     for (const ended of all) this.#process(ended);
     for (const { migrated } of all) if (migrated?.how === 'late') return { stopped: migrated.why };
-    const replan = all.find(({ strayed }) => strayed !== undefined)?.strayed;
+    const replan = all.find(({ deviation }) => deviation !== undefined)?.deviation;
     return replan === undefined ? {} : { replan };
   }
 
-  #process({ move, strayed }: EndedMove): void {
+  #process({ move, deviation }: EndedMove): void {
     this.#underWay.delete(move.server);
     this.#ended.delete(move.server);
-    if (strayed === undefined) this.#order.end(move);
+    if (deviation === undefined) this.#order.end(move);
     else this.#order.fail(move);
   }
 
@@ -261,7 +261,7 @@ class PlanExecution {
 }
 
 /** Why the server is not where the plan has it. */
-function whyStrayed(migrated: Migrated, to: string): string | undefined {
+function deviationOf(migrated: Migrated, to: string): string | undefined {
   if ('why' in migrated) return migrated.why;
   return migrated.how === 'moved' && migrated.to !== to
     ? `the server was migrated to ${migrated.to} instead of ${to}`

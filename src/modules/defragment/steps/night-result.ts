@@ -18,7 +18,7 @@ export class NightResult {
   /** Hypervisors that this run has disabled. */
   readonly closed = new Set<string>();
   /** Hypervisors that must not be emptied any more, and why. */
-  readonly spoilt = new Map<string, string>();
+  readonly abandoned = new Map<string, string>();
   /** Servers whose migration failed, by id. */
   readonly failed = new Map<string, NamedReason>();
   /** Servers that Nova refused to move and that have not moved since, by id. */
@@ -27,7 +27,7 @@ export class NightResult {
   avoided: readonly NamedReason[] = [];
   readonly dropped: NamedReason[] = [];
   readonly back: NamedReason[] = [];
-  readonly needYou: NamedReason[] = [];
+  readonly needAttention: NamedReason[] = [];
   /** Migrations requested. `done`: migrations that have ended or are no longer needed. */
   asked = 0;
   done = 0;
@@ -89,15 +89,15 @@ export class NightResult {
     for (const one of left) this.#leave(ctx, one);
   }
 
-  giveBack(
+  recordRelease(
     ctx: DefragmentContext,
     name: string,
     { ended, why, verdict = 'given back' }: { ended: ReservationEnd; why: string; verdict?: string },
   ): void {
     this.closed.delete(name);
-    this.spoilt.set(name, why);
+    this.abandoned.set(name, why);
     const reason = 'why' in ended ? `${why}; ${ended.why}` : why;
-    if (ended.to === 'a person') this.needYou.push({ name, why: reason });
+    if (ended.to === 'a person') this.needAttention.push({ name, why: reason });
     else
       this.back.push({
         name,
@@ -108,7 +108,7 @@ export class NightResult {
   }
 
   /** Whether the server keeps its hypervisor from being empty. */
-  isInTheWay({ options }: DefragmentContext, server: Server): boolean {
+  blocksEmptying({ options }: DefragmentContext, server: Server): boolean {
     return decideDrain(server, options).does !== 'stays';
   }
 
@@ -116,9 +116,9 @@ export class NightResult {
   sum(
     more: Pick<EmptiedNight, 'planned' | 'emptied' | 'kept' | 'until' | 'at'> & Partial<EmptiedNight>,
   ): EmptiedNight {
-    const { moved, movedMb, avoided, dropped, back, needYou } = this;
+    const { moved, movedMb, avoided, dropped, back, needAttention } = this;
     const failed = [...this.failed.values(), ...this.#refused.values()];
-    return { moved, movedMb, failed, avoided, dropped, back, needYou, ...more };
+    return { moved, movedMb, failed, avoided, dropped, back, needAttention, ...more };
   }
 
   #leave(ctx: DefragmentContext, { name, why }: NamedReason): void {

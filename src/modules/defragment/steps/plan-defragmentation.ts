@@ -51,7 +51,7 @@ export interface ReplanInput {
   readonly before: NightPlan;
   readonly movesLeft: number;
   /** Hypervisors that must not be emptied any more. */
-  readonly spoilt: readonly string[];
+  readonly abandoned: readonly string[];
   /** Servers whose migration failed and that stay, with the reason, by id. */
   readonly stay: Readonly<Record<string, string>>;
 }
@@ -78,12 +78,12 @@ export async function planDefragmentation(ctx: DefragmentContext): Promise<Night
 /** Plans on the current fleet with the same goal. */
 export async function planAgain(
   ctx: DefragmentContext,
-  { round, before, movesLeft, spoilt, stay }: ReplanInput,
+  { round, before, movesLeft, abandoned, stay }: ReplanInput,
 ): Promise<NightPlan> {
   const night = await planStep(ctx, `plan ${round}`, async (scope) => {
     const seen = await readSnapshot(ctx, scope, stay);
     const all = before.aim.worth ?? seen.fleet.hypervisors.map(({ name }) => name);
-    const aim = { ...before.aim, worth: all.filter((name) => !spoilt.includes(name)) };
+    const aim = { ...before.aim, worth: all.filter((name) => !abandoned.includes(name)) };
     // Continues what was started: whether it is worth the cost was decided by the first plan.
     return { seen, aim, movesLeft, makeWay: Infinity, until: before.until };
   });

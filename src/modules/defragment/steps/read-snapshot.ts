@@ -64,16 +64,16 @@ export async function readSnapshot(
   const now = { ...fleet, takenAt: scope.now().toISOString() };
   const rules = snapshotRules(ctx.options);
   const failing = ctx.options.coolDownHours > 0 ? await readFailingTargets(scope) : [];
-  const learnt = learnConstraints(tried, { ...rules, hypervisors: read.hypervisors, failing });
+  const learned = learnConstraints(tried, { ...rules, hypervisors: read.hypervisors, failing });
   const { fleet: file } = snapshotOf(now, 'fleet', {
     ...rules,
-    isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learnt.isolated)],
+    isolatedAggregates: [...rules.isolatedAggregates, ...Object.keys(learned.isolated)],
     whyLeft: ({ name, aggregates }) =>
-      whyNotArmed(armed, aggregates) ?? whyClaimed(holds.claims, name, holds) ?? learnt.closed[name],
+      whyNotArmed(armed, aggregates) ?? whyClaimed(holds.claims, name, holds) ?? learned.closed[name],
     lastMoved: Object.fromEntries(arrived.map(({ server, at }) => [server, at])),
-    stay: { ...tiedByAffinity(read), ...learnt.stay, ...stay },
+    stay: { ...tiedByAffinity(read), ...learned.stay, ...stay },
   });
-  return { fleet, file, holds, keptByOthers: kept.length, avoided: avoidedBy(learnt) };
+  return { fleet, file, holds, keptByOthers: kept.length, avoided: avoidedBy(learned) };
 }
 
 function avoidedBy({ isolated, closed }: LearnedConstraints): Avoided[] {

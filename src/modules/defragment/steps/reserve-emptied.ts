@@ -54,7 +54,7 @@ export async function reserveEmptied(
   for (const { name, why } of open) {
     const ended = await endReservation(ctx, name, { run: ctx.runId, moved: night.movedOff(name) });
     const isEmpty = emptied.includes(name);
-    night.giveBack(
+    night.recordRelease(
       ctx,
       name,
       isEmpty

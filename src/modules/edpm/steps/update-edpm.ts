@@ -41,7 +41,7 @@ export type Next = (edpm: EdpmState) => EdpmAction;
 
 const FLEET = 'fleet';
 /** Shown if Jobs are needed but cannot be listed. */
-export const MISSING_RIGHT =
+export const MISSING_PERMISSION =
   'the Kubernetes token is not allowed to list Jobs, so Nightshift cannot be sure when Ansible has finished. Give its role the permission to `list` `jobs` in the API group `batch`';
 
 /**
@@ -63,10 +63,10 @@ export async function updateEdpm(ctx: Ctx, version: string, next: Next): Promise
         break;
       case 'deploy':
         await waitForWindow(ctx, `window for stage ${stage}`, stageMinutes * 60_000);
-        await inFleet(ctx, () => deploy(ctx, { stage, version, act, next }));
+        await withFleetLease(ctx, () => deploy(ctx, { stage, version, act, next }));
         break;
       case 'follow':
-        await inFleet(ctx, () => follow(ctx, { stage, deployment: act.deployment }));
+        await withFleetLease(ctx, () => follow(ctx, { stage, deployment: act.deployment }));
         break;
       case 'wait':
         break;
@@ -101,7 +101,7 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
     const idleMs = scope.now().getTime() - lastProgress(edpm, scope.since);
     if (act.blocker !== undefined && idleMs >= blockedAfterMinutes * 60_000)
       stop(`the update to ${version} is blocked: ${act.blocker}`);
-    waitsFor = [formatWait(act), ...doubtsOf(edpm)].join('; ');
+    waitsFor = [formatWait(act), ...permissionWarnings(edpm)].join('; ');
     ctx.note({ subject, verdict: 'waits', why: `for ${waitsFor}`, since: scope.since.toISOString() });
     return undefined;
   });
@@ -158,7 +158,7 @@ function whyClosed({ window, options }: Ctx, { now }: StepScope): string | undef
 }
 
 /** Holds the lease `fleet` meanwhile, so that no other run moves servers or reboots hypervisors. */
-async function inFleet<T>(ctx: Ctx, work: () => Promise<T>): Promise<T> {
+async function withFleetLease<T>(ctx: Ctx, work: () => Promise<T>): Promise<T> {
   await ctx.lease(FLEET, 'updating the data plane nodes');
   const done = await work();
   await ctx.release(FLEET);
@@ -173,15 +173,15 @@ interface Deploying extends Stage {
 async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
   const { stage, version, act } = deploying;
   const deployment = nameOf(version, act);
-  let isMade: boolean;
+  let isCreated: boolean;
   try {
-    isMade = await make(ctx, deployment, deploying);
+    isCreated = await make(ctx, deployment, deploying);
   } catch (error) {
     // The request may have succeeded although its response was lost.
     await awaitEnd(ctx, { stage, deployment });
     throw error;
   }
-  if (isMade) await follow(ctx, { stage, deployment });
+  if (isCreated) await follow(ctx, { stage, deployment });
 }
 
 /** Idempotent, because the name is derived from the purpose. False if the deployment is no longer due. */
@@ -275,7 +275,7 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     waitsFor = [
       end.waitsFor,
       ...(cancelled === undefined ? [] : ['the run was cancelled, but the deployment is still running']),
-      ...doubtsOf(edpm),
+      ...permissionWarnings(edpm),
     ].join('; ');
     ctx.note({ subject, verdict: 'runs', why: `waiting for ${waitsFor}`, since: since.toISOString() });
     return undefined;
@@ -289,18 +289,23 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
     absent: 'the deployment does not exist',
   }[state];
   const over = at === undefined ? '' : `, and ended on ${formatInstant(new Date(at), ctx.zone ?? 'UTC')}`;
-  const wentOn =
+  const continuation =
     cancelled === undefined
       ? ''
       : `; the deployment continued after the run was cancelled by ${cancelled}${over}`;
-  ctx.note({ subject, verdict: state, why: description + wentOn, ...(at !== undefined && { since: at }) });
+  ctx.note({
+    subject,
+    verdict: state,
+    why: description + continuation,
+    ...(at !== undefined && { since: at }),
+  });
   return end;
 }
 
 /** Says why the wait may be pointless: a deployment has failed, and the Jobs cannot be listed. */
-function doubtsOf({ atWork, deployments }: EdpmState): readonly string[] {
+function permissionWarnings({ activeNodeSets, deployments }: EdpmState): readonly string[] {
   const mayWork = deployments.some((one) => one.state === 'failed' && !isOver(one));
-  return atWork === undefined && mayWork ? [MISSING_RIGHT] : [];
+  return activeNodeSets === undefined && mayWork ? [MISSING_PERMISSION] : [];
 }
 
 /** A valid Kubernetes name: `nightshift-ovn-18-0-4-a1`. */

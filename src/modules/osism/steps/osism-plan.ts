@@ -10,7 +10,7 @@ import { ManagerQuery } from './survey-osism.ts';
 
 /** Permanent error if a command cannot work. `notes` are added to what the comparison has found. */
 export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Survey): OsismPlan {
-  const { warnings, unchecked, skipped } = assertWorkable(manager, compare(commands, survey));
+  const { warnings, unchecked, skipped } = assertNoProblems(manager, compare(commands, survey));
   const leftOut = [...Map.groupBy(commands, (_, n) => skipped[n])].flatMap(([why, some]) =>
     why
       ? `Will be skipped unless the configuration changes: ${formatList(some.map(({ name }) => name))} (${why})`
@@ -51,7 +51,7 @@ export async function runPlan(
       const rest = commands.slice(n);
       const reasons = await ctx.step(`survey before ${key}`, { effect: 'read' }, async ({ signal }) => {
         const survey = await new ManagerQuery(ctx, manager, signal).survey(rest);
-        return assertWorkable(manager, compare(rest, survey)).skipped;
+        return assertNoProblems(manager, compare(rest, survey)).skipped;
       });
       skipped = new Map(rest.map((one, at) => [one, reasons[at]]));
     }
@@ -67,7 +67,7 @@ export async function runPlan(
   return done;
 }
 
-function assertWorkable(manager: string, comparison: Comparison): Comparison {
+function assertNoProblems(manager: string, comparison: Comparison): Comparison {
   const { problems } = comparison;
   if (problems.length > 0)
     throw new PermanentError(`the run cannot continue on ${manager}: ${problems.join('. Also, ')}`);

@@ -9,7 +9,7 @@ import { faultsIn, stateOf, taskIn } from '../output.ts';
 
 const SHORT_MS = 60_000;
 /** A busy worker may fail to answer once or twice. */
-const MISSED_LOOKS = 3;
+const MAX_MISSED_CHECKS = 3;
 const HISTORY = '/share/ansible-execution-history.json';
 
 /** Classifies the result of one `osism apply` on the manager. */
@@ -32,7 +32,7 @@ export function playResult(manager: Host): ClassifyResult {
     }
     if (state === 'gone') {
       missed += 1;
-      return missed < MISSED_LOOKS ? undefined : { ...seen, state: 'lost' };
+      return missed < MAX_MISSED_CHECKS ? undefined : { ...seen, state: 'lost' };
     }
     let faults = faultsIn(seen.lastLines);
     if (faults.length === 0) {

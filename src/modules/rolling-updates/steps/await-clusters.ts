@@ -26,8 +26,8 @@ export function awaitHealthyClusters(
 ): Promise<UnitInvocations> {
   return pollClusters(ctx, { key, why: 'all clusters to be healthy' }, async (scope) => {
     const observed = await inspectClusters(ctx, scope);
-    const stirred = before && whyUnexpectedRestarts(ctx, before, observed);
-    if (stirred !== undefined) throw new PermanentError(stirred);
+    const unexpected = before && whyUnexpectedRestarts(ctx, before, observed);
+    if (unexpected !== undefined) throw new PermanentError(unexpected);
     const sick = sickIn(ctx.options.clusters, observed);
     return sick.length === 0
       ? { seen: invocationsOf(observed) }
@@ -41,14 +41,14 @@ export function whyUnexpectedRestarts(
   starts: UnitInvocations,
   observed: ClusterState,
 ): string | undefined {
-  const stirred = restartedSince(starts, observed);
-  if (stirred.length === 0) return undefined;
+  const unexpected = restartedSince(starts, observed);
+  if (unexpected.length === 0) return undefined;
   const sick = sickIn(options.clusters, observed);
   const now =
     sick.length === 0
       ? 'All clusters are healthy now'
       : `These members are unhealthy now: ${formatHeld(sick)}`;
-  return `the update was stopped, because services restarted unexpectedly: ${formatHeld(stirred)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
+  return `the update was stopped, because services restarted unexpectedly: ${formatHeld(unexpected)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
 }
 
 /** Polls until `look` returns a result. After `backWithinMinutes`, the last fault ends the run. */

@@ -180,8 +180,8 @@ async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<v
   const due = dueOf(ctx, offered);
   const patienceMs = starts === undefined ? limitMs : Math.min(limitMs, GRACE_MS);
   await ctx.waitUntil(key, waitForPackages(ctx.options), async (scope) => {
-    const stirred = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
-    if (stirred !== undefined) throw new PermanentError(stirred);
+    const unexpected = starts && whyUnexpectedRestarts(ctx, starts, await inspectClusters(ctx, scope));
+    if (unexpected !== undefined) throw new PermanentError(unexpected);
     const late = scope.table(LATE_MACHINES);
     const earlier = await late.get<LateRow>(name);
     if (earlier === undefined) {

@@ -106,8 +106,8 @@ async function nextPlan(
 ): Promise<ServicePlan & { readonly starts?: UnitInvocations }> {
   return pollClusters(ctx, { key: `turn ${nth}`, why: 'all clusters to be healthy' }, async (scope) => {
     const { plan, observed } = await planServices(ctx, scope, offered);
-    const stirred = before && whyUnexpectedRestarts(ctx, before, observed);
-    if (stirred !== undefined) throw new PermanentError(stirred);
+    const unexpected = before && whyUnexpectedRestarts(ctx, before, observed);
+    if (unexpected !== undefined) throw new PermanentError(unexpected);
     if (plan.order.length > 0 || plan.waits.length + plan.sick.length === 0)
       return { seen: before === undefined ? plan : { ...plan, starts: invocationsOf(observed) } };
     if (plan.waits.length > 0) return { fault: `no more machines can be updated: ${formatHeld(plan.waits)}` };

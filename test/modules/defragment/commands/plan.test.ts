@@ -61,7 +61,7 @@ describe('nightshift plan defragment', () => {
     expect(plan.emptied.length).toBeGreaterThan(0);
     expect(plan.moves).toBeLessThanOrEqual(60);
     expect(made.out).toContain(
-      `${fleet.name}: ${plan.moves} moves to empty ${plan.emptied.length} hypervisors`,
+      `${fleet.name}: The plan empties ${plan.emptied.length} hypervisors with ${plan.moves} migrations`,
     );
     expect(made.out).toContain(`${plan.emptyBefore} before, ${plan.emptyAfter} after, of 24 hypervisors`);
     expect(made.out).toMatch(/^ *\d+ +hv\S+ +\d+ +\d+ +~/m);
@@ -70,7 +70,7 @@ describe('nightshift plan defragment', () => {
     expect(checked).toEqual({
       exit: 0,
       err: '',
-      out: `The plan for ${fleet.name} breaks no rules: ${plan.moves} moves, ${plan.emptied.length} hypervisors emptied, ${plan.emptyAfter} empty at the end.\n`,
+      out: `The plan for ${fleet.name} is valid. It empties ${plan.emptied.length} hypervisors with ${plan.moves} migrations, and leaves ${plan.emptyAfter} empty in total.\n`,
     });
   });
 
@@ -110,7 +110,7 @@ describe('nightshift plan defragment', () => {
     const made = await nightshift('defragment', ...wish, '--out', 'resting-plan.json');
     const checked = await nightshift('check', ...wish, '--plan', 'resting-plan.json');
 
-    expect(made.out).toContain('1 hypervisor stands empty already.');
+    expect(made.out).toContain('1 hypervisor is already empty.');
     expect(checked).toMatchObject({ exit: 0, err: '' });
   });
 
@@ -184,9 +184,11 @@ describe('nightshift plan check', () => {
     const [people, programs] = await Promise.all([nightshift(...args), nightshift(...args, '--json')]);
 
     expect(people).toMatchObject({ exit: 1, err: '' });
-    expect(people.out).toContain(`The plan for ${fleet.name} must not be executed: 2 violations.`);
-    expect(people.out).toContain('  wave 1, nobody from hv00000 to hv00001: no server has the id nobody');
-    expect(people.out).toContain('  emptyAfter: the plan says 7, but it is 0');
+    expect(people.out).toContain(`The plan for ${fleet.name} has 2 violations and must not be executed.`);
+    expect(people.out).toContain(
+      '  wave 1, nobody from hv00000 to hv00001: there is no server with the ID nobody',
+    );
+    expect(people.out).toContain('  emptyAfter: the plan says 7, but the actual value is 0');
     expect(JSON.parse(programs.out) as PlanCheck).toMatchObject({ ok: false, outcome: { emptyAfter: 0 } });
   });
 
@@ -199,7 +201,7 @@ describe('nightshift plan check', () => {
 
     expect(exit).toBe(0);
     expect(out).toContain(
-      `existing  server group crowd (anti-affinity) has 2 on ${alike(2)[0]?.hypervisor}, allowed: 1\n`,
+      `Existing problem in the fleet: server group crowd (anti-affinity) has 2 members on ${alike(2)[0]?.hypervisor}, but allows only 1\n`,
     );
   });
 

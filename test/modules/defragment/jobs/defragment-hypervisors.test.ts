@@ -77,11 +77,13 @@ describe('defragment-hypervisors', () => {
     expect(worked.outcome).toBe('succeeded');
     expect(emptyOnes()).toEqual(['hv1', 'hv2', 'hv3']);
     expect(cloud.violations).toEqual([]);
-    expect(worked.run.report?.headline).toBe('3 hypervisors emptied, 6 servers moved (48 GiB).');
+    expect(worked.run.report?.headline).toBe(
+      '3 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated.',
+    );
     expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     expect(names(worked, 'kept')).toEqual(['hypervisor hv1', 'hypervisor hv2']);
     expect(whyOf(worked, 'hypervisor hv3')).toBe(
-      'emptied: not kept: no headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
+      'emptied: it was emptied, but is not reserved for a reboot: no headroom: only 1 hypervisor would be left in nova, and the option keepEmpty requires spare capacity for 1 failure',
     );
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1', 'hypervisor hv2']);
   });
@@ -105,7 +107,8 @@ describe('defragment-hypervisors', () => {
     expect(outcome).toBe('succeeded');
     expect(cloud.calls).toEqual([]);
     expect(run.report).toEqual({
-      headline: '6 moves to empty 3 hypervisors (3 is the most possible).',
+      headline:
+        'The plan empties 3 hypervisors with 6 migrations. No plan within your limits can empty more.',
       sheet: {
         columns: ['#', 'hypervisor', 'servers', 'GiB'],
         rows: [
@@ -115,8 +118,9 @@ describe('defragment-hypervisors', () => {
         ],
       },
       lines: [
-        expect.stringMatching(/^in \d waves, 48 GiB, ~/),
-        expect.stringMatching(/^held {2}hv4 {2}no other hypervisor in use can take 10 of its 10 servers/),
+        expect.stringMatching(/^The plan moves 48 GiB of memory in \d waves of migrations, and takes about /),
+        'Not emptied',
+        expect.stringMatching(/^ {2}hv4: no other hypervisor in use can take 10 of its 10 servers/),
       ],
     });
   });
@@ -143,7 +147,7 @@ describe('defragment-hypervisors', () => {
 
     const { run } = await work(process, await start(process, { keepEmpty: 0 }, { id: `${ID}-again` }));
 
-    expect(run.report?.headline).toMatch(/^No hypervisor/);
+    expect(run.report?.headline).toMatch(/^No hypervisor needs|^No way was found/);
     expect(cloud.calls.slice(calls)).toEqual([]);
   });
 
@@ -175,7 +179,9 @@ describe('defragment-hypervisors', () => {
     const { run } = await night();
 
     expect(emptyOnes()).toEqual(['hv3']);
-    expect(run.report?.headline).toBe('1 hypervisor emptied, 3 servers moved (24 GiB).');
+    expect(run.report?.headline).toBe(
+      '1 hypervisor was emptied, and 3 servers with 24 GiB of memory were live-migrated.',
+    );
   });
 
   it('empties nothing if no hypervisor needs a reboot', async () => {
@@ -208,7 +214,9 @@ describe('defragment-hypervisors', () => {
 
     expect(cloud.calls.filter((call) => call.startsWith('migrate'))).toHaveLength(3);
     expect(emptyOnes()).toEqual(['hv1', 'hv2']);
-    expect(run.report?.headline).toBe('2 hypervisors emptied, 3 servers moved (24 GiB).');
+    expect(run.report?.headline).toBe(
+      '2 hypervisors were emptied, and 3 servers with 24 GiB of memory were live-migrated.',
+    );
   });
 
   it('makes a new plan when a server fails to migrate, and returns its hypervisor to service', async () => {
@@ -223,7 +231,7 @@ describe('defragment-hypervisors', () => {
     );
     expect(cloud.hosts.get('hv3')?.disabled).toBeUndefined();
     expect(cloud.calls.filter((call) => call.startsWith('migrate c1'))).toHaveLength(1);
-    expect(worked.run.report?.lines).toContainEqual(expect.stringMatching(/^enabled again {2}hv3 {2}/));
+    expect(worked.run.report?.lines?.join('\n')).toMatch(/^No longer reserved\n(?: .*\n)* {2}hv3: /m);
   });
 
   it('does not fail if Nova finds no valid host, and does not retry that migration on the same day', async () => {
@@ -235,7 +243,9 @@ describe('defragment-hypervisors', () => {
 
     expect(worked.outcome).toBe('succeeded');
     expect(cloud.servers.get('a1')?.hypervisor).toBe('hv1');
-    expect(worked.run.report?.headline).toMatch(/^2 hypervisors emptied, .*, 1 did not move\.$/);
+    expect(worked.run.report?.headline).toMatch(
+      /^2 hypervisors were emptied, .*\. 1 server could not be moved\.$/,
+    );
     expect(whyOf(worked, 'server a1')).toBe(
       'stays: it may not go to hv4; Nova says: No valid host was found. There are not enough hosts available',
     );
@@ -287,7 +297,9 @@ describe('defragment-hypervisors', () => {
     const { outcome, run } = await night({ maxFailed: 0, keepEmpty: 0 });
 
     expect(outcome).toBe('succeeded');
-    expect(run.report?.lines?.at(-1)).toMatch(/^stopped {2}\d+ migrations? failed, more than maxFailed=0$/);
+    expect(run.report?.lines?.at(0)).toMatch(
+      /^The run stopped early: \d+ migrations? failed, which is more than maxFailed=0 allows$/,
+    );
     expect([...cloud.hosts.values()].filter(({ disabled }) => disabled !== undefined)).toEqual([]);
   });
 
@@ -297,7 +309,7 @@ describe('defragment-hypervisors', () => {
     const worked = await night({ keepEmpty: 0, gate: { errorServers: false } });
 
     expect(worked.outcome).toBe('failed');
-    expect(worked.run.error).toBe('left disabled for a person: hv1');
+    expect(worked.run.error).toBe('these hypervisors are still disabled and need attention: hv1');
     expect(whyOf(worked, 'hypervisor hv1')).toMatch(/^needs you: .*a1 a1… is in ERROR/);
     expect(cloud.hosts.get('hv1')?.disabled).toContain('kept empty for reboot-hypervisors');
     expect([...world.handback.keys()]).toContain('hypervisor hv1');
@@ -324,7 +336,9 @@ describe('defragment-hypervisors', () => {
 
       const { run } = await night({ keepEmpty: 0 });
 
-      expect(run.report?.headline).toBe('3 hypervisors emptied, 6 servers moved (48 GiB).');
+      expect(run.report?.headline).toBe(
+        '3 hypervisors were emptied, and 6 servers with 48 GiB of memory were live-migrated.',
+      );
       expect(asked).toHaveLength(6);
       expect(asked.at(-1)).not.toBe('a1');
       expect(cloud.violations).toEqual([]);
@@ -344,7 +358,9 @@ describe('defragment-hypervisors', () => {
 
       expect(asked).toHaveLength(2);
       expect(cloud.servers.get(asked[1]!)?.hypervisor).toBe('hv4');
-      expect(run.report?.lines?.at(-1)).toBe('stopped  1 migration failed, more than maxFailed=0');
+      expect(run.report?.lines?.at(0)).toBe(
+        'The run stopped early: 1 migration failed, which is more than maxFailed=0 allows',
+      );
     });
   });
 
@@ -366,7 +382,7 @@ describe('defragment-hypervisors', () => {
       const worked = await night({ keepEmpty: 0 });
 
       expect(emptyOnes()).toEqual(['hv1', 'hv2', 'hv3']);
-      expect(whyOf(worked, 'server b2')).toBe('not moved: it is gone');
+      expect(whyOf(worked, 'server b2')).toBe('not moved: the server no longer exists');
       expect(worked.run.progress).toEqual({ done: 6, total: 6, unit: 'moves' });
     });
 
@@ -461,7 +477,7 @@ describe('defragment-hypervisors', () => {
       const worked = await night({ keepEmpty: 0 });
 
       expect(cloud.hosts.get('hv1')?.disabled).toBeUndefined();
-      expect(whyOf(worked, 'hypervisor hv1')).toBe('given back: somebody has enabled it in the meantime');
+      expect(whyOf(worked, 'hypervisor hv1')).toBe('given back: someone else enabled it during the run');
       expect(cloud.calls.filter((call) => call.endsWith('cordon hv1'))).toEqual(['cordon hv1']);
     });
 
@@ -479,7 +495,7 @@ describe('defragment-hypervisors', () => {
       expect(outcome).toBe('cancelled');
       expect([...cloud.hosts.values()].filter(({ disabled }) => disabled !== undefined)).toEqual([]);
       expect(world.handback).toEqual(new Map());
-      expect(run.report?.lines?.at(-1)).toMatch(/^stopped {2}cancelled by kim/);
+      expect(run.report?.lines?.at(0)).toMatch(/^The run stopped early: cancelled by kim/);
     });
   });
 
@@ -487,7 +503,7 @@ describe('defragment-hypervisors', () => {
     const process = await open();
     const id = await start(process, { approval: { hours: 1 }, keepEmpty: 0 });
     const { run } = await work(process, id);
-    expect(run.waiting?.for).toContain('May 6 servers be moved, to empty hv1, hv2 and hv3?');
+    expect(run.waiting?.for).toContain('Do you approve 6 live migrations to empty hv1, hv2 and hv3?');
     expect(cloud.calls).toEqual([]);
 
     await process.engine.control.approve(id, { key: 'moves', answer: 'yes', by: 'kim', why: 'go on' });
@@ -504,7 +520,9 @@ describe('defragment-hypervisors', () => {
     await process.engine.control.approve(id, { key: 'moves', answer: 'no', by: 'kim', why: 'exam week' });
     const { run } = await work(process, id);
 
-    expect(run.report?.lines).toEqual(['stopped  kim said no: exam week']);
+    expect(run.report?.lines).toEqual([
+      'No servers were moved, because the plan was not approved (kim: exam week)',
+    ]);
     expect(cloud.calls).toEqual([]);
   });
 
@@ -541,7 +559,7 @@ describe('defragment-hypervisors', () => {
     const { outcome, run } = await night();
 
     expect(outcome).toBe('failed');
-    expect(run.error).toContain('Nova cannot see 3 servers: a cell is down');
+    expect(run.error).toContain('the state of 3 servers is unknown, because a Nova cell is down');
     expect(cloud.calls).toEqual([]);
   });
 
@@ -564,9 +582,9 @@ describe('defragment-hypervisors', () => {
     const mails = testBed.sent.slice(before);
     expect(mails).toHaveLength(1);
     expect(mails[0]?.subject).toMatch(
-      /^\[nightshift\] \w{3} \d+ \w{3} \d{4}: 3 hypervisors emptied, 6 servers moved \(48 GiB\)$/,
+      /^\[nightshift\] Defragmentation: 3 hypervisors emptied, 6 servers moved \(\w{3} \d+ \w{3} \d{4}\)$/,
     );
-    expect(mails[0]?.text).toContain('kept empty for reboot-hypervisors until');
+    expect(mails[0]?.text).toContain('hv1 and hv2 are disabled and reserved for reboot-hypervisors until');
   });
 
   it('notifies the contacts of affected projects if migration announcements are enabled', async () => {

@@ -162,7 +162,9 @@ describe('a defragmentation on the simulated cloud', () => {
       expect(run.state).toBe('succeeded');
       expect(faultsOf(rehearsal, run)).toEqual([]);
       expect(run.report?.lines).toContainEqual(
-        expect.stringMatching(/^ {2}aggregate gpu: Nova refused all \d+ migrations into or out of this aggregate/),
+        expect.stringMatching(
+          /^ {2}aggregate gpu: Nova refused all \d+ migrations into or out of this aggregate/,
+        ),
       );
       const asked = moves(world, 'migration asked');
 

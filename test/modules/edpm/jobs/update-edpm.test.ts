@@ -120,7 +120,9 @@ describe('a minor EDPM update', () => {
 
     const run = await play(operators, { acting: false });
 
-    expect(run.report?.headline).toMatch(/^Update to 18\.0\.4\. Next: set the target to 18\.0\.4;/);
+    expect(run.report?.headline).toMatch(
+      /^The target version is 18\.0\.4\. Next step: set the target version to 18\.0\.4\./,
+    );
     expect(operators.actions).toEqual([]);
   });
 
@@ -132,7 +134,7 @@ describe('a minor EDPM update', () => {
 
     expect(run.state).toBe('failed');
     expect(run.error).toContain(
-      "nightshift-ovn-18-0-4-a1 failed on compute-1: backoff limit reached; for Ansible's output, run `oc logs",
+      'nightshift-ovn-18-0-4-a1 failed on compute-1: backoff limit reached. To see the Ansible output, run `oc logs',
     );
     expect(await play(operators)).toMatchObject({ state: 'succeeded' });
     expect(operators.actions).toEqual(UPDATED.toSpliced(2, 0, 'create nightshift-ovn-18-0-4-a2'));
@@ -153,7 +155,10 @@ describe('a minor EDPM update', () => {
 
     const run = await play(operators, { options: { pollSeconds: 0.005, version: '18.0.9' } });
 
-    expect(run).toMatchObject({ state: 'failed', error: 'the operators offer 18.0.4, not 18.0.9' });
+    expect(run).toMatchObject({
+      state: 'failed',
+      error: 'version 18.0.9 is not available; openstack-operator offers 18.0.4',
+    });
     const foreseen = await play(operators, {
       options: { pollSeconds: 0.005, version: '18.0.9' },
       acting: false,
@@ -173,7 +178,7 @@ describe('a minor EDPM update', () => {
 
   it('cannot be limited to some node sets, because openstack-operator waits for all of them', async () => {
     await expect(play(new OpenStackOperators(), { options: { nodeSets: ['edge'] } })).rejects.toThrow(
-      'goes with `phase: system`',
+      'cannot be used with `phase: services`',
     );
   });
 
@@ -207,13 +212,13 @@ describe('while Ansible is running on the nodes', () => {
     const operators = new OpenStackOperators();
     operators.deployByHand(BY_HAND, ['compute'], ['ovn']);
     operators.held.add('compute');
-    const inItsWay = `${BY_HAND} to be deployed to compute (Deployment in progress)`;
+    const blockingDeployment = `${BY_HAND} to be deployed to compute (Deployment in progress)`;
 
     const foreseen = await play(operators, { acting: false });
     const run = await begin(operators);
-    await run.waitsFor(inItsWay);
+    await run.waitsFor(blockingDeployment);
 
-    expect(foreseen.report?.headline).toContain(`Next: wait for ${inItsWay}.`);
+    expect(foreseen.report?.headline).toContain(`Next step: wait for ${blockingDeployment}.`);
     expect(operators.actions).toEqual([]);
     operators.held.clear();
     expect(await run.end()).toMatchObject({ state: 'succeeded' });
@@ -253,11 +258,9 @@ describe('while Ansible is running on the nodes', () => {
     operators.failing.set('nightshift-update-services-18-0-4-a1', 'compute-1');
     operators.held.add('edge');
     const first = await begin(operators);
-    const { waiting } = await first.waitsFor(
-      'Ansible to end on edge, where it is still running for nightshift-',
-    );
+    const { waiting } = await first.waitsFor('Ansible to finish on edge (deployment nightshift-');
     const second = await begin(operators, { options: { pollSeconds: 0.005, phase: 'system' } });
-    await second.waitsFor('Ansible to end on edge');
+    await second.waitsFor('Ansible to finish on edge');
     const third = await begin(operators, { job: 'other', options: {} });
     await third.waitsFor('"fleet"');
 
@@ -280,7 +283,7 @@ describe('while Ansible is running on the nodes', () => {
     await run.waitsFor('nightshift-ovn-18-0-4-a1 to be deployed');
 
     await run.engine.control.cancel(run.id, { by: 'kim', why: 'the night is over' });
-    await run.waitsFor('the run is cancelled, but the deployment continues');
+    await run.waitsFor('the run was cancelled, but the deployment is still running');
     const second = await begin(operators, { job: 'other', options: {} });
     await second.waitsFor('"fleet"');
     operators.held.clear();
@@ -291,7 +294,7 @@ describe('while Ansible is running on the nodes', () => {
       expect.objectContaining({
         subject: 'deployment nightshift-ovn-18-0-4-a1',
         verdict: 'done',
-        why: expect.stringContaining('it continued after the run was cancelled by kim'),
+        why: expect.stringContaining('the deployment continued after the run was cancelled by kim'),
         since: expect.any(String),
       }),
     );
@@ -316,7 +319,7 @@ describe('the update of the system packages', () => {
       ansibleExtraVars: { edpm_update_system_exclude_packages: ['qemu-kvm'] },
     });
     expect(run.report?.lines).toEqual([
-      'Not updated on edge: qemu-kvm.',
+      'These packages are excluded from the update on edge: qemu-kvm.',
       expect.stringContaining('nightshift run reboot-hypervisors'),
     ]);
   });

@@ -42,8 +42,16 @@ describe('a play that is still running after `osism apply` has exited', () => {
   });
 
   it.each([
-    ['counts as failed if Ansible has failed, regardless of the state of its task', 'is silent and fails', 'no space left'],
-    ['has to be checked by an operator if its worker was restarted', 'is lost', 'disappeared without an exit code'],
+    [
+      'counts as failed if Ansible has failed, regardless of the state of its task',
+      'is silent and fails',
+      'no space left',
+    ],
+    [
+      'has to be checked by an operator if its worker was restarted',
+      'is lost',
+      'disappeared without an exit code',
+    ],
   ] as const)('%s', async (_, how, why) => {
     manager.set('keystone', how);
 

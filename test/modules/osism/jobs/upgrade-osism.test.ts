@@ -39,11 +39,11 @@ it('an OSISM upgrade runs the configured commands in order, and reports the inst
   expect(await play({})).toMatchObject({
     state: 'succeeded',
     report: {
-      headline: 'Done: 4 commands on manager1.',
+      headline: 'The run completed 4 commands on manager1.',
       lines: [
-        'now     osism-ansible 9.5.0',
-        'now     kolla-ansible 9.5.0 (2024.2)',
-        'Hypervisors that need a new kernel: nightshift run reboot-hypervisors',
+        'Installed: osism-ansible 9.5.0',
+        'Installed: kolla-ansible 9.5.0 (2024.2)',
+        'To reboot the hypervisors that need it, run: nightshift run reboot-hypervisors',
       ],
     },
   });
@@ -54,7 +54,7 @@ it('the dry run of an OSISM upgrade lists the commands, their effects and the ma
   const { report } = await play({}, { acting: false });
 
   expect(report).toEqual({
-    headline: '4 commands on manager1, of which people notice 2.',
+    headline: 'The plan has 4 commands to run on manager1. Customers or operators may notice 2 of them.',
     sheet: {
       columns: ['#', 'name', 'command', 'who notices it'],
       rows: [
@@ -65,10 +65,10 @@ it('the dry run of an OSISM upgrade lists the commands, their effects and the ma
       ],
     },
     lines: [
-      'now     osism-ansible 9.5.0',
-      'now     kolla-ansible 9.5.0 (2024.2)',
-      'before  set manager_version',
-      'mail    customers will notice this but get no mail: see the option customers',
+      'Installed: osism-ansible 9.5.0',
+      'Installed: kolla-ansible 9.5.0 (2024.2)',
+      'Before you start: set manager_version',
+      'Customers may notice this work, but they will not be notified. To notify them, set the option `customers`.',
     ],
   });
   expect(manager.told).toEqual([]);
@@ -120,14 +120,22 @@ it('a security fix pulls all images before it replaces the containers of the sel
 });
 
 it.each([
-  [{ from: 'swift' }, {}, 'swift is an unknown command; expected one of: inventory, keystone, nova, cleanup'],
-  [{ from: 'nvoa' }, {}, 'nvoa is an unknown command, did you mean `nova`?'],
+  [
+    { from: 'swift' },
+    {},
+    'swift names an unknown command; expected one of: inventory, keystone, nova, cleanup',
+  ],
+  [{ from: 'nvoa' }, {}, 'nvoa names an unknown command, did you mean `nova`?'],
   [{ services: ['nvoa'] }, {}, 'there is no role nvoa (did you mean nova?)'],
   [{ advisory: 'OSSA-2026-002' }, page(200, ADVISORY), 'the fix needs `nova_api_tag: "2024.2"`'],
   [{ advisory: 'OSSA-2026-002' }, page(200, 'No fix yet.'), 'does not say which image tags'],
-  [{ advisory: 'OSSA-2026-999' }, page(404, ''), 'security/ossa-2026-999/ returned 404'],
-  [{ limit: 'compute' }, {}, '`limit` goes with `services`'],
-  [{}, { host: () => NO_OSISM }, '`osism` does not answer on manager1 (exit 127): sh: osism: not found'],
+  [{ advisory: 'OSSA-2026-999' }, page(404, ''), 'security/ossa-2026-999/ returned HTTP 404'],
+  [{ limit: 'compute' }, {}, '`limit` requires `services`'],
+  [
+    {},
+    { host: () => NO_OSISM },
+    'the `osism` command failed on manager1 with exit code 127: sh: osism: not found',
+  ],
 ])('an OSISM upgrade refuses to start with the options %j', async (options, clients, why) => {
   const { state, error } = await play(options, clients);
 
@@ -162,7 +170,7 @@ it('an OSISM upgrade notifies customers, and starts no command during the notice
 
   const { waiting } = await workUntil(engine, id, ({ state }) => state === 'waiting');
 
-  expect(waiting?.for).toContain('the start announced to customers');
+  expect(waiting?.for).toContain('the start time that was announced to customers');
   expect(await mailsTo('users@example.org')).toMatchObject([
     { text: expect.stringContaining('- requests that depend on nova may fail') },
   ]);
@@ -186,5 +194,5 @@ it('an OSISM upgrade mails each server owner once before and once after the work
     expect.stringContaining('Cloud maintenance from'),
     'Cloud maintenance is complete',
   ]);
-  expect(notes[0]?.why).toMatch(/^1 mail queued.*no owner is known for 1 server$/);
+  expect(notes[0]?.why).toMatch(/^queued 1 mail.*no owner is known for 1 server$/);
 });

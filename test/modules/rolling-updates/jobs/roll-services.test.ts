@@ -129,7 +129,8 @@ describe('a rolling update', () => {
     expect(run).toMatchObject({
       state: 'succeeded',
       report: {
-        headline: 'Done, one at a time: ctl2 (reboot), ctl3 (restart) and ctl1 (restart).',
+        headline:
+          'These actions were completed, one machine at a time: ctl2 (reboot), ctl3 (restart) and ctl1 (restart).',
         lines: [],
       },
     });
@@ -145,7 +146,7 @@ describe('a rolling update', () => {
     });
 
     expect(report).toMatchObject({
-      headline: '3 machines to update: 3 ready, 0 waiting, 0 held.',
+      headline: '3 machines need an update: 3 are ready.',
       sheet: {
         rows: [
           [1, 'ctl2', 'reboot', 'kernel 6.1.0-18 is running, but 6.1.0-28 boots next', ''],
@@ -153,7 +154,7 @@ describe('a rolling update', () => {
           [3, 'ctl1', 'restart', 'etcd was updated', 'etcd'],
         ],
       },
-      lines: ['before  aquilon  aq compile'],
+      lines: ['First, this command runs on aquilon: aq compile'],
     });
     expect(machines.actions).toEqual([]);
   });
@@ -167,10 +168,10 @@ describe('a rolling update', () => {
 
     expect(run.state).toBe('failed');
     expect(run.error).toMatch(
-      /^ctl2 is not back from its reboot: ctl2 \(etcd: connection refused\); this has lasted for /,
+      /^ctl2 has not recovered from its reboot: ctl2 \(etcd: connection refused\)\. Nightshift gave up after waiting for /,
     );
     expect((await play(machines, { options: { backWithinMinutes: 0.002 } })).error).toMatch(
-      /^nothing more is started: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
+      /^no more machines can be updated: ctl1 \(etcd is unhealthy on ctl2 \(connection refused\)\), ctl3 /,
     );
     machines.onAction = () => {};
     machines.host('ctl2').away = 0;
@@ -194,7 +195,7 @@ describe('a rolling update', () => {
 
     expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl1']);
     expect(run.report?.lines).toEqual([
-      expect.stringMatching(/^held {2}ctl3 {2}claimed by kim until .*: disk swap$/),
+      expect.stringMatching(/^ctl3 is skipped: claimed by kim until .*: disk swap$/),
     ]);
   });
 
@@ -204,7 +205,7 @@ describe('a rolling update', () => {
     const { error } = await play(machines, { options: { bootFiles: true } });
 
     expect(error).toMatch(
-      /^ctl2 is not rebooted: the initramfs of the next kernel, 6.1.0-28, cannot be unpacked/,
+      /^ctl2 was not rebooted: the initramfs of the next kernel, 6.1.0-28, cannot be unpacked/,
     );
     expect(machines.actions).toEqual([]);
   });
@@ -218,7 +219,9 @@ describe('a rolling update', () => {
     const { report } = await play(machines, { window });
 
     expect(machines.actions).toEqual(['reboot ctl2']);
-    expect(report?.lines).toEqual([expect.stringMatching(/^not tonight {2}2 machines: .*nightly/)]);
+    expect(report?.lines).toEqual([
+      expect.stringMatching(/^The update of 2 machines was postponed: .*nightly/),
+    ]);
     expect((await play(machines, { window })).report?.headline).toMatch(/^Nothing was done: .*nightly/);
     expect(machines.actions).toEqual(['reboot ctl2']);
   });
@@ -230,10 +233,10 @@ describe('a rolling update', () => {
     const run = await play(machines, { place });
 
     expect(run.error).toBe(
-      'the restart of ctl3 did not help: etcd was updated; the others are left as they are',
+      'the restart of ctl3 had no effect, so the remaining machines were not updated. The reason for the restart still applies: etcd was updated',
     );
     expect((await play(machines, { place })).report?.lines).toEqual([
-      'held  ctl3  etcd was updated, even after its last restart: needs manual work',
+      'ctl3 is skipped: etcd was updated. The last restart did not fix this, so the machine needs manual attention',
     ]);
     expect(machines.actions).toEqual(ROLLED);
   });
@@ -243,13 +246,13 @@ describe('a rolling update', () => {
     const machines = new ServiceMachines();
     const ctl2 = machines.host('ctl2');
     Object.defineProperty(ctl2, 'awaitsKernel', { get: () => true, set: () => {} });
-    expect((await play(machines, { place })).error).toMatch(/^the reboot of ctl2 did not help/);
+    expect((await play(machines, { place })).error).toMatch(/^the reboot of ctl2 had no effect/);
     ctl2.runsOld = true;
 
     const { report } = await play(machines, { place });
 
     expect(machines.actions).toEqual(['reboot ctl2', 'restart ctl2']);
-    expect(report?.lines).toEqual([expect.stringContaining('even after its last reboot')]);
+    expect(report?.lines).toEqual([expect.stringContaining('The last reboot did not fix this')]);
   });
 
   it('has the same result if its daemon crashes at any point in the journal', async () => {
@@ -287,7 +290,7 @@ describe('an unhealthy cluster', () => {
     [
       'with one unhealthy member',
       (machines) => void (machines.host('ctl2').hasFailed = true),
-      /: ctl2 \(etcd: etcd is failed\);/,
+      /: ctl2 \(etcd: etcd is failed\)\. /,
     ],
   ])('%s fails the run, even if no machine needs an update', async (_, harm, error) => {
     const machines = new ServiceMachines();
@@ -297,7 +300,7 @@ describe('an unhealthy cluster', () => {
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: expect.stringMatching(/^not all clusters are healthy: /),
+      error: expect.stringMatching(/^some cluster members are unhealthy: /),
     });
     expect(run.error).toMatch(error);
     expect(machines.actions).toEqual([]);
@@ -340,7 +343,9 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toOne] } });
 
     expect(run.error).toBeUndefined();
-    expect(run.report?.headline).toBe('Done, one at a time: ctl2 (offer), ctl3 (offer) and ctl1 (offer).');
+    expect(run.report?.headline).toBe(
+      'These actions were completed, one machine at a time: ctl2 (package update), ctl3 (package update) and ctl1 (package update).',
+    );
     expect(machines.actions).toEqual([
       'packages restart ctl2',
       'packages restart ctl3',
@@ -431,7 +436,7 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll] } });
 
     expect(run.error).toMatch(
-      /^`aq compile` on aquilon was not started: .*: ctl2 \(its \S+ lets packages stop etcd.service\)\. With \{\{ machine \}\}/,
+      /^`aq compile` on aquilon was not started: .* on ctl2 \(its \S+ lets packages stop etcd.service\)\. .* use \{\{ machine \}\}/,
     );
     expect(machines.actions).toEqual([]);
     expect(guarded(machines)).toEqual([]);
@@ -445,9 +450,7 @@ describe('a rolling update with packages that restart their own service', () => 
     const run = await play(machines, { options: { ...OFFERED, before: [toAll, toAll] } });
 
     expect(run).toMatchObject({ state: 'failed' });
-    expect(run.error).toMatch(
-      /services restart before it is their turn: ctl1 \(etcd is failed\).*\{\{ machine \}\}/,
-    );
+    expect(run.error).toMatch(/services restarted unexpectedly: ctl1 \(etcd is failed\).*\{\{ machine \}\}/);
     expect(machines.actions.filter((action) => !action.startsWith('packages restart'))).toEqual([]);
   });
 
@@ -457,7 +460,7 @@ describe('a rolling update with packages that restart their own service', () => 
 
     const run = await play(machines, { options: { ...OFFERED, backWithinMinutes: 0.002, before: [toAll] } });
 
-    expect(run.error).toMatch(/^nothing is started, because not all clusters are healthy: ctl2 /);
+    expect(run.error).toMatch(/^no update was started, because some cluster members are unhealthy: ctl2 /);
     expect(machines.actions).toEqual([]);
   });
 
@@ -550,7 +553,7 @@ describe('a rolling update with packages that restart their own service', () => 
       const { report } = await play(machines, { options: { ...SOON, before: [toOne] } });
 
       expect(report?.lines).toContain(
-        'held  ctl1  it is offered no packages while ctl2 and ctl3 have not installed theirs',
+        'ctl1 is skipped: it gets no new packages until ctl2 and ctl3 have installed their packages',
       );
       expect([machines.actions, guarded(machines)]).toEqual([[], ['ctl2', 'ctl3']]);
     });
@@ -561,7 +564,7 @@ describe('a rolling update with packages that restart their own service', () => 
 
       const { error } = await play(machines, { options: { ...SOON, before: [toOne] } });
 
-      expect(error).toMatch(/^nothing more is started, because packages may restart services on ctl2 /);
+      expect(error).toMatch(/^the update was stopped, because ctl2 has not installed /);
       expect(machines.actions).toEqual([]);
     });
   });

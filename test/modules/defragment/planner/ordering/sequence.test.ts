@@ -96,8 +96,8 @@ describe('the ordering of migrations', () => {
       waves: [],
       detours: 0,
       dropped: {
-        a: 'hv2 has no room for it, since b cannot leave',
-        b: 'hv1 has room for it only after other servers have left, which are blocked themselves; no hypervisor has room to hold one of them temporarily',
+        a: 'hv2 has no room for the server, since b cannot leave',
+        b: 'hv1 has room for the server only after other servers have left. Those servers are blocked, too, and no hypervisor can hold one of them temporarily',
       },
     });
   });
@@ -107,7 +107,7 @@ describe('the ordering of migrations', () => {
 
     expect(tried(fleet, { a: 'hv2' }, FEW)).toMatchObject({
       waves: [],
-      dropped: { a: 'hv2 has no room for it' },
+      dropped: { a: 'hv2 has no room for the server' },
     });
   });
 
@@ -142,7 +142,7 @@ describe('the ordering of migrations', () => {
     });
 
     it('does not split an affinity group', () => {
-      const why = 'its affinity group would be on several hypervisors';
+      const why = 'its affinity group would be split across several hypervisors';
 
       expect(tried(fleetOf(three(), trio, together), { a1: 'hv3', a2: 'hv2' }, FEW)).toMatchObject({
         waves: [],

@@ -1,8 +1,9 @@
 /**
- * Defragmentation: moves servers together to empty hypervisors, and reserves those for the next reboot campaign.
+ * Defragmentation: consolidates servers to empty hypervisors, and reserves those hypervisors for the next reboot
+ * campaign.
  *
- * Works wave by wave, each checked against the current state of the cloud. Holds the lease `fleet`, so that it and a
- * campaign never plan against each other.
+ * Each wave of migrations is checked against the current state of the cloud. The run holds the lease `fleet`, so that
+ * its plan cannot conflict with the plan of a campaign.
  */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';

@@ -1,7 +1,7 @@
 /**
- * Rolling update of clustered services (a database, a message bus, API servers), one machine at a time: its packages,
- * then a restart of whatever runs old code, or a reboot for a new kernel. A machine is touched only while all other
- * members of its clusters are healthy.
+ * A rolling update of clustered services, such as a database, a message bus or API servers. It updates the packages of
+ * one machine at a time, and then restarts the services that run old code or reboots into a new kernel. A machine is
+ * changed only while all other members of its clusters are healthy.
  */
 
 import { z } from 'zod';

@@ -1,4 +1,7 @@
-/** Addition or removal of a compute node in a cloud that OSISM manages. A node is stopped only when nothing is left on it. */
+/**
+ * Adds a compute node to an OSISM cloud, or removes one. The services of a node are stopped only when the node is
+ * empty.
+ */
 import { z } from 'zod';
 import { whyNotArmed } from '../src/common/dry-run.ts';
 import { PermanentError } from '../src/common/errors.ts';

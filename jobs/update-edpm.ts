@@ -128,7 +128,7 @@ async function updateServices(ctx: Ctx): Promise<void> {
   ]);
 }
 
-/** Each run is an update of its own, because packages that an earlier one deployed are out of date again. */
+/** Each run is a separate update, because the packages that an earlier run installed may be out of date again. */
 async function updateSystem(ctx: Ctx): Promise<void> {
   const mark = ctx.runId.replace(/^.*~/, '');
   const next: Next = (edpm) => nextSystemAction(edpm, mark, ctx.options);

@@ -125,8 +125,9 @@ export default defineJob({
 });
 
 /**
- * If two runs are started, the second waits for the first and has nothing left to do if that succeeded. Permanent error
- * if it failed: a person has to look at a failed upgrade before another one starts.
+ * If two runs are started, the second run waits for the first run, and has nothing to do if the first run succeeded.
+ * Throws a permanent error if the first run failed, because an operator has to investigate before another upgrade
+ * starts.
  */
 async function wasUpgradedMeanwhile(ctx: Ctx, manager: string): Promise<boolean> {
   const known = await ctx.step('last upgrade', { effect: 'read' }, async ({ table, hasEnded }) => {

@@ -1,4 +1,4 @@
-/** Report and mail of a run that empties hypervisors: the plan before it, the outcome after it. */
+/** The reports of a defragmentation run: the plan before the run, and the result and mail after it. */
 
 import { formatCount, formatDay, formatDuration, formatInstant, formatList } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';
@@ -8,7 +8,7 @@ import { headlineOf } from './plan-report.ts';
 
 type NamedReason = { readonly name: string; readonly why: string };
 
-/** What has to leave one hypervisor. */
+/** The number and size of the servers that have to leave one hypervisor. */
 export type EmptiedHypervisor = { readonly name: string; readonly servers: number; readonly gib: number };
 
 /** Tonight's plan as it is reported. */
@@ -42,7 +42,7 @@ export interface EmptiedNight {
   readonly dropped: readonly NamedReason[];
   /** Hypervisors that were disabled and are enabled again. */
   readonly back: readonly NamedReason[];
-  /** Hypervisors that stay disabled until a person acts. */
+  /** Hypervisors that stay disabled until an operator has investigated. */
   readonly needAttention: readonly NamedReason[];
   /** Why the remaining moves were not started. */
   readonly stopped?: string | undefined;

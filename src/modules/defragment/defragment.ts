@@ -31,7 +31,7 @@ export interface DefragmentTools {
 /**
  * Optimizes in this order: most hypervisors empty, fewest moves, lowest cost, lowest load on the busiest of the
  * remaining hypervisors. Every intermediate state is legal, even while a migrating server occupies both hosts.
- * Existing violations are left alone, with a warning. Never throws on a fleet that was parsed.
+ * Existing violations are not corrected, with a warning. Never throws on a fleet that was parsed.
  *
  * Idempotent: applied to the result of its own plan it finds nothing to do, however early the search was cut off.
  * It starts only if at least one hypervisor is cheap to empty (`makeWay`) and ends when none is left. Both checks
@@ -46,7 +46,7 @@ export function planDefragmentation(
   const emptyBefore = model.wasEmpty.reduce((sum, is) => sum + is, 0);
   const most = policy.wanted === 'max' ? Infinity : Math.max(0, policy.wanted - emptyBefore);
   const { done, bound } = planWithin(model, { ...policy, most }, tools);
-  const { draft, sequence, givenBack } = done;
+  const { draft, sequence, keptInUse } = done;
   const moves = movesOf(sequence);
   const mayGainByFilling = emptyBefore > 0 && bound < most;
   const together = boundServers(fleet);
@@ -70,7 +70,7 @@ export function planDefragmentation(
       isBound: ({ server }) => together.has(fleet.servers[server]!.id),
     }),
     makespanBound: makespanBound(sequence.waves.flat(), policy),
-    held: heldBy({ draft, policy, weights: weightsOf(model), moves, givenBack }),
+    held: heldBy({ draft, policy, weights: weightsOf(model), moves, keptInUse }),
     warnings: [...model.warnings, ...existingViolations(model)],
   };
 }

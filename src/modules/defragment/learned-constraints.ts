@@ -1,4 +1,4 @@
-/** Learns from migrations that Nova refused which aggregates and hypervisors it keeps servers out of. */
+/** Uses the migrations that Nova has refused to infer which aggregates and hypervisors should be avoided. */
 
 import { formatCount } from '../../common/format.ts';
 import { byName } from '../../common/names.ts';

@@ -1,7 +1,4 @@
-/**
- * Describes a plan that empties hypervisors for people: what it gains, what it costs, and why it does not empty
- * more.
- */
+/** Summarises a defragmentation plan: what it gains, what it costs, and why it does not empty more hypervisors. */
 
 import { formatCount, formatDuration, formatEstimate, formatList } from '../../common/format.ts';
 import type { FleetFile } from '../openstack/fleet/fleet-file.ts';

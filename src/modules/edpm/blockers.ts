@@ -1,6 +1,6 @@
 /**
- * Reasons why the operators do not complete a stage although its deployments are done, each with the command that helps.
- * The operators check every node set that has nodes, and do not say which one they wait for.
+ * Explains why openstack-operator does not complete a stage although its deployments have finished, and which command
+ * fixes that. The operator checks every node set that has nodes, but does not report which node set it is waiting for.
  */
 import { formatList } from '../../common/format.ts';
 import type { DeploymentInfo } from './deployments.ts';
@@ -8,7 +8,7 @@ import { type EdpmState, type NodeSetInfo, oc } from './edpm.ts';
 
 const FORGET_OVN = `--subresource=status --type=merge -p '{"status":{"containerImages":{"OvnControllerImage":null}}}'`;
 
-/** Why the OVN stage does not end. `done`: Nightshift's deployments for it. */
+/** Explains why the OVN stage is blocked. `done` lists Nightshift's finished deployments for this stage. */
 export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): string {
   const { version, nodeSets, deployments } = edpm;
   const deployedTo = done.flatMap((one) => one.nodeSets);
@@ -31,7 +31,7 @@ export function ovnBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): st
     : unknownBlocker(edpm);
 }
 
-/** Why the last stage does not end. `done`: Nightshift's deployments for it. */
+/** Explains why the last stage is blocked. `done` lists Nightshift's finished deployments for this stage. */
 export function servicesBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]): string {
   const behind = edpm.nodeSets.flatMap(({ name, ready, deployed }) => {
     if (ready?.status !== 'True') return [`${name} is not ready (${ready?.message ?? 'no reason given'})`];
@@ -45,8 +45,9 @@ export function servicesBlocker(edpm: EdpmState, done: readonly DeploymentInfo[]
 }
 
 /**
- * The operators record the images of a deployment for all its node sets, even those without OVN, and then expect the OVN
- * image of `wanted` there. Deploying OVN would install it on such nodes, so a person has to choose.
+ * openstack-operator records the images of a deployment for all its node sets, including node sets without OVN, and
+ * then expects the OVN image of `wanted` there. Deploying OVN would install it on those nodes, so the user has to
+ * decide.
  */
 export function strayOvnImage(
   edpm: EdpmState,
@@ -59,7 +60,7 @@ export function strayOvnImage(
     .filter((set) => hasOtherOvn(set, image) && !set.types.includes('ovn') && !deployedTo.includes(set.name))
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
-  // As long as these exist, the operators record the image again.
+  // While these deployments exist, openstack-operator keeps recording the image again.
   const sources = deployments.filter(
     (one) => includesOvn(edpm, one) && one.nodeSets.some((name) => names.includes(name)),
   );

@@ -1,9 +1,9 @@
 /**
- * State of OpenStackDataPlaneDeployments: which are over, and on which node sets Ansible may still be running.
+ * Determines which OpenStackDataPlaneDeployments have finished, and on which node sets Ansible may still be running.
  *
- * The operators mark a deployment as failed as soon as Ansible has finally failed on one of its node sets, and never
- * update it again, while the Jobs of its other node sets continue. Only the Jobs tell when those are over; if they cannot
- * be listed, the last condition of each node set is the best information there is.
+ * openstack-operator marks a deployment as failed as soon as Ansible has failed permanently on one node set. It never
+ * updates the deployment again, although the Jobs of the other node sets continue. Only the Jobs show when that work
+ * has ended. If Jobs cannot be listed, the last condition of each node set is used instead.
  */
 import { z } from 'zod';
 import { formatList } from '../../common/format.ts';
@@ -136,12 +136,12 @@ export function deploymentsIn(
     });
 }
 
-/** Nothing runs on the nodes for it, and nothing will. */
+/** Whether the deployment has stopped running on all nodes and will not start again. */
 export function isOver({ state, workingOn }: DeploymentInfo): boolean {
   return state === 'done' || (state === 'failed' && workingOn.length === 0);
 }
 
-/** Completes "waits for …", for a deployment that is not over. */
+/** Describes an unfinished deployment, as the text that follows "waiting for". */
 export function formatOpen({ name, nodeSets, state, why, workingOn }: DeploymentInfo): string {
   return state === 'failed'
     ? `Ansible to finish on ${formatList(workingOn)} (deployment ${name} has failed on another node set, but is still running there)`
@@ -155,7 +155,7 @@ function stateOf({ status }: Deployment): DeploymentInfo['state'] {
   return ready?.severity === 'Error' && ready.reason === 'BackoffLimitExceeded' ? 'failed' : 'runs';
 }
 
-/** Errors come first: they may be in another condition than that of the deployment itself. */
+/** Errors take precedence, because they may be reported in a different condition than the state of the deployment. */
 function whyOf(conditions: readonly Condition[]): string {
   const ready = conditions.find(({ type }) => type === 'DeploymentReady');
   const wrong = conditions.find(({ status, reason }) => status === 'False' && reason === 'Error');

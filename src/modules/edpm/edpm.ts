@@ -87,7 +87,7 @@ export interface NodeSetInfo {
   /** Types of its services, such as `ovn`, whatever their names are. */
   readonly types: readonly string[];
   readonly services: readonly string[];
-  /** Those of its template and of each node. They may hold secrets, so no step may return them. */
+  /** The variables of its template and of each node. They may contain secrets, so no step may return them. */
   readonly ansibleVars: readonly Readonly<Record<string, unknown>>[];
   /** Whether further variables come from ConfigMaps or Secrets. */
   readonly hasVarsFrom: boolean;
@@ -194,7 +194,7 @@ export function whyUnknownNodeSet({ nodeSets }: EdpmState, names: readonly strin
   return `the node set ${formatList(unknown)} does not exist or has no nodes. Available node sets: ${known.join(', ') || 'none'}`;
 }
 
-/** A command for people, in backticks and with the namespace of the cloud. */
+/** Formats an `oc` command for a message, in backticks and with the namespace of the cloud. */
 export function oc({ version: { namespace } }: EdpmState, args: string): string {
   return `\`oc ${args}${namespace === undefined ? '' : ` -n ${namespace}`}\``;
 }

@@ -33,7 +33,10 @@ export function exclusionsFor(
   return Object.fromEntries(VARIABLES[type].map((variable) => [variable, packages]));
 }
 
-/** Why nothing can be added to the exclusions of these node sets, such as a template that only Ansible can evaluate. */
+/**
+ * Explains why the exclusions of these node sets cannot be extended, for example because they are a template that only
+ * Ansible can evaluate.
+ */
 export function whyNotMergeable(sets: readonly NodeSetInfo[], type: EdpmServiceType): string | undefined {
   for (const set of sets) {
     const other = valuesOf(set, type).find(({ value }) => !Packages.safeParse(value).success);

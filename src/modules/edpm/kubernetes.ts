@@ -1,4 +1,4 @@
-/** Port to the resources of a Kubernetes cluster, for jobs. */
+/** The interface through which jobs read and change Kubernetes resources. */
 
 /**
  * The API path of a kind of resource, as in `/apis/core.openstack.org/v1beta1/…/openstackversions`, and its
@@ -20,9 +20,9 @@ export interface Resource {
 export interface Kubernetes {
   /** All resources of the kind, or those that a label selector matches: `app in (one,two)`. */
   list(kind: ResourceKind, labels?: string): Promise<readonly unknown[]>;
-  /** Creates it; false if one with that name exists, which is left unchanged. */
+  /** Creates the resource. Returns false, and changes nothing, if a resource with that name already exists. */
   create(kind: ResourceKind, resource: Resource): Promise<boolean>;
-  /** Merges `change` into it (RFC 7386). */
+  /** Applies `change` to the resource as a JSON merge patch (RFC 7386). */
   patch(kind: ResourceKind, name: string, change: object): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The lines of a dry run of `update-edpm` that look beyond its next action. */
+/** Describes the later steps of the update for a dry run of `update-edpm`. */
 import { formatList } from '../../common/format.ts';
 import { strayOvnImage } from './blockers.ts';
 import { type EdpmState, selectNodeSets } from './edpm.ts';
@@ -33,7 +33,7 @@ export function describeNewerVersion(
     : [`Version ${available} is already available. To install it, start another run after this update.`];
 }
 
-/** What `excludePackages` amounts to on each node set. */
+/** Lists the packages that `excludePackages` ends up excluding on each node set. */
 export function describeExclusions(
   edpm: EdpmState,
   type: EdpmServiceType,

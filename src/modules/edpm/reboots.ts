@@ -1,4 +1,7 @@
-/** The EDPM nodes that need a reboot, by the same probe as for hypervisors. No answer counts as unknown. */
+/**
+ * Reports which EDPM nodes need a reboot, using the same probe as for hypervisors. A node that does not respond is
+ * reported as unknown.
+ */
 import { formatCount } from '../../common/format.ts';
 import type { CommandResult } from '../../core/hosts/host.ts';
 import { parseBoot } from '../hypervisors/probe/host-boot.ts';
@@ -15,8 +18,8 @@ export type NodeReboot = RebootAnswer & {
 };
 
 /**
- * Reads the output of `needProbe`. This job reboots nothing, so it does without the next kernel where that takes root
- * to read. It cannot do without `needs-restarting`, which is the only sign of updated packages on these nodes.
+ * Parses the output of `needProbe`. This job reboots nothing, so it skips the kernel comparison if that needs root
+ * access. It does require `needs-restarting`, which is the only way to detect updated packages on these nodes.
  */
 export function rebootNeedIn(answer: CommandResult): RebootAnswer {
   const boot = parseBoot(answer);

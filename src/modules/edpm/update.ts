@@ -32,7 +32,10 @@ export interface Choices {
 export type EdpmAction =
   | { readonly act: 'nothing'; readonly why: string }
   | { readonly act: 'set target'; readonly version: string }
-  /** Wait for the operators. `blocker`: nothing is left to deploy, and this is the reason if they do not move on. */
+  /**
+   * Wait for openstack-operator. `blocker` is set if nothing is left to deploy, and explains why the stage may be
+   * stuck.
+   */
   | { readonly act: 'wait'; readonly why: string; readonly blocker?: string }
   /** Wait for a deployment that Nightshift created. */
   | { readonly act: 'follow'; readonly deployment: string; readonly phase: Phase }
@@ -46,10 +49,13 @@ export type EdpmAction =
       /** Numbers the deployments of a phase, from 1. The operators never retry a failed one. */
       readonly attempt: number;
     }
-  /** A person has to intervene. */
+  /** The update needs manual intervention. */
   | { readonly act: 'none'; readonly why: string };
 
-/** Labels that mark a deployment as created by Nightshift, for which version and phase. Any run finds it by them. */
+/**
+ * Labels that mark a deployment as created by Nightshift, with its version and phase. Any run can find the deployment
+ * by these labels.
+ */
 export const LABELS = { version: 'nightshift/version', phase: 'nightshift/phase' } as const;
 
 /** Stages of the control plane in order, and the phase that completes each. */
@@ -95,7 +101,10 @@ export function nextAction(edpm: EdpmState, wanted: string, choices: Choices = {
   return { act: 'wait', why: `openstack-operator to report ${wanted} as deployed` };
 }
 
-/** Phase 2, which is independent of the minor update. `mark` identifies this update among others. */
+/**
+ * The next action of phase 2, which is independent of the minor update. `mark` distinguishes this update from earlier
+ * updates.
+ */
 export function nextSystemAction(edpm: EdpmState, mark: string, choices: Choices = {}): EdpmAction {
   const unknown = whyUnknownNodeSet(edpm, choices.nodeSets ?? []);
   if (unknown !== undefined) return { act: 'none', why: unknown };
@@ -120,7 +129,7 @@ export function lastProgress({ version, deployments }: EdpmState, since: Date): 
   return Math.max(since.getTime(), ...times.filter((time) => time !== undefined).map(Date.parse));
 }
 
-/** Completes "Next: …". */
+/** Returns the text that follows "Next step:" in a report. */
 export function formatNextAction(act: EdpmAction): string {
   switch (act.act) {
     case 'nothing':
@@ -138,7 +147,7 @@ export function formatNextAction(act: EdpmAction): string {
   }
 }
 
-/** Completes "waits for …". */
+/** Returns the text that follows "waiting for". */
 export function formatWait({ why, blocker }: Extract<EdpmAction, { act: 'wait' }>): string {
   return blocker === undefined
     ? why
@@ -151,7 +160,10 @@ export type DeploymentEnd = Pick<DeploymentInfo, 'why' | 'hosts'> & {
   readonly state: 'done' | 'failed' | 'absent' | 'late';
 };
 
-/** How it ended, once Ansible is not running on any node for it; until then, what completes "waits for …". */
+/**
+ * Returns the result of the deployment once Ansible has finished on every node. Until then, returns what the run is
+ * waiting for.
+ */
 export function endOf(
   { deployments, activeNodeSets }: EdpmState,
   name: string,
@@ -191,11 +203,11 @@ function start(edpm: EdpmState, wanted: string, choices: Choices): EdpmAction {
     };
   const why = whyNotDeployable(edpm, 'ovn', choices) ?? whyNotDeployable(edpm, 'update-services', choices);
   if (why !== undefined) return { act: 'none', why };
-  // The operators would credit a running deployment with the images of the new target.
+  // openstack-operator would wrongly record the images of the new target for a deployment that is already running.
   return awaitOthers(edpm, nodeSets) ?? { act: 'set target', version: wanted };
 }
 
-/** Undefined once the phase is deployed to all its node sets. */
+/** Returns the next action of the phase, or undefined once the phase is deployed to all its node sets. */
 function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices): EdpmAction | undefined {
   const ours = ownDeployments(edpm, phase, version);
   const running = ours.find(({ state }) => state === 'runs');
@@ -210,7 +222,7 @@ function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices
   const type = typeOf(edpm, phase, choices);
   const varsOf = (set: NodeSetInfo) => exclusionsFor(set, type, choices.excludePackages ?? []);
   const extraVars = varsOf(first);
-  // Extra variables apply to a whole deployment, so node sets with other exclusions get one of their own.
+  // Extra variables apply to a whole deployment, so node sets with different exclusions need separate deployments.
   const sets = left.filter((set) => JSON.stringify(varsOf(set)) === JSON.stringify(extraVars));
   return (
     awaitOthers(edpm, sets) ?? {
@@ -219,7 +231,7 @@ function deploy(edpm: EdpmState, phase: Phase, version: string, choices: Choices
       services: [...new Set([...servicesOf(edpm, type), ...extrasFor(phase, choices)])],
       nodeSets: sets.map(({ name }) => name),
       extraVars,
-      // People delete failed deployments, so counting them could give a name that is taken.
+      // Users delete failed deployments, so counting the deployments could produce a name that is already in use.
       attempt: 1 + Math.max(0, ...ours.map(({ name }) => Number(/-a(\d+)$/.exec(name)?.[1] ?? 1))),
     }
   );
@@ -280,7 +292,7 @@ function whyNotDeployable(edpm: EdpmState, phase: Phase, choices: Choices): stri
   return choices.excludePackages?.length ? whyNotMergeable(sets, type) : undefined;
 }
 
-/** Deployments that are not over and name one of these node sets. */
+/** Returns the unfinished deployments that include any of these node sets. */
 export function openOn({ deployments }: EdpmState, nodeSets: readonly string[]): readonly DeploymentInfo[] {
   return deployments.filter((one) => !isOver(one) && one.nodeSets.some((name) => nodeSets.includes(name)));
 }
@@ -303,7 +315,10 @@ function servicesOf({ types, nodeSets }: EdpmState, type: EdpmServiceType): read
   return own.length > 0 ? own : named;
 }
 
-/** Operators report what they retry as a warning; only what they cannot solve by themselves is an error. */
+/**
+ * openstack-operator reports problems that it retries as warnings. It reports an error only if it cannot fix the
+ * problem itself.
+ */
 function whyStuck(condition: Condition | undefined): string | undefined {
   if (condition?.status !== 'False' || condition.reason !== 'Error') return undefined;
   return condition.message ?? 'openstack-operator gives no reason';

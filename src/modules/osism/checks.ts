@@ -1,6 +1,7 @@
 /**
- * A comparison of OSISM commands with a survey of the manager: which are left out, and which cannot work. A survey holds only
- * until a command changes the manager or its repository, so problems beyond that point are warnings, and are checked again.
+ * Checks OSISM commands against the state of the manager, to find the commands that are skipped or cannot work. That
+ * state is only valid until a command changes the manager or its repository. Problems after that point are therefore
+ * warnings, and are checked again later.
  */
 
 import { formatList } from '../../common/format.ts';
@@ -127,7 +128,7 @@ function checkQueues(survey: Survey): PlayCheck | undefined {
     : { unchecked: `whether this is an upgrade to OSISM 10. If it is, note that ${why}` };
 }
 
-/** OSISM takes a role that it does not know for a play of the site in the environment `custom`. */
+/** OSISM treats an unknown role as a custom play in the environment `custom`. */
 function checkRole(
   { role, environment, when }: OsismCommand,
   { roles, repository }: Survey,

@@ -3,7 +3,7 @@ import { formatInstant } from '../../common/format.ts';
 import type { SiteWindow } from '../../common/time/window.ts';
 import type { OsismCommand } from './osism.ts';
 
-/** Everything in `felt` that is not for operators only, without the audience. */
+/** Returns the effects that customers may notice, without the prefix that names the audience. */
 export function effectsOnCustomers(commands: readonly OsismCommand[]): readonly string[] {
   const effects = commands.flatMap(({ felt }) =>
     felt === undefined || /^operators\b/i.test(felt) ? [] : felt,
@@ -16,7 +16,7 @@ interface Maintenance {
   readonly from: Date;
   readonly zone: string;
   readonly window: SiteWindow | undefined;
-  /** The site's own words, such as whom to contact. */
+  /** Additional text from the configuration, such as whom to contact. */
   readonly message: string | undefined;
 }
 

@@ -6,7 +6,7 @@ export const SYNC_INVENTORY: readonly OsismCommand[] = [
   commandOf({ name: 'inventory', run: ['osism', 'reconciler', 'sync'] }),
 ];
 
-/** Brings all other hosts in line with the inventory. */
+/** Applies the current inventory to all other hosts. */
 export const REFRESH: readonly OsismCommand[] = [
   commandOf({ apply: 'facts' }),
   commandOf({ apply: 'prometheus', arguments: ['-l', 'monitoring'] }),
@@ -33,8 +33,8 @@ export function commandsToAdd(
 }
 
 /**
- * For a node that is empty. `agents`: the binaries of its Neutron agents. OSISM's play `remove-compute-node` is not used,
- * because it deletes the node's volumes and leaves its records in Nova and Neutron.
+ * Returns the commands that remove an empty node. `agents` lists the binaries of its Neutron agents. OSISM's play
+ * `remove-compute-node` is not used, because it deletes the node's volumes and leaves its records in Nova and Neutron.
  */
 export function commandsToRemove(
   node: string,

@@ -1,7 +1,7 @@
 /**
- * Commands for upgrading a cloud that OSISM manages, in order, and who notices each.
+ * Builds the ordered list of commands that upgrade an OSISM cloud, with the effects that users may notice.
  *
- * The site defines the order in a file. A security fix only replaces the containers of a few services.
+ * The order comes from the sequence file. A security fix only replaces the containers of a few services.
  */
 import { z } from 'zod';
 import { formatCount } from '../../common/format.ts';
@@ -29,7 +29,7 @@ const Condition = z.enum(['offered', 'traefik', 'netbox', 'rabbitmq-migration'])
 /** Services that customers do not use. */
 const INTERNAL = new Set(['common', 'grafana', 'opensearch', 'prometheus']);
 
-/** Plays that ask for confirmation, which nobody could give. */
+/** Plays that prompt for confirmation, which is impossible in an unattended run. */
 const NEEDS_CONFIRMATION = new Set([
   'ceph-rolling_update',
   'cleanup-container-images',
@@ -69,9 +69,9 @@ const CommandSchema = z
     /** Instead of `apply`: a program on the manager with its arguments, run without a shell, and its `name`. */
     run: z.array(Words).min(1).optional(),
     name: Name.optional(),
-    /** Who notices it, and how; left out if nobody does. */
+    /** Who may notice the command, and how. Omitted if the command has no visible effect. */
     felt: Words.optional(),
-    /** The command is left out unless this holds. */
+    /** The command is skipped unless this condition is true. */
     when: Condition.optional(),
     /** Run it as the owner of the configuration repository. */
     operatorUser: z.boolean().optional(),
@@ -113,7 +113,7 @@ export type OsismCommand = {
   readonly operatorUser?: boolean | undefined;
   /** Tags that `images.yml` must have set. */
   readonly fixes?: readonly FixedTag[];
-  /** This command and all later ones are compared with the manager again first. */
+  /** Before this command runs, it and all later commands are checked against the manager again. */
   readonly surveyFirst?: true;
 };
 
@@ -124,7 +124,7 @@ export type OsismPlan = {
   readonly notes: readonly string[];
 };
 
-/** The whole upgrade. */
+/** Returns the commands of a complete upgrade. */
 export function commandsOf({ commands, pullFirst }: OsismSequence): readonly OsismCommand[] {
   const upgrades = commands.filter(({ action }) => pullFirst && action === 'upgrade');
   const pulls = upgrades.map((upgrade) => ({ ...upgrade, action: 'pull' as const, felt: undefined }));

@@ -1,6 +1,6 @@
 /**
- * Parsers for the output of `osism`, without colours. It has no machine-readable format, only log lines for people, with
- * warnings among them, and tables.
+ * Parses the output of `osism`, after colour codes have been removed. The command has no machine-readable format. It
+ * only prints tables and log lines, which may be mixed with warnings.
  */
 import { plainName } from '../../common/names.ts';
 
@@ -24,7 +24,7 @@ export function lockIn(status: string): string | null {
   return `${who} since ${since}${reason === undefined ? '' : `: "${reason}"`}`;
 }
 
-/** The errors of Ansible, among thousands of lines. */
+/** Extracts the Ansible errors from output that may have thousands of lines. */
 export function faultsIn(lines: readonly string[]): readonly string[] {
   return lines.flatMap((line) => {
     const [fault] = FAULT.exec(line) ?? [];
@@ -50,7 +50,7 @@ export function stateOf(
 ): 'success' | 'failure' | 'runs' | 'gone' | undefined {
   const result = [...history.stdout.matchAll(/"result": "(\w+)"/g)].at(-1)?.[1];
   if (result === 'success' || result === 'failure') return result;
-  // A play that waits for a worker is in neither. While OSISM restarts, it does not answer.
+  // A play that is waiting for a worker appears in neither list. While OSISM is restarting, it does not respond.
   const mayRun = running.exit !== 0 || running.stdout.includes(task) || history.exit === NO_MATCH;
   if (mayRun) return 'runs';
   return result === undefined ? undefined : 'gone';

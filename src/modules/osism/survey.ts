@@ -1,4 +1,6 @@
-/** What an OSISM manager offers and how its site is configured. Whatever could not be read is undefined, never empty. */
+/**
+ * Describes the roles and configuration of an OSISM manager. A value that could not be read is undefined, never empty.
+ */
 
 /** The configuration repository on the manager. It belongs to OSISM's operator user. */
 export const REPOSITORY = '/opt/configuration';
@@ -11,7 +13,7 @@ export interface Survey {
   readonly repository: Repository | undefined;
   /** The tags in `images.yml`, by image. */
   readonly tags: Readonly<Record<string, string>> | undefined;
-  /** What `osism migrate rabbitmq3to4 check` says of the migration. */
+  /** The state of the migration, as reported by `osism migrate rabbitmq3to4 check`. */
   readonly migration: 'REQUIRED' | 'IN PROGRESS' | 'NOT required' | undefined;
 }
 
@@ -48,7 +50,7 @@ export function accountIn(output: string): Account | undefined {
   return user && operator ? { user, operator, maySudo: how === 'sudo' } : undefined;
 }
 
-/** The command as the operator user, if sudo is needed for that and allows it. */
+/** Wraps the command in sudo to run it as the operator user, if that is both necessary and allowed. */
 export function asOperator(account: Account | undefined, argv: readonly string[]): readonly string[] {
   return account?.maySudo ? ['sudo', '-n', '-H', '-u', account.operator, ...argv] : argv;
 }

@@ -1,9 +1,9 @@
 /**
- * Commands that offer packages to the machines of clustered services (option `before`), and the detection of services
- * that restart by themselves.
+ * Plans the `before` commands, which "offer" packages: they make new packages available to the machines of clustered
+ * services. Also detects services that restart unexpectedly.
  *
- * Packages may restart the service that they update. A command that contains `{{ machine }}` runs for one machine at a
- * time, so at most one member is down; any other command reaches all machines at once.
+ * A package may restart the service that it updates. A command that contains `{{ machine }}` runs for one machine at a
+ * time, so at most one member is down. Any other command affects all machines at once.
  */
 
 import { formatList } from '../../common/format.ts';
@@ -30,7 +30,7 @@ export type LateMachine = HeldMachine & { readonly overdue: boolean };
 /** Invocation IDs by machine and unit; they change with every start. Units that were not running are left out. */
 export type UnitInvocations = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** With this many late machines, the fault is probably in the packages. */
+/** If this many machines are late, the packages themselves are probably faulty. */
 const MAX_LATE = 2;
 
 /** For each of these machines, its commands as text, or why it is offered nothing. */

@@ -1,10 +1,10 @@
 /**
- * Guard on a machine that refuses every stop and restart of some systemd units, so that packages which restart their own
- * service can be offered to all machines of a cluster at once.
+ * A restart guard makes a machine refuse to stop or restart certain systemd units. With it, all machines of a cluster
+ * can safely get packages that would restart their own service.
  *
- * It holds against package scripts, needrestart, and restarts of a unit that a guarded one needs. It ends when it is told
- * to, by a timer on the machine, or with a reboot, and does not need Nightshift for any of that. If a guarded service
- * crashes, the guard ends and the service is started again.
+ * The guard blocks package scripts, needrestart, and restarts that propagate from a dependency of a guarded unit. It
+ * ends on request, through a timer on the machine, or with a reboot, and none of these needs Nightshift. If a guarded
+ * service crashes, the guard ends and the service is started again.
  */
 import { asRoot } from '../../core/hosts/as-root.ts';
 
@@ -42,11 +42,12 @@ if [ -n "$guarded" ]; then
 fi`;
 
 /**
- * Arguments: the seconds after which the guard ends, the script that ends it, then units.
+ * The arguments are the time limit in seconds, the script that ends the guard, and the units.
  *
- * RefuseManualStop refuses what names the unit, except the restart of marked units that RPM requests at the end of a
- * transaction. Systemd also refuses to restart a unit that requires one which does not exist. Debian's package scripts
- * fail if systemd refuses, so they are told beforehand. A policy of somebody else stays, and has to refuse, too.
+ * RefuseManualStop blocks requests that name the unit, except for the restart of marked units that RPM requests at the
+ * end of a transaction. To block that, too, the unit is made to require a unit that does not exist. Debian's package
+ * scripts fail if systemd refuses a request, so policy-rc.d denies the request first. An existing policy-rc.d is kept,
+ * and must deny the request, too.
  */
 const GUARD = `
 fail() { echo "$*" >&2; exit 1; }
@@ -102,7 +103,7 @@ for unit; do
   done
 done`;
 
-/** Idempotent: a repetition begins the time limit again. Exits with 0 if the guard is complete. */
+/** Idempotent: repeating the request restarts the time limit. Exits with 0 if the guard is fully set. */
 export function guardRequest(units: readonly string[], minutes: number): readonly string[] {
   return asRoot(['sh', '-c', GUARD, 'guard', String(Math.ceil(minutes * 60)), END_GUARD, ...units]);
 }

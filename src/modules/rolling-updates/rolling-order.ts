@@ -4,15 +4,15 @@ import { type Cluster, type ClusterMember, whyStays } from '../hypervisors/clust
 export type HeldMachine = { readonly name: string; readonly why: string };
 
 export interface RollingOrder {
-  /** Machines that may go one after another, if each is healthy again before the next. */
+  /** Machines that can be taken down one after another, provided that each machine recovers before the next. */
   readonly order: readonly string[];
   readonly held: readonly HeldMachine[];
 }
 
 /**
- * A machine of `wanted` may go if, in each of its clusters, all other members are healthy and there are enough of them.
- * An unhealthy one goes first: taking it down costs nothing, and may repair it. Call this again after each machine,
- * because the leader may have changed.
+ * A machine in `wanted` can be taken down if each of its clusters has enough other members, and all of them are
+ * healthy. An unhealthy machine comes first, because taking it down does no harm and may repair it. Call this again
+ * after each machine, because the leader may have changed.
  */
 export function rollingOrder(clusters: readonly Cluster[], wanted: readonly string[]): RollingOrder {
   const order: string[] = [];
@@ -26,7 +26,7 @@ export function rollingOrder(clusters: readonly Cluster[], wanted: readonly stri
   }
 }
 
-/** The members once the one on this machine is healthy again. */
+/** Returns the members as they will be once the member on this machine has recovered. */
 export function withRecovered(members: readonly ClusterMember[], name: string): readonly ClusterMember[] {
   return members.map((one) => (one.name === name ? { name } : one));
 }

@@ -1,4 +1,7 @@
-/** Plan of a rolling update of clustered services: what each machine needs, in which order, and when it is back. */
+/**
+ * Plans a rolling update of clustered services: what each machine needs, the order of the machines, and when a machine
+ * has recovered.
+ */
 
 import { formatCount, formatList } from '../../common/format.ts';
 import type { ClusteredService, MemberState, Unit } from '../hypervisors/clusters/cluster-member-probe.ts';
@@ -12,7 +15,7 @@ export type ClusteredServices = Readonly<Record<string, ClusteredService>>;
 export interface MachineNeed {
   /** `unclear`: it is not rebooted, but its services are still restarted if it answers. */
   readonly needs: 'update' | 'reboot' | 'nothing' | 'unclear';
-  /** The evidence, for people. */
+  /** A readable description of the evidence. */
   readonly why: string;
   /** The codes of the reasons for a reboot. */
   readonly signs?: readonly string[] | undefined;
@@ -40,11 +43,11 @@ export type MachineAction = {
 );
 
 export type RollingPlan = {
-  /** One after another, if each is healthy again before the next. */
+  /** The actions in order. Each machine must recover before the next action starts. */
   readonly order: readonly MachineAction[];
-  /** Machines that their clusters need now. */
+  /** Machines that cannot be taken down now, because their clusters depend on them. */
   readonly waits: readonly HeldMachine[];
-  /** Machines for which waiting does not help. */
+  /** Machines that are skipped for a reason that waiting would not resolve. */
   readonly held: readonly HeldMachine[];
   /** Unhealthy members, whether or not they need anything. */
   readonly sick: readonly HeldMachine[];
@@ -87,7 +90,7 @@ export function planRolling(
     const heldBy = first && whyHeld(first);
     if (needs === 'unclear') held.push({ name, why });
     if (heldBy !== undefined) held.push({ name, why: heldBy });
-    // A reboot that is held must not keep old code running.
+    // If the reboot is skipped, services that run old code are still restarted.
     const turn = heldBy !== undefined && first?.act === 'reboot' ? restartFor(observed, name) : first;
     if (turn !== undefined && whyHeld(turn) === undefined) turns.set(name, turn);
   }
@@ -101,7 +104,10 @@ export function planRolling(
   };
 }
 
-/** Packages come first, because they may require the rest; a reboot restarts services, too. Undefined if it needs nothing. */
+/**
+ * A package update comes first, because it may make a restart or reboot necessary. A reboot also restarts all services.
+ * Returns undefined if the machine needs nothing.
+ */
 export function nextActionFor(observed: ClusterState, name: string): MachineAction | undefined {
   const { needs, why, signs, bootId = '' } = observed.needs[name]!;
   if (needs === 'update') return { name, act: 'update', why };
@@ -172,7 +178,7 @@ export function whyNotDone(observed: ClusterState, turn: MachineAction): string 
   return old && `${old.name} has not restarted`;
 }
 
-/** Why a machine is not back, or which of its clusters is unhealthy; undefined if all is well. */
+/** Explains why a machine or one of its clusters has not recovered. Returns undefined if all of them are healthy. */
 export function whyNotBack(
   services: ClusteredServices,
   observed: ClusterState,
@@ -228,7 +234,7 @@ export function formatHeld(held: readonly HeldMachine[]): string {
   return held.map(({ name, why }) => `${name} (${why})`).join(', ');
 }
 
-/** The plan as a report for people. `offersToAll`: all machines are offered packages first. */
+/** Describes the plan as a report. `offersToAll` means that all machines get new packages first. */
 export function describePlan(
   { order, waits, held, sick, leads, snapshots = [] }: RollingPlan,
   offersToAll = false,

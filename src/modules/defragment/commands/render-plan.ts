@@ -1,4 +1,4 @@
-/** Formats a defragmentation plan, and the violations found in one, as lines for people. */
+/** Formats a defragmentation plan and its violations for the terminal. */
 
 import { formatCount } from '../../../common/format.ts';
 import { toSingleLine } from '../../../common/text/strip-control-chars.ts';

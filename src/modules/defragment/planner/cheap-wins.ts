@@ -1,4 +1,4 @@
-/** Empties hypervisors that are cheap to empty: with the moves of their own servers and a few that make way. */
+/** Empties the hypervisors that only need their own servers moved, plus a few other servers to make room. */
 
 import { randomFrom } from '../../../common/random.ts';
 import type { DefragmentPolicy } from '../defragment-plan.ts';
@@ -66,14 +66,14 @@ function emptySome(
   return solveSmall(model, limits, { weights, solve }) ?? emptyByExchange(model, limits, weights) ?? none!;
 }
 
-/** An exchange that is carried out in part may gain nothing, so nothing may be given back. */
+/** A partial exchange may gain nothing, so every hypervisor in the exchange must be emptied. */
 function emptyByExchange(model: Model, limits: CheapWinsLimits, weights: Weights): FinalPlan | undefined {
   for (const most of [limits.most, 1]) {
     const draft = new CandidatePlan(model);
     fillEmpty(draft, { weights, maxMoves: limits.maxMoves, most });
     if (draft.emptied === 0) break;
     const done = finalize(draft, limits, weights);
-    if (done.givenBack.size === 0) return done;
+    if (done.keptInUse.size === 0) return done;
   }
   return undefined;
 }
@@ -110,8 +110,8 @@ function solveSmall(
 
 /** Number of servers that were on the emptied hypervisors. */
 function ownOf({ model, placement }: CandidatePlan): number {
-  const { isCandidate, aboard } = model;
+  const { isCandidate, initialServers } = model;
   return [...isCandidate.keys()]
     .filter((h) => isCandidate[h] === 1 && placement.count[h] === 0)
-    .reduce((sum, h) => sum + aboard.start[h + 1]! - aboard.start[h]!, 0);
+    .reduce((sum, h) => sum + initialServers.start[h + 1]! - initialServers.start[h]!, 0);
 }

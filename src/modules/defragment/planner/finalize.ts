@@ -20,24 +20,24 @@ export interface FinalPlan extends FeasibleSequence {
   readonly draft: CandidatePlan;
 }
 
-/** Changes the draft. `givenBack` has the reason for each hypervisor not emptied after all; if none is, nothing moves. */
+/** Changes the draft. `keptInUse` has the reason for each hypervisor not emptied after all; if none is, nothing moves. */
 export function finalize(draft: CandidatePlan, limits: FinalizeLimits, weights: Weights): FinalPlan {
-  const givenBack = new Map<number, string>();
+  const keptInUse = new Map<number, string>();
   const add = (some: ReadonlyMap<number, string>): boolean => {
-    for (const [h, why] of some) givenBack.set(h, why);
+    for (const [h, why] of some) keptInUse.set(h, why);
     return some.size > 0;
   };
   add(enforceMaxCost(draft));
   add(reserveSpareCapacity(draft, limits.keepEmpty, weights));
   let settled = makeFeasible(draft, limits);
-  add(settled.givenBack);
-  // Servers that made way for a hypervisor that was given back may be unable to return.
+  add(settled.keptInUse);
+  // Servers that were moved to make room may be unable to return when a hypervisor is kept in use after all.
   while (add(enforceMaxCost(draft))) {
     settled = makeFeasible(draft, limits);
-    add(settled.givenBack);
+    add(settled.keptInUse);
   }
   const { sequence } = settled;
-  const done = { draft, sequence, givenBack };
+  const done = { draft, sequence, keptInUse };
   if (draft.emptied > 0) return done;
   return { ...done, draft: new CandidatePlan(draft.model), sequence: { waves: [], detours: 0, dropped: [] } };
 }

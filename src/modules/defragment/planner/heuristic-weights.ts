@@ -27,7 +27,7 @@ export interface EmptyingCost {
 }
 
 export function emptyingCostOf(model: Model, { scarcity, size }: Weights): EmptyingCost {
-  const { hypervisorCount, resourceCount, poolOf, aboard, kindOf } = model;
+  const { hypervisorCount, resourceCount, poolOf, initialServers, kindOf } = model;
   const servers = new Float64Array(hypervisorCount);
   const capacity = new Float64Array(hypervisorCount);
   const load = new Float64Array(hypervisorCount);
@@ -35,9 +35,9 @@ export function emptyingCostOf(model: Model, { scarcity, size }: Weights): Empty
     for (let r = 0; r < resourceCount; r++)
       capacity[h]! +=
         scarcity.weights[poolOf[h]! * resourceCount + r]! * model.capacity[h * resourceCount + r]!;
-    for (let i = aboard.start[h]!; i < aboard.start[h + 1]!; i++) {
+    for (let i = initialServers.start[h]!; i < initialServers.start[h + 1]!; i++) {
       servers[h]!++;
-      load[h]! += size[kindOf[aboard.items[i]!]!]!;
+      load[h]! += size[kindOf[initialServers.items[i]!]!]!;
     }
   }
   for (const figures of [servers, capacity, load]) scale(figures, model.isCandidate);

@@ -1,4 +1,7 @@
-/** Local search step: gives some hypervisors back, empties others, and keeps the change if it is no worse. */
+/**
+ * One step of the local search: keeps some hypervisors in use, empties others, and accepts the change if it is no
+ * worse.
+ */
 
 import { pick, type Random } from '../../../common/random.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
@@ -24,7 +27,7 @@ export function worth({ emptied, moves }: Pick<CandidatePlan, 'emptied' | 'moves
   return emptied * MOVES_PER_HYPERVISOR - moves;
 }
 
-/** Maximum number of hypervisors given back at once. */
+/** Maximum number of emptied hypervisors that one step puts back into use. */
 const GIVEN_BACK = 3;
 /** Additional hypervisors that the step then tries to empty. */
 const TRIED = 5;
@@ -46,7 +49,7 @@ export function changeOnce(
   const back = emptied.length === 0 ? 0 : pick(random, GIVEN_BACK + 1);
   for (let i = 0; i < back; i++) {
     const h = emptied[emptied.length - 1 - Math.min(emptied.length - 1, near(emptied))]!;
-    if (placement.count[h] === 0) giveBack(draft, h);
+    if (placement.count[h] === 0) keepInUse(draft, h);
   }
   for (let i = 0; i < back + TRIED && draft.emptied < most && used.length > 0; i++) {
     const h = used[Math.min(used.length - 1, near(used))]!;
@@ -64,11 +67,11 @@ export function compare(one: Worth, other: Worth): number {
 type Worth = Pick<CandidatePlan, 'emptied' | 'moves' | 'cost'>;
 
 /** Keeps a hypervisor in use that was to be emptied, with its original servers. */
-export function giveBack(draft: CandidatePlan, hypervisor: number): void {
-  const { aboard, cellsAtHome } = draft.model;
+export function keepInUse(draft: CandidatePlan, hypervisor: number): void {
+  const { initialServers, cellsAtHome } = draft.model;
   draft.open(hypervisor);
-  for (let i = aboard.start[hypervisor]!; i < aboard.start[hypervisor + 1]!; i++) {
-    const server = aboard.items[i]!;
+  for (let i = initialServers.start[hypervisor]!; i < initialServers.start[hypervisor + 1]!; i++) {
+    const server = initialServers.items[i]!;
     draft.move(server, hypervisor, cellsAtHome[server]);
   }
 }

@@ -4,13 +4,13 @@
  */
 import type { ConcurrencyLimits } from '../move-order.ts';
 import type { CandidatePlan } from './candidate-plan.ts';
-import { giveBack, returnHome } from './improve.ts';
+import { keepInUse, returnHome } from './improve.ts';
 import { type Sequence, sequence } from './ordering/sequence.ts';
 
 export interface FeasibleSequence {
   readonly sequence: Sequence;
   /** Hypervisors that are not emptied after all, and why. */
-  readonly givenBack: ReadonlyMap<number, string>;
+  readonly keptInUse: ReadonlyMap<number, string>;
 }
 
 /** Changes the draft into what the sequence leads to. Terminates because each round empties fewer hypervisors. */
@@ -19,11 +19,11 @@ export function makeFeasible(
   limits: ConcurrencyLimits & { readonly maxMoves: number },
 ): FeasibleSequence {
   const { model, placement } = draft;
-  const givenBack = new Map<number, string>();
+  const keptInUse = new Map<number, string>();
   for (;;) {
     const found = sequence(model, model.home, placement.at, limits);
     const moves = movesOf(found);
-    if (found.dropped.length === 0 && moves <= limits.maxMoves) return { sequence: found, givenBack };
+    if (found.dropped.length === 0 && moves <= limits.maxMoves) return { sequence: found, keptInUse };
     const stuck = new Map(
       found.dropped.map(({ server, why }) => [
         model.home[server]!,
@@ -36,7 +36,7 @@ export function makeFeasible(
           h,
           `emptying it needs temporary migrations, which would exceed the limit of ${limits.maxMoves} migrations`,
         );
-    if (!giveAllBack(draft, stuck, givenBack)) return { sequence: empty(draft, givenBack), givenBack };
+    if (!keepAllInUse(draft, stuck, keptInUse)) return { sequence: empty(draft, keptInUse), keptInUse };
   }
 }
 
@@ -45,16 +45,16 @@ export function movesOf({ waves }: Pick<Sequence, 'waves'>): number {
 }
 
 /** Returns false if none of them was to be emptied: then servers that only make room are the obstacle. */
-function giveAllBack(
+function keepAllInUse(
   draft: CandidatePlan,
   stuck: ReadonlyMap<number, string>,
-  givenBack: Map<number, string>,
+  keptInUse: Map<number, string>,
 ): boolean {
   const before = draft.emptied;
   for (const [h, why] of stuck) {
     if (draft.model.isCandidate[h] === 0 || draft.placement.count[h] !== 0) continue;
-    giveBack(draft, h);
-    givenBack.set(h, why);
+    keepInUse(draft, h);
+    keptInUse.set(h, why);
   }
   returnHome(draft);
   return draft.emptied < before;
@@ -62,7 +62,7 @@ function giveAllBack(
 
 /** The emptied hypervisors with the most servers, enough of them to save the excess moves. */
 function dearest({ model, placement }: CandidatePlan, excess: number): number[] {
-  const servers = (h: number) => model.aboard.start[h + 1]! - model.aboard.start[h]!;
+  const servers = (h: number) => model.initialServers.start[h + 1]! - model.initialServers.start[h]!;
   const emptied = [...model.isCandidate.keys()]
     .filter((h) => model.isCandidate[h] === 1 && placement.count[h] === 0)
     .toSorted((a, b) => servers(b) - servers(a) || a - b);
@@ -75,12 +75,12 @@ function dearest({ model, placement }: CandidatePlan, excess: number): number[] 
 }
 
 /** Last resort: a plan without moves. */
-function empty(draft: CandidatePlan, givenBack: Map<number, string>): Sequence {
+function empty(draft: CandidatePlan, keptInUse: Map<number, string>): Sequence {
   const { model, placement } = draft;
   for (const [h, is] of model.isCandidate.entries())
     if (is === 1 && placement.count[h] === 0) {
-      giveBack(draft, h);
-      givenBack.set(h, 'no valid order of migrations was found to empty it');
+      keepInUse(draft, h);
+      keptInUse.set(h, 'no valid order of migrations was found to empty it');
     }
   for (const [s, home] of model.home.entries())
     if (placement.at[s] !== home) draft.move(s, home, model.cellsAtHome[s]);

@@ -37,7 +37,7 @@ export interface Model {
   readonly home: Int32Array;
   /** Bit mask of the NUMA cells that each server occupies there; 0 if it is bound to none, or to unknown ones. */
   readonly cellsAtHome: Int32Array;
-  readonly aboard: RaggedArray;
+  readonly initialServers: RaggedArray;
   readonly kindOf: Int32Array;
   readonly kinds: FleetKinds;
   /** Why each server must stay, phrased to fit into "cannot move (…)"; undefined if it can move. */
@@ -71,9 +71,9 @@ export function modelOf(fleet: FleetFile, policy: ModelPolicy): Model {
   const index = new Map(hypervisors.map(({ name }, h) => [name, h]));
   const home = Int32Array.from(servers, ({ hypervisor }) => index.get(hypervisor)!);
   const canTake = Uint8Array.from(hypervisors, ({ enabled, up }) => (enabled && up ? 1 : 0));
-  const aboard = raggedArray(hypervisors.length, home);
+  const initialServers = raggedArray(hypervisors.length, home);
   const wasEmpty = Uint8Array.from(hypervisors, (_, h) =>
-    canTake[h] === 1 && aboard.start[h] === aboard.start[h + 1] ? 1 : 0,
+    canTake[h] === 1 && initialServers.start[h] === initialServers.start[h + 1] ? 1 : 0,
   );
   const { kinds, kindOf } = kindsOf(fleet, home, canTake);
   const byId = new Map(servers.map(({ id }, s) => [id, s]));
@@ -103,7 +103,7 @@ export function modelOf(fleet: FleetFile, policy: ModelPolicy): Model {
     isCandidate,
     home,
     cellsAtHome: Int32Array.from(servers, maskOf),
-    aboard,
+    initialServers,
     kindOf,
     kinds,
     whyStays,

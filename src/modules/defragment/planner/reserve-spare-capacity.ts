@@ -3,11 +3,11 @@ import { formatCount } from '../../../common/format.ts';
 import { CandidatePlan } from './candidate-plan.ts';
 import { drain } from './drain.ts';
 import type { Weights } from './heuristic-weights.ts';
-import { giveBack } from './improve.ts';
+import { keepInUse } from './improve.ts';
 
 /**
- * Gives hypervisors back, those with the most servers first, until `lost` hypervisors of each pool may fail at once.
- * Empty ones count as room. Returns the hypervisors given back, with the reason.
+ * Keeps hypervisors in use, those with the most servers first, until `lost` hypervisors of each pool may fail at once.
+ * Empty ones count as room. Returns the hypervisors that it kept, with the reason.
  */
 export function reserveSpareCapacity(
   draft: CandidatePlan,
@@ -15,22 +15,22 @@ export function reserveSpareCapacity(
   weights: Weights,
 ): ReadonlyMap<number, string> {
   const { model, placement } = draft;
-  const givenBack = new Map<number, string>();
-  if (lost === 0) return givenBack;
+  const keptInUse = new Map<number, string>();
+  if (lost === 0) return keptInUse;
   const emptied = [...model.isCandidate.keys()].filter(
     (h) => model.isCandidate[h] === 1 && placement.count[h] === 0,
   );
-  const servers = (h: number) => model.aboard.start[h + 1]! - model.aboard.start[h]!;
+  const servers = (h: number) => model.initialServers.start[h + 1]! - model.initialServers.start[h]!;
   for (const [pool, all] of Map.groupBy(emptied, (h) => model.poolOf[h]!))
     for (const h of all.toSorted((a, b) => servers(b) - servers(a) || a - b)) {
       if (hasRoom(draft, { pool, lost, weights })) break;
-      giveBack(draft, h);
-      givenBack.set(
+      keepInUse(draft, h);
+      keptInUse.set(
         h,
         `emptying it would leave too little spare capacity to survive the failure of ${formatCount(lost, 'hypervisor')} (option keepEmpty)`,
       );
     }
-  return givenBack;
+  return keptInUse;
 }
 
 /** Simulates the evacuation of the fullest hypervisors to the others of the pool. */

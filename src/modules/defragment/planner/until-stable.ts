@@ -24,7 +24,7 @@ export function untilStable(
     const after = modelOf(fleetAfter(model.fleet, all.sequence), limits);
     const more = emptyCheapest(after, { ...limits, maxMoves, most }, tools);
     if (more.draft.emptied === 0)
-      return { ...all, givenBack: new Map([...all.givenBack, ...more.givenBack]) };
+      return { ...all, keptInUse: new Map([...all.keptInUse, ...more.keptInUse]) };
     all = joined(all, more, limits);
   }
 }
@@ -39,16 +39,16 @@ function joined(first: FinalPlan, then: FinalPlan, limits: CheapWinsLimits): Fin
     if (placement.count[h] === 0) draft.close(h);
     else if (model.canTake[h] === 1) draft.open(h);
   }
-  const givenBack = new Map([...first.givenBack, ...then.givenBack]);
+  const keptInUse = new Map([...first.keptInUse, ...then.keptInUse]);
   const straight = draft.copy();
   returnHome(straight);
   const settled = makeFeasible(straight, limits);
-  if (straight.emptied === draft.emptied) return { draft: straight, sequence: settled.sequence, givenBack };
+  if (straight.emptied === draft.emptied) return { draft: straight, sequence: settled.sequence, keptInUse };
   const { waves, detours } = first.sequence;
   const sequence = {
     waves: [...waves, ...then.sequence.waves],
     detours: detours + then.sequence.detours,
     dropped: [],
   };
-  return { draft, sequence, givenBack };
+  return { draft, sequence, keptInUse };
 }

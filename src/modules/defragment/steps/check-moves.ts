@@ -1,4 +1,4 @@
-/** Checks moves right before they start: which are still valid, and what the migration must know of their servers. */
+/** Checks that migrations are still valid just before they start, and collects the server details that they need. */
 
 import { formatInstant } from '../../../common/format.ts';
 import { serverName } from '../../../common/names.ts';

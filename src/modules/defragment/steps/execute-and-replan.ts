@@ -1,4 +1,6 @@
-/** Moves servers by a plan, and plans again whenever the plan no longer holds, until done or stopped. */
+/**
+ * Carries out a plan, and makes a new plan whenever the current plan becomes invalid, until the run is done or stopped.
+ */
 
 import { tryStep } from '../../../core/steps/try-step.ts';
 import type { Baseline } from '../../hypervisors/campaign/health-gate.ts';
@@ -8,7 +10,9 @@ import { type ExecutePlanInput, executePlan, type StopReason } from './execute-p
 import type { NightResult } from './night-result.ts';
 import { type NightPlan, planAgain } from './plan-defragmentation.ts';
 
-/** Plans may become outdated, and Nova may refuse moves. If no server moves for this many plans, a person must look. */
+/**
+ * Plans can become outdated, and Nova can refuse migrations. The run stops if this many plans in a row move no server.
+ */
 const MAX_FUTILE_PLANS = 6;
 
 /** Records the outcome of each server and hypervisor in `night`. Throws when the run is cancelled. */

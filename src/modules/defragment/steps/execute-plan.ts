@@ -1,4 +1,6 @@
-/** Moves servers by one plan, each as soon as the order of moves allows, until all are done or something stops it. */
+/**
+ * Carries out one plan. Each migration starts as soon as the order allows, until all are done or the run has to stop.
+ */
 
 import { formatCount } from '../../../common/format.ts';
 import { whyOutside, whyTooLate } from '../../../core/steps/maintenance-window.ts';

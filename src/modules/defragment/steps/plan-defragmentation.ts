@@ -56,7 +56,7 @@ export interface ReplanInput {
   readonly stay: Readonly<Record<string, string>>;
 }
 
-/** Read-only. Permanent error when the plan fails its check. */
+/** Read-only. Throws a permanent error when the plan fails its check. */
 export async function planDefragmentation(ctx: DefragmentContext): Promise<NightPlan> {
   const needs = ctx.options.wanted === 'campaign' ? await readRebootNeeds(ctx) : null;
   const night = await planStep(ctx, 'plan', async (scope) => {

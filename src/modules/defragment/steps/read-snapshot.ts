@@ -1,6 +1,6 @@
 /**
- * Reads the fleet for a run that empties hypervisors, with claims, reservations and lessons from past refusals
- * applied.
+ * Reads the fleet for a defragmentation run, and applies claims, reservations and the constraints learned from past
+ * refusals.
  */
 
 import { whyNotArmed } from '../../../common/dry-run.ts';
@@ -37,7 +37,7 @@ type Avoided = { readonly name: string; readonly why: string };
 
 /**
  * Call it inside a step. `stay`: reasons, by id, for further servers to stay, on top of the rules of the site, owners'
- * preferences and past refusals. Permanent error while Nova cannot tell where some servers are.
+ * preferences and past refusals. Throws a permanent error while Nova cannot tell where some servers are.
  */
 export async function readSnapshot(
   ctx: DefragmentContext,

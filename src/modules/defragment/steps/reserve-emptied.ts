@@ -112,7 +112,7 @@ async function choose(
   return scope.compute(CHOOSER, chooseReserved, fleet, [...emptied, ...free], rule);
 }
 
-/** Leaves alone what a person has changed. */
+/** Detects that an operator has enabled or disabled the hypervisor, so that the run does not undo that change. */
 async function whyNotClosed(
   ctx: DefragmentContext,
   name: string,

@@ -1,4 +1,4 @@
-/** What EDPM adds to the `ctx` of runs. */
+/** Adds the Kubernetes client to the context of a run. */
 
 import { onDemand } from '../../../common/on-demand.ts';
 import type { Clients } from '../../../context.ts';

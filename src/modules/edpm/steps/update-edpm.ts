@@ -1,7 +1,7 @@
 /**
- * The steps of an EDPM update, which create the deployments that the operators wait for, and
- * follow each until Ansible has ended on every node. No other run may act on the nodes until then, even if this run fails
- * or is cancelled.
+ * The steps of an EDPM update. They create the deployments that openstack-operator is waiting for, and monitor each
+ * deployment until Ansible has finished on every node. Until then, no other run may change the nodes, even if this run
+ * fails or is cancelled.
  */
 
 import { PermanentError } from '../../../common/errors.ts';
@@ -26,7 +26,7 @@ import {
 interface EdpmSettings extends WindowSettings {
   /** Expected length of a stage, to check whether the window is long enough. */
   readonly stageMinutes: number;
-  /** After this time a person has to look at the stage. */
+  /** A stage that takes longer than this fails the run. */
   readonly stageWithinHours: number;
   /** Time that the operators get to complete a stage once its deployments are done. */
   readonly blockedAfterMinutes: number;
@@ -45,8 +45,8 @@ export const MISSING_PERMISSION =
   'the Kubernetes token is not allowed to list Jobs, so Nightshift cannot be sure when Ansible has finished. Give its role the permission to `list` `jobs` in the API group `batch`';
 
 /**
- * Repeats until `next` returns `nothing`, and returns its reason. All state comes from the cluster, so a new run continues
- * where a failed one stopped. Permanent error if the operators or a deployment need a person to continue.
+ * Performs actions until `next` returns `nothing`, and returns its reason. All state comes from the cluster, so a new
+ * run continues where a failed run stopped. Throws a permanent error if the update needs manual intervention.
  */
 export async function updateEdpm(ctx: Ctx, version: string, next: Next): Promise<string> {
   const { stageMinutes } = ctx.options;
@@ -80,7 +80,10 @@ interface Stage {
   readonly next: Next;
 }
 
-/** Waits until there is something to do. Fails inside the step if a person is needed, so that a resumed run checks again. */
+/**
+ * Waits until there is something to do. If the update needs manual intervention, the step itself fails, so that a
+ * resumed run checks again.
+ */
 function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAction> {
   const { stageWithinHours, blockedAfterMinutes, pollSeconds } = ctx.options;
   const subject = `update ${version}`;
@@ -107,7 +110,10 @@ function awaitAction(ctx: Ctx, { stage, version, next }: Stage): Promise<EdpmAct
   });
 }
 
-/** Reads the current state; includes the Jobs of deployments in `followed` even if these were removed. Permanent error if the namespace has no cloud. */
+/**
+ * Reads the current state, including the Jobs of the deployments in `followed`, even if those deployments were deleted.
+ * Throws a permanent error if the namespace has no cloud.
+ */
 export async function readEdpmState(
   ctx: Context<Pick<EdpmSettings, 'stageWithinHours'>>,
   { now }: Pick<StepScope, 'now'>,
@@ -120,7 +126,7 @@ export async function readEdpmState(
     kubernetes.list(KINDS.services),
     kubernetes.list(KINDS.deployments),
   ]);
-  // Must come after the deployments: failed ones get no new Jobs.
+  // Jobs must be listed after the deployments. A failed deployment gets no new Jobs, so no Job can be missed.
   const jobs = await kubernetes
     .list(KINDS.jobs, selectJobs(deployments, followed))
     .catch((error: unknown) => {
@@ -136,7 +142,7 @@ export async function readEdpmState(
   return edpm;
 }
 
-/** Does nothing if something else has become due while the run waited for the window. */
+/** Does nothing if the next action has changed while the run was waiting for the maintenance window. */
 async function setTarget(ctx: Ctx, { stage, version, next }: Stage): Promise<void> {
   const key = `set target ${version}${stage === 1 ? '' : ` in stage ${stage}`}`;
   await ctx.step(key, { effect: 'idempotent', disruptive: true }, async (scope) => {
@@ -157,7 +163,7 @@ function whyClosed({ window, options }: Ctx, { now }: StepScope): string | undef
   return whyNotNow(window, now(), options.stageMinutes * 60_000);
 }
 
-/** Holds the lease `fleet` meanwhile, so that no other run moves servers or reboots hypervisors. */
+/** Holds the lease `fleet` during `work`, so that no other run migrates servers or reboots hypervisors. */
 async function withFleetLease<T>(ctx: Ctx, work: () => Promise<T>): Promise<T> {
   await ctx.lease(FLEET, 'updating the data plane nodes');
   const done = await work();
@@ -169,7 +175,7 @@ interface Deploying extends Stage {
   readonly act: Deploy;
 }
 
-/** Creates the deployment, unless something else is due by now, and follows it to its end. */
+/** Creates the deployment and waits for it to finish, unless the next action has changed in the meantime. */
 async function deploy(ctx: Ctx, deploying: Deploying): Promise<void> {
   const { stage, version, act } = deploying;
   const deployment = nameOf(version, act);
@@ -249,7 +255,10 @@ function logsOf(deployment: string): string {
 /** Journals of older releases lack the optional fields. */
 type Ended = DeploymentEnd & { readonly at?: string; readonly cancelled?: string; readonly logs?: string };
 
-/** Waits until Ansible is not running on any node for it, without a time limit, because neither a cancel nor a failure stops Ansible. */
+/**
+ * Waits until Ansible has finished the deployment on every node. There is no time limit, because neither a cancellation
+ * nor a failure stops Ansible.
+ */
 async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ended> {
   const { stageWithinHours, pollSeconds } = ctx.options;
   const subject = `deployment ${deployment}`;
@@ -302,7 +311,7 @@ async function awaitEnd(ctx: Ctx, { stage, deployment }: Followed): Promise<Ende
   return end;
 }
 
-/** Says why the wait may be pointless: a deployment has failed, and the Jobs cannot be listed. */
+/** Warns that the wait may be unnecessary if a deployment has failed and its Jobs cannot be listed. */
 function permissionWarnings({ activeNodeSets, deployments }: EdpmState): readonly string[] {
   const mayWork = deployments.some((one) => one.state === 'failed' && !isOver(one));
   return activeNodeSets === undefined && mayWork ? [MISSING_PERMISSION] : [];

@@ -1,4 +1,4 @@
-/** What OSISM adds to the `ctx` of runs. */
+/** Adds the OSISM settings to the context of a run. */
 import type { Clients } from '../../../context.ts';
 import type { ClientContext } from '../../../core/installation/module-clients.ts';
 import type { OsismSite } from '../osism.ts';

@@ -1,4 +1,7 @@
-/** Notice to customers around maintenance: each address gets one mail before it, in time, and one after it has succeeded. */
+/**
+ * Notifies customers of maintenance. Each address gets one mail in advance, and a second mail after the work has
+ * succeeded.
+ */
 
 import { z } from 'zod';
 import { PermanentError } from '../../../common/errors.ts';
@@ -70,7 +73,7 @@ export async function withNotice<T>(
           `no start time can be announced to customers, because the maintenance window is never open for ${commandMinutes} minutes. Extend the window, or reduce the option commandMinutes`,
         );
       const mail = announcement({ effects, from, zone, window, message });
-      // One mail each, so that customers do not see each other.
+      // Each address gets a separate mail, so that customers do not see each other's addresses.
       for (const address of addresses)
         await sendServiceNotice(ctx, scope, `notice to ${address}`, { to: [address], ...mail });
       return { addresses, from: from.toISOString(), ownerless: servers.length - owners.length };

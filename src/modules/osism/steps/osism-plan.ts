@@ -1,4 +1,7 @@
-/** A plan of OSISM commands that is compared with the manager before it starts, and again after each change to the manager. */
+/**
+ * Checks a plan of OSISM commands against the manager and runs it. The check is repeated after each change to the
+ * manager.
+ */
 import { PermanentError } from '../../../common/errors.ts';
 import { formatList } from '../../../common/format.ts';
 import type { Context, StepScope } from '../../../context.ts';
@@ -8,7 +11,7 @@ import type { Survey } from '../survey.ts';
 import { awaitTurn, type OsismSettings, runOsismCommand } from './run-osism-command.ts';
 import { ManagerQuery } from './survey-osism.ts';
 
-/** Permanent error if a command cannot work. `notes` are added to what the comparison has found. */
+/** Throws a permanent error if a command cannot work. `notes` are added to what the comparison has found. */
 export function checkPlan({ manager, commands, notes }: OsismPlan, survey: Survey): OsismPlan {
   const { warnings, unchecked, skipped } = assertNoProblems(manager, compare(commands, survey));
   const leftOut = [...Map.groupBy(commands, (_, n) => skipped[n])].flatMap(([why, some]) =>
@@ -45,7 +48,7 @@ export async function runPlan(
   for (const [n, command] of commands.entries()) {
     ctx.progress(n, commands.length, 'commands');
     const key = `${n + 1} ${command.name}`;
-    // A survey needs its turn as well, because a locked OSISM lists no roles.
+    // The check has to wait for the lock, too, because OSISM lists no roles while it is locked.
     if (command.surveyFirst || !skipped.get(command)) await awaitTurn(ctx, key, manager);
     if (command.surveyFirst) {
       const rest = commands.slice(n);

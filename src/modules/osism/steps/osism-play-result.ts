@@ -1,6 +1,6 @@
 /**
- * The real result of an OSISM play. `osism apply` reports a failure when nothing is printed for five minutes or
- * its own container is replaced, although the play continues.
+ * Determines the actual result of an OSISM play. `osism apply` reports a failure if the play prints nothing for five
+ * minutes, or if its own container is replaced, although the play is still running.
  */
 
 import type { Host } from '../../../core/hosts/host.ts';
@@ -20,7 +20,7 @@ export function playResult(manager: Host): ClassifyResult {
     const task = taskIn(seen.lastLines);
     if (seen.exit === 0 || task === undefined) return seen;
 
-    // In this order, because a play that ends in between is in the history by then.
+    // The order matters: a play that ends between the two queries is already in the history for the second query.
     const running = await ask('osism', 'get', 'tasks');
     const history = await ask('docker', 'exec', 'osismclient', 'grep', '-F', task, HISTORY);
     const state = stateOf(task, { running, history });

@@ -1,6 +1,6 @@
 /**
- * One command on the OSISM manager, and the wait for its turn: inside the window, while OSISM is not locked, and while no other run works on the
- * hypervisors.
+ * Runs one command on the OSISM manager. The command waits until the maintenance window is open, OSISM is unlocked, and
+ * no other run is working on the hypervisors.
  */
 
 import { z } from 'zod';
@@ -43,7 +43,7 @@ const SHORT_MS = 60_000;
 const LOCKED_WITHIN_MS = 7 * DAY_MS;
 
 /**
- * Resolves once the command has succeeded. Permanent error if it fails, because later commands must not start then; a
+ * Resolves once the command has succeeded. Throws a permanent error if it fails, because later commands must not start then; a
  * resumed run tries it again. Call `awaitTurn` first. `key` is the key of the step.
  */
 export async function runOsismCommand(
@@ -67,8 +67,8 @@ export async function runOsismCommand(
 }
 
 /**
- * Waits for a running play of the same role, started by a person or earlier by this run: OSISM would run both at the same
- * time.
+ * Waits for any running play of the same role, whether an operator or this run started it. Otherwise, OSISM would run
+ * both plays at the same time.
  */
 function runningPlay(ctx: Ctx, manager: string, role: string): NonNullable<RemoteCommand['after']> {
   const subject = `plays of ${role}`;
@@ -118,7 +118,7 @@ async function awaitUnlock(ctx: Ctx, key: string, manager: string, lock: string)
   );
 }
 
-/** Plays respect the lock by themselves; other commands, such as the update of the manager, do not. */
+/** Plays check the lock themselves, but other commands, such as the update of the manager, do not. */
 async function askLock(ctx: Ctx, manager: string, signal: AbortSignal): Promise<string | null> {
   const options = { timeoutMs: SHORT_MS, signal };
   const { stdout, stderr } = await ctx.host(manager).run(['osism', 'lock', 'status'], options);

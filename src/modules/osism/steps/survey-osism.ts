@@ -1,4 +1,4 @@
-/** Read-only questions to the OSISM manager. To be called inside a step. */
+/** Read-only queries to the OSISM manager. Call them inside a step. */
 import { PermanentError } from '../../../common/errors.ts';
 import type { Context } from '../../../context.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
@@ -36,7 +36,10 @@ export class ManagerQuery {
     this.#run = (argv) => ctx.host(manager).run(argv, { timeoutMs: SHORT_MS, signal });
   }
 
-  /** What is needed to check these commands. Permanent error if `osism` does not answer at all. */
+  /**
+   * Reads the information that is needed to check these commands. Throws a permanent error if `osism` does not work at
+   * all.
+   */
   async survey(commands: readonly OsismCommand[]): Promise<Survey> {
     const [versions, account, roles] = await Promise.all([
       this.versions(),

@@ -1,4 +1,4 @@
-/** Waits for clustered services to be healthy. Permanent error if that takes longer than `backWithinMinutes`. */
+/** Waits for clustered services to be healthy. Throws a permanent error if that takes longer than `backWithinMinutes`. */
 
 import { PermanentError } from '../../../common/errors.ts';
 import { formatDuration } from '../../../common/format.ts';
@@ -16,7 +16,7 @@ export interface AwaitSettings extends InspectSettings {
 type Ctx = Context<AwaitSettings>;
 
 /**
- * Resolves once all members of all clusters are healthy, with the invocations of their units. Permanent error if that
+ * Resolves once all members of all clusters are healthy, with the invocations of their units. Throws a permanent error if that
  * takes longer than `backWithinMinutes`, or a service has restarted by itself since `before`.
  */
 export function awaitHealthyClusters(
@@ -51,7 +51,7 @@ export function whyUnexpectedRestarts(
   return `the update was stopped, because services restarted unexpectedly: ${formatHeld(unexpected)}. ${now}. The option \`before\` made new packages available to all machines at once, and something bypassed the restart guard. To update one machine at a time, use {{ machine }} in the command. When all clusters are healthy, start a new run to continue`;
 }
 
-/** Polls until `look` returns a result. After `backWithinMinutes`, the last fault ends the run. */
+/** Polls until `look` returns a result. After `backWithinMinutes`, the run fails with the last reported problem. */
 export async function pollClusters<T extends RollingPlan | UnitInvocations | boolean>(
   ctx: Context<Pick<AwaitSettings, 'backWithinMinutes' | 'pollSeconds'>>,
   { key, why }: { readonly key: string; readonly why: string },

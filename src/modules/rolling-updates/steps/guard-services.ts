@@ -1,6 +1,6 @@
 /**
- * Guards clustered services while packages are offered to all machines at once: until all machines have them, no package
- * restarts a service. See `restart-guard.ts`.
+ * Sets restart guards on clustered services while all machines get new packages at once, so that no package restarts a
+ * service. See `restart-guard.ts`.
  */
 
 import { formatInstant } from '../../../common/format.ts';
@@ -25,10 +25,10 @@ type Ctx = Context<GuardSettings>;
 /** Subject of the note, and name of the handback file. */
 const SUBJECT = 'restarts of clustered services';
 const REQUEST_MS = 60_000;
-/** For a late machine: long enough for a repair after a weekend. Each run renews it. */
+/** How long a late machine stays guarded, which leaves time for a repair after a weekend. Each run renews the guard. */
 export const LATE_GUARD_DAYS = 7;
 
-/** Whether the run learns when no more packages will come. If it does not, the guard lasts until its time limit. */
+/** Whether the run can tell when the packages are installed. If it cannot, the guards stay until their time limit. */
 export function knowsWhenInstalled({ update, updateProbe }: GuardSettings): boolean {
   return update !== undefined || updateProbe !== undefined;
 }
@@ -51,14 +51,14 @@ export async function whyNotGuarded(ctx: Ctx, scope: StepScope): Promise<string 
   return `the command affects all machines at once, and service restarts could not be blocked on ${formatHeld(open)}. To run the command for one machine at a time, use {{ machine }} in it`;
 }
 
-/** Says so in the run, because it may end before the guards do. */
+/** Records the guards in the notes of the run, because the run may end before the guards do. */
 export function noteGuards(ctx: Ctx): void {
   const until = new Date(ctx.now().getTime() + guardMinutes(ctx.options) * 60_000).toISOString();
   const why = `all machines are getting new packages at once. To allow restarts on a machine, run \`${END_GUARD_COMMAND}\` there`;
   ctx.note({ subject: SUBJECT, verdict: 'refused', why, until });
 }
 
-/** Guards a machine again after its turn, because a reboot or restart has ended its guard. */
+/** Sets the guard again after a machine was updated, because a reboot or restart removes the guard. */
 export async function guardAgain(ctx: Ctx, name: string, key: string): Promise<void> {
   await ctx.step(key, { effect: 'idempotent' }, async (scope) => {
     const why = await guard(ctx, name, scope);
@@ -80,7 +80,10 @@ export async function allowRestarts(ctx: Ctx): Promise<void> {
   });
 }
 
-/** Leaves out late machines. Returns the machines that could not be told, which keep their guards until the time limit. */
+/**
+ * Removes the guards from all machines that are not late. Returns the machines on which that failed, which keep their
+ * guards until the time limit.
+ */
 export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   const late = await scope.table(LATE_MACHINES).all();
   const machines = machinesOf(ctx.options.clusters).filter((name) => !late.has(name));
@@ -93,12 +96,12 @@ export async function endGuards(ctx: Ctx, scope: StepScope): Promise<string> {
   return formatHeld(left);
 }
 
-/** Returns why it failed. */
+/** Returns the reason if the request fails. */
 export function endGuard(ctx: Ctx, name: string, scope: StepScope): Promise<string | undefined> {
   return ask(ctx, name, endGuardRequest(), scope);
 }
 
-/** Returns why it failed. */
+/** Returns the reason if the request fails. */
 export async function guardLateMachine(
   ctx: Ctx,
   name: string,
@@ -117,7 +120,7 @@ export function lateHandback(name: string): string {
   return `restarts on ${name}`;
 }
 
-/** Returns why it failed. */
+/** Returns the reason if the request fails. */
 function guard(ctx: Ctx, name: string, scope: StepScope, isLate = false): Promise<string | undefined> {
   const services = Object.values(ctx.options.clusters).filter(({ members }) => members.includes(name));
   const units = [...new Set(services.flatMap(({ units }) => units))];

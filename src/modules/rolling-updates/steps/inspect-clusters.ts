@@ -21,7 +21,7 @@ const UPDATE_PROBE_MS = 120_000;
 /** Higher exit codes of a shell mean that the command could not be run, or was killed. */
 const LAST_EXIT = 125;
 
-/** Never fails because of a machine that does not answer: that is part of the result. */
+/** Does not throw if a machine is unreachable, but reports that in the result. */
 export async function inspectClusters(
   ctx: Ctx,
   { signal }: Pick<StepScope, 'signal'>,
@@ -63,7 +63,7 @@ async function whyNoReboot(ctx: Ctx, name: string, signal: AbortSignal): Promise
   return 'it needs a reboot, but it is hosting virtual machines. Use reboot-hypervisors, which drains it first';
 }
 
-/** Whether a machine has its packages, by the probe of the site. Permanent error if the probe fails. */
+/** Whether a machine has its packages, by the probe of the site. Throws a permanent error if the probe fails. */
 export async function isUpdated(ctx: Ctx, name: string, signal: AbortSignal): Promise<boolean> {
   const argv = ['sh', '-c', ctx.options.updateProbe ?? 'exit 0'];
   const { exit, stderr } = await ctx.host(name).run(argv, { timeoutMs: UPDATE_PROBE_MS, signal });

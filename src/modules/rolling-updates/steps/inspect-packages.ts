@@ -36,7 +36,7 @@ export async function whyNoPackages(
   scope: StepScope,
 ): Promise<string | undefined> {
   const { update, snapshotProbe } = ctx.options;
-  // The snapshot comes first: on the old one, no update is pending either.
+  // Check the snapshot first, because a machine on the old snapshot has no pending update either.
   if (snapshot !== undefined && snapshotProbe !== undefined) {
     const why = whyNotOn(await askSnapshot(ctx, name, scope), snapshot);
     if (why !== undefined) return why;
@@ -57,7 +57,7 @@ export async function isInstalling(ctx: Ctx, name: string, { signal }: StepScope
   return stdout !== '';
 }
 
-/** It answers, and its package manager is not running. */
+/** Whether the machine responds and its package manager is not running. */
 export async function isIdle(ctx: Ctx, name: string, scope: StepScope): Promise<boolean> {
   try {
     return !(await isInstalling(ctx, name, scope));

@@ -1,6 +1,7 @@
 /**
- * Late machines: those that were offered packages and have not installed them. The others go on without them. Their
- * packages may arrive at any time, so they are guarded until a run sees that they have.
+ * Tracks late machines, which have been offered packages but have not installed them. The run continues without them.
+ * Their packages may be installed at any time, so they stay guarded until a run sees that the installation has
+ * finished.
  */
 
 import { PermanentError } from '../../../common/errors.ts';
@@ -34,7 +35,7 @@ export async function inspectLateMachines(ctx: Ctx, scope: StepScope): Promise<L
   return { late, caughtUp };
 }
 
-/** Guards the late machines, and ends the guards of those that have caught up. Permanent error if one stays unguarded. */
+/** Guards the late machines, and ends the guards of those that have caught up. Throws a permanent error if one stays unguarded. */
 export async function updateGuards(ctx: Ctx, key: string, { late, caughtUp }: Lateness): Promise<void> {
   if (late.length + caughtUp.length === 0) return;
   await ctx.step(key, { effect: 'idempotent' }, async (scope) => {
@@ -64,7 +65,7 @@ export async function awaitLateMachines(ctx: Ctx, key: string): Promise<void> {
   });
 }
 
-/** Permanent error if a machine is overdue, so that operators are told. */
+/** Throws a permanent error if a machine is overdue, so that operators are notified. */
 export function assertNoneOverdue(late: readonly LateMachine[]): void {
   const overdue = late.filter((one) => one.overdue);
   if (overdue.length === 0) return;

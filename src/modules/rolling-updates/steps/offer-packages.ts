@@ -36,7 +36,10 @@ export interface OfferSettings extends AwaitSettings, PackageSettings, Offers {
 
 type Ctx = Context<OfferSettings & WindowSettings>;
 
-/** After an offer to all machines, they wait this long for one that is installing, so that the leader can go last. */
+/**
+ * After all machines were offered packages, the run waits this long for a machine that is still installing, so that the
+ * leader can be restarted last.
+ */
 const GRACE_MS = 5 * 60_000;
 
 /** Time limit for a machine to get the packages that it is offered. */
@@ -159,7 +162,7 @@ async function finishUnguardedOffer(ctx: Ctx): Promise<undefined> {
     await awaitPackages(ctx, `packages of ${name}`, { name, offeredAt });
 }
 
-/** Its time limit is only a backstop: the steps that use it end when a machine is overdue. */
+/** The time limit here is only a safety net. The steps that use it end as soon as a machine is overdue. */
 export function waitForPackages({ updateWithinMinutes, pollSeconds }: OfferSettings) {
   const withinMs = 2 * updateWithinMinutes * 60_000 + GRACE_MS;
   return { why: 'the packages to be installed', withinMs, everyMs: pollSeconds * 1000 };
@@ -173,7 +176,10 @@ interface Offered {
   readonly starts?: UnitInvocations;
 }
 
-/** Records the machine as late if its packages do not come. One that is late already is guarded, and not waited for. */
+/**
+ * Records the machine as late if it does not install its packages. A machine that is already late has a guard, so the
+ * run does not wait for it.
+ */
 async function awaitPackages(ctx: Ctx, key: string, offered: Offered): Promise<void> {
   const { name, offeredAt, snapshot, starts } = offered;
   const limitMs = ctx.options.updateWithinMinutes * 60_000;

@@ -33,7 +33,7 @@ export async function planServices(
   offered: readonly string[] = [],
 ): Promise<{ readonly plan: ServicePlan; readonly observed: ClusterState }> {
   const { clusters, snapshot } = ctx.options;
-  // Before the clusters, so that the restarts that new packages require are seen.
+  // Inspect late machines before the clusters, so that the plan includes any restarts that their new packages require.
   const { late, caughtUp } = await inspectLateMachines(ctx, scope);
   const open = await lackingSnapshot(
     ctx,
@@ -63,7 +63,7 @@ export async function planServices(
   };
 }
 
-/** Those that lack the packages of the selected snapshot; all of them if none is selected. */
+/** Returns the machines that lack the packages of the selected snapshot, or all machines if no snapshot is selected. */
 async function lackingSnapshot(
   ctx: Ctx,
   scope: StepScope,

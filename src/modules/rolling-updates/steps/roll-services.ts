@@ -49,10 +49,10 @@ const REQUEST_MS = 60_000;
 
 /**
  * Updates machines until none needs anything, or the window ends. All state comes from the machines, so a new run
- * continues where a failed one stopped. Permanent error if a cluster is unhealthy, or a machine does not come back, for
+ * continues where a failed one stopped. Throws a permanent error if a cluster is unhealthy, or a machine does not come back, for
  * longer than allowed; nothing more is started then.
  *
- * `starts`: unit invocations from when all machines were offered packages at once. Permanent error if a service has
+ * `starts`: unit invocations from when all machines were offered packages at once. Throws a permanent error if a service has
  * restarted since, unless this run did it.
  */
 export async function rollServices(ctx: Ctx, starts?: UnitInvocations): Promise<Rolled> {
@@ -96,8 +96,8 @@ function needMs({ options }: Ctx, { name, act }: MachineAction): number {
 }
 
 /**
- * The plan has a next machine, or all clusters are healthy and no machine needs anything. Waits for an unhealthy cluster,
- * because it may just be recovering.
+ * Resolves when a machine can be updated, or when all clusters are healthy and no machine needs an update. Waits if a
+ * cluster is unhealthy, because it may be recovering.
  */
 async function nextPlan(
   ctx: Ctx,
@@ -150,8 +150,8 @@ async function restart(ctx: Ctx, name: string, units: readonly Unit[], { signal 
 }
 
 /**
- * Why the action is no longer allowed. Checked just before each action, because the run may have waited for the end of a
- * freeze or for another daemon, and people may have acted in the meantime.
+ * Explains why the action is no longer allowed. This is checked just before each action, because the run may have
+ * waited for a freeze to end or for another daemon, and operators may have made changes in the meantime.
  */
 async function whyChanged(
   ctx: Ctx,
@@ -160,7 +160,7 @@ async function whyChanged(
   observed: ClusterState,
 ): Promise<string | undefined> {
   const { name } = turn;
-  // If a person resumed the run after a refusal, nothing has been started yet.
+  // If an operator resumed the run after a refusal, nothing has been started yet.
   const begun = scope.attempt > 1 && !scope.resumed;
   const late = scope.resumed ? undefined : whyTooLate(ctx, scope.now(), needMs(ctx, turn));
   const claimed = await readClaims(ctx, scope);

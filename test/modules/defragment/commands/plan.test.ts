@@ -63,7 +63,7 @@ describe('nightshift plan defragment', () => {
     expect(made.out).toContain(
       `${fleet.name}: The plan empties ${plan.emptied.length} hypervisors with ${plan.moves} migrations`,
     );
-    expect(made.out).toContain(`${plan.emptyBefore} before, ${plan.emptyAfter} after, of 24 hypervisors`);
+    expect(made.out).toContain(`${plan.emptyAfter} of 24 hypervisors after the plan, and none before it`);
     expect(made.out).toMatch(/^ *\d+ +hv\S+ +\d+ +\d+ +~/m);
     expect(made.out).toContain('of its servers cannot move (sriov)');
     expect(made.out).toContain('Plan written to plan.json.');

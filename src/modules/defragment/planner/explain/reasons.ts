@@ -14,8 +14,8 @@ export interface ReasonsInput {
   readonly weights: Weights;
   /** Number of migrations in the plan, including temporary ones. */
   readonly moves: number;
-  /** Hypervisors that were given back during planning, and why. */
-  readonly givenBack: ReadonlyMap<number, string>;
+  /** Hypervisors that the planner decided to keep in use after all, with the reasons. */
+  readonly keptInUse: ReadonlyMap<number, string>;
 }
 
 const MB_PER_GIB = 1024;
@@ -37,7 +37,7 @@ export function heldBy(question: ReasonsInput): HeldInPlan {
 
 /** Undefined if neither its state nor the policy keeps it in use. */
 function whyHeld(question: ReasonsInput, h: number): HeldExplanation | undefined {
-  const { draft, policy, moves, givenBack } = question;
+  const { draft, policy, moves, keptInUse } = question;
   const { model } = draft;
   const { enabled, up, disabledReason, name } = model.fleet.hypervisors[h]!;
   const alone = (why: string): HeldExplanation => ({ why, servers: [] });
@@ -54,7 +54,7 @@ function whyHeld(question: ReasonsInput, h: number): HeldExplanation | undefined
     return alone(
       `emptying it would move ${Math.ceil(gib)} GiB, which is more than maxGibPerHypervisor=${policy.maxGibPerHypervisor} allows`,
     );
-  const before = givenBack.get(h);
+  const before = keptInUse.get(h);
   if (before !== undefined) return alone(before);
   if (policy.wanted !== 'max' && isEnough(draft, policy.wanted))
     return alone(`the target number of empty hypervisors (${policy.wanted}) is reached without it`);
@@ -76,7 +76,9 @@ function whyBudget(maxMoves: number, moves: number, needed: number): string {
 
 /** The servers that were on the hypervisor before the plan. */
 function originalServers({ model }: CandidatePlan, h: number): readonly number[] {
-  return [...model.aboard.items.subarray(model.aboard.start[h], model.aboard.start[h + 1])];
+  return [
+    ...model.initialServers.items.subarray(model.initialServers.start[h], model.initialServers.start[h + 1]),
+  ];
 }
 
 function whyFixed(draft: CandidatePlan, h: number): HeldExplanation | undefined {

@@ -25,7 +25,7 @@ export function* relaxedOrders(model: Model, cuts: readonly Cut[], solve: Solve)
 }
 
 function fewestMoves(
-  { aboard }: Model,
+  { initialServers }: Model,
   {
     cuts,
     candidates,
@@ -35,7 +35,7 @@ function fewestMoves(
   const draft = new ProgramDraft();
   const all = new Entries();
   for (const [i, h] of candidates.entries()) {
-    draft.column(aboard.start[h + 1]! - aboard.start[h]!, 1);
+    draft.column(initialServers.start[h + 1]! - initialServers.start[h]!, 1);
     all.add(i, 1);
   }
   draft.row(aim, Infinity, all);

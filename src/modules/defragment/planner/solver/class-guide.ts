@@ -46,10 +46,10 @@ function ranksIn(
   { block, maxMoves, ...limits }: GuideLimits & { readonly block: readonly number[] },
   solve: Solve,
 ): Rank[] | undefined {
-  const aboard = block.reduce((sum, h) => sum + start.count[h]!, 0);
-  if (aboard === 0) return [];
+  const initialServers = block.reduce((sum, h) => sum + start.count[h]!, 0);
+  if (initialServers === 0) return [];
   const { program, emptied } = classModelOf(programScopeOf(start, block), {
-    maxMoves: Math.round((maxMoves * aboard) / start.model.serverCount),
+    maxMoves: Math.round((maxMoves * initialServers) / start.model.serverCount),
     isSketch: true,
   });
   const { status, x, reducedCost } = solve(program, { isRelaxed: true, ...limits });

@@ -38,8 +38,10 @@ function tightness({ weights, limit }: Cut, candidates: readonly number[]): numb
 }
 
 /** All servers of an emptied hypervisor move, so their total is limited by the budget. */
-function budgetCut({ aboard, hypervisorCount }: Model, maxMoves: number): Cut {
-  const weights = new Float64Array(hypervisorCount).map((_, h) => aboard.start[h + 1]! - aboard.start[h]!);
+function budgetCut({ initialServers, hypervisorCount }: Model, maxMoves: number): Cut {
+  const weights = new Float64Array(hypervisorCount).map(
+    (_, h) => initialServers.start[h + 1]! - initialServers.start[h]!,
+  );
   return { weights, limit: maxMoves };
 }
 

@@ -90,6 +90,8 @@ async function measureRun({ url, servers, owners }: Extract<Question, { measure:
     const longestBlockMs = watchLongestBlock();
     const first = await runOnce(living);
     const blockedMs = longestBlockMs();
+    // The run after the first one still has news: it records what became of the first run's mails.
+    await runOnce(living);
     const before = await digests(testBed);
     const mails = await mailsIn(testBed);
     const second = await runOnce(living);

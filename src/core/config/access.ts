@@ -26,7 +26,9 @@ export function permissionSchema(jobs: readonly string[]): z.ZodType<Permission>
         operate: z
           .array(Word)
           .min(1)
-          .describe('The jobs that may be started, and whose runs may be controlled'),
+          .describe(
+            'The jobs that may be started, and whose runs may be controlled. `"*"` stands for all jobs that are not `restricted`',
+          ),
         withinScope: z
           .boolean()
           .optional()

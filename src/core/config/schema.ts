@@ -440,8 +440,18 @@ function redisUrl(site: SchemaContext) {
 const Armed = z.union(
   [
     z.boolean(),
-    z.strictObject({ aggregates: z.array(z.string()).min(1) }),
-    z.strictObject({ projects: z.array(z.string()).min(1) }),
+    z.strictObject({
+      aggregates: z
+        .array(z.string())
+        .min(1)
+        .describe('The job may change only hypervisors in these aggregates'),
+    }),
+    z.strictObject({
+      projects: z
+        .array(z.string())
+        .min(1)
+        .describe('The job may affect only servers in these projects, given by name or ID'),
+    }),
   ],
   {
     error: ({ input }) =>
@@ -488,7 +498,9 @@ function jobsSchema({
         ),
         schedule: text(cronFault)
           .optional()
-          .describe('When to start the job, as a cron expression such as "30 22 * * mon-thu" or @daily'),
+          .describe(
+            'When to start the job, as a cron expression such as "30 22 * * mon-thu" or @daily. In addition, `L` is the last day of the month, `fri#3` is its third Friday, and `friL` is its last Friday',
+          ),
         timezone: text(form.zoneFault)
           .optional()
           .describe('The time zone of this schedule. By default, the top-level `timezone` is used'),

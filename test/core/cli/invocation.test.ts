@@ -44,6 +44,18 @@ it('recognises only commands that exist', async () => {
   );
 });
 
+it('recognises every command that a text in the source suggests', async () => {
+  const withoutConfiguration = ['demo', 'completion', 'version'];
+  const commands = (await commandLine()).commands.map((command) => command.name());
+  const source = globSync(join(import.meta.dirname, '../../../{src,jobs}/**/*.ts')).map((file) =>
+    readFileSync(file, 'utf8'),
+  );
+  const suggested = new Set(source.flatMap((text) => text.match(/(?<=nightshift )[a-z-]+/g) ?? []));
+  const known = [...SUGGESTED_COMMANDS, ...withoutConfiguration];
+
+  expect(commands.filter((name) => suggested.has(name) && !known.includes(name))).toEqual([]);
+});
+
 it('includes the program path and configuration file in commands that will be run from another shell', () => {
   const PATH = mkdtempSync(join(tmpdir(), 'ns-path-'));
   onTestFinished(() => rmSync(PATH, { recursive: true }));

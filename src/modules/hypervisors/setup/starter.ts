@@ -34,7 +34,7 @@ jobs:
   reboot-hypervisors:
     armed: false
     window: nightly
-    options: { limit: 1000 }   # as many as fit into the window; "nightshift rehearse --recommend" suggests more settings
+    options: { limit: 1000 }   # as many as fit into the window; rehearse --recommend suggests more settings
     #schedule: "30 22 * * mon-thu"   # runs the job on these nights; once armed, it reboots unattended
 `;
 }

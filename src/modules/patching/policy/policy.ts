@@ -133,7 +133,9 @@ export const PolicySchema = z.strictObject({
   exemptions: z
     .array(ExemptionSchema)
     .default([])
-    .describe('Temporary exemptions from the policy. You can also add exemptions with `nightshift exempt`'),
+    .describe(
+      'Temporary exemptions from the policy. You can also add exemptions with the command `patch exempt`',
+    ),
   resolve: z
     .strictObject({
       afterCompletePolls: z

@@ -53,7 +53,7 @@ export const PatchOptions = z.strictObject({
     })
     .prefault({})
     .describe(
-      'Limits for bounces and spam complaints. Above a limit, all notices stop until an operator runs `nightshift reset-breaker patch-notices`',
+      'Limits for bounces and spam complaints. Above a limit, all notices stop until an operator resets the breaker `patch-notices`',
     ),
   doubtAt: z
     .strictObject({

@@ -17,7 +17,7 @@ export const LayoutSchema = z
       .min(1)
       .max(100)
       .default('custom layout')
-      .describe('Name of the layout, as shown by `nightshift patch preview`'),
+      .describe('Name of the layout, as shown by `nightshift patch preview FILE`'),
     has: z
       .array(Place)
       .min(1)

@@ -17,7 +17,10 @@ import type { FileFeedSource } from './feed.ts';
 import { LayoutSchema } from './layouts/layout.ts';
 
 export default defineFeedType({
-  schema: dropSchema,
+  schema: (site) =>
+    dropSchema(site).describe(
+      'A feed that is read from a file, a folder or a URL, such as the export of a scanner',
+    ),
   async open(name, settings, { zone, now }) {
     const { openFileFeed } = await import('./feed.ts');
     const { token, login, ca, tags, listsClean, timezone = zone, dateOrder, complete, staleMs } = settings;

@@ -16,7 +16,10 @@ import type { ResolveContext } from '../../../../core/config/secret.ts';
 import { defineFeedType, Span, Tags } from '../feed-type.ts';
 
 export default defineFeedType({
-  schema: pakitiSchema,
+  schema: (site) =>
+    pakitiSchema(site).describe(
+      'A feed that is read from a Pakiti 3 server. Machines without a tagged CVE are not in its list',
+    ),
   async open(name, settings, { zone, now }) {
     const { openPakiti } = await import('./feed.ts');
     const { certificate, tags, hostGroup, timezone = zone, token, login, ca, ...plain } = settings;

@@ -6,7 +6,10 @@ import type { ResolveContext } from '../../../../core/config/secret.ts';
 import { defineFeedType } from '../feed-type.ts';
 
 export default defineFeedType({
-  schema: prometheusSchema,
+  schema: (site) =>
+    prometheusSchema(site).describe(
+      'A feed that is read from the metrics apt_upgrades_pending, yum_upgrades_pending and node_reboot_required in Prometheus',
+    ),
   async open(name, { token, login, ca, ...plain }) {
     const { openPrometheusFeed } = await import('./feed.ts');
     return openPrometheusFeed(name, { ...plain, ...(await revealCredentials({ token, login, ca })) });

@@ -111,12 +111,7 @@ function sourceSchema(site: AnnouncementSite) {
   return z
     .strictObject({
       mailbox: text(mailboxFault).optional().describe('The name of an IMAP mailbox under `mailboxes`'),
-      maildir: path(site)
-        .optional()
-        .describe('Path of a Maildir folder')
-        .describe(
-          'The folder that bundles are stored in, with one subfolder per version. The default is the folder `bundles` in `stateDir`',
-        ),
+      maildir: path(site).optional().describe('Path of a Maildir folder'),
       mbox: path(site).optional().describe('Path of an mbox file'),
       folder: path(site).optional().describe('Path of a folder with .eml files'),
       archive: webUrl(site)

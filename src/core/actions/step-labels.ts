@@ -46,6 +46,11 @@ const CORE_LABELS = labelsByPattern({
   'window at the start': 'Check the maintenance window',
   'window from *': 'Check the maintenance window before $1',
   'window before **': 'Check the maintenance window before $1',
+  'check permissions': 'Check access to secrets and local commands',
+  'unless **': 'Check whether $1 is needed',
+  'phase * on *': 'Start phase $1 on $2',
+  'too many failures in phase *': 'Stop after too many failures in phase $1',
+  'pause after **': 'Wait before retrying $1',
   'end of **': 'Wait for the child run $1',
   'mail report': 'Send the report',
 });

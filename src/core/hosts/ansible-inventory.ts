@@ -60,12 +60,14 @@ function accessOf(name: string, vars: InventoryHost['vars']): Pick<InventoryHost
   const flags = `${vars.ansible_ssh_common_args ?? ''} ${vars.ansible_ssh_extra_args ?? ''}`;
   const connection = vars.ansible_connection ?? 'ssh';
   if (!/(ssh|smart|paramiko)$/.test(connection))
-    return unusable(`its ansible_connection is ${connection}, not SSH`);
+    return unusable(`the host's ansible_connection is ${connection}, but Nightshift supports only SSH`);
   if ([address, user, port, flags].some(isJinja))
-    return unusable('its connection variables contain Jinja expressions, which only Ansible evaluates');
+    return unusable(
+      "the host's connection variables contain Jinja expressions, which only Ansible can evaluate",
+    );
   if (/ProxyCommand/i.test(flags)) return unusable('ProxyCommand is not supported; use ProxyJump');
-  if (!HOST_NAME.test(name)) return unusable('its name is not a valid host name');
-  if (port !== undefined && !/^\d+$/.test(port)) return unusable(`its port ${port} is not a number`);
+  if (!HOST_NAME.test(name)) return unusable('the name in the inventory is not a valid host name');
+  if (port !== undefined && !/^\d+$/.test(port)) return unusable(`the host's port, ${port}, is not a number`);
   const jump = /(?:ProxyJump[= ]|(?<!\S)-J ?)["']?([^\s"']+)/i.exec(flags)?.[1];
   return { access: { address, user, port: port === undefined ? undefined : Number(port), jump } };
 }

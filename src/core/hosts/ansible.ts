@@ -38,12 +38,12 @@ export async function readAnsibleInventory(
 function whyFailed(error: unknown, source: string): string {
   if (codeOf(error) === 'ENOENT') return 'ansible-inventory was not found; install ansible-core';
   const { killed, stderr } = error as { killed?: boolean; stderr?: string };
-  if (killed) return `ansible-inventory did not end within ${TIMEOUT_MS / 1000} s`;
+  if (killed) return `ansible-inventory did not finish within ${TIMEOUT_MS / 1000} s`;
   const place = /(\/[^\s':]+)(?::(?=\d+:)|':\s+line\s+)(\d+)/.exec(stderr ?? '');
   const fault = place
-    ? `Ansible finds a fault in line ${place[2]} of ${place[1]}`
+    ? `Ansible found an error in line ${place[2]} of ${place[1]}`
     : 'ansible-inventory failed';
-  return `${fault}; \`${asTyped(['ansible-inventory', '--list', '-i', source])}\` shows why`;
+  return `${fault}; to see the details, run \`${asTyped(['ansible-inventory', '--list', '-i', source])}\``;
 }
 
 export function formatAnsibleInventory(hosts: readonly NamedHost[], settings: SshSettings): string {

@@ -25,17 +25,23 @@ export type ReadHostFile = (source: {
 
 export const HOST_NAME = /^[\w:][\w.:-]*$/;
 
-const Label = z.string().regex(/^[^\s,!&]+$/, { error: 'must be one word, without spaces, commas, ! or &' });
+const Label = z
+  .string()
+  .regex(/^[^\s,!&]+$/, { error: 'must be a single word that contains no spaces, commas, ! or &' });
 
 const Entry = z.strictObject({
   address: z
     .union([z.ipv6(), z.string().regex(/^\w[\w.-]*$/)], {
-      error: 'must be a host name or an IP address; `user` and `port` have their own keys',
+      error:
+        'must be a host name or an IP address; set the user and the port with the keys `user` and `port`',
     })
     .optional(),
   user: Label.optional(),
   port: z.int().min(1).max(65_535).optional(),
-  jump: z.string().regex(/^\S+$/, { error: 'must be [user@]host[:port], or none' }).optional(),
+  jump: z
+    .string()
+    .regex(/^\S+$/, { error: 'must be a jump host in the form [user@]host[:port], or the word none' })
+    .optional(),
   groups: z.array(Label).optional(),
   tags: z.array(Label).optional(),
   vars: z.record(z.string(), z.string()).optional(),
@@ -67,7 +73,7 @@ function merge(a: InventoryHost, b: InventoryHost): InventoryHost {
     if (first === undefined) return second;
     if (second === undefined || first === second) return first;
     throw new PermanentError(
-      `${a.name} has the ${key} ${first} in the inventory ${a.inventories.join(', ')}, but ${second} in ${b.inventories.join(', ')}; correct or rename one of them`,
+      `${a.name} has the ${key} ${first} in the inventory ${a.inventories.join(', ')}, but ${second} in ${b.inventories.join(', ')}; correct one of the two entries, or rename it if they are different hosts`,
     );
   };
   return {

@@ -122,7 +122,7 @@ export async function statusOf(
     return {
       ...status,
       connection: 'failed',
-      why: `it accepts the login but runs no commands: ${(stderr || stdout).trim()}`,
+      why: `the host accepts the login but does not run commands: ${(stderr || stdout).trim()}`,
     };
   } catch (error) {
     if (error instanceof SshError && error.newKey)
@@ -139,6 +139,8 @@ export async function trustHostKey(file: string, { line }: NewHostKey, by: strin
     const separator = before === '' || before.endsWith('\n') ? '' : '\n';
     await appendFile(file, `${separator}${line} confirmed by ${by} ${new Date().toISOString()}\n`);
   } catch (error) {
-    throw new UserError(`${file} cannot be written (${messageOf(error)}). Add this line to it: ${line}`);
+    throw new UserError(
+      `Cannot write to ${file} (${messageOf(error)}). Add this line to the file yourself: ${line}`,
+    );
   }
 }

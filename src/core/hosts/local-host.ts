@@ -25,7 +25,7 @@ export function localHost(place: { readonly cwd: string; readonly env: NodeJS.Pr
       child.stdin.on('error', () => {}).end(input);
       try {
         const [exit, endedBy] = (await once(child, 'close')) as [number | null, string];
-        if (exit === null) throw new Error(`it was ended by ${endedBy}`);
+        if (exit === null) throw new Error(`the command was terminated by ${endedBy}`);
         return { exit, stdout: stdout.end(), stderr: stderr.end() };
       } catch (error) {
         child.stdout.destroy();

@@ -15,7 +15,10 @@ type JsonSchema = z.core.JSONSchema.BaseSchema;
 const STEPS = { type: 'array', items: { $ref: '#/definitions/step' } } as const;
 const HANDLER = {
   type: 'object',
-  properties: { steps: STEPS, continue: { type: 'boolean' } },
+  properties: {
+    steps: { ...STEPS, description: 'The steps to run if this step fails' },
+    continue: { type: 'boolean', description: 'If true, the job continues if these steps succeed' },
+  },
   required: ['steps'],
   additionalProperties: false,
 };
@@ -41,14 +44,22 @@ function convert(schema: z.ZodType): JsonSchema {
 }
 
 export function jobJsonSchema(): object {
+  const about = (key: keyof typeof JobFile.shape) => JobFile.shape[key].description ?? '';
+  const stepsOf = (key: keyof typeof JobFile.shape) => ({ ...STEPS, description: about(key) });
   const {
     definitions,
     properties = {},
     ...schema
   } = convert(
     JobFile.extend({
-      options: z.record(z.string(), z.union(Object.values(OPTION_TYPES))).optional(),
-      targets: z.union(['hypervisors', 'hosts', 'servers'].map(targetsSchema)).optional(),
+      options: z
+        .record(z.string(), z.union(Object.values(OPTION_TYPES)))
+        .optional()
+        .describe(about('options')),
+      targets: z
+        .union(['hypervisors', 'hosts', 'servers'].map(targetsSchema))
+        .optional()
+        .describe(about('targets')),
       steps: z.union(Object.values(STEP_TYPES).map((type) => type.schema)),
     }),
   ) as JsonSchema & { definitions?: object };
@@ -60,7 +71,12 @@ export function jobJsonSchema(): object {
   });
   return {
     ...schema,
-    properties: { ...properties, steps: STEPS, onError: STEPS, finally: STEPS },
+    properties: {
+      ...properties,
+      steps: stepsOf('steps'),
+      onError: stepsOf('onError'),
+      finally: stepsOf('finally'),
+    },
     definitions: { ...definitions, step: { anyOf: types } },
   };
 }

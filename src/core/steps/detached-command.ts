@@ -81,7 +81,7 @@ export class NotStarted extends Error {
   override readonly name = 'NotBegun';
   readonly retryable: boolean;
   constructor(cause: ConnectionError) {
-    super(`it was not started: ${whyOf(cause)}`, { cause });
+    super(`the command was not started: ${whyOf(cause)}`, { cause });
     this.retryable = cause.retryable;
   }
 }
@@ -139,7 +139,7 @@ export class Detached {
         } catch (error) {
           signal.throwIfAborted();
           if (!isConnectionError(error)) throw error;
-          log.warn('could not end the command yet', { host, why: whyOf(error) });
+          log.warn('could not stop the command yet', { host, why: whyOf(error) });
           return undefined;
         }
       },
@@ -208,7 +208,11 @@ export class Detached {
       });
     const [first = ''] = result.stdout.split('\n', 1);
     if (!first.startsWith(HELLO.trim()))
-      return { state: 'unable', words: ['its shell cannot run the start script'], result };
+      return {
+        state: 'unable',
+        words: ["the host's shell cannot run the script that starts commands"],
+        result,
+      };
     const [state = '', ...words] = first.slice(HELLO.length).split(' ');
     if (state === '') throw connectionLost(host);
     return { state, words, result: { ...result, stdout: result.stdout.slice(first.length + 1) } };
@@ -262,7 +266,8 @@ function withoutMarkers(onLine: FollowOptions['onLine']): FollowOptions['onLine'
 function endOf(host: string, { state, words, result }: HostReply): CommandEnd {
   if (state === 'unable') return { state, why: words.join(' ') };
   if (state === 'none') return { state };
-  if (state === 'overtaken') throw new PermanentError('another owner of the run has continued this step');
+  if (state === 'overtaken')
+    throw new PermanentError('another daemon has taken over the run and continued this step');
   const at = result.stderr.lastIndexOf(`\n${ENDED}`);
   const end = result.stderr.slice(at + 1 + ENDED.length).trim();
   if (at < 0 || end === '') throw connectionLost(host);

@@ -56,7 +56,11 @@ export async function waitUntilOpen(
 ): Promise<void> {
   const { next } = windowAt(window.times, window.zone, ctx.now());
   const opens = next === undefined ? '' : `, which opens ${formatInstant(next.opensAt, window.zone)}`;
-  const wait = { why: `the window ${window.name}${opens}`, withinMs: WITHIN_MS, everyMs: LOOK_EVERY_MS };
+  const wait = {
+    why: `the maintenance window ${window.name}${opens}`,
+    withinMs: WITHIN_MS,
+    everyMs: LOOK_EVERY_MS,
+  };
   await ctx.waitUntil(key, wait, async ({ now }) =>
     whyNotNow(window, now(), needMs) === undefined ? true : undefined,
   );

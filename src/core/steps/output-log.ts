@@ -28,7 +28,7 @@ export class OutputLog {
       this.#written += sizeOf(text);
       this.#log.info(text, { stream });
       if (this.#written >= this.#half)
-        this.#log.info('The output is long. The rest of it will be logged when the command has ended.');
+        this.#log.info('The output is long, so the rest will be logged when the command has finished.');
       return;
     }
     this.#held.push([stream, text]);

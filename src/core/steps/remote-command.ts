@@ -144,14 +144,14 @@ async function awaitOthers(command: RemoteCommand, scope: StepScope): Promise<vo
       if (!isRetryable(error)) throw error;
       now = `a response: ${messageOf(error)}`;
     }
-    if (now !== undefined && now !== why) log.info(`waits for ${now}`);
+    if (now !== undefined && now !== why) log.info(`waiting for ${now}`);
     why = now;
     return why === undefined ? true : undefined;
   };
   await poll(look, { everyMs: pollMs, withinMs: withinMinutes * 60_000, signal, timers });
   if (why !== undefined)
     throw new PermanentError(
-      `${formatCommandOn(command)} was not started: it waited ${withinMinutes} min for ${why}`,
+      `${formatCommandOn(command)} was not started: the step timed out after waiting ${withinMinutes} min for ${why}`,
     );
 }
 
@@ -186,9 +186,12 @@ async function follow(
   });
   if (end.state === 'unable' && command.orPlainly) {
     if (!begin) return { state: 'plain', lastLines, plainly: true };
-    log.warn('it runs as a plain command: if this daemon dies, its outcome will be unknown', {
-      why: end.why,
-    });
+    log.warn(
+      'running the command directly over the connection; if this daemon dies, the outcome will be unknown',
+      {
+        why: end.why,
+      },
+    );
     // So far they are not the command's own.
     lastLines.length = 0;
     const timeoutMs = untilMs - now().getTime();
@@ -198,7 +201,7 @@ async function follow(
   if (end.state === 'unable') {
     if (begin) await command.notStarted?.(scope);
     throw new PermanentError(
-      `${formatCommandOn(command)} was not started: ${end.why}; it needs a POSIX shell, flock and setsid there`,
+      `${formatCommandOn(command)} was not started: ${end.why}; the host needs a POSIX shell, flock and setsid`,
     );
   }
   if (end.state === 'late') return { state: 'runs', lastLines };
@@ -218,7 +221,7 @@ async function follow(
         if (!isRetryable(error)) throw error;
         signal.throwIfAborted();
         // An update can interrupt the connection to the host for a while.
-        log.warn('check failed; it will be repeated', { host, why: messageOf(error) });
+        log.warn('could not check the result of the command; retrying', { host, why: messageOf(error) });
         return undefined;
       }
     },
@@ -231,12 +234,14 @@ function formatEnd(command: RemoteCommand, seen: Seen, scope: StepScope): string
   const what = formatCommandOn(command);
   const ends = {
     none: 'was not started',
-    runs: `did not end within ${command.withinMinutes} min and may still be running (to check: \`${howToLook(command, scope)}\`)`,
-    plain: `has an unknown outcome and may still be running (to check: \`${howToFind(command)}\`)`,
+    runs: `did not finish within ${command.withinMinutes} min and may still be running (to check, run \`${howToLook(command, scope)}\`)`,
+    plain: `has an unknown outcome and may still be running (to check, run \`${howToFind(command)}\`)`,
     lost: 'started, but disappeared without an exit code: the host may have been restarted',
-    ended: `failed (exit ${seen.exit})`,
+    ended: `failed (exit code ${seen.exit})`,
   };
   const output = seen.lastLines.slice(-QUOTED_LINES).join(' / ') || 'no output';
-  const more = seen.plainly ? '' : `; full output on the host in ~/.nightshift/${nameOf({}, scope)}/log`;
+  const more = seen.plainly
+    ? ''
+    : `; the full output is on the host in ~/.nightshift/${nameOf({}, scope)}/log`;
   return `${what} ${ends[seen.state]}: ${output}${more}`;
 }

@@ -7,22 +7,38 @@ import { isBroken, namesIn } from '../yaml-jobs/template.ts';
 const Template = z
   .string()
   .refine((given) => !isBroken(given) && namesIn(given).every((name) => /^(payload|item)(\.|$)/.test(name)), {
-    error: 'may use only templates such as {{ payload.FIELD }} and {{ item.FIELD }}',
+    error: 'may contain only templates of the form {{ payload.FIELD }} or {{ item.FIELD }}',
   });
 
 export function webhooksSchema(jobs: readonly string[]) {
   return z.record(
     z.string().regex(/^[\w-]+$/),
     z.strictObject({
-      job: text((name) => (jobs.includes(name) ? undefined : didYouMeanMessage('job', name, jobs))),
-      go: z.boolean().default(false),
-      /** The path of a list in the payload. Each of its items starts a run. */
-      forEach: Word.optional(),
-      /** The value that each of these fields must have. */
-      when: z.record(z.string().regex(/^(payload|item)\./), z.string()).default({}),
-      options: z.record(z.string(), Template).default({}),
-      /** Events with the same key start only one run within a day. */
-      key: Template.optional(),
+      job: text((name) => (jobs.includes(name) ? undefined : didYouMeanMessage('job', name, jobs))).describe(
+        "The job to start. The caller's token needs permission to operate this job",
+      ),
+      go: z
+        .boolean()
+        .default(false)
+        .describe(
+          'Whether to start real runs. If false, the webhook starts dry runs. A real run also requires the job to be armed',
+        ),
+      forEach: Word.optional().describe(
+        'The path of a list in the JSON payload, such as alerts. Each item of the list starts one run. If omitted, each request starts one run',
+      ),
+      when: z
+        .record(z.string().regex(/^(payload|item)\./), z.string())
+        .default({})
+        .describe(
+          'Conditions for starting a run. Each key is a field, such as payload.status or item.status, and its value is the value that the field must have',
+        ),
+      options: z
+        .record(z.string(), Template)
+        .default({})
+        .describe('Options for the job. Values may contain {{ payload.FIELD }} and {{ item.FIELD }}'),
+      key: Template.optional().describe(
+        'A template that identifies an event, such as {{ item.fingerprint }}. Events with the same key start only one run within a day. If omitted, every event starts a run',
+      ),
     }),
   );
 }

@@ -16,7 +16,11 @@ export function eventsOf(
   payload: Json,
 ): (WebhookEvent | { readonly fault: string })[] {
   const items = forEach === undefined ? [payload] : fieldAt(payload, forEach);
-  if (!Array.isArray(items)) throw new InvalidField('body', `has no list "${forEach}"`);
+  if (!Array.isArray(items))
+    throw new InvalidField(
+      'body',
+      `has no list at "${forEach}", which the webhook's forEach setting requires`,
+    );
   return (items as readonly Json[]).flatMap((item) => {
     const valueOf = (name: string) => fieldAt({ payload, item }, name);
     if (Object.entries(when).some(([name, wanted]) => asString(valueOf(name) ?? '') !== wanted)) return [];

@@ -23,18 +23,24 @@ export function addWebhookRoute(app: App, context: ServerContext): void {
     config: { checksPermission: true, anyBody: true },
     schema: {
       operationId: 'callWebhook',
-      summary: 'Start the job of a webhook with a payload of another program',
+      summary: 'Start the job of a webhook with a JSON payload from another program',
       params: z.object({ name: z.string() }),
       body: AnyJson,
       response: {
-        200: z.object({ runs: z.array(z.string()).describe('The run of each event, new or earlier') }),
+        200: z.object({
+          runs: z
+            .array(z.string())
+            .describe(
+              'The ID of the run for each event. A repeated event returns the run that it started the first time',
+            ),
+        }),
         ...ERROR_RESPONSES,
       },
     },
     async handler(request) {
       const { name } = request.params;
       if (!Object.hasOwn(webhooks, name))
-        throw new Problem('not-found', `There is no webhook ${name} in the configuration`);
+        throw new Problem('not-found', `There is no webhook named ${name} in the configuration`);
       const webhook = webhooks[name]!;
       assertMayOperate(request, webhook.job);
       const [runs, errors]: [string[], Error[]] = [[], []];

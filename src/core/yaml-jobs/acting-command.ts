@@ -65,9 +65,12 @@ export class ActingCommand {
     });
     if (end.state === 'unable') {
       this.#outcome = { state: 'plain' };
-      scope.log.warn('runs as a plain command: if this daemon dies, the outcome will be unknown', {
-        why: end.why,
-      });
+      scope.log.warn(
+        'running the command directly over the connection; if this daemon dies, the outcome will be unknown',
+        {
+          why: end.why,
+        },
+      );
       return runCommand(this.#ctx, { ...this.#order, input }, scope);
     }
     this.#outcome = end;
@@ -115,8 +118,8 @@ export class ActingCommand {
     if (found.state === 'none' || !isOurs) return { state: 'none' };
     log.info(
       found.state === 'runs'
-        ? 'the command is still running; following it'
-        : 'the command has ended meanwhile',
+        ? 'the command is still running; following its output'
+        : 'the command has finished in the meantime',
       {
         host,
       },
@@ -147,12 +150,12 @@ export class ActingCommand {
     );
     if (end.state !== 'late') return end;
     log.info('stopping the command on its host', {
-      why: revoked.aborted ? messageOf(revoked.reason) : 'it timed out',
+      why: revoked.aborted ? messageOf(revoked.reason) : 'the command timed out',
     });
     const stopped = await detached.stop();
     if (stopped === 'unseen') return { state: 'unseen' };
     if (stopped === 'runs' && !revoked.aborted) return { state: 'runs' };
-    if (stopped === 'runs') log.warn('the command cannot be stopped; waiting for it to end');
+    if (stopped === 'runs') log.warn('the command cannot be stopped; waiting for it to finish');
     const last = await detached.follow({ untilMs, signal, onLine });
     return last.state === 'late' ? { state: 'runs' } : last;
   }
@@ -174,36 +177,39 @@ export class ActingCommand {
     const checkState = `check with \`${howToLook({ host, tag: this.#tag }, scope)}\``;
     switch (outcome.state) {
       case 'ended':
-        return { what: `${what} ended with exit ${outcome.exit}`, how: 'it is no longer running' };
+        return {
+          what: `${what} ended with exit code ${outcome.exit}`,
+          how: 'the command is no longer running',
+        };
       case 'stopped':
         return {
           what: `${what} was stopped before it had finished (its timeout is ${formatDuration(timeoutMs)})`,
-          how: 'it is no longer running, and may have done part of its work',
+          how: 'the command is no longer running, but it may have done part of its work',
         };
       case 'lost':
         return {
           what: `${what} disappeared without an exit code: the host may have been restarted`,
-          how: 'it is no longer running, and may have done part of its work',
+          how: 'the command is no longer running, but it may have done part of its work',
         };
       case 'runs':
         return {
           what: `${what} could not be stopped`,
-          how: `it may still be running: ${checkState}`,
+          how: `the command may still be running: ${checkState}`,
         };
       case 'unseen':
         return {
-          what: `${what} has an unknown outcome: ${host} does not respond`,
-          how: `it may still be running: ${checkState}`,
+          what: `${what} has an unknown outcome: ${host} is not responding`,
+          how: `the command may still be running: ${checkState}`,
         };
       case 'none':
         return {
-          what: `${what} has left no trace in ~/.nightshift there`,
-          how: `it may never have started, or still be running: ${checkProcesses}`,
+          what: `${what} has no record in ~/.nightshift on the host`,
+          how: `the command may never have started, or it may still be running: ${checkProcesses}`,
         };
       case 'plain':
         return {
-          what: `${what} has an unknown outcome, and ${host} keeps no record of it (that takes flock, setsid and a writable home)`,
-          how: `it may still be running: ${checkProcesses}`,
+          what: `${what} has an unknown outcome, because ${host} keeps no record of commands (that requires flock, setsid and a writable home directory)`,
+          how: `the command may still be running: ${checkProcesses}`,
         };
     }
   }

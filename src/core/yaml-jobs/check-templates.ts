@@ -24,7 +24,7 @@ interface JobParts {
 export function templateFaults(job: JobParts): Fault[] {
   const inTargets = faultsIn(job.targets, { path: ['targets'], places: FILTER_PLACES }, (name) =>
     /^(run|target|steps|secrets)\./.test(name)
-      ? 'is not known yet when the targets are selected'
+      ? 'cannot be used here, because its value is not known until the targets have been selected'
       : nameFault(name, job),
   );
   const inSteps = job.steps.flatMap((step, i) =>
@@ -35,7 +35,7 @@ export function templateFaults(job: JobParts): Fault[] {
       if (!name.startsWith('secrets.')) return nameFault(name, job);
       return SECRET_PLACES.test(place)
         ? undefined
-        : 'would be visible here; secrets are allowed only in `env`, `stdin`, `ansible.vars` and HTTP requests';
+        : 'the secret would be visible here; secrets are allowed only in `env`, `stdin`, `ansible.vars` and HTTP requests';
     }),
   );
   return [...inTargets, ...inSteps];
@@ -50,7 +50,7 @@ function faultsIn(
     const fault = (message: string): Fault[] => [{ path: [...within.path, ...path], message }];
     if (isBroken(text))
       return fault(
-        'contains {{ that is not closed or contains braces; to pass braces to a program, write {{ "{{" }}',
+        'contains {{ that is not closed, or a template with braces inside it; to pass braces to a program, write {{ "{{" }}',
       );
     const [names, place] = [namesIn(text), path.join('.')];
     if (names.length > 0 && (path.at(-1) === 'matches' || !within.places.test(place)))
@@ -84,7 +84,7 @@ function nameFault(name: string, { options, declared, targets }: JobParts): stri
   }
   const option = options[name.replace(/^options\./, '')];
   if (option === undefined || isGiven(option)) return undefined;
-  return 'may have no value: make the option `required`, or give it a `default`';
+  return 'this option might have no value; make it `required`, or give it a `default`';
 }
 
 function outputFault(
@@ -95,15 +95,20 @@ function outputFault(
   const [, label = '', output = '', ...rest] = name.split('.');
   const labels = earlier.flatMap(({ keys }) => (typeof keys.name === 'string' ? [keys.name] : []));
   if (!labels.includes(label)) {
-    if (steps.some(({ keys }) => keys.name === label)) return `${label} has not run yet at this point`;
-    return labels.length === 0 ? 'no earlier step has a `name`' : didYouMeanMessage('step', label, labels);
+    if (steps.some(({ keys }) => keys.name === label))
+      return `the step ${label} has not run yet at this point`;
+    return labels.length === 0
+      ? 'no earlier step has a `name`; give a name to the step whose output you want to use'
+      : didYouMeanMessage('step', label, labels);
   }
   const source = placed.find(({ step }) => step.label === label);
   // That step has faults of its own.
   if (source === undefined) return undefined;
   const outputs = [...(source.step.action.outputs ?? []), ...COMMON_OUTPUTS];
   if (!outputs.includes(output)) return didYouMeanMessage('output', output, outputs);
-  return rest.length === 0 || output === 'json' ? undefined : `${output} has no fields; only json has`;
+  return rest.length === 0 || output === 'json'
+    ? undefined
+    : `the output ${output} has no fields; only the output json has fields`;
 }
 
 function textsIn(

@@ -80,7 +80,7 @@ function warningAbout(
     return `${interpreter} executes this argument, including the inserted value, as code; use \`sudo: USER\` instead`;
   if (interpreter !== undefined || before.some((name) => JOINERS.has(name))) return undefined;
   return /^(\|\|?|&&|2?>>?|<)$|^\/\S*\*\S*$/.test(word)
-    ? `${word} is passed as it is, because commands are not run by a shell; use \`script\` for pipes, redirections and wildcards`
+    ? `${word} is passed to the program literally, because commands are not run by a shell; use \`script\` for pipes, redirections and wildcards`
     : undefined;
 }
 
@@ -134,7 +134,7 @@ function hostFaults(placed: readonly PositionedStep[], hasTargets: boolean): Fau
     .filter(({ step }) => !hasTargets && step.action.needsHost && step.on === undefined)
     .map(({ path }) => ({
       path,
-      message: 'has no host to run on: give the job `targets`, or the step `on: hv01.example.org`',
+      message: 'has no host to run on; add `targets` to the job, or add `on: HOST` to the step',
     }));
 }
 

@@ -55,15 +55,15 @@ export async function dryRun(
   const lines = [
     ...(chosen.warnings ?? []),
     ...(definition.targets && planned.length === 0 && !definition.mayDoNothing
-      ? [`A real run would fail, because it would reach no ${noun}.`]
+      ? [`A real run would fail, because there is no ${noun} to run on.`]
       : []),
-    ...chosen.held.map(({ name, why }) => `held  ${name}  ${why}`),
+    ...chosen.held.map(({ name, why }) => `skipped  ${name}  ${why}`),
     ...listOf('steps', definition.steps, values),
     ...listOf('on error', definition.onError, values),
     ...listOf('finally', definition.finally, values),
   ];
   const headline = headlineOf(definition, { planned, chosen, values });
-  const columns = ['#', noun, 'would do', 'would not'];
+  const columns = ['#', noun, 'would run', 'would skip'];
   ctx.report(rows.length === 0 ? { headline, lines } : { headline, sheet: { columns, rows }, lines });
 }
 
@@ -84,7 +84,8 @@ async function plan(
       continue;
     }
     const check = await tryStep(() => whyNotNeeded(step, { ...environment, values, target }));
-    if (!check.ok) skipped.push(`${step.label}: cannot tell (${check.error.message})`);
+    if (!check.ok)
+      skipped.push(`${step.label}: could not check whether the step is needed (${check.error.message})`);
     else if (check.value === undefined) needed.push(step.label);
     else skipped.push(`${step.label}: ${check.value}`);
   }
@@ -95,14 +96,14 @@ function headlineOf(
   { targets }: Definition,
   { planned, chosen, values }: { planned: readonly Planned[]; chosen: TargetSelection; values: Values },
 ): string {
-  if (targets === undefined) return 'The job has no targets; its steps run once.';
+  if (targets === undefined) return 'The job has no targets, so its steps run once.';
   const total = planned.length + chosen.held.length;
   if (total === 0) return `No ${nounOf(targets)} is ${formatWhere(targets, values)}.`;
   const idle = planned.filter(({ needed }) => needed.length === 0).length;
   const parts = [
-    [planned.length - idle, 'to work on'],
+    [planned.length - idle, 'to process'],
     [idle, 'with nothing to do'],
-    [chosen.held.length, 'held'],
+    [chosen.held.length, 'skipped'],
   ] as const;
   const said = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
   return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets, values)}: ${said.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
@@ -110,7 +111,7 @@ function headlineOf(
 
 function listOf(title: string, steps: readonly YamlStep[], values: Values): string[] {
   return steps.flatMap(({ label, action, each, on, when, forEach, handler }) => {
-    const where = each ? 'on each' : 'once';
+    const where = each ? 'on each target' : 'once';
     const host = action.isLocal ? "the daemon's machine" : on;
     const there = host === undefined ? '' : ` (on ${host})`;
     const items = forEach === undefined ? '' : `, for each item of ${forEach.join(', ')}`;

@@ -22,7 +22,8 @@ export function mismatch(
   const { exit, stdout, stderr } = expected;
   const reads = stdout !== undefined || stderr !== undefined;
   const codes = exit === undefined ? (probe && reads ? undefined : [0]) : [exit].flat();
-  if (codes !== undefined && !codes.includes(result.exit)) return `exit ${result.exit}: ${lastWords(shown)}`;
+  if (codes !== undefined && !codes.includes(result.exit))
+    return `exit code ${result.exit}: ${lastWords(shown)}`;
   for (const [stream, wanted] of [
     ['stdout', stdout],
     ['stderr', stderr],
@@ -37,7 +38,7 @@ export function mismatch(
 export function formatMatch(result: CommandResult, { stdout, stderr }: ExpectedResult): string {
   if (stdout !== undefined) return `stdout is ${quoted(result.stdout)}`;
   if (stderr !== undefined) return `stderr is ${quoted(result.stderr)}`;
-  return `exit ${result.exit}`;
+  return `exit code ${result.exit}`;
 }
 
 export function fits(said: string, wanted: ExpectedText, values: Values): boolean {
@@ -72,7 +73,7 @@ function holds(
 
 function toNumber(text: string): number {
   if (/^\s*-?\d+(\.\d+)?\s*$/.test(text)) return Number(text);
-  throw new UnusableValue(`\`when\` compares numbers, but ${quoted(text)} is not one`);
+  throw new UnusableValue(`\`when\` compares numbers, but ${quoted(text)} is not a number`);
 }
 
 /** Completes "if …". */

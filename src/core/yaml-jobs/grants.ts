@@ -23,7 +23,7 @@ export function localMachineOf({ local, runId }: Context<unknown>): LocalMachine
   // A run that another one started has the permissions of the first job, with whose name its id begins.
   const [job] = runId.split('~');
   throw new YamlStepFailure(
-    `${job} may not run commands on the daemon's machine; add it to \`localCommands.jobs\` in the configuration`,
+    `${job} is not allowed to run commands on the daemon's machine; add the job to \`localCommands.jobs\` in the configuration`,
   );
 }
 
@@ -42,6 +42,6 @@ export async function revealSecrets(
 
 function readSecret({ secret }: Context<unknown>, name: string): Promise<string> {
   if (secret === undefined)
-    throw new PermanentError(`the secret ${name} is not available without a configuration`);
+    throw new PermanentError(`the secret ${name} is not available, because no configuration is loaded`);
   return secret(name);
 }

@@ -2,35 +2,44 @@
 import { z } from 'zod';
 import { Pattern } from './schemas.ts';
 
-const Shared = { required: z.boolean().default(false), about: z.string().default('') };
+const Shared = {
+  required: z.boolean().default(false).describe('Whether users must give a value'),
+  about: z.string().default('').describe('A description of the option for users'),
+};
 
 const Text = z.strictObject({
-  type: z.literal('string'),
-  /** Must match the whole value. */
-  pattern: Pattern.optional(),
-  default: z.string().optional(),
+  type: z.literal('string').describe('Any text'),
+  pattern: Pattern.optional().describe(
+    'A regular expression that must match the whole value. If omitted, the value must not start with a dash',
+  ),
+  default: z.string().optional().describe('The value to use if none is given'),
   ...Shared,
 });
 const Whole = z.strictObject({
-  type: z.literal('integer'),
-  min: z.int().optional(),
-  max: z.int().optional(),
-  default: z.int().optional(),
+  type: z.literal('integer').describe('A whole number'),
+  min: z.int().optional().describe('The smallest allowed value'),
+  max: z.int().optional().describe('The largest allowed value'),
+  default: z.int().optional().describe('The value to use if none is given'),
   ...Shared,
 });
-const Truth = z.strictObject({ type: z.literal('boolean'), default: z.boolean().optional(), ...Shared });
+const Truth = z.strictObject({
+  type: z.literal('boolean').describe('Either true or false'),
+  default: z.boolean().optional().describe('The value to use if none is given'),
+  ...Shared,
+});
 const Choice = z.strictObject({
-  type: z.literal('enum'),
-  values: z.array(z.string().min(1)).min(1),
-  default: z.string().optional(),
+  type: z.literal('enum').describe('One of the values in `values`'),
+  values: z.array(z.string().min(1)).min(1).describe('The allowed values'),
+  default: z.string().optional().describe('The value to use if none is given'),
   ...Shared,
 });
 const List = z.strictObject({
-  type: z.literal('list'),
-  /** Each item must be one of `values` or, without them, match `pattern`. */
-  values: Choice.shape.values.optional(),
-  pattern: Pattern.optional(),
-  default: z.array(z.string()).optional(),
+  type: z.literal('list').describe('A list of strings'),
+  values: Choice.shape.values.optional().describe('The allowed values for each item'),
+  pattern: Pattern.optional().describe(
+    'A regular expression that each item must match. It is used only if `values` is omitted',
+  ),
+  default: z.array(z.string()).optional().describe('The list to use if none is given'),
   ...Shared,
 });
 
@@ -45,7 +54,7 @@ export const AskedValue = z.discriminatedUnion(
     Truth.omit(ONLY_FOR_OPTIONS),
     Choice.omit(ONLY_FOR_OPTIONS),
   ],
-  { error: 'needs a type: one of string, integer, boolean, enum' },
+  { error: 'needs a `type`, which must be string, integer, boolean or enum' },
 );
 
 export type Option =
@@ -78,12 +87,12 @@ export const ONLY_HOSTS = 'onlyHosts';
 /** What is wrong with a declaration beyond its schema. */
 export function optionFault(option: Option): string | undefined {
   if (option.required && option.default !== undefined)
-    return 'is required, so its default would never be used';
+    return 'would never be used, because the option is required';
   if (option.default === undefined) return undefined;
   const issue = valueOf(option).safeParse(option.default).error?.issues[0];
   return issue === undefined
     ? undefined
-    : `${JSON.stringify(option.default)} is not a valid value of this option`;
+    : `${JSON.stringify(option.default)} is not a valid value for this option`;
 }
 
 /** The schema that validates the options of a run. */
@@ -95,7 +104,7 @@ export function optionsSchema(
   return z.strictObject({
     ...(targets && {
       [ONLY_HOSTS]: (targets.mustChoose ? hosts : hosts.optional()).describe(
-        'Run only on these of the targets',
+        'Run only on the targets with these names',
       ),
     }),
     ...Object.fromEntries(

@@ -14,7 +14,7 @@ const MAX_LENGTH = 32_768;
 export const Captures = z.record(z.string(), Pattern).superRefine((captures, ctx) => {
   for (const name of Object.keys(captures)) {
     const fault = (message: string) => ctx.addIssue({ code: 'custom', path: [name], message });
-    if (!/^[A-Za-z]\w*$/.test(name)) fault('is not a valid output name (letters, digits and _)');
+    if (!/^[A-Za-z]\w*$/.test(name)) fault('is not a valid output name (use letters, digits and _)');
     if ([...COMMON_OUTPUTS, ...COMMAND_OUTPUTS].includes(name)) fault('is the name of a built-in output');
   }
 });
@@ -33,9 +33,12 @@ export function extractOutputs(wanted: readonly string[], source: OutputSource):
   const outputs: Record<string, Json> = {};
   for (const name of wanted) {
     const found = extract(name, source);
-    if ('fault' in found) return { fault: `a later step needs its output ${name}, but ${found.fault}` };
+    if ('fault' in found)
+      return { fault: `a later step needs the output ${name} of this step, but ${found.fault}` };
     if (JSON.stringify(found.value).length > MAX_LENGTH)
-      return { fault: `its output ${name} is longer than ${MAX_LENGTH} characters; select a part of it` };
+      return {
+        fault: `the output ${name} is longer than ${MAX_LENGTH} characters; use only a part of it, for example with \`capture\``,
+      };
     outputs[name] = found.value;
   }
   return { outputs: wanted.length === 0 ? undefined : outputs };
@@ -49,7 +52,7 @@ function extract(
   if (Object.hasOwn(captures, name)) {
     const match = RegExp(captures[name]!, 'mu').exec(text);
     return match === null
-      ? { fault: `nothing matches ${captures[name]}` }
+      ? { fault: `nothing in the output matches ${captures[name]}` }
       : { value: match.length > 1 ? (match[1] ?? '') : match[0] };
   }
   let value: Json;
@@ -60,7 +63,7 @@ function extract(
   }
   for (const key of name.split('.').slice(1)) {
     if (value === null || typeof value !== 'object' || !Object.hasOwn(value, key))
-      return { fault: `the JSON has no ${key}` };
+      return { fault: `the JSON output has no field ${key}` };
     value = (value as StepOutputs)[key]!;
   }
   return { value };

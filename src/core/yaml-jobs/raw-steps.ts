@@ -70,7 +70,7 @@ function inline(
   return [...users].flatMap(([settings, step]) => {
     const [file, path] = [settings[key], [...step, type, key]];
     if (typeof file !== 'string') return [];
-    if (settings.text !== undefined) return [{ path, message: 'excludes `text`' }];
+    if (settings.text !== undefined) return [{ path, message: 'cannot be combined with `text`' }];
     try {
       settings.text = read(file);
       return [];

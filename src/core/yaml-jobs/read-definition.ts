@@ -28,18 +28,42 @@ const List = z.array(z.unknown());
 const SITE_SETTINGS = ['schedule', 'timezone', 'armed', 'window'];
 
 export const JobFile = z.strictObject({
-  title: Line.optional(),
-  summary: Line,
-  options: z.record(z.string(), z.unknown()).default({}),
-  targets: z.unknown().optional(),
-  timeout: Duration.optional(),
-  overlap: z.enum(['allow', 'queue', 'refuse']).default('allow'),
-  restricted: z.boolean().default(false),
-  keepGoing: z.boolean().default(false),
-  mayDoNothing: z.boolean().default(false),
-  steps: List.min(1),
-  onError: List.default([]),
-  finally: List.default([]),
+  title: Line.optional().describe('A short name for the job in the web console'),
+  summary: Line.describe('One sentence that says what the job does'),
+  options: z
+    .record(z.string(), z.unknown())
+    .default({})
+    .describe('The options that users can set when they start the job, by name'),
+  targets: z
+    .unknown()
+    .optional()
+    .describe('The machines to run the steps on. If omitted, the steps run once'),
+  timeout: Duration.optional().describe('The time limit for a whole run, such as 2h'),
+  overlap: z
+    .enum(['allow', 'queue', 'refuse'])
+    .default('allow')
+    .describe(
+      'What happens if the job is started while a real run of it is unfinished: run both (allow), wait (queue) or reject the new run (refuse)',
+    ),
+  restricted: z
+    .boolean()
+    .default(false)
+    .describe(
+      'If true, only users whose permission names this job may start it, and the activity log records its options',
+    ),
+  keepGoing: z
+    .boolean()
+    .default(false)
+    .describe('If true, the next step runs after a failed step, and the run fails at the end'),
+  mayDoNothing: z
+    .boolean()
+    .default(false)
+    .describe(
+      'If true, the run succeeds even if it has no targets to run on, or if every step fails under `onError: continue`',
+    ),
+  steps: List.min(1).describe('The steps of the job, in order'),
+  onError: List.default([]).describe('Cleanup steps that run after a target or the run has failed'),
+  finally: List.default([]).describe('Cleanup steps that always run, even if the run is cancelled or frozen'),
 });
 
 /** The definition in `data`, or its faults. */
@@ -124,18 +148,21 @@ export function readDefinition(
 function readOption(name: string, raw: unknown): { option?: Option; faults: readonly Fault[] } {
   const fault = (path: readonly PropertyKey[], message: string) => ({ faults: [{ path, message }] });
   if (!/^[a-z][A-Za-z0-9]*$/.test(name))
-    return fault([], `${quoteValue(name)} is not a valid option name (letters and digits, as in maxMoves)`);
-  if (name === OUTSIDE_WINDOW) return fault([], 'is a built-in option of every job');
+    return fault(
+      [],
+      `${quoteValue(name)} is not a valid option name (use letters and digits, as in maxMoves)`,
+    );
+  if (name === OUTSIDE_WINDOW) return fault([], 'is a built-in option of every job; choose another name');
   const types = Object.keys(OPTION_TYPES);
   const { type } = mappingOf(raw);
   if (typeof type !== 'string' || !Object.hasOwn(OPTION_TYPES, type)) {
     if (raw === null || typeof raw !== 'object' || Array.isArray(raw))
       return fault(
         [],
-        `${quoteValue(raw)} is not a valid option: declare it as { type: string } (or ${types.slice(1).join(', ')})`,
+        `${quoteValue(raw)} is not a valid option declaration; write { type: string }, or use another type (${types.slice(1).join(', ')})`,
       );
     return type === undefined
-      ? fault([], `needs a type: one of ${types.join(', ')}`)
+      ? fault([], `needs a \`type\`, which must be one of ${types.join(', ')}`)
       : fault(
           ['type'],
           `${quoteValue(type)}: ${typeof type === 'string' ? didYouMeanMessage('type', type, types) : `must be one of ${types.join(', ')}`}`,

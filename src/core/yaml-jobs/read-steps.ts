@@ -54,7 +54,7 @@ function readStep(raw: RawStep, { all, hasTargets, parent }: ReadContext): Parse
   const handled =
     typeof keys.onError === 'object' ? Handled.safeParse(keys, { error: zodMessage }) : undefined;
   if (handled && parent)
-    return fault('a step of an error handler cannot have a handler of its own', 'onError');
+    return fault('a step inside an error handler cannot have its own error handler', 'onError');
   const own = handled ? { ...keys, onError: handled.data?.onError.continue ? 'continue' : 'fail' } : keys;
   const { data, error } = kind.schema.safeParse(own, { error: zodMessage });
   if (error || handled?.error) return invalid([...issuesOf(error), ...issuesOf(handled?.error)]);
@@ -74,7 +74,7 @@ function readStep(raw: RawStep, { all, hasTargets, parent }: ReadContext): Parse
   const each = parent?.each ?? (hasTargets && usesTarget);
   if (hasTargets && !each && (action.perTarget || (action.needsHost && on === undefined)))
     return fault(
-      `has no target, because ${parent?.label} runs only once: give it \`${action.perTarget ? 'limit' : 'on'}\``,
+      `has no target, because the step ${parent?.label} runs only once; add \`${action.perTarget ? 'limit' : 'on'}\` to this step`,
     );
   const handler = readChildren(raw, { all, hasTargets, parent: { label, each } });
   const step: YamlStep = {
@@ -98,5 +98,5 @@ function typeFault(keys: readonly string[]): string {
   const suggestion = keys
     .map((key) => didYouMeanMessage('step', key, kinds))
     .find((words) => words.includes('did you mean'));
-  return suggestion ?? `has no type: a step needs one of ${kinds.join(', ')}`;
+  return suggestion ?? `has no step type; a step needs one of these keys: ${kinds.join(', ')}`;
 }

@@ -45,7 +45,7 @@ export async function runCommand(
       scope.signal.throwIfAborted();
       if (!once || !isNotSent(error)) throw error;
       if (pauseMs === undefined || !error.retryable)
-        throw new PermanentError(`it was not started: ${messageOf(error)}`, { cause: error });
+        throw new PermanentError(`the command was not started: ${messageOf(error)}`, { cause: error });
       await scope.timers.pause(pauseMs, signal);
     }
   }

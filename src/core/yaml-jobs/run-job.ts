@@ -195,7 +195,7 @@ class JobExecution {
       return undefined;
     for (const end of this.#board.ends)
       if (end.verdict === 'done') this.#record({ ...end, verdict: 'failed' });
-    return new PermanentError('every step has failed', { code: 'every-step-failed' });
+    return new PermanentError('every step failed', { code: 'every-step-failed' });
   }
 
   /** A resumed run would retry only the failed step, and report success although the steps before it were undone. */

@@ -67,7 +67,9 @@ export async function runStep(
     publish({ outcome: 'failed', error: messageOf(error) });
     const isHandled = await runHandler(step, environment, remark);
     if (!isHandled || !step.continueOnError) throw error;
-    remark(`${key} failed, and its onError is continue: ${messageOf(error)}`);
+    remark(
+      `${key} failed, but the run continued because the step has \`onError: continue\`: ${messageOf(error)}`,
+    );
     return { verdict: 'done', why: '' };
   }
 }
@@ -76,7 +78,7 @@ export async function runStep(
 async function runForEachItem(step: YamlStep, environment: StepEnvironment): Promise<StepEnd> {
   if (step.forEach === undefined) return runIfNeeded(step, environment);
   const items = step.forEach.flatMap((template) => fillWords(template, environment.values));
-  let last: StepEnd = { verdict: 'skipped', why: 'forEach has no items' };
+  let last: StepEnd = { verdict: 'skipped', why: 'the forEach list is empty' };
   for (const [i, item] of items.entries()) {
     const values = new Map([...environment.values, ['item', item]]);
     const end = await runIfNeeded(step, { ...environment, values, itemNumber: i + 1 });
@@ -156,7 +158,8 @@ export async function takeLease(
   target: Target,
   onWait?: () => void,
 ): Promise<void> {
-  for (const lease of leasesOf(target)) await ctx.lease(lease, `${job} works on it`, onWait);
+  for (const lease of leasesOf(target))
+    await ctx.lease(lease, `it is running the steps of ${job} on this machine`, onWait);
 }
 
 export async function releaseLease({ ctx }: StepEnvironment, target: Target): Promise<void> {

@@ -92,7 +92,9 @@ export class TargetRuns {
     const { maxFailed } = this.#pace;
     const [failed, cancelled] = [this.#failed, this.#cancelled];
     const tooMany =
-      failed.length > maxFailed ? `${failed.length} failed, maxFailed is ${maxFailed}` : undefined;
+      failed.length > maxFailed
+        ? `${failed.length} failed, which is more than maxFailed (${maxFailed}) allows`
+        : undefined;
     const why = cancelled?.message ?? tooMany ?? this.#outsideWindow;
     if (why !== undefined) await this.stop(why);
     if (cancelled !== undefined || tooMany === undefined) return cancelled;
@@ -114,7 +116,7 @@ export class TargetRuns {
       this.#options.onChange({
         name: target.name,
         verdict: 'undecided',
-        why: 'a person has to say whether a step happened',
+        why: 'the outcome of a step is unknown, so an operator must decide whether it took effect',
       });
       stepAside();
     };

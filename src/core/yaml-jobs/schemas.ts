@@ -22,7 +22,10 @@ export const Argument = z
   .string({ error: ({ input }) => (input === undefined ? undefined : noText(input)) })
   .refine((word) => !word.includes('\0'), { error: 'must not contain a NUL character' });
 
-export const Retries = z.strictObject({ tries: z.int().min(2).max(100), pause: Duration.prefault('5s') });
+export const Retries = z.strictObject({
+  tries: z.int().min(2).max(100).describe('The maximum number of attempts, including the first'),
+  pause: Duration.prefault('5s').describe('How long to wait between attempts, such as 5s'),
+});
 
 /** A command as a list of arguments. They reach the program unchanged: they are quoted for the remote shell. */
 export const Command = z
@@ -45,7 +48,13 @@ function patternFault(pattern: string): string | undefined {
 
 /** Expected output. A string must equal the whole trimmed output, so `active` does not match `inactive`. */
 export const Text = z.union(
-  [z.string(), z.strictObject({ contains: z.string().min(1) }), z.strictObject({ matches: Pattern })],
+  [
+    z.string(),
+    z.strictObject({ contains: z.string().min(1).describe('Text that must appear in the value') }),
+    z.strictObject({
+      matches: Pattern.describe('A regular expression that must match somewhere in the value'),
+    }),
+  ],
   { error: 'must be a string (the whole output), { contains: text } or { matches: regular expression }' },
 );
 
@@ -54,36 +63,47 @@ const Bound = z.union([z.number(), z.string()]).optional();
 /** The condition under which a step runs. */
 export const When = z
   .strictObject({
-    value: z.string(),
-    is: Text.optional(),
-    isNot: Text.optional(),
-    greaterThan: Bound,
-    lessThan: Bound,
+    value: z.string().describe('The value to test, such as "{{ steps.renew.outcome }}"'),
+    is: Text.optional().describe('The step runs if the value matches this text'),
+    isNot: Text.optional().describe('The step runs if the value does not match this text'),
+    greaterThan: Bound.describe('The step runs if the value is a number greater than this'),
+    lessThan: Bound.describe('The step runs if the value is a number less than this'),
   })
   .refine((when) => Object.keys(when).length === 2, {
-    error: 'needs one of `is`, `isNot`, `greaterThan` and `lessThan`',
-  });
+    error: 'needs exactly one of `is`, `isNot`, `greaterThan` and `lessThan`',
+  })
+  .describe('The step runs only if this condition is true');
 
 /** A list of items, or the template of a list. */
 export const ForEach = z
   .union([Argument.transform((template) => [template]), z.array(Argument)], {
-    error: 'must be a list of texts, or a template such as "{{ options.services }}"',
+    error: 'must be a list of strings, or a template such as "{{ options.services }}"',
   })
-  .optional();
+  .optional()
+  .describe(
+    'Repeats the step for each item of this list, until an item fails. The current item is {{ item }}',
+  );
 
 const Exit = z.int().min(0).max(255);
 
 /** Expected result of a command. */
 export const Expectation = z.strictObject({
   exit: z
-    .union([Exit, z.array(Exit).min(1)], { error: 'must be an exit code (0–255) or a list of them' })
-    .optional(),
-  stdout: Text.optional(),
-  stderr: Text.optional(),
+    .union([Exit, z.array(Exit).min(1)], { error: 'must be an exit code (0–255) or a list of exit codes' })
+    .optional()
+    .describe('The expected exit code, or a list of accepted exit codes'),
+  stdout: Text.optional().describe(
+    'The expected standard output: the whole text, { contains: … } or { matches: … }',
+  ),
+  stderr: Text.optional().describe(
+    'The expected standard error output: the whole text, { contains: … } or { matches: … }',
+  ),
 });
 
 /** A read-only command that checks the state of a target. */
-export const Probe = Expectation.extend({ ssh: Command });
+export const Probe = Expectation.extend({
+  ssh: Command.describe('A read-only command, as a list of arguments'),
+});
 
 export type ExpectedText = z.output<typeof Text>;
 export type ExpectedResult = z.output<typeof Expectation>;

@@ -28,7 +28,11 @@ export function namesUnder(prefix: string, value: unknown): string[] {
   );
 }
 
-/** A value that is known only at run time is missing or unusable, so the step that needs it fails. */
+/**
+ * A value that is known only at run time is missing or unusable, so the step that needs it fails. The message is not
+ * journalled, but can be an input of a later step through `{{ steps.NAME.error }}`. Rewording it would break the replay
+ * of such runs.
+ */
 export class UnusableValue extends PermanentError {
   override readonly name = 'UnusableValue';
 }

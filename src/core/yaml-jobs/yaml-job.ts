@@ -64,7 +64,7 @@ export function restoreDefinition(source: string): Definition {
   };
   if (runbook !== FORMAT_VERSION)
     throw new PermanentError(
-      `its format version is ${runbook}, and this version of Nightshift reads ${FORMAT_VERSION}`,
+      `the stored job definition has format version ${runbook}, but this release of Nightshift reads only version ${FORMAT_VERSION}`,
     );
   const read = readDefinition(name, definition);
   if ('definition' in read) return read.definition;

@@ -11,13 +11,30 @@ export default function configKeys({ jobs }: SchemaContext) {
   return {
     rundeck: z
       .strictObject({
-        api: z.boolean().default(false),
-        /** By their ids in Rundeck. `options` has today's name for each option that had another one. */
+        api: z
+          .boolean()
+          .default(false)
+          .describe('Whether to serve the Rundeck-compatible API, which starts, reads and aborts runs'),
         jobs: z
-          .record(z.string(), z.strictObject({ job, options: z.record(z.string(), Word).default({}) }))
-          .default({}),
+          .record(
+            z.string(),
+            z.strictObject({
+              job: job.describe('The name of the job in Nightshift'),
+              options: z
+                .record(z.string(), Word)
+                .default({})
+                .describe(
+                  'Options that were renamed. Each key is the name in Rundeck, and its value is the name in Nightshift',
+                ),
+            }),
+          )
+          .default({})
+          .describe('The jobs that callers may start, by their job ID in Rundeck'),
       })
-      .optional(),
+      .optional()
+      .describe(
+        "Lets programs that call Rundeck's API start Nightshift jobs. `nightshift import rundeck` generates this section",
+      ),
   };
 }
 

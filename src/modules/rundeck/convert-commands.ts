@@ -41,7 +41,7 @@ export function convertCommand(line: string, to: CommandConversion): object {
   const [misplaced] = line.matchAll(IN_SCRIPT);
   if (misplaced)
     to.notes.decisions.add(
-      'commands contain @option.NAME@ or the like, which is the syntax for scripts; it is now replaced by its value',
+      'a command contains a placeholder such as @option.NAME@, which Rundeck replaces only in scripts; it is now replaced by its value in commands too',
     );
   const command = line.trim().replaceAll(IN_SCRIPT, (_, name: string) => `\${${name}}`);
   const names = namesIn(command, IN_COMMAND);
@@ -78,7 +78,9 @@ function namesIn(text: string, placeholder: RegExp): string[] {
 function noteSecrets(names: readonly string[], { variables, notes, place }: CommandConversion): string[] {
   const secrets = names.filter((name) => variables.isSecret(name));
   for (const name of secrets)
-    notes.decisions.add(`${place} passes ${name} in a command line, where a process list may show it`);
+    notes.decisions.add(
+      `${place} passes the secret ${name} on a command line, where it may be visible in the process list`,
+    );
   return secrets;
 }
 
@@ -98,19 +100,24 @@ export function convertScript(step: Fields, to: CommandConversion): object {
     ?.replace(/\s*\$\{scriptfile\}\s*$/, '')
     .replace(/\s*<\s*$/, (redirection) => (line.trim() === '' ? '' : redirection));
   for (const key of ['autoSecureInput', 'passSecureInput'])
-    if (step.flag(key)) throw new NotConvertible(`it used ${key}; pass the secrets in \`env\` or \`stdin\``);
+    if (step.flag(key))
+      throw new NotConvertible(
+        `the step uses ${key}, which has no equivalent; pass the secrets in \`env\` or \`stdin\``,
+      );
   step.ignore('fileExtension', ...(file === undefined ? ['expandTokenInScriptFile'] : []));
   refuseWindows(given ?? '');
   if (given === undefined && code?.startsWith('#!') === false) refuseWindows(code);
   if (step.flag('interpreterArgsQuoted') && given)
     throw new NotConvertible(
-      `"${given}" takes the script as a quoted command; use \`sudo\` and \`interpreter\``,
+      `the interpreter "${given}" takes the script as a quoted command, which is not supported; use the keys \`sudo\` and \`interpreter\` instead`,
     );
   // The uploaded file is neither executable nor readable by other users, so sudo has to be the step's own.
   const [sudo = '', user] = /^sudo(?: -u (\S+))?(?: |$)/.exec(given ?? '') ?? [];
   const program = splitArguments(given?.slice(sudo.length) ?? '');
   if (/^-|^su$|=/.test(program[0] ?? '') || [OPERATOR, EXPANDED].some((syntax) => syntax.test(given ?? '')))
-    throw new NotConvertible(`write its interpreter "${given}" with \`sudo\` and \`interpreter\``);
+    throw new NotConvertible(
+      `the interpreter "${given}" cannot be converted; rewrite it with the keys \`sudo\` and \`interpreter\``,
+    );
   const interpreter = program.length === 0 && code?.startsWith('#!') === false ? LOGIN_SHELL : program;
   const language = interpreter.join(' ') || (code?.split('\n', 1)[0] ?? '');
   const isShell = code !== undefined && SHELL.test(language);
@@ -125,7 +132,7 @@ export function convertScript(step: Fields, to: CommandConversion): object {
       ? ', and replace each @option.NAME@ in it with $RD_OPTION_NAME'
       : '';
     notes.missing.add(
-      `${place}: the export does not contain ${file}; copy it from Rundeck's server${tokens}`,
+      `${place}: the export does not contain ${file}; copy it from the Rundeck server${tokens}`,
     );
   }
   const inLine = namesIn(line, IN_COMMAND);
@@ -161,7 +168,7 @@ function argumentsAsCode(
   const syntax = (OPERATOR.exec(bare) ?? EXPANDED.exec(bare))?.[0];
   if (syntax !== undefined && (!isShell || hasSudo || OPERATOR.test(syntax)))
     throw new NotConvertible(
-      `a shell interpreted ${syntax} in its arguments, which are now passed unchanged; move that into the script`,
+      `the script's arguments contain the shell syntax ${syntax}, but arguments are no longer interpreted by a shell; move that part into the script`,
     );
   const hasSecret = namesIn(line, IN_COMMAND).some((name) => to.variables.isSecret(name));
   return isShell && (syntax !== undefined || hasSecret)
@@ -175,11 +182,11 @@ function withVariables(code: string, language: string, to: CommandConversion): s
   if (PYTHON.test(language)) return replaceInPython(code);
   if (placeholder && !SHELL.test(language))
     throw new NotConvertible(
-      `${placeholder[0]} is in a script that is neither for a shell nor in Python; read the environment variable ${environmentName(placeholder[1]!)} instead`,
+      `${placeholder[0]} can be converted only in shell and Python scripts; change the script to read the environment variable ${environmentName(placeholder[1]!)} instead`,
     );
   if (placeholder && RAISES_ITSELF.test(code))
     throw new NotConvertible(
-      `it restarts itself with sudo, which drops the variable that replaces ${placeholder[0]}; give the step \`sudo: true\` instead`,
+      `the script restarts itself with sudo, which drops the environment variable that replaces ${placeholder[0]}; add \`sudo: true\` to the step instead`,
     );
   return replaceInShell(code, IN_SCRIPT, (name, isQuoted) => {
     // Refuses what has no equivalent.
@@ -196,7 +203,7 @@ function noteShellSyntax(name: string, { variables, notes }: CommandConversion):
   const value = option?.presets.find((preset) => /["'`$;|&<>]|^~/.test(preset));
   if (option !== undefined && value !== undefined)
     notes.decisions.add(
-      `option ${option.original}: the shell no longer interprets its value ${value}; remove such syntax, and put "$${environmentName(name)}" in quotes if it is one word`,
+      `option ${option.original}: the shell no longer interprets the value ${value}; remove the shell syntax from it, and put "$${environmentName(name)}" in quotes if the value is a single argument`,
     );
 }
 
@@ -216,5 +223,5 @@ export function environmentOf(
 
 function refuseWindows(command: string): void {
   if (WINDOWS.test(command) || CMDLET.test(command))
-    throw new NotConvertible('it is for Windows, and Nightshift needs a POSIX shell');
+    throw new NotConvertible('the step is written for Windows, but Nightshift needs a POSIX shell');
 }

@@ -84,7 +84,7 @@ export function convertJobs(
     if (copies.has(key)) return copies.get(key)!;
     const [fields, notes] = [job.fields.with(changes), new ImportNotes()];
     notes.decisions.add(
-      `it is a copy of ${job.name} with the nodes on which another job calls it: keep both up to date`,
+      `this job is a copy of ${job.name} that runs on the nodes chosen by a calling job; make future changes in both jobs`,
     );
     const name = claimName(`${job.name}-called`, names);
     const options = [...optionsOf(job.name, fields, notes), ...more];
@@ -173,12 +173,14 @@ function convertJob(
   const runsLocally = /"(local|ansible)":/.test(JSON.stringify(definition.steps));
   if (runsLocally)
     notes.decisions.add(
-      "it ran commands on Rundeck's server and now does on the daemon's machine, starting in jobsDir: allow that in `localCommands`",
+      "the job ran commands on the Rundeck server; they now run on the daemon's machine with jobsDir as the working directory, so the job must be listed in `localCommands`",
     );
   if (JSON.stringify(definition).includes('{{ run.id }}'))
-    notes.decisions.add(`job.execid is no longer a number, but an id such as ${name}~20261124T224100Z-3f2a`);
+    notes.decisions.add(`job.execid is no longer a number, but an ID such as ${name}~20261124T224100Z-3f2a`);
   if (variables.attributes.size > 0)
-    notes.decisions.add(`its hosts need the \`vars\` ${[...variables.attributes].join(', ')}`);
+    notes.decisions.add(
+      `the job's hosts need these \`vars\` in the inventory: ${[...variables.attributes].join(', ')}`,
+    );
   if (isLocal) fields.ignore('nodefilters');
   noteRest(fields, notes);
   noteFaults(name, definition, notes);
@@ -192,24 +194,26 @@ function noteRest(job: Fields, notes: ImportNotes): void {
   const retries = job.text('retry') ?? job.child('retry').text('retry') ?? '0';
   if (retries !== '0')
     notes.decisions.add(
-      `Rundeck retried the whole job (${retries} times): give \`retry\` and an \`effect\` to the steps that may be repeated`,
+      `Rundeck retried the whole job (${retries} times), but Nightshift retries single steps; add \`retry\` and an \`effect\` to the steps that are safe to repeat`,
     );
-  if (job.flag('executionEnabled') === false) notes.decisions.add('it was disabled in Rundeck');
+  if (job.flag('executionEnabled') === false) notes.decisions.add('the job was disabled in Rundeck');
   if (job.flag('nodeFilterEditable'))
-    notes.decisions.add('a run can be limited with --hosts, but cannot go beyond the node filter');
+    notes.decisions.add(
+      'the node filter was editable in Rundeck; you can now narrow it with --hosts, but you cannot add hosts',
+    );
   if (job.flag('multipleExecutions'))
     notes.noEquivalent.add(
-      'multipleExecutions: scheduled runs do not overlap, and runs take turns on each host',
+      'multipleExecutions: scheduled runs do not overlap, and only one run at a time works on each host',
     );
   if (job.keys.includes('orchestrator'))
     notes.missing.add(
-      `the orchestrator ${job.child('orchestrator').text('type')} limited or ordered the nodes; use \`where\` and \`batch\``,
+      `the orchestrator ${job.child('orchestrator').text('type')} limited or ordered the nodes; use \`where\` and \`batch\` instead`,
     );
   job.ignore('retry', 'orchestrator', ...IRRELEVANT);
   for (const path of job.unread()) {
     if (/runner|executor|^nodefilters\.(?!dispatch)/i.test(path))
       notes.missing.add(
-        `${path} has no equivalent, and may have decided where the job ran; check its \`targets\``,
+        `${path} has no equivalent, and it may have determined where the job ran; check the job's \`targets\``,
       );
     else notes.noEquivalent.add(`the setting ${path}`);
   }
@@ -241,13 +245,13 @@ function withCallees(jobs: readonly ImportedJob[]): ImportedJob[] {
   };
   for (const job of jobs)
     if (reach(job).has(job.name))
-      job.notes.missing.add('it calls itself; add a `when` that ends the recursion');
+      job.notes.missing.add('the job calls itself; add a `when` condition that ends the recursion');
   const drafts = jobs.filter(({ notes }) => notes.missing.size > 0);
   return jobs.map((job) => {
     const calls = reach(job);
     for (const { name } of drafts)
       if (calls.has(name) && name !== job.name)
-        job.notes.missing.add(`it depends on ${name}, which is a draft`);
+        job.notes.missing.add(`the job calls ${name}, which is still a draft`);
     const involved = jobs.filter((other) => other === job || calls.has(other.name));
     return {
       ...job,
@@ -263,9 +267,13 @@ function findReferenced(reference: Fields, all: readonly SourceJob[]): SourceJob
   const byId = all.filter(({ fields }) => uuid !== undefined && fields.text('uuid') === uuid);
   const [found, other] = byId.length > 0 ? byId : all.filter(({ original }) => original === name);
   if (found === undefined)
-    throw new NotConvertible(`it calls ${name || uuid}, which is not in the export; import both together`);
+    throw new NotConvertible(
+      `the step calls the job ${name || uuid}, which is not in the export; import both jobs together`,
+    );
   if (other !== undefined)
-    throw new NotConvertible(`it calls ${name}, which may be ${found.name} or ${other.name}`);
+    throw new NotConvertible(
+      `the step calls the job ${name}, which is ambiguous: it could be ${found.name} or ${other.name}`,
+    );
   return found;
 }
 
@@ -281,7 +289,7 @@ function timeoutOf(job: Fields, notes: ImportNotes): string | undefined {
   if (given.trim() === '') return undefined;
   const ms = parseDuration(given.trim().replaceAll(/\d(?!\d|\s*[a-z])/g, '$&s'));
   if (ms === undefined) {
-    notes.decisions.add(`the timeout ${given} is not a fixed duration: set \`timeout\``);
+    notes.decisions.add(`the timeout ${given} is not a fixed duration; set \`timeout\` in the job`);
     return undefined;
   }
   const total = ms / SECOND_MS;

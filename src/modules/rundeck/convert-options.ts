@@ -44,15 +44,18 @@ export function convertOptions(
       option.ignore(...option.keys);
       notes.decisions.add(
         isExposed
-          ? `the secure option ${original} is now the secret ${name}: supply its value${path ? ` from ${path}` : ''}`
-          : `the secure option ${original} was for logging in to nodes: Nightshift needs an SSH key, and sudo without a password`,
+          ? `the secure option ${original} is now the secret ${name}; provide its value${path ? ` from ${path}` : ''}`
+          : `the secure option ${original} was used to log in to nodes; Nightshift needs an SSH key and passwordless sudo instead`,
       );
       return { original, name, isExposed, presets: [] };
     }
     const name = claimName(camelCase(original, 'option'), taken);
     notes.converted.add(`option ${original}${name === original ? '' : ` as ${name}`}`);
     const wasQuoted = QUOTED.test(option.text('value') ?? '');
-    if (wasQuoted) notes.decisions.add(`option ${original} is now one word, and is given without quotes`);
+    if (wasQuoted)
+      notes.decisions.add(
+        `option ${original} is now passed as a single argument, so enter its value without quotes`,
+      );
     const presets = [defaultOf(option) ?? [], valuesOf(option)].flat();
     const declaration = declarationOf(original, option, notes);
     return { original, name, isExposed: true, presets, wasQuoted, declaration };
@@ -83,10 +86,10 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
     'delimiter',
   );
   if (option.text('type') === 'file')
-    notes.missing.add(`option ${name}: files cannot be uploaded; pass a path or a URL`);
+    notes.missing.add(`option ${name}: file uploads are not supported; pass a path or a URL instead`);
   if (option.text('valuesUrl'))
     notes.decisions.add(
-      `option ${name} took its allowed values from a URL and now accepts any: list them, or give it a pattern`,
+      `option ${name} loaded its allowed values from a URL and now accepts any value; list the allowed values, or add a \`pattern\``,
     );
   const values = valuesOf(option);
   const isEnforced = option.flag('enforced') === true && values.length > 0;
@@ -95,7 +98,9 @@ function declarationOf(name: string, option: Fields, notes: ImportNotes): Record
   const given = defaultOf(option) ?? all;
   const hasVariables = /\$[{(A-Z]/.test(given ?? '');
   if (hasVariables)
-    notes.decisions.add(`option ${name} is now required, because its default ${given} would not be expanded`);
+    notes.decisions.add(
+      `option ${name} is now required, because the variables in its default ${given} would not be expanded`,
+    );
   const fallback = option.flag('required') ? undefined : '';
   const value = hasVariables ? undefined : (given ?? fallback);
   const description = option.text('description') ?? option.text('label') ?? '';

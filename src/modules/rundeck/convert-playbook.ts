@@ -51,7 +51,7 @@ export function convertPlaybook(step: Fields, to: CommandConversion): object {
   };
   if (pasted.length > 0 || extra.search(IN_COMMAND) >= 0)
     notes.decisions.add(
-      `${place}: options now reach the playbook as text; add \`| bool\` or \`| int\` where it needs another type`,
+      `${place}: options are now passed to the playbook as strings; add \`| bool\` or \`| int\` where the playbook needs another type`,
     );
   const env = {
     ...environmentOf(inline ?? '', variables).env,
@@ -83,15 +83,15 @@ function limitOf(step: Fields, { notes, place, isLocal }: CommandConversion): { 
   const isUnlimited = step.child('configuration').flag('ansible-disable-limit') === true;
   if (isUnlimited && !isLocal && step.flag('nodeStep'))
     throw new NotConvertible(
-      'the playbook ran once for each node, but on all hosts; write an `ansible` step with `limit`',
+      'the playbook was started once per node, but ran on all hosts each time; write an `ansible` step with `limit`',
     );
   const [limit, where] = isUnlimited
     ? [
         'all,localhost',
-        'is not limited to the targets of the job, so check which hosts the inventories give it',
+        "is not limited to the job's targets, so check which hosts it matches in the inventories",
       ]
     : isLocal
-      ? ['localhost', "was limited to Rundeck's server, and is now limited to localhost"]
+      ? ['localhost', 'was limited to the Rundeck server, and is now limited to localhost']
       : [undefined, 'now runs once for each target'];
   notes.decisions.add(`${place}: the playbook ${where}`);
   return limit === undefined ? {} : { limit };
@@ -106,7 +106,7 @@ function withVariables(playbook: string): string {
   const [first] = playbook.match(IN_COMMAND) ?? [];
   if (first === undefined) return playbook;
   const refusal = new NotConvertible(
-    `Rundeck pasted values such as ${first} into an expression or the structure of the playbook; pass them in \`ansible.vars\``,
+    `Rundeck inserted values such as ${first} into an expression or into the structure of the playbook; pass them in \`ansible.vars\` instead`,
   );
   if (parseYamlValue(playbook, { schema: 'failsafe' }) === undefined) throw refusal;
   const document = parseYamlDocuments(playbook, { schema: 'failsafe' }).documents[0]!;
@@ -133,7 +133,7 @@ function extraVarsOf(text: string, { variables }: CommandConversion): object {
   const vars = parseYamlValue(text.trim() === '' ? '{}' : text, { version: '1.1' });
   if (!isMapping(vars) || /\{[{%]/.test(text))
     throw new NotConvertible(
-      'its extra variables are not a YAML mapping without Jinja; write them in `ansible.vars` or in the playbook',
+      "the step's extra variables contain Jinja or are not a YAML mapping; define them in `ansible.vars` or in the playbook",
     );
   return JSON.parse(JSON.stringify(vars), (_, value: unknown) =>
     typeof value === 'string' ? variables.fill(value) : value,
@@ -166,7 +166,7 @@ function flagsOf(line: string, { variables }: CommandConversion): PlaybookFlags 
         flags.vars[name!] = variables.fill(value!);
     else if (!/^-v+$/.test(flag))
       throw new NotConvertible(
-        `the argument ${flag} of ansible-playbook has no equivalent; use a \`local\` step`,
+        `the ansible-playbook argument ${flag} has no equivalent; run ansible-playbook in a \`local\` step instead`,
       );
   }
   return flags;

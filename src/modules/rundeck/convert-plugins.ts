@@ -63,7 +63,8 @@ function convertSleep(settings: Fields): object {
   const [, count, unit] = /^([1-9]\d*)([smh]?)$/.exec(settings.text('interval') ?? '') ?? [];
   const length = Number(count) * Number(settings.text('cycles'));
   settings.ignore('progress');
-  if (!(length > 0)) throw new NotConvertible('the length of its pause is not fixed; use the command sleep');
+  if (!(length > 0))
+    throw new NotConvertible('the step does not sleep for a fixed time; run the sleep command instead');
   return { wait: `${length}${unit || 's'}` };
 }
 
@@ -71,7 +72,9 @@ function convertWaitForFile(settings: Fields, { variables }: CommandConversion):
   const [seconds = 0, tries = 0] = ['interval', 'maxtry'].map((key) => Number(settings.text(key)));
   const file = settings.text('file') ?? '';
   if (!(seconds * tries > 0) || /[^\w@%+=:,./-]/.test(file.replaceAll(IN_COMMAND, '')))
-    throw new NotConvertible('its file or its time limit is not a plain value; write a `wait` step');
+    throw new NotConvertible(
+      'the file name or the time limit of this step is not a plain value; write a `wait` step by hand',
+    );
   return {
     wait: { ssh: ['test', '-f', variables.fill(file)], every: `${seconds}s`, within: `${seconds * tries}s` },
   };
@@ -83,18 +86,20 @@ function convertRequest(settings: Fields, { variables, notes, place }: CommandCo
   );
   if ((settings.text('authentication') ?? 'None') !== 'None')
     throw new NotConvertible(
-      'the request signed in; write an `http` step with a secret in its header Authorization',
+      'the request uses authentication; write an `http` step with a secret in its Authorization header',
     );
   if (settings.flag('proxySettings') || settings.flag('printResponseToFile'))
     throw new NotConvertible(
-      'the request used a proxy of its own, or wrote a file; use curl in a `script` step',
+      'the request uses its own proxy or saves the response to a file; use curl in a `script` step instead',
     );
   const pairs = headersOf(headers);
   if (settings.flag('sslVerify') === false && url.startsWith('https:'))
-    notes.decisions.add(`${place}: the certificate is now verified; name a private authority in \`http.ca\``);
-  if (settings.flag('printResponse')) notes.noEquivalent.add(`${place}: logging the body of the response`);
+    notes.decisions.add(
+      `${place}: the server's certificate is now verified; if a private CA issued it, set \`http.ca\``,
+    );
+  if (settings.flag('printResponse')) notes.noEquivalent.add(`${place}: logging the response body`);
   notes.decisions.add(
-    `${place}: values in the URL are now encoded, and the request is not retried if it changes something`,
+    `${place}: values in the URL are now URL-encoded, and the request is not retried unless it is read-only`,
   );
   const status = settings.text('responseCode');
   settings.ignore('timeout', 'printResponseCode');
@@ -115,14 +120,16 @@ function convertRequest(settings: Fields, { variables, notes, place }: CommandCo
 function headersOf(text: string): [name: string, value: string][] {
   const headers = parseYamlValue(text.trim() === '' ? '{}' : text, { schema: 'failsafe' });
   if (!isMapping(headers) || Object.values(headers).some((value) => typeof value !== 'string'))
-    throw new NotConvertible('its headers are neither JSON nor `Name: value` lines; write an `http` step');
+    throw new NotConvertible(
+      "the request's headers are neither JSON nor `Name: value` lines; write an `http` step by hand",
+    );
   const pairs = Object.entries(headers as Record<string, string>);
   const secret = pairs.find(
     ([name, value]) => /authorization|token|key|secret|cookie/i.test(name) && value.search(IN_COMMAND) < 0,
   );
   if (secret !== undefined)
     throw new NotConvertible(
-      `its header ${secret[0]} seems to contain a secret, which was not copied; write an \`http\` step that uses \`secrets\``,
+      `the header ${secret[0]} seems to contain a secret, which was not copied; write an \`http\` step that uses \`secrets\``,
     );
   return pairs;
 }
@@ -131,7 +138,9 @@ function convertCopy(settings: Fields, { variables, notes, place }: CommandConve
   const [from = '', to = ''] = [settings.text('sourcePath'), settings.text('destinationPath')];
   settings.ignore('echo');
   if (settings.flag('recursive') || settings.text('pattern') || from.includes('${'))
-    throw new NotConvertible('`copy` takes one file with a fixed name; use rsync in a `local` step');
+    throw new NotConvertible(
+      'a `copy` step copies only one file with a fixed name; use rsync in a `local` step instead',
+    );
   notes.decisions.add(
     `${place}: copy ${from} to the daemon's machine; it must be a text file, and is read when the job is loaded`,
   );

@@ -20,13 +20,16 @@ export function convertSchedule(job: Fields, notes: ImportNotes): string | undef
   const quartz = schedule.text('crontab') ?? quartzOf(schedule);
   const cron = cronOf(quartz);
   if (cron === undefined)
-    notes.noEquivalent.add(`the schedule "${quartz}", which cron cannot express: the job is not scheduled`);
-  else if (!isEnabled) notes.decisions.add(`the schedule "${cron}" was disabled and is left out`);
+    notes.noEquivalent.add(
+      `the schedule "${quartz}" cannot be written as a cron expression, so the job is not scheduled`,
+    );
+  else if (!isEnabled)
+    notes.decisions.add(`the schedule "${cron}" was disabled in Rundeck, so it was not imported`);
   else {
     notes.converted.add(`schedule "${cron}"`);
     if (zoneOf(job) === undefined)
       notes.decisions.add(
-        `the schedule was in ${zone ?? "the time zone of Rundeck's server"}, and now follows \`timezone\``,
+        `the schedule used ${zone ?? 'the time zone of the Rundeck server'}, and now uses the configured \`timezone\``,
       );
   }
   return isEnabled ? cron : undefined;
@@ -94,7 +97,9 @@ export function convertNotifications(job: Fields, name: string, notes: ImportNot
       ];
       target.ignore('plugin', 'config', 'configuration', 'format', 'httpMethod');
       for (const other of others)
-        notes.decisions.add(`on ${event} it notified ${other}: add an entry to \`notifications\``);
+        notes.decisions.add(
+          `on ${event}, Rundeck notified ${other}; add an entry to \`notifications\` to keep this`,
+        );
       if (mail.length === 0) continue;
       const subject = email.text('subject')?.replaceAll(/\$\{job\.name\}/g, '{{ job }}');
       const isUsable = subject !== undefined && !/[${]\{|\{%/.test(subject.replaceAll('{{ job }}', ''));

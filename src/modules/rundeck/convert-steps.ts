@@ -37,10 +37,11 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
   const { notes, variables } = to;
   const all = sequence.children('commands');
   const strategy = sequence.text('strategy') ?? 'node-first';
-  if (strategy === 'parallel') notes.decisions.add('the steps ran in parallel, and now run in order');
+  if (strategy === 'parallel')
+    notes.decisions.add('the steps ran in parallel in Rundeck, and now run one after another');
   else if (!['node-first', 'sequential', 'step-first'].includes(strategy))
     notes.missing.add(
-      `the strategy ${strategy} has no equivalent; put the steps in order, with \`when\` for conditions`,
+      `the workflow strategy ${strategy} has no equivalent; put the steps in the order in which they should run, and use \`when\` for conditions`,
     );
   const keepsGoing = sequence.flag('keepgoing') === true;
   noteLogFilters(sequence.child('pluginConfig'), to);
@@ -50,7 +51,7 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
     const place = `step ${i + 1}`;
     if (step.flag('enabled') === false) {
       step.ignore(...step.keys);
-      notes.noEquivalent.add(`${place} is disabled and was left out`);
+      notes.noEquivalent.add(`${place} is disabled in Rundeck, so it was not imported`);
       return [];
     }
     const name = claimName(stepName(step.text('description') ?? place), names);
@@ -81,7 +82,9 @@ export function convertSteps(sequence: Fields, to: WorkflowConversion): object[]
   return steps.map((step) => {
     const capture = variables.captures.capturesOf(step.name);
     if (Object.keys(capture).length === 0) return step;
-    notes.decisions.add(`${step.name} now fails if its standard output lacks the data that later steps use`);
+    notes.decisions.add(
+      `the step ${step.name} now fails if its standard output does not contain the data that later steps use`,
+    );
     return { ...step, capture };
   });
 }
@@ -98,13 +101,13 @@ function convertStep(step: Fields, to: StepConversion): object {
   const unknown = 'todo' in converted ? [] : step.unread().map((path) => path.slice(step.path.length + 1));
   if (unknown.length > 0)
     to.notes.missing.add(
-      `${to.place}: no equivalent for ${formatList(unknown)}; check that it is right without`,
+      `${to.place}: no equivalent for ${formatList(unknown)}; check that the step still works as intended`,
     );
   step.ignore(...step.keys);
   const code = step.text('exec') ?? step.text('script');
   if (USES_RUNDECK.test(code ?? ''))
     to.notes.decisions.add(
-      `${to.place} seems to call Rundeck itself, which fails once Rundeck is switched off`,
+      `${to.place} seems to call Rundeck itself, so it will fail once Rundeck is shut down`,
     );
   return 'todo' in converted && code !== undefined ? { ...converted, original: code } : converted;
 }
@@ -118,8 +121,11 @@ function convertAction(step: Fields, to: StepConversion): object {
   if (command !== undefined) return convertCommand(command, to);
   if (step.text('script') ?? step.text('scriptfile')) return convertScript(step, to);
   if (step.text('scripturl'))
-    throw new NotConvertible('scripts are not fetched from URLs; download it, and use `script: { file: … }`');
-  if (type === undefined) throw new NotConvertible('it has no command, script, job reference or plugin');
+    throw new NotConvertible(
+      'scripts cannot be fetched from a URL; download the script, and use `script: { file: … }`',
+    );
+  if (type === undefined)
+    throw new NotConvertible('the step has no command, script, job reference or plugin');
   return convertPlugin(type, step, to);
 }
 
@@ -134,11 +140,11 @@ function convertReference(reference: Fields, to: StepConversion): object {
   const callee = to.call(named, nodes);
   if (callee.fields.text('timeout'))
     to.notes.decisions.add(
-      `${to.place}: the timeout of ${callee.name} now applies here too; Rundeck's manual says that it does not`,
+      `${to.place}: the timeout of ${callee.name} now also applies when this step calls that job; according to Rundeck's manual, it did not apply there`,
     );
   if (callee.fields.keys.includes('notification') && !reference.flag('ignoreNotifications'))
     to.notes.decisions.add(
-      `${to.place}: ${callee.name} sends no notification of success when it is called; give this job those that you need`,
+      `${to.place}: ${callee.name} sends no success notification when another job calls it; add the notifications that you need to the calling job`,
     );
   const perNode = reference.flag('nodeStep') && !to.isLocal && PER_NODE;
   const onlyHosts = sharedHostsOf(reference, callee.fields, Boolean(perNode));
@@ -149,15 +155,15 @@ function convertReference(reference: Fields, to: StepConversion): object {
   for (let i = 0; i < words.length; i += 2) {
     const [flag = '', value] = words.slice(i);
     if (!flag.startsWith('-') || value === undefined)
-      throw new NotConvertible('its arguments are not pairs of -name and value');
+      throw new NotConvertible('the arguments of the job reference are not in the form -name value');
     if (!callee.options.some(({ original }) => flag === `-${original}`))
-      to.notes.decisions.add(`${to.place}: ${flag} was left out, because ${callee.name} does not declare it`);
+      to.notes.decisions.add(`${to.place}: ${flag} was omitted, because ${callee.name} has no such option`);
     given.set(flag.slice(1), value);
   }
   const options = callee.options.flatMap(({ original, name, declaration }) => {
     const value = given.get(original);
     if (value === undefined && declaration?.required)
-      throw new NotConvertible(`${callee.name} requires the option ${name}; pass it`);
+      throw new NotConvertible(`${callee.name} requires the option ${name}; pass a value for it`);
     return value === undefined || declaration === undefined
       ? []
       : [[name, to.variables.fill(value)] as const];

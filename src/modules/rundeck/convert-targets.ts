@@ -21,10 +21,13 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   const excluded = termsOf(filters.text('filterExclude'));
   const threads = dispatch.text('threadcount') ?? '1';
   const pool = /^[1-9]\d*$/.test(threads) ? Number(threads) : 1;
-  if (String(pool) !== threads) notes.decisions.add(`the thread count ${threads} is now 1: set \`pool\``);
+  if (String(pool) !== threads)
+    notes.decisions.add(
+      `the thread count ${threads} is not a fixed number, so hosts are now processed one at a time; set \`pool\` to change this`,
+    );
   if (dispatch.text('rankOrder') === 'descending' || dispatch.keys.includes('rankAttribute'))
     notes.decisions.add(
-      'hosts are now processed in the order of their names: split the job if its order matters',
+      'hosts are now processed in order of their names; if the original order matters, split the job',
     );
   dispatch.ignore('rankAttribute');
   const inclusionsWin = [dispatch.flag('excludePrecedence'), filters.flag('excludeprecedence')].includes(
@@ -34,10 +37,12 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
   const mustChoose = job.flag('nodesSelectedByDefault') === false;
   if (mustChoose && job.keys.includes('schedule'))
     notes.missing.add(
-      'node filter: a person selected the nodes for each run, but it has a schedule; set `onlyHosts` in its options',
+      'node filter: users selected the nodes for each run, but the job also has a schedule; set the option `onlyHosts` for its scheduled runs',
     );
   else if (mustChoose)
-    notes.decisions.add('a person selected the nodes for each run: name them with --hosts');
+    notes.decisions.add(
+      'users selected the nodes for each run; name the hosts with --hosts when you start the job',
+    );
   const sequence = job.child('sequence');
   const isStepByStep =
     ['sequential', 'step-first'].includes(sequence.text('strategy') ?? '') &&
@@ -52,7 +57,7 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
     (exclusions.length > 0 && inclusionsWin)
   )
     throw new NotConvertible(
-      'its combination of inclusions and exclusions has no equivalent; write `where` and `except`',
+      'this combination of inclusions and exclusions has no equivalent; write `where` and `except` by hand',
     );
   const where = filterOf(
     terms.filter(([key]) => !key.startsWith('!')),
@@ -63,15 +68,15 @@ export function convertTargets(job: Fields, variables: Variables, notes: ImportN
     .map((some) => filterOf(some, variables));
   if (new Set(exclusions.flat().map(([key]) => key)).size > 1)
     notes.decisions.add(
-      'Rundeck left out only nodes that matched all exclusions, and now one is enough: join the entries of `except` to keep that',
+      'Rundeck excluded only nodes that matched all exclusions, but now one match is enough; to keep the old behaviour, merge the entries of `except` into one',
     );
   if (
     [...exclusions.flat(), ...excluded].some(([, values]) => /\w\.\w/.test(values.replaceAll(IN_COMMAND, '')))
   )
-    notes.decisions.add('a dot in an exclusion now stands only for a dot, no longer for any character');
+    notes.decisions.add('a dot in an exclusion now matches only a literal dot, not any character');
   noteOptions([...terms, ...excluded], variables, notes);
   notes.converted.add('node filter');
-  notes.decisions.add("exports contain no nodes: list Rundeck's node file under `inventories`");
+  notes.decisions.add("job exports do not contain nodes; add Rundeck's node file to `inventories`");
   return {
     from: 'hosts',
     where,
@@ -93,11 +98,11 @@ function goesOnWithOtherNodes(job: Fields, isStepByStep: boolean, notes: ImportN
   if (!hasPhases || withNodes === withSteps) return withNodes;
   if (withNodes)
     notes.decisions.add(
-      'after a failure, Rundeck finished that step on the other nodes and then stopped; now no further host starts. With `maxFailed: 100%`, the other hosts would run the later steps too',
+      'after a failure, Rundeck finished the failed step on the other nodes and then stopped; now no more hosts are started. With `maxFailed: 100%`, the other hosts would continue, but they would also run the later steps',
     );
   else
     notes.decisions.add(
-      'after a failure, Rundeck left out the remaining nodes for that step and went on with the next step; now the failed host finishes its steps first, and the run may reach more hosts or fewer steps: check `keepGoing`',
+      'after a failure, Rundeck skipped that step on the remaining nodes and continued with the next step; now the failed host finishes its steps first, so the run may cover more hosts or fewer steps. Check whether `keepGoing` is what you want',
     );
   return false;
 }
@@ -113,12 +118,12 @@ function noteOptions(terms: readonly Term[], variables: Variables, notes: Import
     const option = variables.optionOf(variable);
     if (option === undefined) continue;
     notes.decisions.add(
-      `option ${option.original} is now one name or tag, not a filter or a regular expression: give it \`type: list\` for several`,
+      `option ${option.original} now takes a single name or tag, not a filter or a regular expression; to allow several, give it \`type: list\``,
     );
     const filter = option.presets.find((value) => /[^\w.-]/.test(value));
     if (filter !== undefined)
       notes.missing.add(
-        `node filter: the value "${filter}" of the option ${option.original} is not one name or tag; write * for .* in names, and a list for several`,
+        `node filter: the value "${filter}" of the option ${option.original} is not a single name or tag; in names, replace .* with *, and use a list for several values`,
       );
   }
 }
@@ -147,18 +152,20 @@ function filterOf(terms: readonly Term[], variables: Variables): object {
       const plain = value.replaceAll('\\.', '.');
       if (/(?<![\w}\\])\.(?!\*)|(?<!\\)\.(?![\w$*])/.test(value.replaceAll(IN_COMMAND, 'x')))
         throw new NotConvertible(
-          `the dot in "${key}: ${value}" stood for any character; list these hosts, or give them a tag`,
+          `the dot in "${key}: ${value}" matched any character in Rundeck; list these hosts by name, or give them a tag`,
         );
       const rest = (key === 'name' ? plain.replaceAll('.*', '') : plain).replaceAll(IN_COMMAND, '');
       if (/[\\^$*+?()[\]{}|]|^[!&/]/.test(rest))
-        throw new NotConvertible(`"${key}: ${value}" cannot be expressed; give these hosts a tag or a group`);
+        throw new NotConvertible(
+          `the filter "${key}: ${value}" has no equivalent; give these hosts a tag or a group, and select them by that`,
+        );
       return variables.fill(plain.replaceAll('.*', '*'));
     };
     const [first = '', ...others] = alternatives;
     const pattern = alternatives.find((value) => value.includes('.*'));
     if (key !== 'tags' && others.length > 0 && pattern !== undefined)
       throw new NotConvertible(
-        `"${key}: ${pattern}" is one of several values, where Rundeck took it literally; remove it, or write it with * if it should match`,
+        `Rundeck did not treat "${key}: ${pattern}" as a pattern, because it is one of several values; remove it, or rewrite it with * if it should match hosts`,
       );
     if (key === 'name') filter.name = alternatives.map(wordOf);
     else if (key === 'tags')

@@ -49,7 +49,7 @@ export class DataCaptures {
     if (source === undefined) return undefined;
     if (other !== undefined)
       throw new NotConvertible(
-        `${variable} may come from several log filters, of ${[...new Set([source.step, other.step])].join(' and ')}; add the right \`capture\``,
+        `${variable} could come from more than one log filter (in ${[...new Set([source.step, other.step])].join(' and ')}); add \`capture\` to the step that prints it`,
       );
     const name = camelCase(`data ${key}`, 'data');
     source.captures[name] = patternFor(source, key);

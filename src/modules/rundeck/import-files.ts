@@ -40,7 +40,7 @@ function formatNotes({ notes }: ImportedJob): string[] {
   return [
     ...lines('converted', [[...notes.converted].join('; ')]),
     ...lines('missing', notes.missing),
-    ...lines('to decide', notes.decisions),
+    ...lines('to review', notes.decisions),
     ...lines('no equivalent', notes.noEquivalent),
   ];
 }
@@ -56,7 +56,7 @@ function settingsFile(jobs: readonly ImportedJob[]): string {
     settingsOf(jobs.filter((job) => !isDraft(job))),
     ...drafts.map(
       (job) =>
-        `\n${commented([`When ${job.name} is finished:`, ...settingsOf([job]).trimEnd().split('\n')])}`,
+        `\n${commented([`Uncomment these settings when you have completed the draft of ${job.name}:`, ...settingsOf([job]).trimEnd().split('\n')])}`,
     ),
   ].join('');
 }

@@ -38,7 +38,7 @@ function fromXml(file: string, text: string): RundeckNode[] {
   const parser = new XMLParser({ ignoreAttributes: false, attributeNamePrefix: '', parseTagValue: false });
   const { project } = parser.parse(text) as { project?: { node?: unknown } };
   if (project === undefined)
-    throw fault('it is XML, but not a node file of Rundeck, which starts with <project>');
+    throw fault('the file is XML, but it is not a Rundeck node file, which starts with <project>');
   return [project.node]
     .flat()
     .filter(isMapping)
@@ -76,8 +76,10 @@ function hostOf(inventory: string, node: RundeckNode): InventoryHost {
 
 function whyUnusable(name: string, login: string, vars: InventoryHost['vars']): string | undefined {
   const executor = vars['node-executor'] ?? 'ssh';
-  if (!HOST_NAME.test(name)) return 'its name is not a valid host name';
-  if (/windows/i.test(vars.osFamily ?? '')) return 'it runs Windows';
-  if (!/ssh/i.test(executor)) return `its node executor is ${executor}, not SSH`;
-  return login.includes('${') ? 'its login contains a variable that only Rundeck knows' : undefined;
+  if (!HOST_NAME.test(name)) return 'the name in the node file is not a valid host name';
+  if (/windows/i.test(vars.osFamily ?? '')) return 'the node runs Windows, which is not supported';
+  if (!/ssh/i.test(executor)) return `the node executor is ${executor}, but Nightshift supports only SSH`;
+  return login.includes('${')
+    ? "the node's user name or host name contains a variable that only Rundeck can expand"
+    : undefined;
 }

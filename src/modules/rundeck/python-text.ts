@@ -35,7 +35,7 @@ function convertPiece({ 0: piece, 1: prefix = '', 2: quote, index, input: code }
   const isInField = /f/i.test(prefix) && RegExp(`\\{[^}]*${IN_SCRIPT.source}`).test(piece);
   if (quote === undefined || /b/i.test(prefix) || isInField || NEXT_STRING.test(code))
     throw new NotConvertible(
-      `${first[0]} is neither a Python value of its own nor in a simple string; read the environment variable ${environmentName(first[1])} instead`,
+      `${first[0]} can be converted only if it is a standalone Python value or inside a simple string; change the script to read the environment variable ${environmentName(first[1])} instead`,
     );
   return (
     piece + [...placeholders].map(([written, name]) => `.replace("${written}", ${valueOf(name)})`).join('')

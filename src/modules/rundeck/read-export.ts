@@ -12,18 +12,20 @@ export function readExport(file: string, content: string): Fields[] {
   const text = content.replaceAll(/\r\n?/g, '\n');
   try {
     if (text.startsWith('PK\x03'))
-      throw new Error('this is an archive; unzip it and import the files in its folder jobs/');
+      throw new Error('this is an archive; unzip it and import the files in its jobs/ folder');
     const jobs = text.trimStart().startsWith('<') ? fromXml(text.trimStart()) : fromYaml(text);
     if (jobs.length === 0)
-      throw new Error('it contains no job; export them with `rd jobs list -p PROJECT -F yaml -f FILE`');
+      throw new Error(
+        'the file contains no jobs; export your jobs with `rd jobs list -p PROJECT -F yaml -f FILE`',
+      );
     const other = jobs.findIndex(
       (job) => !isMapping(job) || typeof job.name !== 'string' || !('sequence' in job),
     );
     if (other >= 0)
-      throw new Error(`entry ${other + 1} is not a Rundeck job, which has a name and a sequence`);
+      throw new Error(`entry ${other + 1} is not a Rundeck job; a job needs a name and a sequence`);
     return jobs.map((job) => new Fields(job));
   } catch (error) {
-    const message = error instanceof YamlLimitError ? `it ${error.message}` : messageOf(error);
+    const message = error instanceof YamlLimitError ? `the file ${error.message}` : messageOf(error);
     throw new DataFileError(file, [{ path: [], message }]);
   }
 }

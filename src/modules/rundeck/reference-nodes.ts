@@ -32,7 +32,7 @@ export function sharedHostsOf(reference: Fields, callee: Fields, isPerNode: bool
   const mayMatchNone = callee.child('nodefilters').child('dispatch').flag('successOnEmptyNodeFilter');
   if (reference.flag('childNodes') || (isShared && (!isPerNode || !hasNodeFilter(callee) || mayMatchNone)))
     throw new NotConvertible(
-      'it combines the nodes of both jobs; give the called job `targets`, and pass it the option `onlyHosts`',
+      'the job reference combines the nodes of both jobs; add `targets` to the called job, and pass it the option `onlyHosts`',
     );
   return isShared ? ['{{ target.name }}'] : undefined;
 }

@@ -16,11 +16,11 @@ export function replaceInShell(
     if (context === 'comment') return written;
     if (context === 'unknown')
       throw new NotConvertible(
-        `${written} follows a \`case\` inside $(…), where its quoting cannot be told; rewrite it to use ${expansionOf(name, true)}`,
+        `${written} follows a \`case\` inside $(…), where the importer cannot tell whether it is quoted; rewrite the code to use ${expansionOf(name, true)}`,
       );
     if (context === 'literal')
       throw new NotConvertible(
-        `${written} follows a backslash or is in literal text, where the shell expands no variable; rewrite it to use ${expansionOf(name, true)}`,
+        `${written} follows a backslash or is in literal text, where the shell does not expand variables; rewrite the code to use ${expansionOf(name, true)}`,
       );
     return context === "'" ? `'"${expansionOf(name, true)}"'` : expansionOf(name, context === '"');
   });

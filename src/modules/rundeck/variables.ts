@@ -56,7 +56,7 @@ export class Variables {
     const known = this.#templates.get(name);
     if (this.optionOf(name)?.isExposed === false)
       throw new NotConvertible(
-        `it uses ${name}, whose value Rundeck did not expose to steps; pass a secret in \`env\``,
+        `the job uses ${name}, whose value Rundeck did not expose to steps; pass a secret in \`env\` instead`,
       );
     if (known !== undefined) return known;
     if (name === 'result.message' && this.failedStep !== undefined)
@@ -65,7 +65,7 @@ export class Variables {
     if (captured !== undefined) return captured;
     if (name === 'job.project')
       throw new NotConvertible(
-        'it uses job.project, which the export does not contain; import it with --project',
+        'the job uses job.project, which the export does not contain; run the import again with --project',
       );
     const [, group, key = ''] = /^(?:\d+:)?(\w+)\.(.*)/.exec(name) ?? [];
     if (group === 'node' && this.#hasTargets) {
@@ -75,12 +75,14 @@ export class Variables {
       return `{{ target.vars.${attribute} }}`;
     }
     if (group === 'option')
-      throw new NotConvertible(`it uses the option ${key}, which the job does not declare`);
+      throw new NotConvertible(`the option ${key} is used, but the job does not declare it`);
     if (group === 'data' || group === 'export')
       throw new NotConvertible(
-        `it uses ${name}; add \`capture\` to the step that prints it, and write {{ steps.STEP.NAME }}`,
+        `the variable ${name} cannot be converted; add \`capture\` to the step that prints the value, and write {{ steps.STEP.NAME }}`,
       );
-    throw new NotConvertible(`Nightshift has no variable ${name}; write its value, or make it an option`);
+    throw new NotConvertible(
+      `Nightshift has no variable ${name}; replace it with its value, or make it an option`,
+    );
   }
 
   isSecret(name: string): boolean {

@@ -47,7 +47,7 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
     const key = Buffer.from(encoded, 'base64');
     if (type === '' || typeOf(key) !== type) {
       if (marker !== 'revoked') return [];
-      throw new Error(`${file} line ${index + 1}: @revoked without a readable key`);
+      throw new Error(`${file} line ${index + 1}: the key in this @revoked entry cannot be read`);
     }
     const known = { file, line: index + 1, hosts, type, key };
     if (marker === undefined) return [known];
@@ -141,9 +141,9 @@ export function explainRefusal(
       return (
         `the host key of ${host.name} is unknown: ${host.file} has no key for ${host.listAs}, and the host presented ${shown}.` +
         (verdict.authority
-          ? ` ${locationOf(verdict.authority)} names a certificate authority for it, but host certificates are not supported.`
+          ? ` ${locationOf(verdict.authority)} names a certificate authority for this host, but host certificates are not supported.`
           : '') +
-        ` Compare it with the key on the host itself (${check}); if it is the same, confirm it with \`nightshift hosts --trust\`, or add it by hand: echo ${shellQuote(line)} >> ${shellQuote(host.file)}`
+        ` Compare this fingerprint with the one on the host itself (${check}). If they match, confirm the key with \`nightshift hosts --trust\`, or add it by hand: echo ${shellQuote(line)} >> ${shellQuote(host.file)}`
       );
     case 'changed':
       return (
@@ -151,7 +151,7 @@ export function explainRefusal(
         ` Either the host was reinstalled, or somebody is intercepting the connection. If the new key matches the one on the host itself, change that line to: ${line}`
       );
     case 'revoked':
-      return `the host key of ${host.name}, ${shown}, is revoked by ${locationOf(verdict.known)}. Give the host a new key.`;
+      return `the host key of ${host.name}, ${shown}, is revoked by ${locationOf(verdict.known)}. Generate a new key on the host.`;
   }
 }
 

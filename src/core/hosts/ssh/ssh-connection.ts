@@ -171,7 +171,7 @@ async function connectHop(
       if (refused === undefined) return true;
       const fault =
         verdict.verdict === 'unknown' && !to.isJump
-          ? `the host key is unknown: ${host.file} has none for this host. To compare and confirm new keys: nightshift hosts --trust`
+          ? `the host key is unknown: ${host.file} has no key for this host. To compare and confirm new keys, run: nightshift hosts --trust`
           : undefined;
       seen.refusal = new SshError(refused, {
         retryable: false,
@@ -258,7 +258,9 @@ async function forward(
       cause instanceof Error && 'reason' in cause && cause.reason === ADMINISTRATIVELY_PROHIBITED;
     throw new SshError(
       `${via.to.name} could not connect to ${nameOf(to)}: ${why}` +
-        (prohibited ? ` (its sshd must allow it: AllowTcpForwarding, PermitOpen)` : ''),
+        (prohibited
+          ? ` (the jump host must allow forwarding; check AllowTcpForwarding and PermitOpen in its sshd configuration)`
+          : ''),
       { retryable: !prohibited, cause },
     );
   }
@@ -281,20 +283,22 @@ function explained(
       login.key && `the key ${fingerprint(login.key.getPublicSSH())}`,
       login.agent &&
         (agentError
-          ? `the agent at ${login.agent}, which failed: ${agentError.message}`
-          : `the keys of the agent at ${login.agent}`),
+          ? `the SSH agent at ${login.agent}, which failed: ${agentError.message}`
+          : `the keys of the SSH agent at ${login.agent}`),
     ];
     return failed(
-      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} (${why}). Is the public key in that user's authorized_keys on the host? User certificates are not supported.`,
+      `refused the login of ${to.user} with ${shown.filter(Boolean).join(' or ')} (${why}). Check that the public key is in that user's authorized_keys file on the host. User certificates are not supported.`,
       false,
     );
   }
   if (level === 'client-timeout') {
-    return failed(`did not complete a login within ${login.connectTimeoutMs / 1000} s`, true);
+    return failed(`did not complete the SSH login within ${login.connectTimeoutMs / 1000} s`, true);
   }
   if (level === 'handshake') return failed(`and Nightshift have no SSH algorithm in common: ${why}`, false);
   if (isCoded(error) && error.code === 'ENOTFOUND') {
-    const remedy = to.isJump ? 'correct ssh.jump' : 'map it to an address (ssh.addresses) or correct it';
+    const remedy = to.isJump
+      ? 'correct ssh.jump'
+      : 'correct the name, or map it to an address in ssh.addresses';
     return failed(
       `has a name that does not resolve; ${remedy} (aliases in ~/.ssh/config are not read)`,
       false,
@@ -305,7 +309,7 @@ function explained(
 
 function unreachable(error: unknown, port: number): string {
   const code = isCoded(error) ? ` (${String(error.code)})` : '';
-  return `the host cannot be reached on port ${port}${code}. Check that sshd listens there, that no firewall blocks this machine, and the settings ssh.port, ssh.addresses and ssh.jump`;
+  return `the host cannot be reached on port ${port}${code}. Check that sshd is listening on that port, that no firewall blocks this machine, and that ssh.port, ssh.addresses and ssh.jump are correct`;
 }
 
 function isCoded(error: unknown): error is Error & { code: unknown } {

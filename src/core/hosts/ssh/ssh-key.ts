@@ -13,8 +13,9 @@ export function parsePrivateKey(key: string | Buffer, passphrase: string | undef
     : text.replace(/^.*-----END EC PARAMETERS-----/s, '');
   // Despite its types, `parseKey` returns an array for OpenSSH's format.
   const [parsed] = [ssh2.utils.parseKey(readable, passphrase)].flat();
-  if (parsed === undefined || parsed instanceof Error) throw unreadable(parsed?.message ?? 'it is empty');
-  if (!parsed.isPrivateKey()) throw unreadable('it is a public key; the private one is needed');
+  if (parsed === undefined || parsed instanceof Error)
+    throw unreadable(parsed?.message ?? 'the key is empty');
+  if (!parsed.isPrivateKey()) throw unreadable('this is a public key, but the private key is needed');
   return parsed;
 }
 
@@ -32,14 +33,14 @@ function fromPkcs8(text: string, passphrase = ''): string | Buffer {
     key = createPrivateKey({ key: text, passphrase });
   } catch {
     throw unreadable(
-      text.includes('BEGIN ENCRYPTED') ? 'ssh.passphrase is missing or wrong' : 'it is damaged',
+      text.includes('BEGIN ENCRYPTED') ? 'ssh.passphrase is missing or wrong' : 'the key is damaged',
     );
   }
   const type = key.asymmetricKeyType;
   if (type === 'ed25519') return ed25519ForOpenSsh(key);
   if (type === 'rsa' || type === 'ec')
     return key.export({ format: 'pem', type: type === 'rsa' ? 'pkcs1' : 'sec1' });
-  throw unreadable(`unsupported type ${type}`);
+  throw unreadable(`unsupported key type ${type}`);
 }
 
 /** Node cannot export this format, which PROTOCOL.key in OpenSSH's source describes. */

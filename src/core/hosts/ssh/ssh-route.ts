@@ -56,7 +56,7 @@ export function unusedAddresses(
 }
 
 function misnamed(key: string, name: string): string {
-  return `The entry ${key} of ssh.addresses is not used for ${name}: write the name exactly.`;
+  return `The entry ${key} in ssh.addresses is not used for ${name}, because the names must match exactly.`;
 }
 
 /** The names differ only in case, or in that one has no domain. */

@@ -86,7 +86,7 @@ export function sshHosts(settings: SshSettings): SshHosts {
       return await execute(connection, command);
     } catch (error) {
       if (error instanceof SshError) throw error;
-      const cause = stop.aborted ? 'it was aborted' : String(error);
+      const cause = stop.aborted ? 'the command was aborted' : String(error);
       const why = timeout.aborted ? `timed out after ${timeoutMs / 1000} s` : cause;
       throw connection === undefined ? notSent(to, argv, why, error) : outcomeUnknown(to, argv, why, error);
     } finally {
@@ -123,7 +123,7 @@ async function execute(connection: SshConnection, command: SshCommand): Promise<
     ]);
     // If the connection broke, part of the output may be missing despite an exit code.
     if (connection.lost || exit === undefined) {
-      throw outcomeUnknown(connection.to, argv, 'the connection broke', connection.lost);
+      throw outcomeUnknown(connection.to, argv, 'the connection was lost', connection.lost);
     }
     const printed = { stdout: stdout.end(), stderr: stderr.end() };
     return exit === null ? { exit: 128 + numberOf(signal), signal, ...printed } : { exit, ...printed };
@@ -141,10 +141,12 @@ async function begin(connection: SshConnection, { argv, stop, input }: SshComman
       if (error === undefined) begun.resolve(channel);
       else if ('reason' in error) begun.reject(notSent(connection.to, argv, error.message, error));
       else
-        begun.reject(outcomeUnknown(connection.to, argv, 'the connection broke', connection.lost ?? error));
+        begun.reject(
+          outcomeUnknown(connection.to, argv, 'the connection was lost', connection.lost ?? error),
+        );
     });
   } catch (error) {
-    throw notSent(connection.to, argv, 'the connection broke', connection.lost ?? error);
+    throw notSent(connection.to, argv, 'the connection was lost', connection.lost ?? error);
   }
   return unlessAborted(stop, begun.promise);
 }
@@ -184,7 +186,7 @@ function shown(argv: readonly string[]): string {
 /** Retryable, because "not retryable" would mean that nothing happened. */
 function outcomeUnknown(to: SshEndpoint, argv: readonly string[], why: string, cause: unknown): SshError {
   return new SshError(
-    `${to.name}: \`${shown(argv)}\` was sent, but its outcome is unknown: ${why}. It may still be running.`,
+    `${to.name}: \`${shown(argv)}\` was sent, but its outcome is unknown: ${why}. The command may still be running.`,
     { retryable: true, sent: true, why, cause },
   );
 }

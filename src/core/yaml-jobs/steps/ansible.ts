@@ -14,20 +14,27 @@ const Step = z
   .strictObject({
     ansible: z
       .strictObject({
-        playbook: Word.optional(),
-        /** The playbook itself. Its braces are Jinja, not templates of the job. */
-        text: Argument.min(1).optional(),
-        inventory: Word.optional(),
-        limit: Word.optional(),
-        tags: z.array(Word).min(1).optional(),
-        skipTags: z.array(Word).min(1).optional(),
-        vars: z.record(z.string(), z.json()).default({}),
-        become: z.boolean().default(false),
-        check: z.boolean().default(false),
+        playbook: Word.optional().describe('The path of the playbook'),
+        text: Argument.min(1)
+          .optional()
+          .describe('The playbook itself, instead of `playbook`. Braces in it are Jinja, not job templates'),
+        inventory: Word.optional().describe('An inventory to use instead of the configured inventories'),
+        limit: Word.optional().describe(
+          'An Ansible host pattern. If set, the playbook runs once for these hosts instead of once per target',
+        ),
+        tags: z.array(Word).min(1).optional().describe('Run only the tasks with these tags'),
+        skipTags: z.array(Word).min(1).optional().describe('Skip the tasks with these tags'),
+        vars: z
+          .record(z.string(), z.json())
+          .default({})
+          .describe('Extra variables. They may contain secrets. Jinja in them is not evaluated'),
+        become: z.boolean().default(false).describe('Whether to pass --become'),
+        check: z.boolean().default(false).describe('Whether to pass --check'),
       })
       .refine(({ playbook, text }) => (playbook === undefined) !== (text === undefined), {
         error: 'needs either `playbook` or `text`',
-      }),
+      })
+      .describe("Runs an Ansible playbook on the daemon's machine, or on the control node in `on`"),
     on: On,
     ...CommandStepKeys,
   })
@@ -120,11 +127,11 @@ function explain({ exit, stdout, stderr }: CommandResult, fault: string | undefi
   // Ansible exits with 0 in this case.
   if (fault === undefined)
     return /no hosts matched\s+PLAY RECAP \*+\s*$/.test(stdout)
-      ? 'the playbook matched no host; check its `hosts` and the inventory'
+      ? 'the playbook did not match any host; check `hosts` in the playbook, and check the inventory'
       : undefined;
   const failure =
     exit === 0
       ? undefined
       : (/^\[?ERROR\b.*/m.exec(stderr)?.[0] ?? stdout.match(/^(fatal|failed): .*/gm)?.at(-1));
-  return failure === undefined ? fault : `exit ${exit}: ${failure.slice(0, MAX_FAILURE_LENGTH)}`;
+  return failure === undefined ? fault : `exit code ${exit}: ${failure.slice(0, MAX_FAILURE_LENGTH)}`;
 }

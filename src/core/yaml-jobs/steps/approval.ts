@@ -9,18 +9,26 @@ import { DONE, NamedStepKeys, stepType } from './step-type.ts';
 
 const Approval = z
   .strictObject({
-    question: z.string().min(1),
-    about: z.preprocess((given) => [given].flat(), z.array(z.string().min(1))).optional(),
-    value: AskedValue.transform((value) => value as ValueSpec).optional(),
-    secondPerson: z.boolean().default(false),
-    within: Duration,
-    otherwise: z.enum(['yes', 'no']).default('no'),
+    question: z.string().min(1).describe('The question to ask'),
+    about: z
+      .preprocess((given) => [given].flat(), z.array(z.string().min(1)))
+      .optional()
+      .describe('Lines that explain what the answer affects. The default is the names of the targets'),
+    value: AskedValue.transform((value) => value as ValueSpec)
+      .optional()
+      .describe('Asks for a value together with the answer yes. Declare it like an option'),
+    secondPerson: z
+      .boolean()
+      .default(false)
+      .describe('If true, the user who started the run cannot approve it'),
+    within: Duration.describe('How long to wait for an answer, such as 4h'),
+    otherwise: z.enum(['yes', 'no']).default('no').describe('The answer to use if nobody responds in time'),
   })
   .superRefine(
     ({ value, secondPerson, otherwise }, ctx) => {
       const fault = (message: string, ...path: string[]) => ctx.addIssue({ code: 'custom', path, message });
       if (otherwise === 'yes' && secondPerson)
-        fault('cannot be yes, because a second person has to approve', 'otherwise');
+        fault('cannot be yes, because `secondPerson` requires an explicit approval', 'otherwise');
       if (otherwise === 'yes' && value !== undefined && value.default === undefined)
         fault('is yes, so `value` needs a `default`', 'otherwise');
       if (value?.default !== undefined && parseValue(value, value.default) === undefined)
@@ -30,8 +38,11 @@ const Approval = z
   );
 
 export const approval = stepType({
-  schema: z.strictObject({ approval: Approval, ...NamedStepKeys }),
-  whyNotInCleanup: 'cleanup does not wait for people',
+  schema: z.strictObject({
+    approval: Approval.describe('Asks the operators whether to continue'),
+    ...NamedStepKeys,
+  }),
+  whyNotInCleanup: 'cleanup steps cannot wait for an approval',
   read: ({ approval: { question, about, value: spec, within, ...rules } }) => ({
     says: `ask ${rules.secondPerson ? 'a second person ' : ''}"${question}"${spec ? ` (${describeValue(spec)})` : ''}`,
     needsHost: false,
@@ -50,7 +61,7 @@ export const approval = stepType({
       const outputs = { by, ...(value !== undefined && { value }) };
       return answer === 'yes'
         ? { ...DONE, outputs }
-        : { verdict: 'held', why: `${by} said no: ${why}`, outputs };
+        : { verdict: 'held', why: `${by} answered no: ${why}`, outputs };
     },
   }),
 });

@@ -41,23 +41,26 @@ const Environment = z.record(z.string(), Argument).superRefine((env, ctx) => {
     ctx.addIssue({
       code: 'custom',
       path: [name],
-      message: 'is not a valid variable name (letters, digits and _)',
+      message: 'is not a valid variable name (use letters, digits and _)',
     });
 });
 
-export const On = z.string().min(1).optional();
+export const On = z.string().min(1).optional().describe('The host to run on instead of the target');
 
 export const CommandStepKeys = {
   ...ActingStepKeys,
-  expect: Expectation.prefault({}),
-  env: Environment.optional(),
-  stdin: Argument.optional(),
-  cwd: Argument.min(1).optional(),
+  expect: Expectation.prefault({}).describe('The result that counts as success. The default is exit code 0'),
+  env: Environment.optional().describe('Environment variables for the command. Values may contain secrets'),
+  stdin: Argument.optional().describe('The standard input of the command. It may contain secrets'),
+  cwd: Argument.min(1).optional().describe('The working directory of the command'),
   forEach: ForEach,
   sudo: z
     .union([z.boolean(), z.string().regex(/^\w[\w.@-]*$/)], { error: 'must be true, false or a user name' })
-    .default(false),
-  capture: Captures.default({}),
+    .default(false)
+    .describe('Runs the command with passwordless sudo: true for root, or a user name'),
+  capture: Captures.default({}).describe(
+    'Extracts outputs from standard output. Each key names an output, and its value is a regular expression whose first group is extracted',
+  ),
 };
 
 type Settings = z.output<z.ZodObject<typeof CommandStepKeys>>;
@@ -201,7 +204,7 @@ async function findOutcome(
       });
     });
     if ('fits' in found) return { happened: 'yes', value: undefined };
-    shown = `\`${formatCommand(wordsOf(verify.ssh, values))}\` does not confirm that it took effect (${found.fault}); `;
+    shown = `the check \`${formatCommand(wordsOf(verify.ssh, values))}\` does not confirm that the step took effect (${found.fault}); `;
   }
   // A repeated command joins one that is still running, except where the host cannot tell.
   const mayRepeat = effect === 'idempotent' || (effect === 'verify' && !isDoubtful(outcome));

@@ -19,26 +19,38 @@ mv -f "$new" "$to"`;
 
 const Step = z
   .strictObject({
-    copy: z.strictObject({
-      /** Where `text` came from; see `inlineFiles`. */
-      from: z.string().optional(),
-      text: Argument,
-      to: Argument.min(1),
-      mode: z
-        .string()
-        .regex(/^[0-7]{3,4}$/, { error: 'must be octal, such as "0640"' })
-        .optional(),
-    }),
+    copy: z
+      .strictObject({
+        /** Where `text` came from; see `inlineFiles`. */
+        from: z
+          .string()
+          .optional()
+          .describe(
+            'The path of the file, relative to the job file. It is stored with the run, so it must not contain secrets',
+          ),
+        text: Argument.describe('The content of the file, instead of `from`'),
+        to: Argument.min(1).describe('The path of the file on the target'),
+        mode: z
+          .string()
+          .regex(/^[0-7]{3,4}$/, { error: 'must be an octal file mode, such as "0640"' })
+          .optional()
+          .describe(
+            'The file mode, such as "0640". By default an existing file keeps its mode, and a new file gets 0644',
+          ),
+      })
+      .describe('Copies a text file to the target'),
     on: On,
     ...CommandStepKeys,
-    effect: CommandStepKeys.effect.default('idempotent'),
+    effect: CommandStepKeys.effect
+      .default('idempotent')
+      .describe('Whether the step is safe to repeat: read, idempotent, verify or once'),
   })
   .superRefine(checkCommandStep);
 
 export const copy = stepType({
   schema: Step,
   read(step) {
-    const { from = 'a text', text, to, mode = '' } = step.copy;
+    const { from = 'inline text', text, to, mode = '' } = step.copy;
     return commandAction(step, {
       says: `copy ${from} to ${to}`,
       words: ['copy', to, mode],

@@ -50,7 +50,7 @@ const Headers = z
       ctx.addIssue({
         code: 'custom',
         path: [name],
-        message: 'is a secret; secrets are not allowed in job files: write {{ secrets.NAME }}',
+        message: 'is a secret, and job files must not contain secrets; write {{ secrets.NAME }} instead',
       });
   });
 
@@ -64,22 +64,50 @@ const READS = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 const Step = z
   .strictObject({
-    http: z.strictObject({
-      method: z.enum(['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'DELETE']).default('GET'),
-      url: Url,
-      headers: Headers.default({}),
-      /** Strings are sent unchanged, everything else as JSON. */
-      body: z.json().optional(),
-      ca: z.string().startsWith('/', { error: 'must be the absolute path of a PEM file' }).optional(),
-    }),
+    http: z
+      .strictObject({
+        method: z
+          .enum(['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'DELETE'])
+          .default('GET')
+          .describe('The HTTP method'),
+        url: Url.describe('The URL. Values from templates are URL-encoded'),
+        headers: Headers.default({}).describe(
+          'The request headers. Credentials must come from {{ secrets.NAME }}',
+        ),
+        body: z
+          .json()
+          .optional()
+          .describe('The request body. A string is sent as text, and any other value as JSON'),
+        ca: z
+          .string()
+          .startsWith('/', { error: 'must be the absolute path of a PEM file' })
+          .optional()
+          .describe("The absolute path of a private CA's certificate in PEM format"),
+      })
+      .describe('Sends an HTTP request'),
     ...FallibleStepKeys,
     forEach: ForEach,
-    effect: EffectWord.exclude(['verify']).optional(),
-    timeout: Duration.optional(),
-    retry: Retries.optional(),
+    effect: EffectWord.exclude(['verify'])
+      .optional()
+      .describe(
+        'Whether the request is safe to repeat. The default is read for GET, HEAD and OPTIONS, and once for other methods',
+      ),
+    timeout: Duration.optional().describe('The time limit for the request. The default is 30s'),
+    retry: Retries.optional().describe(
+      'Retries the request after a failure. Not allowed with the effect once',
+    ),
     expect: z
-      .strictObject({ status: z.union([Status, z.array(Status).min(1)]).optional(), body: Text.optional() })
-      .prefault({}),
+      .strictObject({
+        status: z
+          .union([Status, z.array(Status).min(1)])
+          .optional()
+          .describe('The expected status code, or a list of accepted codes. The default is 200 to 299'),
+        body: Text.optional().describe(
+          'The expected response body: the whole text, { contains: … } or { matches: … }',
+        ),
+      })
+      .prefault({})
+      .describe('The response that counts as success'),
   })
   .superRefine((step, ctx) => {
     const fault = (path: string[], message: string) => ctx.addIssue({ code: 'custom', path, message });
@@ -87,12 +115,15 @@ const Step = z
     if (effect === 'once' && step.retry !== undefined)
       fault(
         ['retry'],
-        'conflicts with the effect `once`, which is never retried automatically: use `effect: idempotent` if repeating is harmless',
+        'cannot be used with the effect `once`, which is never retried automatically; if repeating the step is harmless, set `effect: idempotent`',
       );
     if (namesUnder('secrets', step.http).length > 0 && webFault(step.http.url) !== undefined)
-      fault(['http', 'url'], 'receives a secret, so it must be an https://… URL without a user');
+      fault(
+        ['http', 'url'],
+        'must be an https://… URL without a user name, because the request contains a secret',
+      );
     if (step.http.body !== undefined && READS.has(step.http.method))
-      fault(['http', 'body'], `cannot be sent with ${step.http.method}`);
+      fault(['http', 'body'], `cannot be sent with the method ${step.http.method}`);
   });
 
 type Http = z.output<typeof Step>;
@@ -197,7 +228,7 @@ function requestOf(http: Http['http'], { values }: Pick<StepContext, 'values'>) 
   const [unfit] = headers.find(([, value]) => /[^\t\x20-\x7e\x80-\xff]/.test(value)) ?? [];
   if (unfit !== undefined)
     throw new PermanentError(
-      `the request was not sent: the header ${unfit} contains a character that HTTP does not allow there; send the value in the body`,
+      `the request was not sent: the header ${unfit} contains a character that is not allowed in HTTP headers; send the value in the body instead`,
     );
   const isJson = headers.some(([name, value]) => /^content-type$/i.test(name) && /json/i.test(value));
   return isJson && typeof http.body === 'string' && withoutTemplates(http.body) !== ''

@@ -7,13 +7,18 @@ import { fill } from '../template.ts';
 import { DONE, FallibleStepKeys, stepType, YamlStepFailure } from './step-type.ts';
 
 const Step = z.strictObject({
-  job: z.strictObject({
-    name: z.string().regex(/^[a-z][a-z0-9-]*$/, { error: 'is not a valid job name' }),
-    options: z.record(z.string(), z.json()).default({}),
-  }),
+  job: z
+    .strictObject({
+      name: z
+        .string()
+        .regex(/^[a-z][a-z0-9-]*$/, { error: 'is not a valid job name' })
+        .describe('The name of the job to run'),
+      options: z.record(z.string(), z.json()).default({}).describe('The options to pass to that job'),
+    })
+    .describe('Runs another job and waits for it to finish'),
   ...FallibleStepKeys,
   forEach: ForEach,
-  retry: Retries.optional(),
+  retry: Retries.optional().describe('Runs the job again if it fails'),
 });
 
 /** The result of a YAML job that its window or a person kept from doing its work. */
@@ -22,7 +27,7 @@ export type HeldBack = z.output<typeof HeldBack>;
 
 export const job = stepType({
   schema: Step,
-  whyNotInCleanup: 'cleanup cannot start other runs',
+  whyNotInCleanup: 'cleanup steps cannot start other jobs',
   read: ({ job: { name, options }, retry }) => ({
     says: `run ${name}${Object.keys(options).length === 0 ? '' : ` with ${JSON.stringify(options)}`}`,
     effect: 'idempotent',
@@ -34,7 +39,7 @@ export const job = stepType({
         const { id, state, error, result } = await ctx.call(child, name, fill(options as Json, values));
         const held = HeldBack.safeParse(result).data;
         if (held !== undefined)
-          return { verdict: 'held', why: `${name} did not do its work (${held.heldBack})` };
+          return { verdict: 'held', why: `the job ${name} did not complete its work (${held.heldBack})` };
         if (state === 'succeeded') return DONE;
         if (state !== 'failed' || retry === undefined || attempt >= retry.tries)
           throw new YamlStepFailure(

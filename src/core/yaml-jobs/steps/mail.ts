@@ -8,10 +8,10 @@ import { DONE, FallibleStepKeys, type StepContext, stepType, YamlStepFailure } f
 
 const ADDRESS = /^[^\s@<>]+@[^\s@<>]+$/;
 const Address = z.string().refine((text) => ADDRESS.test(text) || namesIn(text).length > 0, {
-  error: 'must be a mail address or `operators`',
+  error: 'must be an email address or `operators`',
 });
 const To = z.union([z.literal('operators'), Address, z.array(Address).min(1)], {
-  error: 'must be `operators`, a mail address or a list of addresses',
+  error: 'must be `operators`, an email address or a list of addresses',
 });
 const Line = z
   .string()
@@ -21,18 +21,23 @@ const Line = z
 const Step = z.strictObject({
   mail: z
     .strictObject({
-      to: To,
-      template: z.literal('report').optional(),
-      subject: Line.optional(),
-      text: z.string().min(1).optional(),
+      to: To.describe('The recipients: operators, an address, a template or a list of addresses'),
+      template: z
+        .literal('report')
+        .optional()
+        .describe('Set to report to send the report of the run instead of `text`'),
+      subject: Line.optional().describe('The subject. It is required unless `template` is set'),
+      text: z.string().min(1).optional().describe('The body, as plain text'),
     })
     .superRefine(({ template, subject, text }, ctx) => {
       const fault = (key: string, message: string) => ctx.addIssue({ code: 'custom', path: [key], message });
       if (template !== undefined && text !== undefined)
         fault('text', 'cannot be combined with `template`, which has its own text');
-      if (template === undefined && text === undefined) fault('text', 'is missing (or `template: report`)');
+      if (template === undefined && text === undefined)
+        fault('text', 'is missing; write a text, or set `template: report`');
       if (template === undefined && subject === undefined) fault('subject', 'is missing');
-    }),
+    })
+    .describe('Sends an email'),
   ...FallibleStepKeys,
 });
 
@@ -66,7 +71,7 @@ function recipientsOf(to: MailStep['to'], { values }: StepContext): string[] {
     (address) => !ADDRESS.test(address) || (address.includes(':') && ![to].flat().includes(address)),
   );
   if (invalid !== undefined)
-    throw new YamlStepFailure(`no mail was sent: ${quoteValue(invalid)} is not a mail address`);
+    throw new YamlStepFailure(`no mail was sent: ${quoteValue(invalid)} is not an email address`);
   return addresses;
 }
 

@@ -6,11 +6,26 @@ import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-
 import { stepType } from './step-type.ts';
 
 export const ssh = stepType({
-  schema: z.strictObject({ ssh: Command, on: On, ...CommandStepKeys }).superRefine(checkCommandStep),
+  schema: z
+    .strictObject({
+      ssh: Command.describe(
+        'A command to run on the target, as a list of arguments. No shell interprets them',
+      ),
+      on: On,
+      ...CommandStepKeys,
+    })
+    .superRefine(checkCommandStep),
   read: (step) => commandAction(step, { says: formatCommand(step.ssh), words: step.ssh }),
 });
 
 export const local = stepType({
-  schema: z.strictObject({ local: Command, ...CommandStepKeys }).superRefine(checkCommandStep),
+  schema: z
+    .strictObject({
+      local: Command.describe(
+        "A command to run on the daemon's machine, as a list of arguments. The job must be listed in localCommands.jobs",
+      ),
+      ...CommandStepKeys,
+    })
+    .superRefine(checkCommandStep),
   read: (step) => commandAction(step, { says: formatCommand(step.local), words: step.local, isLocal: true }),
 });

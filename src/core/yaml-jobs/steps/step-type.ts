@@ -102,39 +102,49 @@ export function isFailure(error: unknown): error is Error {
 /** Such as `restart-agents`. Used in ids and on command lines without quoting. */
 const Name = z.string().regex(/^[a-z][a-z0-9-]*$/, {
   error: ({ input }) =>
-    `${quoteValue(input)} is not a valid step name (lower-case letters, digits and -, as in restart-agents)`,
+    `${quoteValue(input)} is not a valid step name (use lower-case letters, digits and hyphens, as in restart-agents)`,
 });
 
 /** Keys of every step. */
-export const NamedStepKeys = { name: Name.optional(), when: When.optional() };
+export const NamedStepKeys = {
+  name: Name.optional().describe('The name of the step, used in logs and in {{ steps.NAME.OUTPUT }}'),
+  when: When.optional(),
+};
 
 /** Keys of steps that can fail. */
 export const FallibleStepKeys = {
   ...NamedStepKeys,
-  onError: z.enum(['fail', 'continue']).default('fail'),
+  onError: z
+    .enum(['fail', 'continue'])
+    .default('fail')
+    .describe('What to do if the step fails: fail, or continue with the next step'),
 };
 
 const EFFECTS = ['read', 'idempotent', 'verify', 'once'] as const;
 
 const EFFECTS_EXPLAINED =
-  'read: changes nothing; idempotent: repeating it is harmless; verify: `verify` checks whether it took effect; ' +
-  'once: repeating it could do harm, so it is never retried automatically (the default)';
+  'Use read if the step changes nothing, idempotent if repeating it is harmless, verify if a `verify` check shows ' +
+  'whether it took effect, or once (the default) if it must never be repeated automatically';
 
 export const EffectWord = z.enum(EFFECTS, {
   error: ({ input }) => {
     const suggestion = typeof input === 'string' ? didYouMean(input, EFFECTS) : undefined;
-    return `${quoteValue(input)} is not one of ${EFFECTS.join(', ')}${suggestion === undefined ? '' : `, did you mean \`${suggestion}\`?`}; ${EFFECTS_EXPLAINED}`;
+    return `${quoteValue(input)} is not one of ${EFFECTS.join(', ')}${suggestion === undefined ? '.' : `, did you mean \`${suggestion}\`?`} ${EFFECTS_EXPLAINED}`;
   },
 });
 
 /** Keys of steps that change something outside of Nightshift. */
 export const ActingStepKeys = {
   ...FallibleStepKeys,
-  effect: EffectWord.optional(),
-  unless: Probe.optional(),
-  verify: Probe.optional(),
-  timeout: Duration.optional(),
-  retry: Retries.optional(),
+  effect: EffectWord.optional().describe(
+    'Whether the step is safe to repeat: read (changes nothing), idempotent (safe to repeat), verify (the `verify` check decides) or once (never repeated automatically; the default)',
+  ),
+  unless: Probe.optional().describe('A read-only check that runs first. If it matches, the step is skipped'),
+  verify: Probe.optional().describe(
+    'A read-only check that shows whether the step took effect, if its outcome is unknown',
+  ),
+  timeout: Duration.optional().describe('The time limit for the command. The default is 10m'),
+  retry: Retries.optional().describe('Retries the step after a failure. Not allowed with the effect once'),
 };
 
 /** Checks that `effect`, `verify` and `retry` are compatible. */
@@ -146,16 +156,16 @@ export function checkActing(
   if (effect === 'verify' && verify === undefined)
     fault(
       'effect',
-      'is verify, so the step needs `verify`, a check whether it took effect: { ssh: [...], stdout: … }',
+      'is verify, so the step also needs the key `verify` with a check that shows whether it took effect: { ssh: [...], stdout: … }',
     );
   if (verify !== undefined && effect !== 'verify' && effect !== 'once')
     fault(
       'verify',
-      `is used only with the effect verify or once; steps with the effect ${effect} are simply repeated`,
+      `can be used only with the effect verify or once; a step with the effect ${effect} is repeated without a check`,
     );
   if (retry !== undefined && effect === 'once')
     fault(
       'retry',
-      'conflicts with the effect `once`, which is never retried automatically: use `effect: idempotent` if repeating is harmless',
+      'cannot be used with the effect `once`, which is never retried automatically; if repeating the step is harmless, set `effect: idempotent`',
     );
 }

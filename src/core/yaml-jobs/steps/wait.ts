@@ -12,15 +12,23 @@ import { DONE, FallibleStepKeys, type StepContext, type StepEnd, stepType } from
 
 const MARGIN_MS = 60_000;
 
-const Limits = { within: Duration, every: Duration.prefault('10s') };
+const Limits = {
+  within: Duration.describe('How long to wait before the step fails, such as 5m'),
+  every: Duration.prefault('10s').describe('How long to wait between checks'),
+};
 const Until = Probe.extend(Limits);
-const UntilUp = z.strictObject({ http: Url, ...Limits });
+const UntilUp = z.strictObject({
+  http: Url.describe('A URL that must respond with a status from 200 to 299'),
+  ...Limits,
+});
 
 const Step = z.strictObject({
-  wait: z.union([Duration, Until, UntilUp], {
-    error: ({ input }) => `${notADuration(input)} or probe: { ssh: [...], stdout: …, within: 5m }`,
-  }),
-  on: z.string().min(1).optional(),
+  wait: z
+    .union([Duration, Until, UntilUp], {
+      error: ({ input }) => `${notADuration(input)} or probe: { ssh: [...], stdout: …, within: 5m }`,
+    })
+    .describe('Waits for a duration such as 5m, or until a command or a URL returns the expected result'),
+  on: z.string().min(1).optional().describe('The host to run the check on instead of the target'),
   ...FallibleStepKeys,
 });
 
@@ -67,7 +75,7 @@ export const wait = stepType({
           },
         }
       : {
-          says: `wait until ${'http' in wait ? wait.http : `"${formatCommand(wait.ssh)}"`} answers as expected, at most ${formatDuration(wait.within)}`,
+          says: `wait up to ${formatDuration(wait.within)} until ${'http' in wait ? wait.http : `"${formatCommand(wait.ssh)}"`} returns the expected result`,
           needsHost: 'ssh' in wait,
           work: (at) => (at.isCleanup ? waitHere(wait, at) : waitParked(wait, at)),
         },
@@ -76,10 +84,10 @@ export const wait = stepType({
 async function waitParked(wait: Until, at: StepContext): Promise<StepEnd> {
   const { ctx, key, host = '' } = at;
   const { what, look } = conditionOf(wait, at);
-  const why = `${what}${'ssh' in wait ? ` on ${host}` : ''} to answer as expected`;
+  const why = `${what}${'ssh' in wait ? ` on ${host}` : ''} to return the expected result`;
   await ctx.waitUntil(key, { why, withinMs: wait.within, everyMs: wait.every }, async ({ signal, log }) => {
     const fault = await look(signal);
-    if (fault !== undefined) log.info('not yet', { why: fault });
+    if (fault !== undefined) log.info('the condition is not met yet', { why: fault });
     return fault === undefined ? true : undefined;
   });
   return DONE;

@@ -81,5 +81,5 @@ function whyNotAmong(
   if (unknown.length === 0) return undefined;
   const meant = unknown.length === 1 ? didYouMean(unknown[0]!, [...names]) : undefined;
   const guess = meant === undefined ? '' : ` Did you mean ${meant}?`;
-  return `Nothing was started, because the targets of ${job} do not include ${formatList(unknown, 12)}.${guess} To list them: nightshift hosts --job ${job}`;
+  return `Nothing was started, because the targets of ${job} do not include ${formatList(unknown, 12)}.${guess} To list the targets, run: nightshift hosts --job ${job}`;
 }

@@ -4,7 +4,7 @@ import { fillWords, namesIn, type Values, withoutTemplates } from '../template.t
 
 const Word = z
   .string()
-  .regex(/^[!&]?[^!&]/, { error: 'is empty; put a word that starts with ! or & in quotes' });
+  .regex(/^[!&]?[^!&]/, { error: 'is empty; if the value starts with ! or &, put quotes around it' });
 const Words = z.union([Word, z.array(Word).min(1)], { error: 'must be a string or a list of strings' });
 const ByKey = z.record(z.string(), Words);
 
@@ -13,21 +13,42 @@ function wordsWithout(signs: RegExp, advice: string) {
   return Words.superRefine((given, ctx) => {
     for (const word of [given].flat())
       if (signs.test(withoutTemplates(word).replace(/^[!&]/, '')))
-        ctx.addIssue({ code: 'custom', message: `${JSON.stringify(word)} can match no host: ${advice}` });
+        ctx.addIssue({ code: 'custom', message: `${JSON.stringify(word)} cannot match any host: ${advice}` });
   });
 }
 
-const HostNames = wordsWithout(/[^\w.:*-]/, 'write several names as a list; the only wildcard is *');
-const Labels = wordsWithout(/[\s,*|]/, 'write several as a list; wildcards work only in `name`');
+const HostNames = wordsWithout(/[^\w.:*-]/, 'use a list for several names; the only wildcard is *');
+const Labels = wordsWithout(/[\s,*|]/, 'use a list for several values; wildcards work only in `name`');
 
 export const FILTERS = {
   hypervisors: z
-    .strictObject({ aggregate: Words, zone: Words, name: Words, up: z.boolean(), enabled: z.boolean() })
+    .strictObject({
+      aggregate: Words.describe('The host aggregate. Prefix a value with ! to exclude it'),
+      zone: Words.describe('The availability zone. Prefix a value with ! to exclude it'),
+      name: Words.describe('The name of the hypervisor. * matches any text'),
+      up: z.boolean().describe('Whether the hypervisor is up'),
+      enabled: z.boolean().describe('Whether the hypervisor is enabled in Nova'),
+    })
     .partial(),
   hosts: z
-    .strictObject({ inventory: Words, group: Labels, tag: Labels, name: HostNames, vars: ByKey })
+    .strictObject({
+      inventory: Words.describe('The name of the inventory that lists the host'),
+      group: Labels.describe(
+        'The inventory group. Prefix a value with ! to exclude it, or with & to require it',
+      ),
+      tag: Labels.describe('The tag. Prefix a value with ! to exclude it, or with & to require it'),
+      name: HostNames.describe('The name of the host. * matches any text'),
+      vars: ByKey.describe('Host variables and the values that they must have'),
+    })
     .partial(),
-  servers: z.strictObject({ project: Words, tag: Words, name: Words, metadata: ByKey }).partial(),
+  servers: z
+    .strictObject({
+      project: Words.describe("The name or ID of the server's project"),
+      tag: Words.describe('The tag. Prefix a value with ! to exclude it, or with & to require it'),
+      name: Words.describe('The name of the server. * matches any text'),
+      metadata: ByKey.describe('Metadata keys and the values that they must have'),
+    })
+    .partial(),
 };
 
 export type TargetFilter = z.output<typeof FILTERS.hypervisors> &
@@ -41,7 +62,7 @@ const PHRASES = {
   zone: 'in zone',
   group: 'in group',
   tag: 'tagged',
-  name: 'called',
+  name: 'named',
 } as const;
 type ListKey = keyof typeof PHRASES;
 
@@ -71,7 +92,7 @@ export function compileFilter(filter: TargetFilter, values: Values): Condition {
     ...Object.entries({ ...vars, ...metadata }).flatMap(([key, words]) =>
       conditionsOf(
         words,
-        { phrase: `marked ${key} =`, values },
+        { phrase: `labelled ${key} =`, values },
         (word) => (facts) => facts.vars?.[key] === word,
       ),
     ),

@@ -30,8 +30,8 @@ const MAX_NAMES = 12;
 const MAX_REASONS = 3;
 const VERDICTS = [
   ['done', 'done'],
-  ['skipped', 'already so'],
-  ['held', 'held'],
+  ['skipped', 'unchanged'],
+  ['held', 'skipped'],
   ['failed', 'failed'],
   ['undecided', 'waiting for a decision'],
 ] as const;
@@ -42,14 +42,14 @@ export function formatTargetReport({ ends, noun, total, where, heldBack, remarks
     ends.filter((end) => end.verdict === verdict).toSorted((a, b) => byName(a.name, b.name));
   const counts = VERDICTS.map(([verdict, word]) => [of(verdict).length, word] as const);
   const left = total - ends.length;
-  const parts = [...counts, [left, 'to come'] as const]
+  const parts = [...counts, [left, 'remaining'] as const]
     .filter(([n]) => n > 0)
     .map(([n, word]) => `${n} ${word}`);
   const done = of('done').map(({ name }) => name);
   const headlineOf = (): string => {
     if (total > 0) return `${formatCount(total, noun)}: ${parts.join(', ')}.`;
     if (where !== undefined) return `No ${noun} is ${where}.`;
-    if (heldBack !== undefined) return `The work was held back: ${heldBack}.`;
+    if (heldBack !== undefined) return `The job did not complete its work: ${heldBack}.`;
     return remarks.length === 0 ? 'All steps succeeded.' : 'Not all steps succeeded.';
   };
   return {
@@ -58,9 +58,9 @@ export function formatTargetReport({ ends, noun, total, where, heldBack, remarks
     lines: [
       ...remarks,
       ...of('failed').map(({ name, why }) => `failed  ${name}  ${why}`),
-      ...of('undecided').map(({ name, why }) => `undecided  ${name}  ${why}`),
+      ...of('undecided').map(({ name, why }) => `needs attention  ${name}  ${why}`),
       ...(done.length === 0 ? [] : [`done  ${done.length}: ${formatList(done, MAX_NAMES)}`]),
-      ...of('skipped').map(({ name, why }) => `already so  ${name}  ${why}`),
+      ...of('skipped').map(({ name, why }) => `unchanged  ${name}  ${why}`),
       ...grouped(of('held')),
     ],
   };
@@ -84,12 +84,12 @@ export function noteOf({ name, verdict, why }: TargetEnd, noun: string, job: str
 export function whyNoTarget({ ends, noun, where, remarks }: TargetResults): string {
   const reasons = [...new Set(ends.map(({ why }) => why))].slice(0, MAX_REASONS);
   const what =
-    ends.length === 0 ? `No ${noun} is ${where}.` : `Every ${noun} was held: ${reasons.join('; ')}.`;
+    ends.length === 0 ? `No ${noun} is ${where}.` : `Every ${noun} was skipped: ${reasons.join('; ')}.`;
   return [
-    `The run reached no ${noun}.`,
+    `The run had no ${noun} to run on.`,
     what,
     ...remarks,
-    'If that is normal, add `mayDoNothing: true` to the job.',
+    'If that is expected, add `mayDoNothing: true` to the job.',
   ].join(' ');
 }
 
@@ -103,7 +103,7 @@ export function formatFailures(ends: readonly TargetEnd[]): string | undefined {
     return `${formatList(names, MAX_NAMES)} (${why})`;
   });
   if (reasons.length === 0) return undefined;
-  const others = reasons.length > MAX_REASONS ? `; ${failed.length} in all` : '';
+  const others = reasons.length > MAX_REASONS ? `; ${failed.length} in total` : '';
   return `failed: ${reasons.slice(0, MAX_REASONS).join('; ')}${others}`;
 }
 
@@ -112,7 +112,7 @@ function grouped(held: readonly TargetEnd[]): string[] {
   return [...Map.groupBy(held, ({ why }) => why)].map(([why, ends]) => {
     const names = ends.map(({ name }) => name);
     return names.length === 1
-      ? `held  ${names[0]}  ${why}`
-      : `held  ${names.length} (${why}): ${formatList(names, MAX_NAMES)}`;
+      ? `skipped  ${names[0]}  ${why}`
+      : `skipped  ${names.length} (${why}): ${formatList(names, MAX_NAMES)}`;
   });
 }

@@ -9,13 +9,16 @@ import type { TargetCandidate, TargetSources, Targets } from './targets.ts';
 export async function listCandidates(clients: Clients, targets: Targets): Promise<TargetCandidate[]> {
   const sources: TargetSources = Object.assign({ hosts: listHosts }, ...(await contributions('yamlTargets')));
   const list = sources[targets.from];
-  if (list === undefined) throw new PermanentError(`No module of this installation lists ${targets.from}.`);
+  if (list === undefined)
+    throw new PermanentError(
+      `Cannot select targets from ${targets.from}, because this installation has no module that provides them.`,
+    );
   return list(clients, targets);
 }
 
 export async function listHosts({ inventory }: Pick<Clients, 'inventory'>): Promise<TargetCandidate[]> {
   if (inventory === undefined)
-    throw new PermanentError('there are no hosts: add `inventories` to the configuration');
+    throw new PermanentError('no hosts are defined; add `inventories` to the configuration');
   return (await inventory()).map(ofHost);
 }
 

@@ -26,31 +26,57 @@ export function targetsSchema(from: unknown) {
   const forServers = z
     .string()
     .min(1)
-    .refine(() => from === 'servers', { error: 'is used only with `from: servers`' })
+    .refine(() => from === 'servers', { error: 'can be used only with `from: servers`' })
     .optional();
   return z
     .strictObject({
-      from: Source,
-      where: filter.default({}),
-      except: z.preprocess((given) => [given].flat(), z.array(exclusion)).default([]),
-      user: forServers,
-      /** A wildcard that chooses among the addresses of a server. */
-      address: forServers,
-      batch: countOrShare(1).optional(),
-      pool: countOrShare(1).optional(),
-      maxFailed: countOrShare(0).default(0),
-      /** Only this many of the usable targets, by name. */
-      limit: z.int().min(1).optional(),
-      /** All targets finish each step before the next one starts. */
-      stepByStep: z.boolean().default(false),
-      /** Whoever starts a run has to name its targets. */
-      mustChoose: z.boolean().default(false),
-      /** Maximum duration of one target: it starts only if the window stays open that long. */
-      takes: Duration.prefault('1m'),
+      from: Source.describe(
+        'The kind of machine: hypervisors, hosts from the inventories, or servers in the cloud',
+      ),
+      where: filter
+        .default({})
+        .describe('Selects the machines that match this filter. The default is all machines'),
+      except: z
+        .preprocess((given) => [given].flat(), z.array(exclusion))
+        .default([])
+        .describe('Excludes the machines that match this filter, or any filter in this list'),
+      user: forServers.describe('The SSH user for cloud servers. The default is ssh.user'),
+      address: forServers.describe(
+        "A pattern such as 10.20.* that selects one of a server's addresses. The default is its last IPv4 address",
+      ),
+      batch: countOrShare(1)
+        .optional()
+        .describe(
+          'How many targets to process at a time, as a number or a percentage. The next batch starts when the whole batch has finished. The default is 1',
+        ),
+      pool: countOrShare(1)
+        .optional()
+        .describe('Like `batch`, but the next target starts as soon as any target has finished'),
+      maxFailed: countOrShare(0)
+        .default(0)
+        .describe(
+          'How many targets may fail, as a number or a percentage. If more fail, no more targets are started',
+        ),
+      limit: z
+        .int()
+        .min(1)
+        .optional()
+        .describe('The maximum number of targets. The first usable targets in order of name are chosen'),
+      stepByStep: z
+        .boolean()
+        .default(false)
+        .describe('If true, all targets finish each step before the next step starts'),
+      mustChoose: z
+        .boolean()
+        .default(false)
+        .describe('If true, users must name the targets with --hosts when they start the job'),
+      takes: Duration.prefault('1m').describe(
+        'How long one target may take. A target starts only if the maintenance window stays open that long',
+      ),
     })
     .refine(({ batch, pool }) => batch === undefined || pool === undefined, {
       path: ['pool'],
-      error: 'excludes `batch`',
+      error: 'cannot be combined with `batch`',
     });
 }
 

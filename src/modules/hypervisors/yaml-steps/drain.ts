@@ -22,17 +22,21 @@ const Until = z
   });
 
 const WhileEmpty = z.strictObject({
-  ssh: Command,
-  on: z.string().min(1).optional(),
-  timeout: Duration.prefault('1h'),
+  ssh: Command.describe('A command, as a list of arguments'),
+  on: z.string().min(1).optional().describe('The host to run the command on instead of the hypervisor'),
+  timeout: Duration.prefault('1h').describe('The time limit for the command'),
 });
 
 const Step = z.strictObject({
   drain: MaintenanceOptions.omit({ hypervisor: true, commands: true })
-    .extend({ until: Until.optional(), whileEmpty: z.array(WhileEmpty).default([]) })
+    .extend({
+      until: Until.optional(),
+      whileEmpty: z.array(WhileEmpty).default([]).describe('Commands to run while the hypervisor is empty'),
+    })
     .refine(({ until, whileEmpty }) => until !== undefined || whileEmpty.length > 0, {
       error: 'needs `until`, `whileEmpty` or both',
-    }),
+    })
+    .describe('Drains the hypervisor, runs commands while it is empty, and enables it again'),
   ...FallibleStepKeys,
 });
 

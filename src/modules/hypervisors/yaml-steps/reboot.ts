@@ -5,7 +5,9 @@ import { rebootHypervisor } from '../reboot/steps/reboot-hypervisor.ts';
 import { rebootSettings } from '../reboot/steps/reboot-options.ts';
 
 const Step = z.strictObject({
-  reboot: z.strictObject({ ...rebootSettings, wait: z.boolean().default(false) }),
+  reboot: z
+    .strictObject({ ...rebootSettings, wait: z.boolean().default(false) })
+    .describe('Drains and reboots the hypervisor. It takes the options of the job reboot-hypervisor'),
   ...FallibleStepKeys,
 });
 

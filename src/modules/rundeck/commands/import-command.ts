@@ -22,15 +22,15 @@ interface ImportOptions extends GlobalOptions {
 
 export function defineImport(command: Command): void {
   command
-    .description('Converts the jobs of another runner to YAML jobs.')
+    .description('Converts jobs from another job runner to YAML jobs.')
     .command('rundeck')
     .summary('convert Rundeck job exports')
     .description(
-      'Converts job exports in YAML, XML or JSON, and lists what was converted, what needs a decision and what has no ' +
-        'equivalent. A job that lacks something essential is written as a draft, and the exit code is 3.',
+      'Converts Rundeck job exports in YAML, XML or JSON. The report lists what was converted, what you need to review and ' +
+        'what has no equivalent. If an essential part of a job cannot be converted, the job is written as a draft and the exit code is 3.',
     )
-    .argument('<file...>', 'exports; give jobs that call each other together')
-    .option('--out <folder>', 'where to write the jobs', 'imported-jobs')
+    .argument('<file...>', 'export files; if jobs call each other, import them in one command')
+    .option('--out <folder>', 'folder to write the jobs to', 'imported-jobs')
     .option('--project <name>', 'the name of the project in Rundeck, for jobs that use ${job.project}')
     .option('--force', 'replace existing files')
     .action(async (files: string[], _: unknown, self: Command) => {
@@ -47,10 +47,10 @@ async function importRundeck(files: readonly string[], options: ImportOptions): 
   const terminal = terminalFor(options);
   terminal.print(
     ...formatImport(jobs),
-    `This report is in ${join(out, REPORT_FILE)}. Next:`,
-    ...(hasDrafts ? ['  Supply what is missing in each draft, and remove .draft from its name.'] : []),
+    `This report is saved in ${join(out, REPORT_FILE)}. Next steps:`,
+    ...(hasDrafts ? ['  Add the missing parts to each draft, and remove .draft from its file name.'] : []),
     `  Try the jobs on simulated hosts: nightshift drill --jobs ${out}`,
-    `  Move them to jobsDir, and merge ${join(out, SETTINGS_FILE)} into your configuration.`,
+    `  Move the jobs to jobsDir, and merge ${join(out, SETTINGS_FILE)} into your configuration.`,
   );
   terminal.json({
     jobs: jobs.map((job) => ({
@@ -87,7 +87,7 @@ async function writeAll(files: ReadonlyMap<string, string>, { out, force }: Impo
   const existing = [...files.keys()].filter((file) => existsSync(join(out, file)));
   if (existing.length > 0 && !force)
     throw new UserError(
-      `${out} already has ${formatList(existing, 3)}; nothing was written. Use another --out, or --force.`,
+      `Nothing was written, because ${out} already contains ${formatList(existing, 3)}. Choose another folder with --out, or add --force to overwrite.`,
     );
   try {
     for (const [file, text] of files) {
@@ -95,6 +95,6 @@ async function writeAll(files: ReadonlyMap<string, string>, { out, force }: Impo
       await writeFile(join(out, file), text);
     }
   } catch (error) {
-    throw new UserError(`${out} cannot be written: ${messageOf(error)}`);
+    throw new UserError(`Cannot write to ${out}: ${messageOf(error)}`);
   }
 }

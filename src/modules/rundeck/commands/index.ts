@@ -5,7 +5,7 @@ const commands: CommandList = {
   job: [
     {
       usage: 'import',
-      summary: 'convert the jobs of another runner',
+      summary: 'convert jobs from another job runner',
       load: async () => (await import('./import-command.ts')).defineImport,
     },
   ],

@@ -123,7 +123,10 @@ async function start(
   const { engine, config: settings, ask } = context;
   const { jobs = {} } = settings.rundeck ?? {};
   if (!Object.hasOwn(jobs, jobId))
-    throw new Problem('not-found', `No job has the id ${jobId}; add it to rundeck.jobs in the configuration`);
+    throw new Problem(
+      'not-found',
+      `No job has the ID ${jobId}; add the ID to rundeck.jobs in the configuration`,
+    );
   const { job, options: renamed } = jobs[jobId]!;
   assertMayOperate(request, job);
   // Callers cannot tell a dry run from a real one.
@@ -171,6 +174,6 @@ async function findExecution(
     Promise.all(jobs.map(([, { job }]) => engine.runs.get(runIdOf(job, Number(execution))))),
   );
   const at = runs.findIndex((run) => run !== undefined);
-  if (at < 0) throw new Problem('not-found', `There is no execution ${execution}`);
+  if (at < 0) throw new Problem('not-found', `There is no execution with the ID ${execution}`);
   return { run: runs[at]!, jobId: jobs[at]![0] };
 }

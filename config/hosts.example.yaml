@@ -1,4 +1,4 @@
-# An inventory for the example jobs. Name it in nightshift.yaml: inventories: { site: { file: hosts.yaml } }
+# An inventory for the example jobs. Add it to nightshift.yaml: inventories: { site: { file: hosts.yaml } }
 # Every key of a host is optional; `user`, `port` and `jump` default to those under `ssh`.
 hosts:
   web01.example.org: { groups: [web], tags: [prod] }

@@ -1,11 +1,11 @@
-# Runs any command on a group of hosts. Whoever may start this job has all rights of the SSH user there.
+# Runs any command on a group of hosts. Anyone who may start this job has the full rights of the SSH user on them.
 #   nightshift run ad-hoc-command -o group=web -o command='uptime' --go --follow
 title: Ad-hoc command
 summary: Run a shell command on a group of hosts
 restricted: true
 options:
-  group: { type: string, required: true, about: "A group of the inventories, or all" }
-  command: { type: string, required: true, about: A command line for sh }
+  group: { type: string, required: true, about: "The inventory group to run on, or all for every host" }
+  command: { type: string, required: true, about: The shell command to run }
 targets: { from: hosts, where: { group: "{{ options.group }}" }, pool: 10, maxFailed: 100% }
 steps:
   - name: command

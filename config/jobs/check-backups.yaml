@@ -1,9 +1,9 @@
-# An example of an inline script whose output later steps use.
+# An example of an inline script whose output is used by the next step.
 summary: Check that every database host has a recent, intact backup
 
 options:
   folder: { type: string, default: /var/backups/db, about: The folder with the compressed dumps }
-  maxHours: { type: integer, min: 1, default: 26, about: Maximum age of the newest dump }
+  maxHours: { type: integer, min: 1, default: 26, about: Maximum age of the newest dump in hours }
 
 targets:
   from: hosts

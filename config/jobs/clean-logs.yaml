@@ -1,9 +1,9 @@
-# An example of a list option, an exclusion, and one mail with the output of all hosts.
+# An example of a list option, excluded hosts, and one mail with the output of all hosts.
 summary: Delete old compressed logs
 
 options:
-  groups: { type: list, values: [web, db], default: [web, db], about: The groups of hosts }
-  days: { type: integer, min: 7, default: 30, about: Keep the logs of this many days }
+  groups: { type: list, values: [web, db], default: [web, db], about: The groups of hosts to clean }
+  days: { type: integer, min: 7, default: 30, about: How many days of logs to keep }
 
 targets:
   from: hosts

@@ -1,4 +1,4 @@
-# An example of a question that is answered with a value. Let a disk alert start it through the API; then:
+# An example of an approval that asks for a value. A disk alert can start the job through a webhook. To answer, run:
 #   nightshift approve RUN size-db01 --answer yes --value 20
 summary: Ask the person on call how much to grow a database volume, and grow it
 
@@ -26,4 +26,4 @@ steps:
   - name: grow
     ssh: [lvextend, --resizefs, --size, "+{{ steps.size.value }}g", "{{ target.vars.volume }}"]
     sudo: true
-    effect: once   # a repetition would grow it twice
+    effect: once   # repeating this step would grow the volume twice

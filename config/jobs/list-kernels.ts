@@ -4,7 +4,7 @@ import { defineJob, z } from 'nightshift';
 export default defineJob({
   summary: 'List the kernel that each hypervisor is running',
   options: z.strictObject({
-    limit: z.int().min(1).default(10).describe('How many hypervisors to ask'),
+    limit: z.int().min(1).default(10).describe('The maximum number of hypervisors to check'),
   }),
 
   async run(ctx) {

@@ -1,5 +1,6 @@
-# An example of batches, a script file, a secret and an error handler. It needs scripts/renew-certificate.sh beside it,
-# and in nightshift.yaml: secrets: { caToken: { from: "file:/run/secrets/ca-token", jobs: [renew-certificates] } }
+# An example of batches, a script file, a secret and an error handler. Copy scripts/renew-certificate.sh along with
+# this file, and add this to nightshift.yaml:
+#   secrets: { caToken: { from: "file:/run/secrets/ca-token", jobs: [renew-certificates] } }
 summary: Renew the web servers' certificates that expire within 30 days, five hosts at a time
 
 options:
@@ -16,7 +17,7 @@ steps:
     script: { file: scripts/renew-certificate.sh }
     args: ["{{ target.name }}", "{{ options.folder }}"]
     env:
-      CA_URL: https://ca.example.org/sign   # not an option, or whoever starts a run could redirect the token
+      CA_URL: https://ca.example.org/sign   # fixed, so that users cannot send the token to another server
       CA_TOKEN: "{{ secrets.caToken }}"
     sudo: true
     timeout: 2m
@@ -32,4 +33,4 @@ steps:
           ssh: [cp, -p, "{{ options.folder }}/cert.old", "{{ options.folder }}/cert.pem"]
           sudo: true
           effect: idempotent
-  - mail: { to: operators, template: report }   # only after success: a failure has its own message
+  - mail: { to: operators, template: report }   # sent only on success; a failure has its own notification

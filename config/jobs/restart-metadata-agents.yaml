@@ -1,24 +1,24 @@
-# A job without a line of code: copy it to the folder that `jobsDir` names, and the file's name is the job's name.
+# An example job in YAML. Copy it to your `jobsDir`; the name of the file is the name of the job.
 # `nightshift run restart-metadata-agents --option version=24.1` shows what it would do, and changes nothing.
 summary: Restart the metadata agents that run an old version, three at a time
 
 options:
-  version: { type: string, pattern: '\d+(\.\d+)*', required: true, about: The version that should run }
+  version: { type: string, pattern: '\d+(\.\d+)*', required: true, about: The version that should be running }
 
-# Which hypervisors: aggregate, zone, name (with *), up, enabled; several are all to be so.
+# You can filter hypervisors by aggregate, zone, name (with *), up and enabled. A hypervisor must match every key.
 targets:
   from: hypervisors
   where: { aggregate: general, up: true }
-  batch: 3            # so many at a time; the next batch begins when all of one are done
-  maxFailed: 1        # when more have failed, those that were not begun are held
-  takes: 10m          # how long one may take: what would not be over when the window ends is not begun
+  batch: 3            # three at a time; the next batch starts when the whole batch has finished
+  maxFailed: 1        # if more than one fails, the remaining hypervisors are skipped
+  takes: 10m          # a hypervisor is started only if the maintenance window stays open this long
 
-# Each step has a name of its own in the journal, as in "restart hv07". `{{ }}` stands for one value, which no shell reads.
+# Logs show each step with its target, as in "restart hv07". `{{ }}` inserts one value, which no shell interprets.
 steps:
   - name: restart
     ssh: [sudo, systemctl, restart, neutron-metadata-agent]
-    # What would repeating it do? read (it looks only), idempotent, verify (and how to see whether it happened), or
-    # once: when its end is not seen, a person is asked. Left out: once.
+    # The effect says whether the step is safe to repeat: read (it changes nothing), idempotent (repeating is harmless),
+    # verify (a check decides), or once (the default: if the outcome is unknown, an operator is asked).
     effect: idempotent
     unless: { ssh: [cat, /run/neutron-metadata-agent.version], stdout: "{{ options.version }}" }
     expect: { exit: 0 }
@@ -26,6 +26,6 @@ steps:
   - name: active
     wait: { ssh: [systemctl, is-active, neutron-metadata-agent], stdout: active, within: 5m }
 
-# Worked however the run ends, also when it is cancelled.
+# These steps always run, even if the run fails or is cancelled.
 finally:
   - mail: { to: operators, template: report }

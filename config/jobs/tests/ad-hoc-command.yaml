@@ -1,5 +1,5 @@
 tests:
-  - name: runs the command on the hosts of the group only
+  - name: runs the command only on the hosts in the given group
     options: { group: web, command: uptime }
     hosts: { web01: { groups: [web] }, db01: { groups: [db] } }
     commands: [{ command: script command uptime }]

@@ -1,5 +1,5 @@
 tests:
-  - name: leaves out hosts that keep their logs
+  - name: does not delete logs on hosts that are tagged keep-logs
     hosts: { web01: { groups: [web] }, db01: { groups: [db], tags: [keep-logs] } }
     commands: [{ command: "* script clean 30", stdout: deleted 12 }]
     expect:

@@ -1,5 +1,5 @@
 tests:
-  - name: renews only the certificate that expires
+  - name: renews only the certificate that is about to expire
     hosts: { web01: { groups: [web] }, web02: { groups: [web] } }
     commands:
       - { command: "* openssl x509 *", on: web02, exit: 1 }

@@ -1,5 +1,5 @@
 tests:
-  - name: leaves out hv04, which is disabled
+  - name: does not restart nova-compute on a disabled hypervisor
     expect:
       effects:
         - "hv01: sudo systemctl restart nova-compute"

@@ -1,4 +1,4 @@
-/** The link to Ansible: reads its inventories with its own program, and describes Nightshift's hosts to it. */
+/** Reads Ansible inventories with `ansible-inventory`, and writes an inventory and SSH configuration for playbooks. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { codeOf, PermanentError } from '../../common/errors.ts';

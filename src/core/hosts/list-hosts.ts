@@ -1,4 +1,4 @@
-/** The work behind `nightshift hosts`: lists targets as a run would select them, logs in to them, and records host keys. */
+/** Implements `nightshift hosts`: lists targets as a run would select them, logs in to them, and records host keys. */
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../../common/errors.ts';

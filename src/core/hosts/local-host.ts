@@ -1,4 +1,4 @@
-/** This machine as a `Host`. Commands get only the given environment, because the daemon's own contains secrets. */
+/** Runs commands on the daemon's machine. They get only the given environment, because the daemon's contains secrets. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { codeOf, messageOf } from '../../common/errors.ts';

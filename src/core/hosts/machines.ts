@@ -1,4 +1,4 @@
-/** The machines that jobs can reach besides hypervisors: the hosts of the inventories, and the daemon's own. */
+/** Gives jobs access to machines other than hypervisors: the inventory hosts and the daemon's own machine. */
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { once } from '../../common/once.ts';

@@ -1,4 +1,4 @@
-/** The configuration key `webhooks`: URLs at which other programs start a job with a payload of their own. */
+/** The configuration key `webhooks`: URLs at which other programs can start a job by sending their own JSON payload. */
 import { z } from 'zod';
 import { didYouMeanMessage } from '../../common/validation-messages.ts';
 import { text, Word } from '../config/schema-parts.ts';

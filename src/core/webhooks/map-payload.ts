@@ -1,4 +1,4 @@
-/** Turns the payload of a webhook into the runs that it asks for. */
+/** Maps the payload of a webhook to the options of the runs to start. */
 import { InvalidField } from '../actions/action.ts';
 import type { Json } from '../engine/job.ts';
 import { asString, fillString, namesIn } from '../yaml-jobs/template.ts';

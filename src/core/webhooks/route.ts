@@ -1,4 +1,4 @@
-/** The route of the webhooks. An event that cannot start a run does not keep the others from starting theirs. */
+/** The HTTP route for webhooks. If one event in a request is invalid, the other events still start their runs. */
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { UserError } from '../../common/user-error.ts';

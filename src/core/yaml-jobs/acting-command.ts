@@ -38,20 +38,20 @@ const MIN_FIND_MS = 2 * 60_000;
 
 export class ActingCommand {
   readonly #ctx: Context<unknown>;
-  readonly #order: CommandRequest;
+  readonly #request: CommandRequest;
   readonly #tag: string;
   /** Outcome of the latest attempt, if this process has seen it. */
   #outcome: CommandOutcome | undefined;
 
-  constructor(ctx: Context<unknown>, order: CommandRequest) {
+  constructor(ctx: Context<unknown>, request: CommandRequest) {
     this.#ctx = ctx;
-    this.#order = order;
-    this.#tag = fingerprint(JSON.stringify(order.argv));
+    this.#request = request;
+    this.#tag = fingerprint(JSON.stringify(request.argv));
   }
 
   /** Starts the command unless it is still running. Throws if it did not end by itself. */
   async run(scope: StepScope, input?: string): Promise<CommandResult> {
-    const { once, timeoutMs } = this.#order;
+    const { once, timeoutMs } = this.#request;
     this.#outcome = undefined;
     const end = await this.#follow(scope, {
       untilMs: scope.now().getTime() + timeoutMs,
@@ -71,7 +71,7 @@ export class ActingCommand {
           why: end.why,
         },
       );
-      return runCommand(this.#ctx, { ...this.#order, input }, scope);
+      return runCommand(this.#ctx, { ...this.#request, input }, scope);
     }
     this.#outcome = end;
     if (end.state === 'ended') return end;
@@ -95,7 +95,7 @@ export class ActingCommand {
 
   async #find(scope: StepScope): Promise<CommandOutcome> {
     const { signal, timers, since, now, log } = scope;
-    const { host, timeoutMs } = this.#order;
+    const { host, timeoutMs } = this.#request;
     const detached = this.#detached(scope);
     const leftMs = since.getTime() + timeoutMs - now().getTime();
     const found = await poll(
@@ -113,7 +113,7 @@ export class ActingCommand {
     );
     if (found === undefined) return { state: 'unseen' };
     if (found.state === 'unable') return { state: 'plain' };
-    // An attempt that ended before a person had the step run again says nothing about this one.
+    // An attempt that ended before an operator had the step repeated says nothing about this attempt.
     const isOurs = found.state === 'runs' || found.since === since.getTime();
     if (found.state === 'none' || !isOurs) return { state: 'none' };
     log.info(
@@ -163,16 +163,16 @@ export class ActingCommand {
   #detached(scope: StepScope, input?: string): Detached {
     return new Detached(
       this.#ctx,
-      { ...this.#order, input, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
+      { ...this.#request, input, tag: this.#tag, streamsApart: true, pollMs: PAUSE_MS },
       scope,
     );
   }
 
   /** Describes the outcome, and how a person can find out more. */
   describe(outcome: CommandOutcome, scope: StepScope): { readonly what: string; readonly how: string } {
-    const { host, argv, timeoutMs } = this.#order;
+    const { host, argv, timeoutMs } = this.#request;
     const { zone = 'UTC' } = this.#ctx;
-    const what = `${formatCommandOn(this.#order)}, started ${formatInstant(scope.since, zone)},`;
+    const what = `${formatCommandOn(this.#request)}, started ${formatInstant(scope.since, zone)},`;
     const checkProcesses = `check with \`${howToFind({ host, argv })}\``;
     const checkState = `check with \`${howToLook({ host, tag: this.#tag }, scope)}\``;
     switch (outcome.state) {

@@ -1,4 +1,4 @@
-/** Checks of the templates in a YAML job: every name is known where it is used, and no secret is where it could be seen. */
+/** Validates the templates in a YAML job: every name must be defined where it is used, and secrets must stay hidden. */
 import { didYouMeanMessage, type Fault } from '../../common/validation-messages.ts';
 import type { PositionedStep } from './definition.ts';
 import { isGiven, type Option } from './options.ts';
@@ -102,7 +102,7 @@ function outputFault(
       : didYouMeanMessage('step', label, labels);
   }
   const source = placed.find(({ step }) => step.label === label);
-  // That step has faults of its own.
+  // That step is invalid, and its errors are reported separately.
   if (source === undefined) return undefined;
   const outputs = [...(source.step.action.outputs ?? []), ...COMMON_OUTPUTS];
   if (!outputs.includes(output)) return didYouMeanMessage('output', output, outputs);

@@ -105,8 +105,8 @@ function headlineOf(
     [idle, 'with nothing to do'],
     [chosen.held.length, 'skipped'],
   ] as const;
-  const said = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
-  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets, values)}: ${said.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
+  const counts = parts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
+  return `${formatCount(total, nounOf(targets))} ${total === 1 ? 'is' : 'are'} ${formatWhere(targets, values)}: ${counts.join(', ')}, ${paceOf(targets, planned.length).places} at a time.`;
 }
 
 function listOf(title: string, steps: readonly YamlStep[], values: Values): string[] {

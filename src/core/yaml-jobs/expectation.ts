@@ -41,10 +41,10 @@ export function formatMatch(result: CommandResult, { stdout, stderr }: ExpectedR
   return `exit code ${result.exit}`;
 }
 
-export function fits(said: string, wanted: ExpectedText, values: Values): boolean {
-  if (typeof wanted === 'string') return said.trim() === fillString(wanted, values).trim();
-  if ('contains' in wanted) return said.includes(fillString(wanted.contains, values));
-  return RegExp(wanted.matches, 'mu').test(said);
+export function fits(text: string, wanted: ExpectedText, values: Values): boolean {
+  if (typeof wanted === 'string') return text.trim() === fillString(wanted, values).trim();
+  if ('contains' in wanted) return text.includes(fillString(wanted.contains, values));
+  return RegExp(wanted.matches, 'mu').test(text);
 }
 
 export function formatWanted(wanted: ExpectedText, values: Values): string {

@@ -1,4 +1,4 @@
-/** What the configuration has to grant a job: secrets, and commands on the daemon's machine. */
+/** Checks that the configuration allows a job to use its secrets and to run commands on the daemon's machine. */
 import { PermanentError } from '../../common/errors.ts';
 import type { Context } from '../../context.ts';
 import type { LocalMachine } from '../hosts/local-machine.ts';

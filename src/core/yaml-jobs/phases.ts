@@ -1,4 +1,4 @@
-/** Divides the steps of a job into phases. All targets finish a phase before anything of the next one starts. */
+/** Divides the steps of a job into phases. All targets finish a phase before the next phase starts. */
 import type { Definition, YamlStep } from './definition.ts';
 
 export interface Phase {

@@ -1,4 +1,4 @@
-/** The steps of a job file before validation, so that each can be checked despite faults in the others. */
+/** The steps of a job file before validation, so that each step can be checked even if other steps have errors. */
 import { readingFault } from '../../common/errors.ts';
 import type { Fault } from '../../common/validation-messages.ts';
 
@@ -75,7 +75,7 @@ function inline(
       settings.text = read(file);
       return [];
     } catch (error) {
-      // Avoids a second fault for the missing text.
+      // Avoids a second error for the missing text.
       settings.text = 'false';
       return [
         {

@@ -1,4 +1,4 @@
-/** Reads the definition of a YAML job. Reports all faults at once. */
+/** Parses and validates the definition of a YAML job. Reports all errors at once. */
 import { z } from 'zod';
 import {
   didYouMeanMessage,
@@ -24,7 +24,7 @@ const Line = z
   .regex(/^[^\r\n]*$/, { error: 'must be a single line' });
 const List = z.array(z.unknown());
 
-/** Keys that people look for in a job, but that each site sets for itself. */
+/** Keys that users may expect in a job file, but that belong in the configuration. */
 const SITE_SETTINGS = ['schedule', 'timezone', 'armed', 'window'];
 
 export const JobFile = z.strictObject({
@@ -66,7 +66,7 @@ export const JobFile = z.strictObject({
   finally: List.default([]).describe('Cleanup steps that always run, even if the run is cancelled or frozen'),
 });
 
-/** The definition in `data`, or its faults. */
+/** The definition in `data`, or its errors. */
 export function readDefinition(
   name: string,
   data: unknown,
@@ -110,7 +110,7 @@ export function readDefinition(
     steps,
     placed,
   });
-  // If a template is not allowed somewhere, further faults of the same value are only consequences.
+  // If a template is not allowed somewhere, further errors in the same value are only consequences.
   const others = faults.filter(
     ({ path }) => !templates.some((fault) => formatPath(fault.path) === formatPath(path)),
   );

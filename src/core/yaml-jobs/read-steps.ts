@@ -1,4 +1,4 @@
-/** The parser of a job's steps and their error handlers. Reports all faults at once. */
+/** Parses the steps of a job and their error handlers. Reports all errors at once. */
 import { z } from 'zod';
 import { didYouMeanMessage, type Fault, issuesOf, zodMessage } from '../../common/validation-messages.ts';
 import type { PositionedStep, YamlStep } from './definition.ts';

@@ -33,7 +33,7 @@ import type { Values } from './template.ts';
 
 type Ctx = Context<Readonly<Record<string, unknown>>>;
 
-/** Throws if a person is needed or the run was cancelled, after cleanup. */
+/** Throws if an operator is needed or the run was cancelled, after cleanup. */
 export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<HeldBack | void> {
   const values = initialValues(ctx, definition);
   await checkGrants(ctx, definition);
@@ -45,7 +45,7 @@ export async function runYamlJob(ctx: Ctx, definition: Definition): Promise<Held
   return new JobExecution(ctx, { definition, chosen, values: dated }).run(refusal);
 }
 
-/** Why nothing may start now. This step exists even without a window, so that every replay finds it. */
+/** Returns why the maintenance window allows no start now. This step exists even without a window, so that every replay finds it. */
 async function checkWindow(ctx: Ctx, { targets }: Definition, key: string): Promise<string | undefined> {
   const { window, options } = ctx;
   const why = await ctx.step<string | null>(key, { effect: 'read' }, async (scope) =>
@@ -84,7 +84,7 @@ class JobExecution {
       values: new Map(values),
       targets: chosen.order,
       isCleanup: false,
-      report: () => formatTargetReport(this.#board),
+      report: () => formatTargetReport(this.#results),
     };
     this.#targets = new TargetRuns({
       definition,
@@ -99,16 +99,16 @@ class JobExecution {
   async run(refusal: string | undefined): Promise<HeldBack | void> {
     for (const { name, why } of this.#chosen.held) this.#record({ name, verdict: 'held', why });
     const error = this.#finalIfRolledBack(await this.#runSteps(refusal));
-    this.#ctx.report(formatTargetReport(this.#board));
+    this.#ctx.report(formatTargetReport(this.#results));
     const faults = await this.#cleanUp(error);
     this.#remarks.push(...faults);
-    this.#ctx.report(formatTargetReport(this.#board));
+    this.#ctx.report(formatTargetReport(this.#results));
     if (error !== undefined) throw error;
     if (faults.length > 0) throw new PermanentError(faults.join('; '));
     return this.#heldBack === undefined ? undefined : { heldBack: this.#heldBack };
   }
 
-  get #board(): TargetResults {
+  get #results(): TargetResults {
     const { held, order, warnings = [] } = this.#chosen;
     return {
       ends: [...this.#ends.values()],
@@ -129,7 +129,7 @@ class JobExecution {
     try {
       for (const [i, { once, each }] of phases.entries()) {
         const held = await this.#once(once);
-        if (held !== undefined) return await this.#holdBack(held).then(() => this.#failedOnes());
+        if (held !== undefined) return await this.#holdBack(held).then(() => this.#errorForFailures());
         this.#targets.share(outputsOf(once, this.#environment.values));
         const error = await this.#targets.runPhase({
           steps: each,
@@ -144,7 +144,7 @@ class JobExecution {
       if (late !== undefined) this.#remarks.push(late);
       const ends = [...this.#ends.values()];
       if (ends.every(({ verdict }) => verdict === 'held')) this.#heldBack = ends.at(-1)?.why;
-      return this.#failedOnes() ?? this.#failedThroughout();
+      return this.#errorForFailures() ?? this.#errorIfEveryStepFailed();
     } catch (error) {
       if (!isFailure(error) && !isCancelled(error)) throw error;
       this.#remarks.push(messageOf(error));
@@ -153,11 +153,11 @@ class JobExecution {
     }
   }
 
-  /** A run that an earlier release began keeps its course. */
+  /** Runs that an earlier release started are exempt, so that they replay unchanged. */
   get #whyNoTarget(): string | undefined {
     const { order, warnings } = this.#chosen;
     const isAllowed = this.#definition.mayDoNothing || warnings === undefined;
-    return order.length > 0 || isAllowed ? undefined : whyNoTarget(this.#board);
+    return order.length > 0 || isAllowed ? undefined : whyNoTarget(this.#results);
   }
 
   async #holdBack(why: string): Promise<void> {
@@ -180,20 +180,20 @@ class JobExecution {
   }
 
   /** A permanent error with the failures: they cannot be resumed, because later steps are already done. */
-  #failedOnes(): Error | undefined {
-    const failures = [...this.#failures, formatFailures(this.#board.ends) ?? []].flat();
+  #errorForFailures(): Error | undefined {
+    const failures = [...this.#failures, formatFailures(this.#results.ends) ?? []].flat();
     return failures.length === 0 ? undefined : new PermanentError(failures.join('; '));
   }
 
   /** `onError: continue` tolerates a failure, but a run in which nothing worked has not succeeded. */
-  #failedThroughout(): Error | undefined {
+  #errorIfEveryStepFailed(): Error | undefined {
     const { steps, mayDoNothing } = this.#definition;
     if (
       mayDoNothing ||
       !hasEveryStepFailed(steps, this.#environment.values, [...this.#targets.values.values()])
     )
       return undefined;
-    for (const end of this.#board.ends)
+    for (const end of this.#results.ends)
       if (end.verdict === 'done') this.#record({ ...end, verdict: 'failed' });
     return new PermanentError('every step failed', { code: 'every-step-failed' });
   }
@@ -203,7 +203,7 @@ class JobExecution {
     if (!isFailure(error)) return error;
     const everywhere = [this.#environment.values, ...this.#targets.values.values()];
     if (!everywhere.some((values) => mayBeRolledBack(this.#definition.steps, values))) return error;
-    return this.#failedOnes() ?? new PermanentError(error.message);
+    return this.#errorForFailures() ?? new PermanentError(error.message);
   }
 
   async #cleanUp(error: unknown): Promise<string[]> {
@@ -216,11 +216,11 @@ class JobExecution {
 
   #record(result: TargetResult): void {
     this.#ends.set(result.name, result);
-    const board = this.#board;
-    this.#ctx.note(noteOf(result, board.noun, this.#definition.name));
-    // Thousands of targets may be held at once, and the report lists all of them.
-    if (result.verdict === 'held' && this.#ends.size < board.total) return;
-    this.#ctx.progress(this.#ends.size, board.total, `${board.noun}s`);
-    this.#ctx.report(formatTargetReport(board));
+    const results = this.#results;
+    this.#ctx.note(noteOf(result, results.noun, this.#definition.name));
+    // Thousands of targets may be skipped at once, and the report lists all of them.
+    if (result.verdict === 'held' && this.#ends.size < results.total) return;
+    this.#ctx.progress(this.#ends.size, results.total, `${results.noun}s`);
+    this.#ctx.report(formatTargetReport(results));
   }
 }

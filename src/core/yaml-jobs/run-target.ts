@@ -1,4 +1,4 @@
-/** The work on a single target: its steps, phase by phase, and then its cleanup. */
+/** Runs the steps of a job on a single target, phase by phase, and then runs the target's cleanup steps. */
 import { messageOf } from '../../common/errors.ts';
 import { isCancelled } from '../steps/try-step.ts';
 import type { Definition, YamlStep } from './definition.ts';

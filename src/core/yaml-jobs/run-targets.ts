@@ -1,6 +1,6 @@
 /**
  * Takes the targets of a run through its phases. A target that another run is using, or whose step needs a decision,
- * steps aside so that the others can go on. The start of each target is a step in the journal, so a replay continues
+ * frees its slot so that the others can continue. The start of each target is a step in the journal, so a replay continues
  * the same targets, whatever the timing.
  */
 import { PermanentError } from '../../common/errors.ts';
@@ -70,7 +70,7 @@ export class TargetRuns {
   /** Resolves with the error that stops the run, if any. Targets that it did not reach have then ended, too. */
   async runPhase(phase: PhaseOfTargets): Promise<Error | undefined> {
     const stopKey = `too many failures in phase ${phase.number}`;
-    // A replay might otherwise fill a free place before it has reached the failures.
+    // A replay might otherwise fill a free slot before it has reached the failures.
     const wasStopped = this.#ctx.hasBegun(stopKey);
     let stopping: Promise<void> | undefined;
     const turns: Promise<void>[] = [];

@@ -1,13 +1,13 @@
-/** Decides when each target starts: in batches, or as soon as a place in a pool is free. */
+/** Decides when each target starts: in batches, or as soon as a slot in a pool is free. */
 
 export interface TurnRules<Item> {
   readonly places: number;
-  /** Whether all places have to be free before any is filled again. */
+  /** Whether all running items must finish before more are started. */
   readonly inBatches: boolean;
-  /** Items that an earlier owner of the run has started. They continue at once, because they have their places already. */
+  /** Whether a previous daemon has started the item. Such items continue immediately, because they already have a slot. */
   readonly hasBegun: (item: Item) => boolean;
   readonly mayStartMore: () => boolean;
-  /** Work that cannot continue for now calls `stepAside`, which frees its place. */
+  /** Work that cannot continue for now calls `stepAside`, which frees its slot. */
   readonly work: (item: Item, stepAside: () => void) => Promise<void>;
 }
 

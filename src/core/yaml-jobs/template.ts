@@ -2,7 +2,7 @@
  * Templates in YAML jobs: `{{ options.version }}`.
  *
  * Own code, because template libraries add loops, filters and leniency, which are unsafe in command lines. A name is either
- * known or a fault, and inserted values are never expanded again.
+ * known or an error, and inserted values are never expanded again.
  */
 import { PermanentError } from '../../common/errors.ts';
 import type { Json } from '../engine/job.ts';

@@ -18,14 +18,14 @@ export interface YamlJob {
   readonly job: Job<ReturnType<typeof optionsSchema>, Clients>;
   /** The same for files that differ only in layout and comments. */
   readonly source: string;
-  /** What is allowed, but probably not meant. */
+  /** Things that are allowed, but are probably mistakes. */
   readonly warnings: readonly Fault[];
 }
 
 /** Version of the stored format. */
 const FORMAT_VERSION = 1;
 
-/** The job defined by `text`, or all faults of the text in order of position. `readFile` reads its scripts and the files that it copies. */
+/** The job defined by `text`, or all errors in the text in order of position. `readFile` reads its scripts and the files that it copies. */
 export function readYamlJob(
   name: string,
   text: string,
@@ -82,7 +82,7 @@ function jobOf(definition: Definition): YamlJob['job'] {
     ...(overlap === undefined ? {} : { overlap }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     restricted,
-    // The runs that it starts have its window, and would otherwise hold the work back.
+    // Child runs inherit the job's maintenance window, and would otherwise refuse to start outside it.
     passesOn: [OUTSIDE_WINDOW],
     run: (ctx) => runYamlJob(ctx, definition),
   };

@@ -1,4 +1,4 @@
-/** Conversion of Rundeck jobs to YAML jobs. A job with nothing `missing` has passed the checks of `check-config`. */
+/** Converts Rundeck jobs to YAML jobs. Every job that is not a draft has passed the checks of `check-config`. */
 import { parseDuration, SECOND_MS } from '../../common/time/duration.ts';
 import { formatPath } from '../../common/validation-messages.ts';
 import { readDefinition } from '../../core/yaml-jobs/read-definition.ts';

@@ -1,4 +1,4 @@
-/** Conversion of what belongs in nightshift.yaml rather than in a job's file: its schedule and its notifications. */
+/** Converts the settings that belong in nightshift.yaml instead of the job file: schedules and notifications. */
 import { cronFault } from '../../common/time/cron.ts';
 import { isZone } from '../../common/time/local-time.ts';
 import { addressFault } from '../../core/config/forms.ts';

@@ -1,4 +1,4 @@
-/** Conversion of the workflow of a Rundeck job. A step that cannot be converted leaves a `todo`, never a gap. */
+/** Converts the workflow of a Rundeck job. A step that cannot be converted becomes a `todo`, and is never dropped. */
 import { formatCount, formatList } from '../../common/format.ts';
 import { type CommandConversion, convertCommand, convertScript } from './convert-commands.ts';
 import type { ImportedOption } from './convert-options.ts';

@@ -1,4 +1,4 @@
-/** Lenient access to a mapping in an export. It remembers what was read, so that nothing is dropped without notice. */
+/** Lenient access to a mapping in an export. It tracks which keys were read, so that no setting is dropped silently. */
 export class Fields {
   readonly path: string;
   readonly #data: Readonly<Record<string, unknown>>;

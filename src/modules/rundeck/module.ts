@@ -1,4 +1,4 @@
-/** Moving from Rundeck: converts its job exports, reads its node files, and answers its callers. */
+/** Helps with moving from Rundeck: converts its job exports, reads its node files, and serves part of its API. */
 import { defineModule } from '../../core/module-api/define-module.ts';
 
 export default defineModule({

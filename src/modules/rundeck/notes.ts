@@ -1,4 +1,4 @@
-/** What an import has to say about one job. */
+/** The notes that the import report shows for one job. */
 
 /** A part of a job that cannot be converted. The message says what is missing and what to do. */
 export class NotConvertible extends Error {
@@ -7,11 +7,11 @@ export class NotConvertible extends Error {
 
 export class ImportNotes {
   readonly converted = new Set<string>();
-  /** The job runs, but a person should look at this. */
+  /** The job runs, but the user should review these notes. */
   readonly decisions = new Set<string>();
   /** The job runs without this. */
   readonly noEquivalent = new Set<string>();
-  /** The job must not run until a person has supplied this. */
+  /** The job must not run until the user has added these parts. */
   readonly missing = new Set<string>();
 
   /** The result of `convert`, or a `todo` in its place, which no valid job may contain. */

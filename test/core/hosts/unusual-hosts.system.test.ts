@@ -44,7 +44,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
   const logOf = async ({ id }: RunRecord, ...flags: string[]) =>
     (await site.nightshift('log', id, ...flags)).out;
 
-  it.each(SHELLS)('pass any argument unchanged through %s', async (shell) => {
+  it.each(SHELLS)('passes any argument unchanged through the login shell %s', async (shell) => {
     const sshd = servers.get(shell)!;
     const key = servers.get('bash')!.userKey;
     const host = sshHosts({ user: sshd.user, key, port: sshd.port, knownHosts: [sshd.knownHosts()] }).host(
@@ -62,7 +62,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
       expect(Buffer.from(await print(words), 'base64').toString()).toBe(`${words.join('|')}|`);
   });
 
-  it.each(SHELLS)('run scripts apart from the connection with %s', async (shell) => {
+  it.each(SHELLS)('runs scripts detached from the SSH connection with %s', async (shell) => {
     const text = AWKWARD[0]!;
     const ended = await run(shell, [
       { script: 'printf %s "$1$A"', args: [text], env: { A: text }, expect: { stdout: text + text } },
@@ -72,7 +72,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
     expect(await logOf(ended)).not.toMatch(/plain command|stderr/);
   });
 
-  it('keep the beginning and end of long output without filling a small disk', async () => {
+  it('keeps the beginning and end of long output without filling a small disk', async () => {
     const ended = await run('small', [
       { name: 'long', script: 'seq 1 400000; echo summary' },
       { name: 'next', script: 'head -c 200000 /dev/zero >~/.nightshift/room && echo hello' },
@@ -84,20 +84,20 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
     expect(log).not.toContain('hello');
   });
 
-  it('run a script although the disk is full', async () => {
+  it("runs a script even if the host's disk is full", async () => {
     const ended = await run('full', [{ script: 'echo cleaned', expect: { stdout: 'cleaned' } }]);
 
     expect(ended.state).toBe('succeeded');
     expect(await logOf(ended)).toContain('the disk may be full');
   });
 
-  it('keep the exit code of a command that fills the disk', async () => {
+  it('keeps the exit code of a command that fills the disk', async () => {
     const ended = await run('small', [{ script: 'cat /dev/zero >~/.nightshift/ballast; echo lost; exit 7' }]);
 
     expect(ended.error).toMatch(/^exit 7: .*the disk is full/);
   });
 
-  it('end a command that leaves a process in the background', async () => {
+  it('finishes a step whose command leaves a process in the background', async () => {
     const ended = await run('bash', [
       {
         script: 'tail --pid=$1 -f /dev/null & echo started',

@@ -5,7 +5,7 @@ import { eventually } from '../../support/engine.ts';
 import { startAlertmanager } from '../../support/monitoring.ts';
 import { OPERATE, openTestServer } from './support/server.ts';
 
-it('starts one run for each alert, although Alertmanager sends earlier alerts again', async () => {
+it('starts one run per alert, even though Alertmanager resends earlier alerts', async () => {
   const options = z.strictObject({ onlyHosts: z.array(z.string()) });
   const server = await openTestServer({
     jobs: { 'clean-logs': { summary: 'Clean up', options, run: async () => {} } },

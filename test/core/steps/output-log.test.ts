@@ -12,11 +12,11 @@ function logged(count: number, maxBytes?: number): string[] {
   return lines;
 }
 
-it('keeps 50,000 lines by default', () => {
+it('keeps 50,000 lines of command output in the log by default', () => {
   expect(logged(50_000)).toHaveLength(50_000);
 });
 
-it('keeps the beginning and the end of longer output, and says how much is missing', () => {
+it('logs the beginning and end of output that exceeds the limit, and says how much was omitted', () => {
   expect(logged(1000, 700)).toEqual([
     '1',
     '2',

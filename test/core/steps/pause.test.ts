@@ -7,7 +7,7 @@ const never = new AbortController().signal;
 const timers = REAL_TIMERS;
 
 describe('pause', () => {
-  it('rejects with the reason as soon as it is aborted', async () => {
+  it('rejects with the abort reason as soon as the pause is aborted', async () => {
     const stop = new AbortController();
     const paused = REAL_TIMERS.pause(60_000, stop.signal);
 
@@ -16,13 +16,13 @@ describe('pause', () => {
     await expect(paused).rejects.toThrow('handed over');
   });
 
-  it('does not start if it is already aborted', async () => {
+  it('does not start a pause if the signal is already aborted', async () => {
     await expect(REAL_TIMERS.pause(60_000, AbortSignal.abort(new Error('gone')))).rejects.toThrow('gone');
   });
 });
 
 describe('poll', () => {
-  it('checks until there is a result', async () => {
+  it('polls until the check returns a result', async () => {
     let looks = 0;
     const look = async (): Promise<string | undefined> => (++looks === 3 ? 'seen' : undefined);
 
@@ -30,7 +30,7 @@ describe('poll', () => {
     expect(looks).toBe(3);
   });
 
-  it('checks once more at its deadline, then gives up', async () => {
+  it('runs the check one last time at the deadline, and then gives up', async () => {
     let looks = 0;
     const look = async (): Promise<undefined> => void (looks += 1);
 
@@ -38,7 +38,7 @@ describe('poll', () => {
     expect(looks).toBe(2);
   });
 
-  it('passes on errors of the check', async () => {
+  it('stops polling and rethrows if the check throws an error', async () => {
     await expect(
       poll(() => Promise.reject(new Error('503')), { everyMs: 1, withinMs: 60_000, signal: never, timers }),
     ).rejects.toThrow('503');

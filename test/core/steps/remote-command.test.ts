@@ -83,7 +83,7 @@ const mark = (word: string): string => `echo ${word} >> ${file('marks')}`;
 const marks = (): string[] =>
   existsSync(file('marks')) ? readFileSync(file('marks'), 'utf8').trim().split('\n') : [];
 
-it('returns the end of both streams, and logs all output', async () => {
+it('returns the last lines of stdout and stderr of a remote command, and logs all output', async () => {
   const { engine, id } = await begin('seq 1 3000; echo well >&2');
 
   expect(await engine.work(id)).toBe('succeeded');
@@ -97,7 +97,7 @@ it('returns the end of both streams, and logs all output', async () => {
   expect(said).toEqual([...Array.from({ length: 3000 }, (_, n) => String(n + 1)), 'well']);
 });
 
-it('reports its failure and where its output is, and runs again when resumed', async () => {
+it('reports where the output of a failed command is, and runs the command again when the run is resumed', async () => {
   const { engine, id } = await begin(`${mark('tried')}; echo no such service; [ -e ${file('cure')} ]`);
 
   expect(await engine.work(id)).toBe('failed');
@@ -112,7 +112,7 @@ it('reports its failure and where its output is, and runs again when resumed', a
   expect(marks()).toEqual(['tried', 'tried']);
 });
 
-it('continues when its owner dies, and is followed by the next one', async () => {
+it('keeps a remote command running when the daemon dies, and the next daemon waits for it', async () => {
   const command = `${mark('begun')}; while [ ! -e ${file('go')} ]; do sleep 0.05; done; ${mark('ended')}`;
   const first = await begin(command);
   void first.engine.work(first.id);
@@ -131,7 +131,7 @@ it('continues when its owner dies, and is followed by the next one', async () =>
   expect(marks()).toEqual(['begun', 'ended']);
 });
 
-it('that failed while no daemon was running is not repeated without asking a person', async () => {
+it('asks an operator before repeating a command that failed while no daemon was running', async () => {
   const dead = ({ when, script, key }: DeathPoint) =>
     when === 'before' && script === 'finish-step' && key === 'work';
   const first = await begin(`${mark('begun')}; echo disk full; exit 3`, {}, dead);
@@ -149,7 +149,7 @@ it('that failed while no daemon was running is not repeated without asking a per
   expect(marks()).toEqual(['begun']);
 });
 
-it('outlasts a host that cannot be reached for a while', async () => {
+it('keeps following a remote command while its host is temporarily unreachable', async () => {
   const { engine, id } = await begin(`${mark('begun')}; sleep 0.5; echo done`);
   const worked = engine.work(id);
   await eventually('its begin', async () => marks().length === 1);
@@ -161,7 +161,7 @@ it('outlasts a host that cannot be reached for a while', async () => {
   expect((await engine.runs.get(id))?.report?.headline).toBe('done');
 });
 
-it('whose process has ended without an exit code needs a decision', async () => {
+it('asks for a decision if a remote command disappears without an exit code', async () => {
   const { engine, id } = await begin(`${mark('begun')}; kill -9 $PPID; sleep 1`);
 
   expect(await engine.work(id)).toBe('failed');
@@ -171,7 +171,7 @@ it('whose process has ended without an exit code needs a decision', async () => 
   );
 });
 
-it('that exceeds its time limit needs a decision, and keeps running meanwhile', async () => {
+it('asks for a decision if a remote command exceeds its time limit, and leaves the command running', async () => {
   const { engine, id } = await begin(`until [ -e ${file('go')} ]; do sleep 0.05; done; ${mark('ended')}`, {
     withinMinutes: 0.05,
   });
@@ -186,7 +186,7 @@ it('that exceeds its time limit needs a decision, and keeps running meanwhile', 
   ]);
 });
 
-it('is waited for when its run is cancelled', async () => {
+it('waits for a remote command to finish when its run is cancelled', async () => {
   const { engine, id } = await begin(`${mark('begun')}; sleep 0.5; ${mark('ended')}`);
   const worked = engine.work(id);
   await eventually('its begin', async () => marks().length === 1);

@@ -52,12 +52,12 @@ async function takenOver(
 const SLOW =
   'echo x >>$1.begun; echo out; echo err >&2; until [ -e $1.go ]; do sleep 0.05; done; echo done; echo x >>$1.done';
 
-describe('a command that outlives its daemon', () => {
+describe('a command that is running when its daemon dies', () => {
   it.each([
     ['once', ''],
     ['idempotent', ''],
     ['verify', '    verify: { ssh: ["false"] }\n'],
-  ])('is followed to its end and not started twice: %s', async (effect, more) => {
+  ])('waits for the running command instead of starting it again: %s', async (effect, more) => {
     const expected = '    expect: { stdout: "out\\ndone", stderr: err }\n';
     const run = await takenOver(effect, jobOf(SLOW, effect, `    effect: ${effect}\n${more}${expected}`));
     writeFileSync(file(`${effect}.go`), '');
@@ -69,7 +69,7 @@ describe('a command that outlives its daemon', () => {
     for (const word of ['out', 'err', 'done']) expect(log).toContain(`"message":"${word}"`);
   });
 
-  it('is followed if it only reads', async () => {
+  it('waits for a running read-only command too', async () => {
     const { engine, id, ended } = await takenOver('read', jobOf(SLOW, 'read', '    effect: read\n'));
     await eventually('the second owner to follow it', async () =>
       engine.logs
@@ -103,7 +103,7 @@ steps:
   - { local: [tee, ${place}.output], stdin: "{{ steps.act.stdout }}" }`;
 
   it.each([false, true])(
-    'passes on its output without a secret that has changed since; local: %s',
+    'masks a secret in the output even if the secret was rotated in the meantime (local: %s)',
     async (local) => {
       const place = `script-${local}`;
       const { ended } = await takenOver(place, scriptJob(place, local), {
@@ -118,7 +118,7 @@ steps:
     },
   );
 
-  it('is left to a daemon on the machine where it began, if it is local', async () => {
+  it('continues a local command only on the machine where it was started', async () => {
     const [text, clients] = [scriptJob('moved', true), onMachine('a', 'token')];
     const { id, ended } = await takenOver('moved', text, { clients, later: onMachine('b', 'token') });
     expect((await ended).waiting?.for).toContain('the step started on a and may still be running');
@@ -130,31 +130,37 @@ steps:
     expect(world.lines('moved.begun')).toEqual(['x']);
   });
 
-  it.each(['once', 'idempotent'])('is started if it had not been: %s', async (effect) => {
-    const place = `never-${effect}`;
-    const { ended } = await takenOver(place, jobOf('echo x >>$1.begun', place, `    effect: ${effect}\n`), {
-      deathAt: ({ when, script, key }) => when === 'after' && script === 'begin-step' && key === 'act',
-    });
+  it.each(['once', 'idempotent'])(
+    'starts the command if the previous daemon had not started it: %s',
+    async (effect) => {
+      const place = `never-${effect}`;
+      const { ended } = await takenOver(place, jobOf('echo x >>$1.begun', place, `    effect: ${effect}\n`), {
+        deathAt: ({ when, script, key }) => when === 'after' && script === 'begin-step' && key === 'act',
+      });
 
-    expect(await ended).toMatchObject({ state: 'succeeded' });
-    expect(world.lines(`${place}.begun`)).toEqual(['x']);
-  });
+      expect(await ended).toMatchObject({ state: 'succeeded' });
+      expect(world.lines(`${place}.begun`)).toEqual(['x']);
+    },
+  );
 
-  it.each(['once', 'idempotent'])('that failed without a daemon counts as failed: %s', async (effect) => {
-    const place = `failed-${effect}`;
-    const { ended } = await takenOver(
-      place,
-      jobOf('echo x >>$1.begun; echo disk full >&2; exit 3', place, `    effect: ${effect}\n`),
-      {
-        deathAt: ({ when, script, key }) => when === 'before' && script === 'finish-step' && key === 'act',
-      },
-    );
+  it.each(['once', 'idempotent'])(
+    'fails the step if the command failed while no daemon was running: %s',
+    async (effect) => {
+      const place = `failed-${effect}`;
+      const { ended } = await takenOver(
+        place,
+        jobOf('echo x >>$1.begun; echo disk full >&2; exit 3', place, `    effect: ${effect}\n`),
+        {
+          deathAt: ({ when, script, key }) => when === 'before' && script === 'finish-step' && key === 'act',
+        },
+      );
 
-    expect(await ended).toMatchObject({ state: 'failed', error: 'exit 3: disk full' });
-    expect(world.lines(`${place}.begun`)).toEqual(['x']);
-  });
+      expect(await ended).toMatchObject({ state: 'failed', error: 'exit code 3: disk full' });
+      expect(world.lines(`${place}.begun`)).toEqual(['x']);
+    },
+  );
 
-  it('is killed with its children when the run is cancelled', async () => {
+  it('kills the command and its child processes when the run is cancelled', async () => {
     const script = 'sleep 600 & echo $! >$1.child; echo $$ >$1.begun; sleep 600';
     const { engine, id, ended } = await takenOver('left', jobOf(script, 'left', '    effect: idempotent\n'));
 
@@ -181,8 +187,8 @@ async function begin(place: string, text: string, clients: Partial<Clients> = {}
   return { engine, id, ended: workToEnd(engine, id) };
 }
 
-describe('a command', () => {
-  it('is killed with its children when its run is cancelled', async () => {
+describe('the command of a step', () => {
+  it('kills the command and its child processes when its run is cancelled', async () => {
     const script = 'sleep 600 & echo $! >$1.child; echo $$ >$1.begun; sleep 600';
     const { engine, id, ended } = await begin(
       'cancelled',
@@ -196,7 +202,7 @@ describe('a command', () => {
     expect([isAlive('cancelled.begun'), isAlive('cancelled.child')]).toEqual([false, false]);
   });
 
-  it('is killed by a halt, and started again after it', async () => {
+  it('kills the command on a halt, and starts it again when the halt is lifted', async () => {
     const script = 'echo x >>$1.begun; [ -e $1.go ] || sleep 600';
     const { engine, id, ended } = await begin('halted', jobOf(script, 'halted', '    effect: idempotent\n'));
     await eventually('the command to start', async () => existsSync(file('halted.begun')));
@@ -210,7 +216,7 @@ describe('a command', () => {
     expect(world.lines('halted.begun')).toEqual(['x', 'x']);
   });
 
-  it('that times out is killed before a person is asked, with the command, host and start time', async () => {
+  it('kills a command that times out, and then asks an operator, naming the command, host and start time', async () => {
     const run = await world.run(jobOf('echo $$ >$1.begun; sleep 600', 'late', '    timeout: 2s\n'), {
       place: 'late',
       options: {},
@@ -223,7 +229,7 @@ describe('a command', () => {
     expect(isAlive('late.begun')).toBe(false);
   });
 
-  it('runs as over a plain connection: with the same umask and no extra open files', async () => {
+  it('runs the command with the same umask as a plain SSH session, and with no extra open files', async () => {
     const run = await world.run(jobOf('umask >$1.umask; ls /proc/self/fd >$1.fds', 'plainly'), {
       place: 'plainly',
     });
@@ -234,7 +240,7 @@ describe('a command', () => {
   });
 });
 
-describe('on a host without flock, a command', () => {
+describe('a command on a host without flock', () => {
   /** A host with only a few programs. */
   function appliance(): Partial<Clients> {
     const bin = file('bin');
@@ -246,7 +252,7 @@ describe('on a host without flock, a command', () => {
     return { host: () => host };
   }
 
-  it('runs as a plain one', async () => {
+  it('runs the command directly over the connection', async () => {
     const text = jobOf('echo x >>$1.begun; echo hello', 'appliance', '    expect: { stdout: hello }\n');
     const run = await world.run(text, { place: 'appliance', clients: appliance() });
 
@@ -254,7 +260,7 @@ describe('on a host without flock, a command', () => {
     expect(world.lines('appliance.begun')).toEqual(['x']);
   });
 
-  it('whose daemon died needs a decision; the question says how to check whether it is running', async () => {
+  it('asks for a decision if the daemon dies, and explains how to check whether the command is still running', async () => {
     const text = jobOf(
       'echo x >>$1.begun; sleep 3',
       'unseen',

@@ -30,7 +30,7 @@ describe('Ansible', () => {
       env: { PATH: process.env.PATH, HOME: site.dir, LANG: 'C.UTF-8' },
     });
 
-  it("runs a playbook on the target with the site's login, and evaluates no Jinja in values", async () => {
+  it('runs a playbook on the target with the configured SSH login, and does not evaluate Jinja in values', async () => {
     site.write(
       'play.yml',
       `- { hosts: web, gather_facts: false, tasks: [raw: "echo {{ inventory_hostname }} {{ word | quote }} {{ token | length }} >>${site.dir}/played"] }`,
@@ -49,7 +49,7 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
     expect(readFileSync(join(site.dir, 'played'), 'utf8')).toBe('web1 {{ 6 * 7 }} 12\n');
   });
 
-  it('inventories are read with ranges, nested groups and connection variables', async () => {
+  it('reads Ansible inventories with ranges, nested groups and connection variables', async () => {
     site.write(
       'hosts.ini',
       `[web]\nweb[01:02] nightshift_tags=eu,new\nwin ansible_connection=winrm\n[prod:children]\nweb\n[prod:vars]\nansible_port=2222\nansible_ssh_common_args='-o ProxyJump=gate'`,
@@ -61,7 +61,7 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
     ]);
   });
 
-  it('inventories with a fault are reported by line, without its password', async () => {
+  it('reports the line of an error in an Ansible inventory without revealing its password', async () => {
     site.write('bad.ini', '[db]\ndb1 ansible_password="Zq7x');
     await expect(readInventory('bad.ini')).rejects.toThrow(
       /^(?!.*Zq7x).*line 2 of \S+bad\.ini; `ansible-inventory --list -i bad\.ini` shows why$/,

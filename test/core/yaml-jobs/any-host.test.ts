@@ -56,8 +56,8 @@ async function succeeds(text: string): Promise<void> {
   expect([state, error]).toEqual(['succeeded', undefined]);
 }
 
-describe('a script', () => {
-  it('runs with its interpreter, arguments and input, whatever its size, and is then removed', async () => {
+describe('a script step', () => {
+  it('runs a script of any size with its interpreter, arguments and input, and then removes it', async () => {
     site.write(
       'jobs/a.sh',
       `#!/bin/bash -e\n#${'x'.repeat(200_000)}\necho "\${BASH_SOURCE[0]}|$#|$2|$N|$(cat)"`,
@@ -73,7 +73,7 @@ steps:
     expect(existsSync(path)).toBe(false);
   });
 
-  it('is not started if its upload was cut short', () => {
+  it('does not start a script whose upload was incomplete', () => {
     const args = ['-c', DETACHED, 'sh', 'begin', 'cut', '1 1 1', 'input', '', '1000', 'sh'];
     spawnSync('sh', args, { input: 'touch ~/cut', env: { ...process.env, HOME: site.dir } });
     expect(existsSync(join(site.dir, 'cut'))).toBe(false);
@@ -81,7 +81,7 @@ steps:
 });
 
 describe('outputs and errors of steps', () => {
-  it('reach conditions, error handlers, and the steps after the targets', async () => {
+  it('makes step outputs and errors available to conditions, error handlers and the steps after the targets', async () => {
     await succeeds(`targets: { from: hosts, batch: 2 }
 steps:
   - { name: a, ssh: [echo, '{"ids":[9007199254740993],"host":"{{ target.name }}"}'], capture: { n: 'web(\\d)' } }
@@ -106,7 +106,7 @@ steps:
       'timeout is 1 s) (attempt 2)',
     ],
     ['local: [printenv, TOKEN]', 'stdout', 'exit 1'],
-  ])('stop the run after { %s }', async (first, output, why) => {
+  ])('stops the run after the step { %s }', async (first, output, why) => {
     const { error, steps } = await run(
       `steps: [{ name: a, ${first} }, { name: b, local: [echo, "{{ steps.a.${output} }}"] }]`,
     );
@@ -114,7 +114,7 @@ steps:
     expect(steps.map(({ key }) => key)).not.toContain('b');
   });
 
-  it('include the value of an answer', async () => {
+  it('makes the value from an approval available as an output', async () => {
     const { id } = await run(`${ON_WEB1}
 steps:
   - { name: size, approval: { question: How much?, within: 1h, value: { type: integer, max: 50 } } }
@@ -134,7 +134,7 @@ steps:
 });
 
 describe('secrets', () => {
-  it('reach commands and requests, but no journal, log, mail or process list', async () => {
+  it('passes secrets to commands and requests, but keeps them out of journals, logs, mails and process lists', async () => {
     let received: unknown;
     const echo = createServer(({ headers }, response) => response.end((received = headers.authorization)));
     await once(echo.listen(0, '127.0.0.1'), 'listening');
@@ -175,14 +175,17 @@ finally:
     ['{ ssh: [id], stdin: "{{ secrets.a }}" }', 'the job other is not allowed to use the secret a'],
     ['{ local: [id] }', 'add it to `localCommands.jobs`'],
     ['{ ansible: { playbook: a.yml } }', 'add it to `localCommands.jobs`'],
-  ])('and local commands are refused to other jobs, before their first step: %s', async (step, why) => {
-    const { error, steps } = await run(`${ON_WEB1}\nsteps: [{ ssh: [id] }, ${step}]`, 'other');
-    expect(error).toContain(why);
-    expect(steps).toHaveLength(1);
-  });
+  ])(
+    'fails a job before its first step if it is not allowed to use a secret or a local command: %s',
+    async (step, why) => {
+      const { error, steps } = await run(`${ON_WEB1}\nsteps: [{ ssh: [id] }, ${step}]`, 'other');
+      expect(error).toContain(why);
+      expect(steps).toHaveLength(1);
+    },
+  );
 });
 
-it('names the job that began the run when the job that it calls lacks a permission', async () => {
+it('names the calling job in the error when a child run lacks a permission', async () => {
   site.write('jobs/job.yaml', 'summary: x\nsteps: [local: [id]]');
   expect((await run('steps: [job: { name: job }]', 'other')).error).toContain('other may not run commands');
 });
@@ -199,7 +202,7 @@ describe('host keys', () => {
       ' ',
     )[1]!;
 
-  it('are trusted only with the right fingerprint', async () => {
+  it('trusts a new host key only if the given fingerprint matches', async () => {
     replaceKnownHosts('# no line end');
     expect(await hosts('--where', 'tag=!canary')).toMatchObject([{ name: 'web1', connection: 'new key' }]);
     expect(await site.nightshift('hosts', '--trust')).toMatchObject({ exit: 2 });
@@ -210,18 +213,18 @@ describe('host keys', () => {
     expect(read('known_hosts')).toContain('confirmed by kim');
   });
 
-  it('are not reported as confirmed for a name that no host has', async () => {
+  it('does not report a key as confirmed if no host has the given name', async () => {
     expect(await site.nightshift('hosts', 'web9', '--fingerprint', fingerprint())).toMatchObject({ exit: 1 });
   });
 
-  it('are never replaced', async () => {
+  it('never replaces a known host key', async () => {
     replaceKnownHosts(`[127.0.0.1]:${sshd.port} ${readFileSync(`${sshd.userKeyFile}.pub`, 'utf8')}`);
     expect(await hosts('web1', '--fingerprint', fingerprint())).toMatchObject([
       { why: expect.stringContaining('has changed') },
     ]);
   });
 
-  it('of an address do not count for a cloud server that has the same address', async () => {
+  it('does not trust a cloud server because of a host key that is listed for its IP address', async () => {
     const ssh = sshHosts({ user: sshd.user, key: sshd.userKey, knownHosts: [sshd.knownHosts()] });
     const server = ssh.host('app', { address: '127.0.0.1', port: sshd.port, keyName: '3f2a' });
     await expect(server.run(['true'], { timeoutMs: 60_000 })).rejects.toMatchObject({

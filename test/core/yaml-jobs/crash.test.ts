@@ -132,7 +132,7 @@ function withoutSsh(place: string): Partial<Clients> {
   return { host: () => machine };
 }
 
-it('ends like an undisturbed run, no matter at which journal boundary its owner dies', async () => {
+it('ends a YAML job like an uninterrupted run, at whichever journal boundary the daemon dies', async () => {
   const whole = await night({ place: 'whole', clients: withoutSsh('whole') });
   const others = await everywhere(whole.boundaries.keys(), AT_ONCE, async (boundary) => {
     const { boundaries, asked, counted, end } = await night({
@@ -188,10 +188,13 @@ it('keeps the order of its phases and runs each step of a pool once, wherever it
 it.each([
   ['changed', CHANGED],
   ['deleted', null],
-])('finishes with its original definition when the file was %s meanwhile', async (what, later) => {
-  const { end } = await night({ place: `file-${what}`, boundary: 'before begin-step count hv1', later });
+])(
+  'finishes a run with its original definition if the job file was %s in the meantime',
+  async (what, later) => {
+    const { end } = await night({ place: `file-${what}`, boundary: 'before begin-step count hv1', later });
 
-  expect(end.state).toBe('succeeded');
-  expect(end.lines).toContain('counted hv3');
-  expect(end.lines.join()).not.toContain('miscounted');
-});
+    expect(end.state).toBe('succeeded');
+    expect(end.lines).toContain('counted hv3');
+    expect(end.lines.join()).not.toContain('miscounted');
+  },
+);

@@ -49,7 +49,7 @@ async function cancel({ id }: RunRecord): Promise<void> {
 }
 
 describe('a host that hangs', () => {
-  it('delays neither the other hosts nor other jobs', async () => {
+  it('does not let a hanging host delay other hosts or other jobs', async () => {
     const hang = step(NAME, '[ "$1" != a ] || sleep 600', { name: 'df', timeout: '10s' });
     const first = await run({ maxFailed: 1 }, [hang]);
     expect(first).toMatchObject({
@@ -69,7 +69,7 @@ describe('a host that hangs', () => {
     expect(traced().slice(4)).toEqual(['second a']);
   });
 
-  it('counts against maxFailed until a person has decided', async () => {
+  it('counts a hanging host against maxFailed until an operator has decided', async () => {
     const ended = await run({}, [step(NAME, 'sleep 600', { timeout: '1s' })]);
     await cancel(ended);
 
@@ -77,7 +77,7 @@ describe('a host that hangs', () => {
   });
 });
 
-it('starts the next host of a pool while a slow one is still running', async () => {
+it('starts the next host in a pool while a slow host is still running', async () => {
   const slow = step(NAME, '[ "$1" != a ] || until grep -q c "$2/trace"; do sleep 0.1; done');
 
   expect((await run({ pool: 2 }, [slow])).state).toBe('succeeded');
@@ -87,7 +87,7 @@ it('starts the next host of a pool while a slow one is still running', async () 
 describe('phases', () => {
   const targets = { except: { name: 'c' } };
 
-  it('finish on all hosts before a step that runs once, whose output later phases see', async () => {
+  it("finishes a phase on all hosts before a run-once step, and passes that step's output to later phases", async () => {
     await run(targets, [
       step(`stop ${NAME}`),
       step('sync', 'echo 7', { name: 'sync', on: 'c' }),
@@ -97,15 +97,15 @@ describe('phases', () => {
     expect(traced()).toEqual(['stop a', 'stop b', 'sync', 'start 7 a', 'start 7 b']);
   });
 
-  it('clean up on every host that has started if a later phase cannot run', async () => {
+  it('runs the cleanup steps on every started host if a later phase cannot run', async () => {
     const steps = [step(`stop ${NAME}`), step('sync', 'exit 3', { on: 'c' }), step(`start ${NAME}`)];
     const ended = await run(targets, steps, { finally: [step(`back ${NAME}`)] });
 
     expect(traced()).toEqual(['stop a', 'stop b', 'back a', 'back b']);
-    expect(ended).toMatchObject({ state: 'failed', report: { headline: '2 hosts: 2 held.' } });
+    expect(ended).toMatchObject({ state: 'failed', report: { headline: '2 hosts: 2 skipped.' } });
   });
 
-  it('are single steps with stepByStep', async () => {
+  it('makes each step a separate phase with stepByStep', async () => {
     await run({ ...targets, stepByStep: true }, [step(`1 ${NAME}`), step(`2 ${NAME}`)]);
 
     expect(traced()).toEqual(['1 a', '1 b', '2 a', '2 b']);
@@ -113,28 +113,33 @@ describe('phases', () => {
 });
 
 describe('the result of a run', () => {
-  it('is a failure at the end if the job keeps going', async () => {
+  it('fails the run at the end if a step failed in a job with keepGoing', async () => {
     const ended = await run({ limit: 1 }, [step('', 'exit 3', { name: 'dump' }), step('start')], {
       keepGoing: true,
       onError: [step('{{ run.error }}')],
     });
 
-    expect(traced()).toEqual(['start', 'dump: exit 3: no output']);
+    expect(traced()).toEqual(['start', 'dump: exit code 3: no output']);
     expect(ended.state).toBe('failed');
   });
 
   it.each([
     [false, 'failed'],
     [true, 'succeeded'],
-  ])('depends on mayDoNothing (%s) if no host matches or every step fails', async (mayDoNothing, state) => {
-    const none = await run({ where: { group: 'webs' } }, [step('x')], { mayDoNothing });
-    const broken = await run({ limit: 1 }, [step('x', 'exit 1', { onError: 'continue' })], { mayDoNothing });
+  ])(
+    'decides by mayDoNothing (%s) whether a run succeeds if no host matches or every step fails',
+    async (mayDoNothing, state) => {
+      const none = await run({ where: { group: 'webs' } }, [step('x')], { mayDoNothing });
+      const broken = await run({ limit: 1 }, [step('x', 'exit 1', { onError: 'continue' })], {
+        mayDoNothing,
+      });
 
-    expect([none.state, broken.state]).toEqual([state, state]);
-    expect(none.report?.lines).toEqual(['No host has the group "webs". Did you mean "web"?']);
-  });
+      expect([none.state, broken.state]).toEqual([state, state]);
+      expect(none.report?.lines).toEqual(['No host has the group "webs". Did you mean "web"?']);
+    },
+  );
 
-  it('says that the work was held back if a job that it calls was refused', async () => {
+  it('reports that the work was not completed if an approval in a called job was declined', async () => {
     site.write('jobs/other.yaml', 'summary: x\nsteps: [approval: { question: Now?, within: 1h }]');
     const { id } = await run(undefined, [{ name: 'call', job: { name: 'other' } }]);
     await site.nightshift('approve', `${id}~call`, 'approval-1', '--answer', 'no', '--reason', 'too late');
@@ -145,7 +150,7 @@ describe('the result of a run', () => {
   });
 });
 
-it('passes outsideWindow on to a job that it calls, only if its own run has it', async () => {
+it('passes outsideWindow to a called job only if the calling run has that option', async () => {
   site.write('jobs/other.yaml', JSON.stringify({ summary: 'x', steps: [step('called', '', { on: 'a' })] }));
   const optionsOfChild = async (...flags: string[]) => {
     const { id } = await run(undefined, [{ name: 'call', job: { name: 'other' } }], {}, ...flags);
@@ -157,7 +162,7 @@ it('passes outsideWindow on to a job that it calls, only if its own run has it',
 });
 
 describe('choosing hosts', () => {
-  it('retries only the hosts that have failed', async () => {
+  it('retries a run on only the hosts that failed', async () => {
     const { id } = await run({ maxFailed: '100%' }, [
       step(NAME, '[ "$1" != b ] || [ -e "$2/repaired" ] || exit 1'),
     ]);
@@ -181,7 +186,7 @@ describe('choosing hosts', () => {
 it.each([
   ['refuse', { exit: 2, err: expect.stringContaining('the job allows one run at a time') }],
   ['queue', { exit: 3, out: expect.stringContaining('only one run of this job is allowed at a time') }],
-])('does not overlap with overlap: %s', async (overlap, expected) => {
+])('prevents overlapping runs of a job with overlap: %s', async (overlap, expected) => {
   const first = await run(undefined, [{ wait: '1h' }], { overlap });
   const second = await site.nightshift('run', 'job', '--go');
   for (const open of await site.json<RunRecord[]>('runs', '--state', 'waiting')) await cancel(open);
@@ -190,7 +195,7 @@ it.each([
   expect(second).toMatchObject(expected);
 });
 
-it('copies a file, loops, compares numbers and waits for the URL of a target', async () => {
+it("runs a job that copies a file, loops over a list, compares numbers and waits for a target's URL", async () => {
   const service = createServer((_, response) => response.end());
   await once(service.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void service.close());
@@ -219,7 +224,7 @@ it('copies a file, loops, compares numbers and waits for the URL of a target', a
   expect([existsSync(path('9')), existsSync(path('10'))]).toEqual([false, true]);
 });
 
-it('warns in check-config of unknown groups and of commands that are probably not meant', async () => {
+it('warns in check-config about unknown groups and about commands that are probably mistakes', async () => {
   site.write(
     'jobs/job.yaml',
     `summary: x
@@ -242,7 +247,7 @@ steps:
   expect(err).toContain('job: No host has the group "dbs".');
 });
 
-it('disables only the job whose file is broken, and tells operators when the daemon starts', async () => {
+it('disables only the job whose file is invalid, and notifies the operators when the daemon starts', async () => {
   site.write('jobs/other.yaml', 'summary: x\nsteps: [{ wait: soon }]');
   onTestFinished(() => rmSync(path('jobs/other.yaml')));
   expect((await run({ limit: 1 }, [step(NAME)])).state).toBe('succeeded');

@@ -17,7 +17,7 @@ function jobWith(steps: string, more = ''): string {
   return `summary: x\ntargets: { from: hypervisors }\n${more}\nsteps:\n${steps}`;
 }
 
-describe('a YAML job is refused', () => {
+describe('invalid YAML jobs', () => {
   it.each([
     ['that is empty', '', ['the file is empty']],
     ['that is not a mapping', '- 1', ['must be a mapping (key: value)']],
@@ -41,7 +41,7 @@ describe('a YAML job is refused', () => {
       'with a step without type',
       jobWith('  - name: rest'),
       [
-        '5:5 steps.0 has no type: a step needs one of ssh, script, local, copy, ansible, http, wait, approval, mail, job, reboot, drain',
+        '5:5 steps.0 has no step type; a step needs one of these keys: ssh, script, local, copy, ansible, http, wait, approval, mail, job, reboot, drain',
       ],
     ],
     [
@@ -70,8 +70,8 @@ describe('a YAML job is refused', () => {
       'with filters that can match no host',
       'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { group: "web, db" }, except: { name: ["!a*", "db[12]"] } }',
       [
-        '3:34 targets.where.group "web, db" can match no host: write several as a list; wildcards work only in `name`',
-        '3:54 targets.except.0.name "db[12]" can match no host: write several names as a list; the only wildcard is *',
+        '3:34 targets.where.group "web, db" cannot match any host: use a list for several values; wildcards work only in `name`',
+        '3:54 targets.except.0.name "db[12]" cannot match any host: use a list for several names; the only wildcard is *',
       ],
     ],
     [
@@ -83,28 +83,28 @@ describe('a YAML job is refused', () => {
       'with an unknown effect, explaining the valid ones',
       jobWith('  - { ssh: [a], effect: idempotnt }'),
       [
-        '5:17 steps.0.effect "idempotnt" is not one of read, idempotent, verify, once, did you mean `idempotent`?; read: changes nothing; idempotent: repeating it is harmless; verify: `verify` checks whether it took effect; once: repeating it could do harm, so it is never retried automatically (the default)',
+        '5:17 steps.0.effect "idempotnt" is not one of read, idempotent, verify, once, did you mean `idempotent`? Use read if the step changes nothing, idempotent if repeating it is harmless, verify if a `verify` check shows whether it took effect, or once (the default) if it must never be repeated automatically',
       ],
     ],
     [
       'that retries a step with the effect once',
       jobWith('  - { ssh: [a], retry: { tries: 3 } }'),
       [
-        '5:17 steps.0.retry conflicts with the effect `once`, which is never retried automatically: use `effect: idempotent` if repeating is harmless',
+        '5:17 steps.0.retry cannot be used with the effect `once`, which is never retried automatically; if repeating the step is harmless, set `effect: idempotent`',
       ],
     ],
     [
       'with the effect verify but no check',
       jobWith('  - { ssh: [a], effect: verify }'),
       [
-        '5:17 steps.0.effect is verify, so the step needs `verify`, a check whether it took effect: { ssh: [...], stdout: … }',
+        '5:17 steps.0.effect is verify, so the step also needs the key `verify` with a check that shows whether it took effect: { ssh: [...], stdout: … }',
       ],
     ],
     [
       'with a check for an idempotent step',
       jobWith('  - { ssh: [a], effect: idempotent, verify: { ssh: [b] } }'),
       [
-        '5:37 steps.0.verify is used only with the effect verify or once; steps with the effect idempotent are simply repeated',
+        '5:37 steps.0.verify can be used only with the effect verify or once; a step with the effect idempotent is repeated without a check',
       ],
     ],
     [
@@ -133,13 +133,13 @@ describe('a YAML job is refused', () => {
       'with an invalid name',
       jobWith('  - { ssh: [a], name: Go on }'),
       [
-        '5:17 steps.0.name "Go on" is not a valid step name (lower-case letters, digits and -, as in restart-agents)',
+        '5:17 steps.0.name "Go on" is not a valid step name (use lower-case letters, digits and hyphens, as in restart-agents)',
       ],
     ],
     [
       'without a hypervisor to run on',
       'summary: x\nsteps:\n  - ssh: [a]',
-      ['3:5 steps.0 has no host to run on: give the job `targets`, or the step `on: hv01.example.org`'],
+      ['3:5 steps.0 has no host to run on; add `targets` to the job, or add `on: HOST` to the step'],
     ],
     [
       'with a schedule',
@@ -149,12 +149,12 @@ describe('a YAML job is refused', () => {
     [
       'with a question during cleanup',
       `${jobWith('  - ssh: [a]')}\nfinally:\n  - approval: { question: "Sure?", within: 1h }`,
-      ['7:5 finally.0.approval is not allowed in `finally`: cleanup does not wait for people'],
+      ['7:5 finally.0.approval is not allowed in `finally`: cleanup steps cannot wait for an approval'],
     ],
     [
       'that starts another job during cleanup',
       `${jobWith('  - ssh: [a]')}\nonError:\n  - job: { name: other }`,
-      ['7:5 onError.0.job is not allowed in `onError`: cleanup cannot start other runs'],
+      ['7:5 onError.0.job is not allowed in `onError`: cleanup steps cannot start other jobs'],
     ],
     [
       'that reboots several hypervisors at once',
@@ -165,7 +165,7 @@ describe('a YAML job is refused', () => {
       'with a secret in it',
       jobWith('  - http: { url: "https://x/", headers: { Authorization: me } }'),
       [
-        '5:43 steps.0.http.headers.Authorization is a secret; secrets are not allowed in job files: write {{ secrets.NAME }}',
+        '5:43 steps.0.http.headers.Authorization is a secret, and job files must not contain secrets; write {{ secrets.NAME }} instead',
       ],
     ],
     [
@@ -181,12 +181,12 @@ describe('a YAML job is refused', () => {
     [
       'with the name of a built-in option',
       jobWith('  - ssh: [a]', 'options: { outsideWindow: { type: boolean } }'),
-      ['3:12 options.outsideWindow is a built-in option of every job'],
+      ['3:12 options.outsideWindow is a built-in option of every job; choose another name'],
     ],
     [
       'with an invalid mail address',
       jobWith('  - mail: { to: ops, subject: x, text: y }'),
-      ['5:13 steps.0.mail.to must be a mail address or `operators`'],
+      ['5:13 steps.0.mail.to must be an email address or `operators`'],
     ],
     [
       'with invalid targets, whose filter cannot be judged without a source',
@@ -196,36 +196,38 @@ describe('a YAML job is refused', () => {
         '2:51 targets.batch 0 is too small: it must be at least 1',
       ],
     ],
-  ])('%s', (_, text, faults) => {
+  ])('rejects a job %s', (_, text, faults) => {
     expect(faultsIn(text)).toEqual(faults);
   });
 
   it.each([
     ['{ type: strin }', ['type "strin": unknown type, did you mean `string`?']],
-    ['{}', ['needs a type: one of string, integer, boolean, enum, list']],
+    ['{}', ['needs a `type`, which must be one of string, integer, boolean, enum, list']],
     [
       'text',
-      ['"text" is not a valid option: declare it as { type: string } (or integer, boolean, enum, list)'],
+      [
+        '"text" is not a valid option declaration; write { type: string }, or use another type (integer, boolean, enum, list)',
+      ],
     ],
     ['{ type: string, pattern: "(" }', ['pattern "(" is not a valid regular expression']],
-    ['{ type: integer, min: 3, default: 1 }', ['default 1 is not a valid value of this option']],
-    ['{ type: string, pattern: a+, default: ab }', ['default "ab" is not a valid value of this option']],
-    ['{ type: enum, values: [a, b], default: c }', ['default "c" is not a valid value of this option']],
+    ['{ type: integer, min: 3, default: 1 }', ['default 1 is not a valid value for this option']],
+    ['{ type: string, pattern: a+, default: ab }', ['default "ab" is not a valid value for this option']],
+    ['{ type: enum, values: [a, b], default: c }', ['default "c" is not a valid value for this option']],
     ['{ type: enum }', ['values is missing']],
     [
       '{ type: boolean, required: true, default: true }',
-      ['default is required, so its default would never be used'],
+      ['default would never be used, because the option is required'],
     ],
     ['{ type: boolean, requird: true }', ['requird unknown key, did you mean `required`?']],
-  ])('for the option %s', (option, faults) => {
+  ])('rejects the option declaration %s', (option, faults) => {
     const faultsFound = faultsIn(jobWith('  - ssh: [a]', `options: { it: ${option} }`));
 
     expect(faultsFound.map((fault) => fault.replace(/^\d+:\d+ options\.it[. ]/, ''))).toEqual(faults);
   });
 
-  it('for an invalid option name', () => {
+  it('rejects an invalid option name', () => {
     expect(faultsIn(jobWith('  - ssh: [a]', 'options: { "max moves": { type: integer } }'))).toEqual([
-      '3:12 options.max moves "max moves" is not a valid option name (letters and digits, as in maxMoves)',
+      '3:12 options.max moves "max moves" is not a valid option name (use letters and digits, as in maxMoves)',
     ]);
   });
 
@@ -235,13 +237,13 @@ describe('a YAML job is refused', () => {
     ['{{ options.versoin }}', 'unknown name, did you mean `options.version`?'],
     ['{{ options.note }}', 'may have no value: make the option `required`, or give it a `default`'],
     ['{{ .State }}', 'unknown name; to pass it to a program unchanged, write {{ "{{.State}}" }}'],
-  ])('that uses %s', (template, fault) => {
+  ])('rejects a job that uses the template %s', (template, fault) => {
     expect(faultsIn(jobWith(`  - ssh: [a, '${template}']`, OPTIONS))).toEqual([
       `5:14 steps.0.ssh.1 ${template}: ${fault}`,
     ]);
   });
 
-  it('for faults in templates anywhere', () => {
+  it('reports template errors in any part of a job', () => {
     const steps = `
   - { ssh: [a, "{{ options.version"], name: go }
   - { wait: { ssh: [a], within: "{{ options.version }}" } }
@@ -252,8 +254,8 @@ describe('a YAML job is refused', () => {
     );
 
     expect(faultsIn(text)).toEqual([
-      '2:40 targets.where.name {{ target.name }}: is not known yet when the targets are selected',
-      '6:16 steps.0.ssh.1 contains {{ that is not closed or contains braces; to pass braces to a program, write {{ "{{" }}',
+      '2:40 targets.where.name {{ target.name }}: cannot be used here, because its value is not known until the targets have been selected',
+      '6:16 steps.0.ssh.1 contains {{ that is not closed, or a template with braces inside it; to pass braces to a program, write {{ "{{" }}',
       '7:25 steps.1.wait.within templates are not allowed here',
       '8:37 steps.2.expect.stdout.matches templates are not allowed here',
     ]);
@@ -267,7 +269,7 @@ describe('a YAML job is refused', () => {
     '[env, A=b, python3, -c, "print({{ options.version }})"]',
     '[ssh, elsewhere, rm, "{{ options.version }}"]',
     '[su, nova, -c, "rm {{ options.version }}"]',
-  ])('that would execute a value as code: %s', (command) => {
+  ])('rejects a command that would execute a value as code: %s', (command) => {
     const [fault = '', ...more] = faultsIn(jobWith(`  - ssh: ${command}`, OPTIONS));
 
     expect(fault).toContain(
@@ -277,13 +279,13 @@ describe('a YAML job is refused', () => {
   });
 
   // A pattern that backtracks in cubic time would need hours for this.
-  it('even with a lot of white space after unclosed braces', () => {
+  it('rejects unclosed braces without hanging, even if a lot of white space follows them', () => {
     const faults = faultsIn(jobWith(`  - ssh: [a, "{{${' '.repeat(50_000)}"]`));
 
     expect(faults).toEqual([expect.stringContaining('contains {{ that is not closed')]);
   });
 
-  it('with all faults, in the order of the file', () => {
+  it('reports all errors of a job in the order in which they appear in the file', () => {
     const lines = faultsIn(
       'summry: x\noptions: { a: { type: strin } }\nsteps:\n  - shh: []\n  - ssh: [a]\n    efect: read\n  - {}\n',
     ).map((fault) => fault.split(' ')[0]);
@@ -292,19 +294,19 @@ describe('a YAML job is refused', () => {
   });
 });
 
-describe('a YAML job is accepted', () => {
+describe('valid YAML jobs', () => {
   it.each([
     `[sh, -c, 'echo "$1"', sh, "{{ options.version }}"]`,
     '[docker, inspect, -f, \'{{ "{{.State.Running}}" }}\', nova]',
     `[grep, -c, "{{ target.name }}", /etc/hosts]`,
     '[echo, \'{"a":{"b":1}}\']',
-  ])('with the command %s', (command) => {
+  ])('accepts the command %s', (command) => {
     const options = 'options: { version: { type: string, required: true } }';
 
     expect(faultsIn(jobWith(`  - ssh: ${command}`, options))).toEqual([]);
   });
 
-  it('with a definition that depends on its name but not on its layout', () => {
+  it("stores a definition that depends on the job's name, but not on the formatting of its file", () => {
     const one = readYamlJob('job', 'summary: x\nsteps:\n  - wait: 1m # a while\n    name: rest\n');
     const two = readYamlJob('job', 'steps: [{ name: rest, wait: 1m }]\nsummary: "x"\n');
     const other = readYamlJob('other', 'summary: x\nsteps: [{ name: rest, wait: 1m }]\n');
@@ -313,7 +315,7 @@ describe('a YAML job is accepted', () => {
     expect(other).not.toMatchObject({ source: (two as { source: string }).source });
   });
 
-  it('and can be restored from its stored definition, unless the format version differs', () => {
+  it('restores a job from its stored definition, unless the format version differs', () => {
     const read = readYamlJob('job', 'summary: Rest a while\nsteps: [{ wait: 1m }]\ntimeout: 2h\n');
     const { source } = read as { source: string };
 
@@ -348,13 +350,13 @@ it.each([
     'regular expression',
   ],
   ['{ approval: { question: a, within: 1h, value: { type: integer, max: 3, default: 4 } } }', 'at most 3'],
-])('the step %s is refused', (step, why) => {
+])('rejects the invalid step %s', (step, why) => {
   expect(faultsIn(jobWith(`  - { name: first, ssh: [a] }\n  - ${step}`))).toEqual([
     expect.stringContaining(why),
   ]);
 });
 
-it('a script file is stored with the definition, without Windows line ends', () => {
+it('stores a script file with the job definition, without Windows line endings', () => {
   const read = readYamlJob('job', jobWith('  - script: { file: a.sh }'), () => '\uFEFF#!/bin/sh\r\nid\r\n');
   const source = 'source' in read ? read.source : '';
   expect(source).toContain(JSON.stringify('#!/bin/sh\nid\n'));
@@ -362,7 +364,7 @@ it('a script file is stored with the definition, without Windows line ends', () 
 });
 
 it.each(['reboot: {}', 'drain: { reason: a, until: 1h }'])(
-  'cloud servers cannot be the targets of %s',
+  'rejects cloud servers as the targets of the step %s',
   (step) => {
     expect(faultsIn(`summary: x\ntargets: { from: servers }\nsteps: [${step}]`)).toEqual([
       expect.stringContaining('works only on hypervisors'),

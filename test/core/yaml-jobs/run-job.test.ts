@@ -41,8 +41,8 @@ function notesOf(run: RunRecord): Record<string, string> {
   return Object.fromEntries(run.notes.map(({ subject, verdict, why }) => [subject, `${verdict}: ${why}`]));
 }
 
-describe('a dry run', () => {
-  it('lists targets and commands, and changes nothing', async () => {
+describe('a dry run of a YAML job', () => {
+  it('lists the targets and commands in a dry run, and changes nothing', async () => {
     const run = await world.run(
       job(
         `  - name: say\n    ssh: ${append('{{ target.name }} {{ options.word }}', 'dry')}\n    unless: { ssh: [echo, "{{ target.name }}"], stdout: hv2 }
@@ -55,9 +55,9 @@ finally:
 
     expect(run.state).toBe('succeeded');
     expect(run.report).toEqual({
-      headline: '3 hypervisors are in aggregate general: 3 to work on, 1 at a time.',
+      headline: '3 hypervisors are in aggregate general: 3 to process, 1 at a time.',
       sheet: {
-        columns: ['#', 'hypervisor', 'would do', 'would not'],
+        columns: ['#', 'hypervisor', 'would run', 'would skip'],
         rows: [
           [1, 'hv1', 'say, wait-2', null],
           [2, 'hv2', 'wait-2', 'say: stdout is "hv2"'],
@@ -79,8 +79,8 @@ finally:
       { aggregates: ['canary'] },
       '3 hypervisors are in aggregate general: 1 to work on, 2 held, 1 at a time.',
     ],
-    [false, '3 hypervisors are in aggregate general: 3 to work on, 1 at a time.'],
-  ])('shows where the job is armed: %j', async (armed, headline) => {
+    [false, '3 hypervisors are in aggregate general: 3 to process, 1 at a time.'],
+  ])('shows in a dry run which targets the job is armed for: %j', async (armed, headline) => {
     const run = await world.run(job('  - ssh: [true]'.replace('true', '"true"')), {
       acting: false,
       place: place(),
@@ -91,8 +91,8 @@ finally:
   });
 });
 
-describe('a run', () => {
-  it('passes values unchanged, without a shell', async () => {
+describe('a run of a YAML job', () => {
+  it('passes option values to commands unchanged, without a shell', async () => {
     const run = await world.run(job(`  - ssh: ${append('{{ options.word }}', 'values')}\n    on: hv1`, ''), {
       place: place(),
     });
@@ -101,7 +101,7 @@ describe('a run', () => {
     expect(world.lines('values')).toEqual(["a b; $(c) 'd"]);
   });
 
-  it('processes batches in order of names', async () => {
+  it('processes targets in batches, in order of their names', async () => {
     const run = await world.run(
       job(
         `  - ssh: ${append('{{ target.name }}', 'batches')}`,
@@ -115,7 +115,7 @@ describe('a run', () => {
     expect(run.progress).toEqual({ done: 4, total: 4, unit: 'hypervisors' });
   });
 
-  it('fails if no hypervisor matches, and names what none has', async () => {
+  it('fails if no hypervisor matches, and names the filter value that no hypervisor has', async () => {
     const where =
       'targets: { from: hypervisors, where: { aggregate: [none, other], up: false, enabled: true } }';
     const run = await world.run(job('  - ssh: ["false"]', where), { place: place() });
@@ -125,7 +125,7 @@ describe('a run', () => {
     expect(run.report?.headline).toBe('No hypervisor is in aggregate none or other, down, enabled.');
   });
 
-  it('holds hypervisors that it is not armed for', async () => {
+  it('skips hypervisors that the job is not armed for', async () => {
     const run = await world.run(job(`  - ssh: ${append('{{ target.name }}', 'armed')}`), {
       place: place(),
       clients: { armed: { aggregates: ['canary'] } },
@@ -133,13 +133,13 @@ describe('a run', () => {
 
     expect(world.lines('armed')).toEqual(['hv3']);
     expect(run.report).toMatchObject({
-      headline: '3 hypervisors: 1 done, 2 held.',
-      lines: ['done  1: hv3', 'held  2 (not armed (outside aggregate canary)): hv1 and hv2'],
+      headline: '3 hypervisors: 1 done, 2 skipped.',
+      lines: ['done  1: hv3', 'skipped  2 (not armed (outside aggregate canary)): hv1 and hv2'],
     });
     expect(notesOf(run)['hypervisor hv1']).toBe('held: job: not armed (outside aggregate canary)');
   });
 
-  it('skips targets that need nothing', async () => {
+  it('leaves a target unchanged if its unless check matches', async () => {
     const run = await world.run(
       job('  - { name: act, ssh: ["false"], unless: { ssh: [echo, yes], stdout: "yes" } }'),
       {
@@ -152,7 +152,7 @@ describe('a run', () => {
     expect(stepsOf(run)).toContain('unless act hv1: skipped');
   });
 
-  it('stops after more than maxFailed failures, holds the rest, and cleans up', async () => {
+  it('stops after more than maxFailed failures, skips the remaining targets, and runs the cleanup steps', async () => {
     const run = await world.run(
       job(
         `  - name: fail\n    ssh: [sh, -c, '[ "$1" = hv3 ] || { echo "no $1" >&2; exit 3; }', sh, "{{ target.name }}"]
@@ -166,7 +166,7 @@ finally:
       { place: 'stopped' },
     );
     expect(run.state).toBe('failed');
-    expect(run).toMatchObject({ error: 'exit 3: no hv2', failedStep: 'fail hv2' });
+    expect(run).toMatchObject({ error: 'exit code 3: no hv2', failedStep: 'fail hv2' });
     expect(world.lines('stopped')).toEqual(['error hv1', 'back hv1', 'error hv2', 'back hv2']);
     expect(run.report).toEqual({
       headline: '4 hypervisors: 2 held, 2 failed.',
@@ -182,7 +182,7 @@ finally:
     });
   });
 
-  it('continues after up to maxFailed failures, and fails in the end', async () => {
+  it('continues after up to maxFailed failures, and fails the run at the end', async () => {
     const run = await world.run(
       job(
         `  - ssh: [sh, -c, '[ "$1" != hv1 ]', sh, "{{ target.name }}"]`,
@@ -193,12 +193,12 @@ finally:
 
     expect(run).toMatchObject({
       state: 'failed',
-      error: 'failed: hv1 (exit 1: no output)',
+      error: 'failed: hv1 (exit code 1: no output)',
       report: { headline: '3 hypervisors: 2 done, 1 failed.' },
     });
   });
 
-  it('continues after a failed step whose onError is continue, and says so', async () => {
+  it('continues after a failed step with onError: continue, and reports the failure', async () => {
     const run = await world.run(
       job(
         `  - { name: try, ssh: ["false"], onError: continue }\n  - ssh: ${append('{{ target.name }}', 'goes-on')}`,
@@ -234,7 +234,7 @@ finally:
     ['stdout: { matches: "^h.llo$" }', 'echo, hello', 'succeeded', undefined],
     ['stdout: hell', 'echo, hello', 'failed', 'stdout is "hello", not "hell"'],
     ['stderr: { contains: x }', 'echo, hello', 'failed', 'stderr is "", not text that contains "x"'],
-  ])('expects %s of [%s]: %s', async (expect_, command, state, error) => {
+  ])('checks the expectation %s against the command [%s]: %s', async (expect_, command, state, error) => {
     const run = await world.run(job(`  - { ssh: [${command}], expect: { ${expect_} }, on: hv1 }`, ''), {
       place: place(),
     });
@@ -243,7 +243,7 @@ finally:
     expect(run.error).toBe(error);
   });
 
-  it('waits for a probe without occupying a worker', async () => {
+  it('waits for a check to match without occupying a worker', async () => {
     const { engine } = await world.process(
       {
         job: job(
@@ -267,7 +267,7 @@ finally:
     expect((await workToEnd(engine, id)).state).toBe('succeeded');
   });
 
-  it('does not wait for a missing program', async () => {
+  it('fails a wait step immediately if the program of its check does not exist', async () => {
     const run = await world.run(
       job('  - { wait: { ssh: [no-such-program], stdout: x, within: 1d }, on: hv1 }', ''),
       { place: place() },
@@ -277,14 +277,14 @@ finally:
     expect(run.error).toContain('"no-such-program" cannot be run on hv1: stdout is ""');
   });
 
-  it('fails without a question if the hypervisor was unreachable and the command never sent', async () => {
+  it('fails without asking an operator if the hypervisor was unreachable and the command was never sent', async () => {
     const run = await world.run(job('  - ssh: ["true"]\n    on: elsewhere.invalid', ''), { place: place() });
 
     expect(run.state).toBe('failed');
     expect(run.error).toMatch(/it was not \w+: elsewhere\.invalid/);
   });
 
-  it('asks a person about a command with unknown outcome', async () => {
+  it('asks an operator about a command whose outcome is unknown', async () => {
     const run = await world.run(job('  - { name: slow, ssh: [sleep, "60"], timeout: 1s, on: hv1 }', ''), {
       place: place(),
     });
@@ -293,7 +293,7 @@ finally:
     expect(run.waiting?.for).toContain('an operator to decide whether "slow" took effect');
   });
 
-  it('checks the outcome itself if the step has a check', async () => {
+  it('determines an unknown outcome without an operator if the step has a verify check', async () => {
     const run = await world.run(
       job(
         `  - name: slow\n    ssh: [sh, -c, 'echo done >> "$1"; sleep 60', sh, "{{ options.dir }}/verified"]
@@ -309,38 +309,41 @@ finally:
 
   it.each([
     ['yes', 'succeeded', '3 hypervisors: 3 done.', 3],
-    ['no', 'succeeded', '3 hypervisors: 3 held.', 0],
-  ] as const)('continues according to the answer of a person: %s', async (answer, state, headline, done) => {
-    const file = `asked-${answer}`;
-    const { engine } = await world.process(
-      {
-        job: job(
-          `  - approval: { question: "All of {{ run.id }}?", within: 1h }\n  - ssh: ${append('{{ target.name }}', file)}`,
-        ),
-      },
-      { place: place() },
-    );
-    const id = await engine.create({
-      job: 'job',
-      options: { dir: world.dir },
-      trigger: { kind: 'cli' },
-      acting: true,
-    });
-    expect(await engine.work(id)).toBe('waiting');
-    expect((await engine.runs.get(id))?.waiting?.for).toBe(`an answer to "All of ${id}?"`);
+    ['no', 'succeeded', '3 hypervisors: 3 skipped.', 0],
+  ] as const)(
+    'continues or stops according to the answer to an approval: %s',
+    async (answer, state, headline, done) => {
+      const file = `asked-${answer}`;
+      const { engine } = await world.process(
+        {
+          job: job(
+            `  - approval: { question: "All of {{ run.id }}?", within: 1h }\n  - ssh: ${append('{{ target.name }}', file)}`,
+          ),
+        },
+        { place: place() },
+      );
+      const id = await engine.create({
+        job: 'job',
+        options: { dir: world.dir },
+        trigger: { kind: 'cli' },
+        acting: true,
+      });
+      expect(await engine.work(id)).toBe('waiting');
+      expect((await engine.runs.get(id))?.waiting?.for).toBe(`an answer to "All of ${id}?"`);
 
-    await engine.control.approve(id, { key: 'approval-1', answer, ...KIM });
-    const run = await workToEnd(engine, id);
+      await engine.control.approve(id, { key: 'approval-1', answer, ...KIM });
+      const run = await workToEnd(engine, id);
 
-    expect(run).toMatchObject({ state, report: { headline } });
-    expect(world.lines(file)).toHaveLength(done);
-    if (answer === 'no')
-      expect(run.report?.lines).toEqual([
-        'held  3 (not started: kim said no: looked at it): hv1, hv2 and hv3',
-      ]);
-  });
+      expect(run).toMatchObject({ state, report: { headline } });
+      expect(world.lines(file)).toHaveLength(done);
+      if (answer === 'no')
+        expect(run.report?.lines).toEqual([
+          'held  3 (not started: kim said no: looked at it): hv1, hv2 and hv3',
+        ]);
+    },
+  );
 
-  it('asks once per target if the question contains its name', async () => {
+  it("asks for approval once per target if the question contains the target's name", async () => {
     const { engine } = await world.process(
       {
         job: job(
@@ -368,7 +371,7 @@ finally:
     expect(run.report?.headline).toBe('3 hypervisors: 2 done, 1 held.');
   });
 
-  it('sends custom mails and the report', async () => {
+  it("sends mails with a custom text or with the run's report", async () => {
     const { engine } = await world.process(
       {
         job: job(`  - mail: { to: [kim@example.org], subject: "{{ options.word }}", text: "From {{ run.id }}" }
@@ -396,7 +399,7 @@ finally:\n  - mail: { to: operators, template: report }`),
     ]);
   });
 
-  it('runs another job, and fails if that fails', async () => {
+  it('runs another job as a step, and fails if that job fails', async () => {
     const child =
       'summary: Child\noptions: { word: { type: string, required: true } }\nsteps:\n  - { ssh: [test, "{{ options.word }}", "=", hv1], on: hv1 }';
     const parent = job('  - name: child\n    job: { name: child, options: { word: "{{ target.name }}" } }');
@@ -417,11 +420,11 @@ finally:\n  - mail: { to: operators, template: report }`),
     expect(run.report?.lines).toEqual([
       `failed  hv2  ${id}~child-hv2 has failed: exit 1: no output`,
       'done  1: hv1',
-      'held  hv3  not started: 1 failed, maxFailed is 0',
+      'skipped  hv3  not started: 1 failed, which is more than maxFailed (0) allows',
     ]);
   });
 
-  it('retries another job', async () => {
+  it('retries a job step whose child run failed', async () => {
     const child = `summary: Child\nsteps: [{ script: 'case $1 in *try-2) ;; *) exit 1 ;; esac', args: ["{{ run.id }}"], on: hv1 }]`;
     const parent = 'summary: Parent\nsteps: [{ job: { name: child }, retry: { tries: 3, pause: 1s } }]';
     const { engine } = await world.process({ job: parent, child }, { place: place() });
@@ -435,7 +438,7 @@ finally:\n  - mail: { to: operators, template: report }`),
     expect(children.map(({ state }) => state)).toEqual(['failed', 'succeeded']);
   });
 
-  it('reaches the cloud servers that it selects by metadata', async () => {
+  it('runs commands on cloud servers that are selected by metadata', async () => {
     const app = {
       ...server('server-id', 'hv1'),
       name: 'app',
@@ -484,29 +487,32 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
   it.each([
     [{}, 0],
     [{ outsideWindow: true }, 3],
-  ])('starts nothing outside its window, unless outsideWindow is set: %j', async (options, done) => {
-    const day = { days: ['mon'], except: [{ from: '2000-01-01', to: '2100-01-01' }] } as const;
-    const window = {
-      name: 'never',
-      zone: 'UTC',
-      times: { open: '22:00', startBy: '23:00', backBy: '23:30', ...day },
-    };
-    const file = `window-${done}`;
-    const run = await world.run(job(`  - ssh: ${append('{{ target.name }}', file)}`), {
-      place: place(),
-      options,
-      clients: { window },
-    });
+  ])(
+    'starts nothing outside the maintenance window, unless outsideWindow is set: %j',
+    async (options, done) => {
+      const day = { days: ['mon'], except: [{ from: '2000-01-01', to: '2100-01-01' }] } as const;
+      const window = {
+        name: 'never',
+        zone: 'UTC',
+        times: { open: '22:00', startBy: '23:00', backBy: '23:30', ...day },
+      };
+      const file = `window-${done}`;
+      const run = await world.run(job(`  - ssh: ${append('{{ target.name }}', file)}`), {
+        place: place(),
+        options,
+        clients: { window },
+      });
 
-    expect(run.state).toBe('succeeded');
-    expect(world.lines(file)).toHaveLength(done);
-    if (done === 0)
-      expect(run.report?.lines).toEqual([
-        'held  3 (not started: outside the window never): hv1, hv2 and hv3',
-      ]);
-  });
+      expect(run.state).toBe('succeeded');
+      expect(world.lines(file)).toHaveLength(done);
+      if (done === 0)
+        expect(run.report?.lines).toEqual([
+          'skipped  3 (not started: outside the window never): hv1, hv2 and hv3',
+        ]);
+    },
+  );
 
-  it('reboots hypervisors like the job reboot-hypervisor', async () => {
+  it('reboots hypervisors in a reboot step in the same way as the job reboot-hypervisor', async () => {
     const cloud = new FakeCloud(HYPERVISORS, [server('a', 'hv1')]);
     cloud.hosts.get('hv3')!.kernel = '6.1.0-28';
     const run = await world.run(job('  - reboot: { pollMs: 1, migrateAtLeastSeconds: 20 }'), {
@@ -519,7 +525,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
     expect(cloud.calls.filter((call) => call.startsWith('reboot'))).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
-  describe('that calls a URL', () => {
+  describe('an http step', () => {
     const requests: string[] = [];
     const service = createServer((request, response) => {
       let body = '';
@@ -563,7 +569,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
         'the request was not sent: POST to 127.0.0.1:CLOSED got no response: connect ECONNREFUSED 127.0.0.1:CLOSED',
       ],
       ['{ method: POST, url: URL/silent }', 'timeout: 1s', 'needs-decision', undefined],
-    ])('%s %s: %s', async (call, more, state, error) => {
+    ])('checks the response to an HTTP request (%s %s): %s', async (call, more, state, error) => {
       const step = `  - { http: ${call.replace('URL', url).replaceAll('CLOSED', String(closed))}${more === '' ? '' : `, ${more}`} }`;
       const run = await world.run(job(step, ''), { place: place() });
 
@@ -571,22 +577,27 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
       expect(run.error).toBe(error?.replaceAll('CLOSED', String(closed)));
     });
 
-    it.each(['.', '..'])('sends nothing if the value %j would lead to another path', async (word) => {
-      const steps = `  - http: { method: DELETE, url: "${url}/items/{{ options.word }}?really=yes" }`;
-      const run = await world.run(job(steps, ''), { place: place(), options: { word } });
+    it.each(['.', '..'])(
+      'does not send a request if the value %j would change the path of the URL',
+      async (word) => {
+        const steps = `  - http: { method: DELETE, url: "${url}/items/{{ options.word }}?really=yes" }`;
+        const run = await world.run(job(steps, ''), { place: place(), options: { word } });
 
-      expect(run.error).toBe(`nothing was sent: ${url}/items/${word}?really=yes would lead to another path`);
-      expect(requests).toEqual([]);
-    });
+        expect(run.error).toBe(
+          `nothing was sent: ${url}/items/${word}?really=yes would lead to another path`,
+        );
+        expect(requests).toEqual([]);
+      },
+    );
 
-    it('escapes values in JSON that is written as text', async () => {
+    it('escapes values in a JSON body that is written as a string', async () => {
       const steps = `  - http: { method: PUT, url: "${url}/", headers: { Content-Type: application/json }, body: '{"a\\"": "{{ options.word }}"}' }`;
       await world.run(job(steps, ''), { place: place(), options: { word: 'say "hi"' } });
 
       expect(requests).toEqual([String.raw`PUT / undefined {"a\"": "say \"hi\""}`]);
     });
 
-    it('fails without a question if a header cannot be sent', async () => {
+    it('fails without asking an operator if a header contains a character that cannot be sent', async () => {
       const steps = `  - http: { method: POST, url: "${url}/", headers: { X-Note: "{{ options.word }}" } }`;
       const run = await world.run(job(steps, ''), { place: place(), options: { word: '😀' } });
 
@@ -605,41 +616,44 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
     });
   });
 
-  it.each(['cancel', 'freeze'] as const)('stops on %s between two targets, and cleans up', async (act) => {
-    const text = job(
-      `  - ssh: ${append('on {{ target.name }}', act)}\n  - wait: { ssh: [test, -e, "{{ options.dir }}/${act}-go"], within: 1h, every: 1s }
+  it.each(['cancel', 'freeze'] as const)(
+    'stops between two targets on %s, and runs the cleanup steps',
+    async (act) => {
+      const text = job(
+        `  - ssh: ${append('on {{ target.name }}', act)}\n  - wait: { ssh: [test, -e, "{{ options.dir }}/${act}-go"], within: 1h, every: 1s }
 finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
-    );
-    const { engine } = await world.process({ job: text }, { place: place() });
-    const id = await engine.create({
-      job: 'job',
-      options: { dir: world.dir },
-      trigger: { kind: 'cli' },
-      acting: true,
-    });
-    expect(await engine.work(id)).toBe('waiting');
-
-    if (act === 'cancel') await engine.control.cancel(id, KIM);
-    else {
-      await engine.control.setMode('freeze', KIM);
-      await world.run(job(`  - { ssh: ${append('x', 'freeze-go')}, on: hv1 }`, ''), { place: place() });
-    }
-    const run = await eventually('the run to stop', async () => {
-      await engine.work(id);
-      const run = await engine.runs.get(id);
-      return (run?.state === 'cancelled' || run?.waiting?.for.startsWith('the end of the freeze')) && run;
-    });
-
-    expect(world.lines(act)).toEqual(['on hv1', 'off hv1']);
-    if (act === 'cancel') {
-      expect(run.report?.headline).toBe('3 hypervisors: 3 held.');
-      expect(notesOf(run)['hypervisor hv3']).toBe(
-        `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to answer as expected`,
       );
-    }
-  });
+      const { engine } = await world.process({ job: text }, { place: place() });
+      const id = await engine.create({
+        job: 'job',
+        options: { dir: world.dir },
+        trigger: { kind: 'cli' },
+        acting: true,
+      });
+      expect(await engine.work(id)).toBe('waiting');
 
-  it('can be resumed at the failed target', async () => {
+      if (act === 'cancel') await engine.control.cancel(id, KIM);
+      else {
+        await engine.control.setMode('freeze', KIM);
+        await world.run(job(`  - { ssh: ${append('x', 'freeze-go')}, on: hv1 }`, ''), { place: place() });
+      }
+      const run = await eventually('the run to stop', async () => {
+        await engine.work(id);
+        const run = await engine.runs.get(id);
+        return (run?.state === 'cancelled' || run?.waiting?.for.startsWith('the end of the freeze')) && run;
+      });
+
+      expect(world.lines(act)).toEqual(['on hv1', 'off hv1']);
+      if (act === 'cancel') {
+        expect(run.report?.headline).toBe('3 hypervisors: 3 skipped.');
+        expect(notesOf(run)['hypervisor hv3']).toBe(
+          `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to answer as expected`,
+        );
+      }
+    },
+  );
+
+  it('resumes a failed run at the failed target', async () => {
     const text = job(
       `  - ssh: [sh, -c, '[ "$1" != hv2 ] || [ -e "$2" ]', sh, "{{ target.name }}", "{{ options.dir }}/repaired"]`,
     );
@@ -663,9 +677,9 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
   });
 
   it.each([
-    ['idempotent', { error: 'failed: hv1 (exit 1: no output)', failedStep: undefined }],
-    ['read', { error: 'exit 1: no output', failedStep: 'check hv1' }],
-  ])('can be resumed only if no error handler may have undone a step: %s', async (effect, expected) => {
+    ['idempotent', { error: 'failed: hv1 (exit code 1: no output)', failedStep: undefined }],
+    ['read', { error: 'exit code 1: no output', failedStep: 'check hv1' }],
+  ])('resumes a run only if no error handler may have undone a step: %s', async (effect, expected) => {
     const handler = `{ steps: [{ ssh: ["true"], effect: ${effect} }] }`;
     const { error, failedStep } = await world.run(
       job(`  - { name: check, ssh: ["false"], onError: ${handler} }`),

@@ -21,22 +21,25 @@ function play(rules: Partial<TurnRules<string>>) {
   return { done, startedAfter };
 }
 
-it.each(['end', 'stepAside'] as const)('fills a place of a pool as soon as it is free: %s', async (act) => {
-  const { startedAfter } = play({});
-  expect([await startedAfter('b', act), await startedAfter('c', act)]).toEqual(['abc', 'abcd']);
-});
+it.each(['end', 'stepAside'] as const)(
+  'starts the next target as soon as a slot in the pool is free: %s',
+  async (act) => {
+    const { startedAfter } = play({});
+    expect([await startedAfter('b', act), await startedAfter('c', act)]).toEqual(['abc', 'abcd']);
+  },
+);
 
-it('starts a batch when the one before it has ended or stepped aside', async () => {
+it('starts a batch when all targets of the previous batch have finished or are blocked', async () => {
   const { startedAfter } = play({ inBatches: true });
   expect([await startedAfter('b', 'end'), await startedAfter('a', 'stepAside')]).toEqual(['ab', 'abcd']);
 });
 
-it('continues what has begun before it starts anything else', async () => {
+it('continues targets that were already started before it starts new ones', async () => {
   const { startedAfter } = play({ places: 1, hasBegun: (item) => item > 'b' });
   expect([await startedAfter('c', 'end'), await startedAfter('d', 'end')]).toEqual(['cd', 'cda']);
 });
 
-it('lets running work end, but starts no more, once it has to stop', async () => {
+it('lets running targets finish, but starts no new ones, once the run has to stop', async () => {
   let mayStart = true;
   const { done, startedAfter } = play({ mayStartMore: () => mayStart });
   mayStart = false;

@@ -10,7 +10,7 @@ const texts = fc.oneof(
     .map((parts) => parts.join('')),
 );
 
-it('inserts any text unchanged', () => {
+it('inserts any text into a template unchanged', () => {
   fc.assert(
     fc.property(texts, (reason) => {
       const values = new Map([['options.reason', reason]]);

@@ -59,7 +59,7 @@ function ask(
   return fetch(`${url}/api/41/${path}`, { headers: { 'X-Rundeck-Auth-Token': token }, ...body });
 }
 
-it('starts a job for community.general.rundeck_job_run, which gets its output and result', async () => {
+it("starts a job for community.general.rundeck_job_run, and returns the job's output and result", async () => {
   const args = {
     url,
     api_token: 'operate',
@@ -82,7 +82,7 @@ it('starts a job for community.general.rundeck_job_run, which gets its output an
   expect(stdout).toContain('"status": "succeeded"');
 });
 
-it('takes an argString, and lets only operators abort', async () => {
+it('accepts options in argString, and allows only operators to abort an execution', async () => {
   await site.nightshift('freeze');
   const { id } = (await (
     await ask('job/id-of-greet/run', { form: { argString: '-first_name "Kim L"' } })

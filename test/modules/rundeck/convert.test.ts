@@ -31,7 +31,7 @@ function convert(...jobs: object[]) {
   ]);
 }
 
-it('writes the same files for YAML, XML and JSON, without passwords or tokens', () => {
+it('imports YAML, XML and JSON exports to the same files, without copying passwords or tokens', () => {
   const files = filesOf(sample('yaml'));
   expect(filesOf(sample('xml'))).toEqual(files);
   expect(filesOf(sample('xml').replaceAll('\n', '\r\n'))).toEqual(files);
@@ -54,7 +54,7 @@ it.each([
   ['0 0 0 L-2 * ?', undefined],
   ['0/30 * * ? * *', undefined],
   ['0 0 0 1 1 ? 2030', undefined],
-])('converts the schedule %s to %s', (quartz, cron) => expect(cronOf(quartz)).toBe(cron));
+])('converts the Quartz schedule %s to %s', (quartz, cron) => expect(cronOf(quartz)).toBe(cron));
 
 it.each([
   ['web1 db1', { where: { name: ['web1', 'db1'] } }],
@@ -78,7 +78,7 @@ it.each([
   ['ls ${option.flag}', { script: { text: 'ls ${RD_OPTION_FLAG:+"$RD_OPTION_FLAG"}' } }],
   ['pkill -f worker', { script: { text: 'pkill -f worker' } }],
   ['cd /srv', { script: { text: 'cd /srv' } }],
-])('converts the command %s', (exec, step) => {
+])('converts the Rundeck command %s', (exec, step) => {
   expect(convert(steps({ exec }))[0]).toMatchObject({
     definition: { steps: [step] },
     notes: { missing: new Set() },
@@ -90,7 +90,7 @@ it.each([
   "# don't\necho \"it's @option.x@\" \\' @option.x@",
   "echo \"$(echo '@option.x@') `echo '@option.x@'`\" $# '@option.x@'",
   "cat <<-END | sed 's/^/@option.x@/'\nit's @option.x@\n\tEND\necho '@option.x@'",
-])('prints the same with a variable as with the value pasted into %j', (code) => {
+])('produces the same output with an environment variable as with the value inserted into %j', (code) => {
   const run = (text: string) =>
     execFileSync('sh', ['-c', text], { env: { ...process.env, X: 'a  b' }, encoding: 'utf8' });
   expect(run(replaceInShell(code, IN_SCRIPT, () => '${X}'))).toBe(run(code.replaceAll('@option.x@', 'a  b')));
@@ -142,7 +142,7 @@ it.each([
   [steps({ jobref: { name: 'b' } }), 'b, which is not in the export'],
   [steps({ jobref: { name: 'a', importOptions: true } }), 'calls itself'],
   [steps(), 'steps'],
-])('makes %j a draft: %s', (given, why) => {
+])('imports %j as a draft: %s', (given, why) => {
   const [job] = convert(given);
   expect(fileOf(job!)).toBe('a.yaml.draft');
   expect([...job!.notes.missing]).toEqual([expect.stringContaining(why)]);
@@ -163,13 +163,13 @@ it.each([
     'left out the remaining nodes for that step',
   ],
   [steps({ exec: 'rd keys get -p keys/db' }), 'seems to call Rundeck itself'],
-])('converts %j, and asks for a decision: %s', (given, why) => {
+])('converts %j, and asks the user to review it: %s', (given, why) => {
   const [job] = convert(given);
   expect(job!.notes).toMatchObject({ missing: new Set(), noEquivalent: new Set() });
   expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining(why));
 });
 
-it('keeps a default one word if it had quotes for the shell', () => {
+it('keeps a default value as a single argument if it had shell quotes', () => {
   const script = 'ls @option.x@ "@option.x@"';
   expect(
     convert({ options: [{ name: 'x', value: '"a b"' }], ...steps({ script }) })[0]!.definition,
@@ -179,7 +179,7 @@ it('keeps a default one word if it had quotes for the shell', () => {
   });
 });
 
-it('names a step after the first words of its description', () => {
+it('names an imported step after the first words of its description', () => {
   const step = { exec: 'true', description: 'Loop through the given users and add them to the project' };
   expect(convert(steps(step, step))[0]!.definition).toMatchObject({
     steps: [{ name: 'loop-through-the-given-users-and' }, { name: 'loop-through-the-given-users-and2' }],
@@ -304,11 +304,11 @@ it.each([
     },
     { steps: [{ wait: { ssh: ['test', '-f', '/run/a'], every: '5s', within: '15s' } }] },
   ],
-])('keeps the meaning of %j', (given, definition) => {
+])('preserves the behaviour of the Rundeck settings %j', (given, definition) => {
   expect(convert(given)[0]).toMatchObject({ definition, notes: { missing: new Set() } });
 });
 
-it('passes on the last value that a step printed as data', () => {
+it('passes the last value that a step printed as data to later steps', () => {
   const plugins = { LogFilter: [{ type: 'key-value-data' }] };
   const [job] = convert(steps({ exec: 'report', plugins }, { exec: 'echo ${data.id}' }));
   const [first, second] = (job!.definition as { steps: { capture: { dataId: string } }[] }).steps;
@@ -324,7 +324,7 @@ it('passes on the last value that a step printed as data', () => {
 it.each([
   [{ regex: '^(.*)$' }, 'web1\n', 'web1'],
   [{ regex: 'v(\\d+)', matchSubstrings: true }, 'v1\nis v22 now\n', '22'],
-])('captures with the log filter %j from %j', (config, output, value) => {
+])('converts the log filter %j to a capture that reads the output %j', (config, output, value) => {
   const plugins = { LogFilter: [{ type: 'key-value-data', config: { name: 'id', ...config } }] };
   const [job] = convert(steps({ exec: 'report', plugins }, { exec: 'echo ${data.id}' }));
   const [first] = (job!.definition as { steps: { capture: { dataId: string } }[] }).steps;
@@ -332,7 +332,7 @@ it.each([
   expect(RegExp(first!.capture.dataId, 'mu').exec(output)?.[1]).toBe(value);
 });
 
-it('calls a job for the current host only, if the reference intersects their nodes', () => {
+it('calls a job for only the current host if the job reference intersects the nodes of both jobs', () => {
   const nodefilters = { filter: '.*' };
   const jobref = {
     name: 'b',
@@ -357,7 +357,7 @@ it('ignores the weekday of a schedule that has a day of the month, as Rundeck do
   expect(convert({ schedule })[0]!.schedule).toBe('0 3 * * *');
 });
 
-it('runs no later step on any host after a failure, if Rundeck only finished the failed step', () => {
+it('runs no later step on any host after a failure, if Rundeck would only have finished the failed step', () => {
   const [job] = convert({
     nodefilters: { filter: '.*', dispatch: { keepgoing: true } },
     sequence: { strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },
@@ -366,7 +366,7 @@ it('runs no later step on any host after a failure, if Rundeck only finished the
   expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining('no further host starts'));
 });
 
-it('calls a copy of a job if a reference chooses other nodes for it', () => {
+it('calls a copy of a job if the job reference overrides its node filter', () => {
   const nodefilters = { filter: 'tags: db name: ${option.x}', dispatch: { threadcount: 3 } };
   const reference = { jobref: { name: 'b', args: '-x 1', nodefilters } };
   const [caller, callee, ...copies] = convert(steps(reference, reference), {
@@ -391,7 +391,7 @@ it('calls a copy of a job if a reference chooses other nodes for it', () => {
   ]);
 });
 
-it('makes the caller of a disabled job a draft', () => {
+it('imports a job as a draft if it calls a disabled job', () => {
   const [caller] = convert(steps({ jobref: { name: 'b', args: '-x 1' } }), {
     name: 'b',
     executionEnabled: false,
@@ -401,7 +401,7 @@ it('makes the caller of a disabled job a draft', () => {
   ]);
 });
 
-it('makes the caller of a draft a draft', () => {
+it('imports a job as a draft if it calls another draft', () => {
   const jobs = convert(steps({ jobref: { name: 'b', args: '-x 1' } }), {
     name: 'b',
     ...steps({ type: 'jira' }),
@@ -409,7 +409,7 @@ it('makes the caller of a draft a draft', () => {
   expect(jobs.map(fileOf)).toEqual(['a.yaml.draft', 'b.yaml.draft']);
 });
 
-it('gives each job a valid name of its own', () => {
+it('gives each imported job a valid, unique name', () => {
   const jobs = convert(
     { group: 'db' },
     { group: 'web' },
@@ -435,4 +435,4 @@ it.each([
   ['<joblist><job></joblist>', 'line 1: not valid XML'],
   ['[{"name": "a"', 'not valid YAML or JSON'],
   ['summary: one of ours', 'not a Rundeck job'],
-])('refuses %j', (text, why) => expect(() => readExport('export', text)).toThrow(why));
+])('rejects the invalid export %j', (text, why) => expect(() => readExport('export', text)).toThrow(why));

@@ -36,7 +36,7 @@ async function linesOf(name: string, ...jobs: object[]): Promise<string[]> {
   return readFileSync(out, 'utf8').trimEnd().split('\n');
 }
 
-it('runs scripts, local commands and a reference with other nodes', async () => {
+it('runs imported scripts, local commands and a job reference that overrides the nodes', async () => {
   const python = `#!/usr/bin/env python3
 # It's @option.word@
 print("<@option.word@> %d" % (@option.count@ + 1), file=open('OUT', 'a'))`;
@@ -53,7 +53,7 @@ print("<@option.word@> %d" % (@option.count@ + 1), file=open('OUT', 'a'))`;
   ).toEqual([`<${WORD}> 21`, `2 ${WORD} kim@20`, 'a | $HOME', 'db1']);
 });
 
-it('runs an inline playbook on the same hosts, with its options and extra variables', async () => {
+it('runs an imported inline playbook on the same hosts, with its options and extra variables', async () => {
   const step = (hosts: string, more: object = {}) => ({
     type: 'com.batix.rundeck.plugins.AnsiblePlaybookInlineWorkflowStep',
     configuration: {

@@ -8,7 +8,7 @@ it.each([
   'web01: { hostname: "192.0.2.1:2222", username: ops, osVersion: 22.10, tags: "prod, web" }',
   '[{"nodename": "web01", "hostname": "ops@192.0.2.1:2222", "osVersion": "22.10", "tags": ["prod", "web"]}]',
   '<project><node name="web01" hostname="192.0.2.1:2222" username="ops" tags="prod,web"><attribute name="osVersion" value="22.10"/></node></project>',
-])('reads %s', (text) => {
+])('reads the hosts from a Rundeck node file: %s', (text) => {
   expect(read(text)).toMatchObject([
     {
       name: 'web01',
@@ -20,14 +20,14 @@ it.each([
 });
 
 it.each(['osFamily: windows', 'node-executor: WinRMPython', 'username: "${option.user}"'])(
-  'holds a node with %s',
+  'marks a Rundeck node with %s as unusable',
   (attribute) => {
     expect(read(`a: { hostname: a, ${attribute} }`)).toMatchObject([{ unusable: expect.any(String) }]);
   },
 );
 
 it.each(['{"hosts": {"hostname": {}}}', 'host: { a: {} }', ''])(
-  'leaves %j to the reader of the own format',
+  'does not treat %j as a Rundeck node file',
   (text) => {
     expect(read(text)).toBeUndefined();
   },

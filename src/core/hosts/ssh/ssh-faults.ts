@@ -1,4 +1,4 @@
-/** Faults in the `ssh` section that only the SSH client can find. Opens no connection. */
+/** Finds errors in the `ssh` section of the configuration that need the SSH client to detect. Opens no connection. */
 
 import { messageOf } from '../../../common/errors.ts';
 import type { Fault } from '../../../common/validation-messages.ts';

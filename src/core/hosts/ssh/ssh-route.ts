@@ -1,4 +1,4 @@
-/** The address of a host and the jump hosts in front of it, in the notation of `ssh`. Pure functions. */
+/** Determines the address of a host and the jump hosts that lead to it. Pure functions. */
 
 import { isIPv6 } from 'node:net';
 import type { HostAccess } from '../host.ts';

@@ -1,4 +1,4 @@
-/** Step type `approval`: asks a person whether to continue, and optionally for a value. */
+/** Step type `approval`: asks an operator whether to continue, and optionally asks for a value. */
 
 import { z } from 'zod';
 import { describeValue, parseValue, type ValueSpec } from '../../../common/value-spec.ts';

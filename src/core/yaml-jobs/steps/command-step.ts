@@ -1,4 +1,4 @@
-/** The common part of `ssh`, `script`, `local` and `ansible`: a command that is followed to its end by whoever owns the run. */
+/** The common part of `ssh`, `script`, `local` and `ansible`: runs a command, and finds its outcome after an interruption. */
 
 import { z } from 'zod';
 import { isRetryable, messageOf } from '../../../common/errors.ts';

@@ -1,4 +1,4 @@
-/** Step type `copy`: puts a text file on a host. Readers there see either the old file or the whole new one. */
+/** Step type `copy`: copies a text file to a host, and replaces an existing file atomically. */
 import { z } from 'zod';
 import { Argument } from '../schemas.ts';
 import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-step.ts';

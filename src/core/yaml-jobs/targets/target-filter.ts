@@ -1,4 +1,4 @@
-/** Filters for targets. In a list of words, one plain word must match, every `&word` must, and no `!word` may. */
+/** Filters for targets. A machine must match at least one plain value in a list, every `&value`, and no `!value`. */
 import { z } from 'zod';
 import { fillWords, namesIn, type Values, withoutTemplates } from '../template.ts';
 

@@ -1,10 +1,13 @@
-/** Results of the targets so far, and the report made from them. */
+/** The results of a run's targets so far, and the report that summarises them. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
 import type { Note, Report } from '../../engine/job.ts';
 
-/** done: changed · skipped: nothing to do · held: not started or not finished · failed: needs a person · undecided: waits for one. */
+/**
+ * The verdicts are stored, so some differ from their names in reports. `skipped` means that there was nothing to do, and is
+ * shown as "unchanged". `held` means not started or not finished, and is shown as "skipped".
+ */
 export interface TargetEnd {
   readonly name: string;
   readonly verdict: 'done' | 'skipped' | 'held' | 'failed' | 'undecided';
@@ -49,7 +52,7 @@ export function formatTargetReport({ ends, noun, total, where, heldBack, remarks
   const headlineOf = (): string => {
     if (total > 0) return `${formatCount(total, noun)}: ${parts.join(', ')}.`;
     if (where !== undefined) return `No ${noun} is ${where}.`;
-    if (heldBack !== undefined) return `The job did not complete its work: ${heldBack}.`;
+    if (heldBack !== undefined) return `The remaining steps were skipped: ${heldBack}.`;
     return remarks.length === 0 ? 'All steps succeeded.' : 'Not all steps succeeded.';
   };
   return {

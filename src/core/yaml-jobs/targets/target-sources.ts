@@ -1,4 +1,4 @@
-/** The sources of targets: each lists its machines with the facts that filters ask about. */
+/** Lists the machines of each kind of target, with the attributes that filters can match. */
 
 import { PermanentError } from '../../../common/errors.ts';
 import type { Clients } from '../../../context.ts';

@@ -164,7 +164,7 @@ export function unknownLabels(
   return [...new Set(sentences)];
 }
 
-/** Holds the candidates that are unusable, or for which the job is not armed. */
+/** Skips the candidates that are unusable, or for which the job is not armed. */
 export function chooseTargets(
   matching: readonly TargetCandidate[],
   armed: Armed,

@@ -1,4 +1,4 @@
-/** `nightshift import rundeck`: converts exports to job files. It runs nothing, and replaces no file unless told to. */
+/** `nightshift import rundeck`: converts exports to job files. It runs nothing, and overwrites files only with --force. */
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Runs in the form of Rundeck's executions, and the requests that start them. */
+/** Formats runs as Rundeck executions, and parses the requests that start them. */
 import { z } from 'zod';
 import { InvalidField } from '../../../core/actions/action.ts';
 import { formatLogMessage, parseLine } from '../../../core/actions/format-log.ts';

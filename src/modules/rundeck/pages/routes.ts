@@ -1,4 +1,4 @@
-/** The part of Rundeck's API that starts a job, and reads, follows and aborts its execution. It answers in JSON. */
+/** The part of Rundeck's API that starts a job, and reads, follows and aborts its execution. Responses are JSON. */
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { mayAct } from '../../../common/dry-run.ts';

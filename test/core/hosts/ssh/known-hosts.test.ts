@@ -97,7 +97,7 @@ describe('verifyHostKey', () => {
       verdict: 'unknown',
     },
     { title: 'an unknown marker', lines: [`@trusted hv01 ${text(ours)}`], port: 22, verdict: 'unknown' },
-  ])('$title: $verdict', ({ lines, port, verdict }) => {
+  ])('when known_hosts contains $title, the host key is $verdict', ({ lines, port, verdict }) => {
     const known = parseKnownHosts(lines.join('\n'), 'known_hosts');
 
     const evaluated = verifyHostKey(known, lookupNames(['10.0.0.7', 'hv01'], port), ours);
@@ -105,7 +105,7 @@ describe('verifyHostKey', () => {
     expect(evaluated.verdict).toBe(verdict);
   });
 
-  it('treats a hashed entry like a plain one, for any host and port', () => {
+  it('treats a hashed known_hosts entry like a plain entry, for any host and port', () => {
     fc.assert(
       fc.property(fc.domain(), fc.integer({ min: 1, max: 65_535 }), fc.boolean(), (host, port, isOurs) => {
         const names = lookupNames([host], port);
@@ -122,7 +122,7 @@ describe('verifyHostKey', () => {
     );
   });
 
-  it('finds the same lines as ssh-keygen in any file', () => {
+  it('finds the same known_hosts lines as ssh-keygen, for any file', () => {
     const name = fc.constantFrom('hv01', 'hv02', '[hv01]:2222', '10.0.0.7', 'HV01.example.org');
     const pattern = fc.oneof(
       name,
@@ -154,7 +154,7 @@ describe('verifyHostKey', () => {
     );
   });
 
-  it('refuses a file with an unreadable revocation, and names file and line', () => {
+  it('rejects a known_hosts file with an unreadable @revoked entry, and names the file and line', () => {
     const broken = `hv01 ${text(ours)}\n@revoked * ssh-ed25519 %%%`;
 
     expect(() => parseKnownHosts(broken, '/etc/known_hosts')).toThrow('/etc/known_hosts line 2: @revoked');
@@ -171,7 +171,7 @@ describe('hostKeyAlgorithms', () => {
     },
     { title: 'a revoked RSA key', lines: [`@revoked hv01 ${text(rsa)}`], first: ['ssh-ed25519'] },
     { title: 'an RSA key of another host', lines: [`hv02 ${text(rsa)}`], first: ['ssh-ed25519'] },
-  ])('asks first for what is listed: $title', ({ lines, first }) => {
+  ])('prefers the key types that known_hosts lists for the host: $title', ({ lines, first }) => {
     const offered = hostKeyAlgorithms(parseKnownHosts(lines.join('\n'), 'f'), lookupNames(['hv01'], 22));
 
     expect(offered.slice(0, first.length)).toEqual(first);
@@ -179,7 +179,7 @@ describe('hostKeyAlgorithms', () => {
   });
 });
 
-describe('refusal', () => {
+describe('explainRefusal', () => {
   const host = { name: 'hv01', listAs: '[hv01]:2222', file: '/etc/nightshift/known_hosts' };
 
   it.each([
@@ -203,7 +203,7 @@ describe('refusal', () => {
       lines: [`@revoked [hv01]:2222 ${text(ours)}`],
       says: ['is revoked by /etc/nightshift/known_hosts line 1', fingerprint(ours)],
     },
-  ])('names what is wrong and what to do: $says.0', ({ lines, says }) => {
+  ])('explains why a host key was rejected and what to do: $says.0', ({ lines, says }) => {
     const known = parseKnownHosts(lines.join('\n'), host.file);
 
     const said = explainRefusal(verifyHostKey(known, lookupNames(['hv01'], 2222), ours), host, ours);

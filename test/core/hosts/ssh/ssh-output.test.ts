@@ -10,7 +10,7 @@ function read(chunks: readonly string[]): { text: string; lines: string[] } {
   return { text: output.end(), lines };
 }
 
-it('gives the same text and lines for any chunks', () => {
+it('returns the same text and lines regardless of how the output is split into chunks', () => {
   const chunk = fc.string({ unit: fc.constantFrom('a', 'ü', '🌙', '\n') });
 
   fc.assert(
@@ -30,7 +30,7 @@ it('gives the same text and lines for any chunks', () => {
   );
 });
 
-it('keeps both ends of a long output, and says how much was cut', () => {
+it('keeps the beginning and end of long command output, and says how much was cut', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1_000_000 }),
@@ -52,14 +52,14 @@ it('keeps both ends of a long output, and says how much was cut', () => {
   );
 });
 
-it('passes on an endless line in pieces', () => {
+it('emits a very long line of output in pieces', () => {
   const { lines } = read(Array.from({ length: 30 }, () => '.'.repeat(10_000)));
 
   expect(lines.length).toBeGreaterThan(1);
   expect(lines.join('')).toBe('.'.repeat(300_000));
 });
 
-it('removes colours for any chunks', () => {
+it('removes colour codes regardless of how the output is split into chunks', () => {
   // `osism` prints colours even without a terminal.
   const whole =
     '\u001b[32m2026-12-23 03:00:57\u001b[0m | \u001b[1mINFO    \u001b[0m | \u001b[1mTasks are LOCKED by dragon\u001b[0m\n';

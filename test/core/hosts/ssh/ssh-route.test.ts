@@ -9,28 +9,29 @@ it.each([
   ['kim@site.example@a', ['kim@site.example a 22']],
   ['2001:db8::1,[2001:db8::2]:2222', ['ops 2001:db8::1 22', 'ops 2001:db8::2 2222']],
   ['a,hv01,b', ['ops a 22']],
-])('reaches hv01 with the jump hosts %s through %j', (jump, hops) => {
+])('routes the connection to hv01 with the jump setting %s through %j', (jump, hops) => {
   const { jumps } = routeTo('hv01', { user: 'ops', jump });
 
   expect(jumps.map(({ user, host, port }) => `${user} ${host} ${port}`)).toEqual(hops);
 });
 
 it.each(['a,', 'a b', 'a:0', 'a:ssh', '@a', 'ssh -W %h:%p a', 'https://a'])(
-  'rejects the jump host %s',
+  'rejects the invalid jump host %s',
   (jump) => {
     expect(() => routeTo('hv01', { user: 'ops', jump })).toThrow('is not a valid address');
   },
 );
 
-it('takes user and port from an address', () => {
+it('reads the user and port from an entry in ssh.addresses', () => {
   const { to } = routeTo('hv01', { user: 'ops', addresses: { hv01: 'root@192.0.2.1:2222' } });
 
   expect(to).toEqual({ name: 'hv01', user: 'root', host: '192.0.2.1', port: 2222 });
 });
 
-it('does not use the address of a short name, and says so', () => {
+it('does not use an ssh.addresses entry that matches only the short host name, and explains why', () => {
   const addresses = { hv01: '192.0.2.1', 'hv02.a.example': '192.0.2.2', manager: '192.0.2.3' };
-  const hint = 'The entry hv01 of ssh.addresses is not used for hv01.a.example: write the name exactly.';
+  const hint =
+    'The entry hv01 in ssh.addresses is not used for hv01.a.example, because the names must match exactly.';
 
   expect(routeTo('hv01.a.example', { user: 'ops', addresses }).to).toMatchObject({
     host: 'hv01.a.example',

@@ -21,14 +21,14 @@ beforeAll(async () => {
 });
 afterAll(() => sshd.stop());
 
-describe('a command', () => {
+describe('running a command over SSH', () => {
   it.each([
     ['printf', '%s\\n', '$(touch pwned)'],
     ['printf', '%s\\n', '`id`; id && id | id > /dev/null &'],
     ['printf', '%s\\n', "it's", '"quoted"', "''", '\\', '\\n'],
     ['printf', '%s|', '', ' ', '\t', 'two\nlines', '*', '~', '#', '!', '{a,b}', '$HOME', 'A=b'],
     ['printf', '%s\n', 'ü', '漢字', '🌙'],
-  ])('reaches the host word for word: %j', async (...argv) => {
+  ])('delivers the arguments to the host unchanged: %j', async (...argv) => {
     const here = execFileSync(argv[0] ?? '', argv.slice(1), { encoding: 'utf8' });
 
     const there = await connected().host('hv01').run(argv, { timeoutMs: 10_000 });
@@ -36,30 +36,30 @@ describe('a command', () => {
     expect(there).toEqual({ exit: 0, stdout: here, stderr: '' });
   });
 
-  it('is never interpreted by the shell', async () => {
+  it('never lets the remote shell interpret the arguments', async () => {
     const { exit, stderr } = await connected().host('hv01').run(['if'], { timeoutMs: 10_000 });
 
     expect(exit).toBe(127);
     expect(stderr).toContain('not found');
   });
 
-  it.each([0, 1, 3, 255])('ends with its exit code: %i', async (exit) => {
+  it.each([0, 1, 3, 255])('returns the exit code of the command: %i', async (exit) => {
     const result = await shell(`echo out; echo err >&2; exit ${exit}`);
 
     expect(result).toEqual({ exit, stdout: 'out\n', stderr: 'err\n' });
   });
 
-  it('that is ended by a signal has the same exit code as in a shell', async () => {
+  it('returns the same exit code as a shell when a signal terminates the command', async () => {
     const result = await shell('kill -KILL $$');
 
     expect(result).toEqual({ exit: 137, signal: 'SIGKILL', stdout: '', stderr: '' });
   });
 
-  it('has an empty standard input', async () => {
+  it('gives the command an empty standard input', async () => {
     await expect(shell('cat; echo over')).resolves.toMatchObject({ stdout: 'over\n' });
   });
 
-  it('passes on its lines while it runs', async () => {
+  it('emits lines of output while the command is running', async () => {
     const flag = join(sshd.dir, 'go-on');
     const lines: string[] = [];
     const onLine = (stream: string, line: string) => lines.push(`${stream}: ${line}`);
@@ -75,7 +75,7 @@ describe('a command', () => {
     expect(lines).toEqual(['stdout: one', 'stderr: two', 'stderr: three']);
   });
 
-  it('may split characters between chunks', async () => {
+  it('decodes multi-byte characters that are split between chunks', async () => {
     const bytes = [...Buffer.from('🌙ü\n')].map((byte) => `\\${byte.toString(8)}`);
     const lines: string[] = [];
 
@@ -87,7 +87,7 @@ describe('a command', () => {
     expect(lines).toEqual(['🌙ü']);
   });
 
-  it('may print more than is kept: all lines are passed on, and both ends of the text are kept', async () => {
+  it('emits every line of very long output, but keeps only the beginning and end', async () => {
     let count = 0;
 
     const { stdout } = await shell('seq 1 600000; echo the end', { onLine: () => count++ });
@@ -97,7 +97,7 @@ describe('a command', () => {
     expect(stdout).toMatch(/^1\n2\n[^]*\n… \d+ characters cut …\n[^]*600000\nthe end\n$/);
   });
 
-  it('runs concurrently with others', async () => {
+  it('runs several commands concurrently', async () => {
     const hosts = connected();
 
     const all = await Promise.all(
@@ -109,7 +109,7 @@ describe('a command', () => {
     expect(all.map((result) => result.stdout).join('')).toBe('a\nb\nc\nd\ne\nf\n');
   });
 
-  it('with a NUL character is refused', async () => {
+  it('rejects a command that contains a NUL character', async () => {
     await expect(connected().host('hv01').run(['echo', 'a\0b'], { timeoutMs: 10_000 })).rejects.toMatchObject(
       {
         name: 'SshError',
@@ -120,10 +120,10 @@ describe('a command', () => {
   });
 });
 
-describe('a command with an unknown outcome', () => {
+describe('an SSH command with an unknown outcome', () => {
   const outcomeUnknown = { name: 'SshError', retryable: true, sent: true };
 
-  it('fails after its timeout', async () => {
+  it('reports an unknown outcome when the command times out', async () => {
     const failed = shell('sleep 60', { timeoutMs: 1500 });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
@@ -132,7 +132,7 @@ describe('a command with an unknown outcome', () => {
     );
   });
 
-  it('fails when it is aborted', async () => {
+  it('reports an unknown outcome when the command is aborted', async () => {
     const off = new AbortController();
 
     const failed = shell('echo begun; sleep 60', { signal: off.signal, onLine: () => off.abort() });
@@ -141,7 +141,7 @@ describe('a command with an unknown outcome', () => {
     await expect(failed).rejects.toThrow('it was aborted');
   });
 
-  it('fails when the client is closed', async () => {
+  it('reports an unknown outcome when the SSH client is closed', async () => {
     const hosts = connected();
 
     const failed = hosts
@@ -151,7 +151,7 @@ describe('a command with an unknown outcome', () => {
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
   });
 
-  it('fails when the server dies', async () => {
+  it('reports an unknown outcome when the SSH server dies', async () => {
     const failed = shell('echo begun; sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
@@ -167,7 +167,7 @@ describe('a command with an unknown outcome', () => {
         channel.write('half a li', () => setImmediate(() => client.end()));
       },
     },
-  ])('fails when the server $title', async ({ end }) => {
+  ])('reports an unknown outcome when the SSH server $title', async ({ end }) => {
     const port = await answerCommands(end);
 
     const failed = connected({ port, knownHosts: [sshd.knownHosts(`127.0.0.1 ${sshd.hostKey}`)] })
@@ -177,7 +177,7 @@ describe('a command with an unknown outcome', () => {
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
   });
 
-  it('fails when the server stops responding', async () => {
+  it('reports an unknown outcome when the SSH server stops responding', async () => {
     const hosts = connected({ keepaliveMs: 100 });
 
     const failed = hosts.host('hv01').run(['sh', '-c', 'echo begun; sleep 60'], {
@@ -193,7 +193,7 @@ describe('a command with an unknown outcome', () => {
   });
 
   // OpenSSH before 9.8 does not pass on signals to commands of root.
-  it.skipIf(process.getuid?.() === 0)('is terminated', async () => {
+  it.skipIf(process.getuid?.() === 0)('terminates the command on the host', async () => {
     const flag = join(sshd.dir, 'told');
 
     const failed = shell(`trap 'touch ${flag}; exit' TERM; echo begun; while :; do sleep 0.1; done`, {
@@ -205,14 +205,14 @@ describe('a command with an unknown outcome', () => {
   });
 });
 
-describe('a command that is not sent', () => {
-  it('is already aborted', async () => {
+describe('an SSH command that is never sent', () => {
+  it('does not send a command that is already aborted', async () => {
     const failed = shell('echo never', { signal: AbortSignal.abort() });
 
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
   });
 
-  it('because nothing listens there is retryable', async () => {
+  it('reports a retryable error if nothing is listening on the port', async () => {
     const failed = connected({ port: await freePort() })
       .host('hv01')
       .run(['true'], { timeoutMs: 10_000 });
@@ -221,7 +221,7 @@ describe('a command that is not sent', () => {
     await expect(failed).rejects.toThrow(/^hv01 \(127\.0\.0\.1:\d+\) cannot be reached: .*ECONNREFUSED/);
   });
 
-  it('because the server does not respond is retryable', async () => {
+  it('reports a retryable error if the SSH server does not respond', async () => {
     const port = await listenAndDo((socket) => socket.resume());
 
     const failed = connected({ port, connectTimeoutMs: 300 })
@@ -232,7 +232,7 @@ describe('a command that is not sent', () => {
     await expect(failed).rejects.toThrow('within 0.3 s');
   });
 
-  it('because the server closes the connection is retryable', async () => {
+  it('reports a retryable error if the SSH server closes the connection', async () => {
     const port = await listenAndDo((socket) => socket.destroy());
 
     await expect(connected({ port }).host('hv01').run(['true'], { timeoutMs: 10_000 })).rejects.toMatchObject(
@@ -243,7 +243,7 @@ describe('a command that is not sent', () => {
     );
   });
 
-  it('because the host opens no session is retryable', async () => {
+  it('reports a retryable error if the host refuses to open a session', async () => {
     const full = await startSshd({ config: ['MaxSessions 0'] });
     onTestFinished(() => full.stop());
 
@@ -252,7 +252,7 @@ describe('a command that is not sent', () => {
     await expect(failed).rejects.toMatchObject({ name: 'SshError', retryable: true, sent: false });
   });
 
-  it('because the name does not resolve is a permanent error', async () => {
+  it('reports a permanent error if the host name does not resolve', async () => {
     const failed = connected({ addresses: {} }).host('hv01.invalid').run(['true'], { timeoutMs: 10_000 });
 
     await expect(failed).rejects.toMatchObject({ retryable: false, sent: false });
@@ -260,8 +260,8 @@ describe('a command that is not sent', () => {
   });
 });
 
-describe('a client', () => {
-  it('lets the process exit after all commands, and after it is closed', async () => {
+describe('the SSH client', () => {
+  it('does not keep the process alive after its commands have finished or the client is closed', async () => {
     const settings = { user: sshd.user, key: sshd.userKey, knownHosts: [sshd.knownHosts()], port: sshd.port };
     const script = `
       import { sshHosts } from ${JSON.stringify(new URL('../../../../src/core/hosts/ssh/ssh.ts', import.meta.url))};
@@ -284,7 +284,7 @@ describe('a client', () => {
 });
 
 describe('host keys', () => {
-  it('that are unknown are refused, and accepted after adding the suggested line', async () => {
+  it('rejects an unknown host key, and accepts it once the suggested line is added to known_hosts', async () => {
     const file = sshd.knownHosts('');
     const hosts = connected({ knownHosts: [file] });
 
@@ -299,7 +299,7 @@ describe('host keys', () => {
     await expect(hosts.host('hv01').run(['true'], { timeoutMs: 10_000 })).resolves.toMatchObject({ exit: 0 });
   });
 
-  it('are unknown if the file is missing', async () => {
+  it('treats every host key as unknown if known_hosts does not exist', async () => {
     const file = join(sshd.dir, 'not-there');
 
     expect((await refused(connected({ knownHosts: [file] }))).message).toContain(`${file} has no key`);
@@ -321,7 +321,7 @@ describe('host keys', () => {
       lines: () => `@cert-authority * ${sshd.hostKey}`,
       says: /line 1 names a certificate authority .* not supported/,
     },
-  ])('that $title are refused', async ({ lines, says }) => {
+  ])('rejects host keys that $title', async ({ lines, says }) => {
     generateKey(join(sshd.dir, `other ${lines.length} ${says.source.length}`), 'ed25519');
     const other = readFileSync(
       join(sshd.dir, `other ${lines.length} ${says.source.length}.pub`),
@@ -333,7 +333,7 @@ describe('host keys', () => {
     expect(error.message).toMatch(says);
   });
 
-  it('are found in a file hashed by ssh-keygen', async () => {
+  it('finds a host key in a known_hosts file that ssh-keygen has hashed', async () => {
     const file = sshd.knownHosts();
     execFileSync('ssh-keygen', ['-q', '-H', '-f', file], { stdio: 'ignore' });
     expect(readFileSync(file, 'utf8')).toMatch(/^\|1\|/);
@@ -349,7 +349,7 @@ describe('host keys', () => {
     { title: 'a wildcard', hosts: () => `[127.0.0.*]:${sshd.port}` },
     { title: 'the hypervisor’s name', hosts: () => `[hv01]:${sshd.port}` },
     { title: 'the address without a port', hosts: () => '127.0.0.1' },
-  ])('may be listed under $title', async ({ hosts }) => {
+  ])('accepts a host key that is listed under $title', async ({ hosts }) => {
     const file = sshd.knownHosts(`${hosts()} ${sshd.hostKey}\n`);
 
     await expect(
@@ -359,7 +359,7 @@ describe('host keys', () => {
     ).resolves.toMatchObject({ exit: 0 });
   });
 
-  it('are requested in the listed type', async () => {
+  it('asks the server for the key type that known_hosts lists', async () => {
     const many = await startSshd({ hostKeyTypes: ['rsa', 'ecdsa', 'ed25519'] });
     onTestFinished(() => many.stop());
 
@@ -374,8 +374,8 @@ describe('host keys', () => {
   });
 });
 
-describe('logging in', () => {
-  it('needs a key that the host accepts', async () => {
+describe('logging in over SSH', () => {
+  it('fails to log in with a key that the host does not accept', async () => {
     const file = join(sshd.dir, 'stranger');
     generateKey(file, 'ed25519');
     const fingerprint = execFileSync('ssh-keygen', ['-lf', file], { encoding: 'utf8' }).split(' ')[1];
@@ -386,7 +386,7 @@ describe('logging in', () => {
     expect(error.message).toContain('authorized_keys');
   });
 
-  it('works with an encrypted key and its passphrase', async () => {
+  it('logs in with an encrypted key and its passphrase', async () => {
     const server = await startSshd();
     onTestFinished(() => server.stop());
     execFileSync('ssh-keygen', ['-q', '-p', '-N', 'open sesame', '-f', server.userKeyFile]);
@@ -403,7 +403,7 @@ describe('logging in', () => {
     );
   });
 
-  it('works with an agent, even if the key that is tried first is refused', async () => {
+  it('logs in with an SSH agent after the host has rejected the configured key', async () => {
     const agent = await startAgent(sshd);
     const stranger = join(sshd.dir, 'another-stranger');
     generateKey(stranger, 'ed25519');
@@ -417,7 +417,7 @@ describe('logging in', () => {
     }
   });
 
-  it('names a missing agent', async () => {
+  it('names the SSH agent in the error if the agent is not running', async () => {
     const agent = join(sshd.dir, 'no-agent');
 
     expect((await refused(connected({ key: undefined, agent }))).message).toContain(
@@ -442,13 +442,13 @@ describe('logging in', () => {
       settings: { jump: 'bastion:port' },
       says: '"bastion:port" is not a valid address',
     },
-  ])('is refused beforehand with $title', ({ settings, says }) => {
+  ])('rejects SSH settings with $title before connecting', ({ settings, says }) => {
     expect(() => connected(settings)).toThrow(says);
     expect(() => connected(settings)).not.toThrow('secret words');
   });
 });
 
-describe('a jump host', () => {
+describe('connecting through a jump host', () => {
   let bastion: Sshd;
   beforeAll(async () => {
     bastion = await startSshd();
@@ -464,7 +464,9 @@ describe('a jump host', () => {
     });
   }
 
-  it('may be followed by another, whose key is verified as well', async ({ onTestFinished }) => {
+  it('connects through two jump hosts, and verifies the key of the second one too', async ({
+    onTestFinished,
+  }) => {
     // The first can reach only the second.
     const outer = await startSshd({ config: [`PermitOpen 127.0.0.1:${bastion.port}`] });
     onTestFinished(() => outer.stop());
@@ -480,7 +482,7 @@ describe('a jump host', () => {
     await expect.poll(() => outer.sessionCount() + bastion.sessionCount()).toBe(0);
   });
 
-  it('forwards the connection to the host that runs the command', async () => {
+  it('runs the command on the host behind the jump host', async () => {
     const agent = await startAgent(sshd, bastion);
 
     const { stdout } = await through({ agent })
@@ -501,7 +503,7 @@ describe('a jump host', () => {
       listed: () => bastion.knownHosts(),
       says: () => `hv01 (127.0.0.1:${sshd.port}) is unknown`,
     },
-  ])('is of no use without $title', async ({ listed, says }) => {
+  ])('refuses to connect through a jump host without knowing $title', async ({ listed, says }) => {
     const agent = await startAgent(sshd, bastion);
 
     const error = await refused(through({ agent, knownHosts: [listed()] }));
@@ -509,7 +511,7 @@ describe('a jump host', () => {
     expect(error.message).toContain(says());
   });
 
-  it('cannot reach every host', async () => {
+  it('reports an error if the jump host cannot reach the target host', async () => {
     const agent = await startAgent(sshd, bastion);
 
     const failed = through({ agent, port: await freePort() })
@@ -520,7 +522,7 @@ describe('a jump host', () => {
     await expect(failed).rejects.toThrow(/could not connect to hv01 .*Connection refused/);
   });
 
-  it('may not forward', async () => {
+  it('reports an error if the jump host does not allow forwarding', async () => {
     const strict = await startSshd({ config: ['AllowTcpForwarding no'] });
     onTestFinished(() => strict.stop());
     const agent = await startAgent(sshd, strict);
@@ -536,7 +538,7 @@ describe('a jump host', () => {
     expect(error.message).toContain('AllowTcpForwarding');
   });
 
-  it('is disconnected when the host behind it dies', async () => {
+  it('closes the connection to the jump host when the target host dies', async () => {
     const agent = await startAgent(sshd, bastion);
 
     const failed = through({ agent })
@@ -550,7 +552,7 @@ describe('a jump host', () => {
     await vi.waitFor(() => expect(bastion.sessionCount()).toBe(0), 120_000);
   });
 
-  it('that dies leaves the outcome of the command unknown', async () => {
+  it('reports an unknown outcome if the jump host dies during the command', async () => {
     const agent = await startAgent(sshd, bastion);
 
     const failed = through({ agent })

@@ -63,33 +63,36 @@ it.each([
   ['servers', { where: { project: 'alpha' } }, 'app b'],
   ['servers', { where: { project: 'p2' } }, 'c d'],
   ['servers', { where: { metadata: { role: 'web' } } }, 'app'],
-])('%s %j selects "%s"', async (from, filters, names) => {
+])('selects from %s with the filter %j: "%s"', async (from, filters, names) => {
   expect((await choose(from, filters)).order.map(({ name }) => name).join(' ')).toBe(names);
 });
 
-describe('a server', () => {
+describe('a cloud server as a target', () => {
   it.each([
     [{}, '192.0.2.5'],
     [{ address: '10.*' }, '10.0.0.5'],
-  ])('with %j is reached at %s, with the host key of its id', async (more, address) => {
-    expect((await choose('servers', more)).order[0]?.access).toEqual({ address, keyName: 'a' });
-  });
+  ])(
+    'connects to a server with the settings %j at %s, and looks up its host key by server ID',
+    async (more, address) => {
+      expect((await choose('servers', more)).order[0]?.access).toEqual({ address, keyName: 'a' });
+    },
+  );
 
-  it('is held if it is not running, or outside the armed projects', async () => {
+  it('skips a server that is not running or is outside the armed projects', async () => {
     expect((await choose('servers', {}, { projects: ['alpha'] })).held).toEqual([
       { name: 'c', why: 'not armed (outside project alpha)' },
       { name: 'd', why: 'not armed (outside project alpha)' },
-      { name: 'off', why: 'its status is SHUTOFF' },
+      { name: 'off', why: 'the server status is SHUTOFF' },
     ]);
   });
 });
 
 describe('an inventory host', () => {
-  it('is journalled with only the variables that the job uses', async () => {
+  it('records only the host variables that the job uses in the journal', async () => {
     expect((await choose('hosts', {})).order[0]?.vars).toEqual({ role: 'main' });
   });
 
-  it('may be in two inventories, unless they disagree about its address', () => {
+  it('accepts a host that is in two inventories, unless they give it different addresses', () => {
     const withEntry = (db1: object) => mergeHosts([...HOSTS, ...hostsOfFile('lab', { hosts: { db1 } })]);
     expect(withEntry({ groups: ['lab'] })[2]).toMatchObject({
       groups: ['db', 'lab'],

@@ -151,7 +151,7 @@ export const PARSERS: readonly Parser[] = [
         lookupNames(['a'.repeat(20)], 2222),
         Buffer.alloc(0),
       ),
-    isRefusal: ({ message }) => message.endsWith('@revoked without a readable key'),
+    isRefusal: ({ message }) => message.endsWith('the key in this @revoked entry cannot be read'),
   },
   {
     name: 'wildcards',

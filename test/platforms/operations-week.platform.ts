@@ -200,7 +200,7 @@ describe.skipIf(!isAble)(
 
       expect(first).toMatchObject({ state: 'succeeded', report: { headline: '30 hosts: 30 done.' } });
       expect(first.claims).toBeGreaterThan(3);
-      expect(second.report?.headline).toBe('30 hosts: 30 already so.');
+      expect(second.report?.headline).toBe('30 hosts: 30 unchanged.');
       const batches = Array.from({ length: 6 }, (_, i) =>
         issued.splice(0, i === 5 ? Infinity : 5).toSorted(),
       );

@@ -57,7 +57,7 @@ export async function waitUntilOpen(
   const { next } = windowAt(window.times, window.zone, ctx.now());
   const opens = next === undefined ? '' : `, which opens ${formatInstant(next.opensAt, window.zone)}`;
   const wait = {
-    why: `the maintenance window ${window.name}${opens}`,
+    why: `the window ${window.name}${opens}`,
     withinMs: WITHIN_MS,
     everyMs: LOOK_EVERY_MS,
   };

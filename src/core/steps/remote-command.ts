@@ -237,7 +237,7 @@ function formatEnd(command: RemoteCommand, seen: Seen, scope: StepScope): string
     runs: `did not finish within ${command.withinMinutes} min and may still be running (to check, run \`${howToLook(command, scope)}\`)`,
     plain: `has an unknown outcome and may still be running (to check, run \`${howToFind(command)}\`)`,
     lost: 'started, but disappeared without an exit code: the host may have been restarted',
-    ended: `failed (exit code ${seen.exit})`,
+    ended: `failed (exit ${seen.exit})`,
   };
   const output = seen.lastLines.slice(-QUOTED_LINES).join(' / ') || 'no output';
   const more = seen.plainly

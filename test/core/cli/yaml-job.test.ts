@@ -68,7 +68,7 @@ it('shows what a YAML job would do, and does it with --go', async () => {
 
   expect(dry.out.split('\n').slice(0, 3)).toEqual([
     'This is a dry run, so nothing will be changed (add --go to make changes).',
-    'The job has no targets; its steps run once.',
+    'The job has no targets, so its steps run once.',
     `steps  say  once, effect once: sh -c 'echo "$1" >> "$2"' sh 9.10 ${join(site.dir, 'pings')} (on here)`,
   ]);
   expect(real.out).toContain('All steps succeeded.');

@@ -69,7 +69,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
     ]);
 
     expect(ended.state).toBe('succeeded');
-    expect(await logOf(ended)).not.toMatch(/plain command|stderr/);
+    expect(await logOf(ended)).not.toMatch(/directly over the connection|stderr/);
   });
 
   it('keeps the beginning and end of long output without filling a small disk', async () => {
@@ -94,7 +94,7 @@ describe.runIf(MAY_MOUNT)('unusual hosts', () => {
   it('keeps the exit code of a command that fills the disk', async () => {
     const ended = await run('small', [{ script: 'cat /dev/zero >~/.nightshift/ballast; echo lost; exit 7' }]);
 
-    expect(ended.error).toMatch(/^exit 7: .*the disk is full/);
+    expect(ended.error).toMatch(/^exit code 7: .*the disk is full/);
   });
 
   it('finishes a step whose command leaves a process in the background', async () => {

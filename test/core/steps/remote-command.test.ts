@@ -103,7 +103,7 @@ it('reports where the output of a failed command is, and runs the command again 
   expect(await engine.work(id)).toBe('failed');
   const run = await engine.runs.get(id);
   expect(run?.error).toMatch(
-    /^`sh -c '.*'` on manager failed \(exit 1\): no such service; full output on the host in ~\/\.nightshift\/job~[^ ]+work\/log/,
+    /^`sh -c '.*'` on manager failed \(exit 1\): no such service; the full output is on the host in ~\/\.nightshift\/job~[^ ]+work\/log/,
   );
   writeFileSync(file('cure'), '');
   await engine.control.resume(id, KIM);

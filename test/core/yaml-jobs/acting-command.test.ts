@@ -224,7 +224,7 @@ describe('the command of a step', () => {
 
     expect(run.state).toBe('needs-decision');
     expect(run.steps.find(({ key }) => key === 'act')?.why).toMatch(
-      /^`sh -c 'echo \$\$ >\$1.begun; sleep 600' sh \S+` on hv1, started \w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC, was stopped before it had finished \(its timeout is 2 s\); it is no longer running/,
+      /^`sh -c 'echo \$\$ >\$1.begun; sleep 600' sh \S+` on hv1, started \w{3} \d+ \w{3} \d{4} \d\d:\d\d UTC, was stopped before it had finished \(its timeout is 2 s\); the command is no longer running/,
     );
     expect(isAlive('late.begun')).toBe(false);
   });
@@ -272,7 +272,7 @@ describe('a command on a host without flock', () => {
     expect(run.state).toBe('needs-decision');
     expect(run.waiting?.for).toContain('on hv1, started ');
     expect(run.waiting?.for).toContain(
-      "it may still be running: check with `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
+      "the command may still be running: check with `ssh hv1 ps -eo pid,etime,args | grep -F -- 'sh -c echo x >>$1.begun; sleep 3",
     );
     expect(world.lines('unseen.begun')).toEqual(['x']);
   });

@@ -57,14 +57,14 @@ steps: [{ ansible: { playbook: ../play.yml, vars: { word: "{{ options.word }}", 
     expect(await readInventory('hosts.ini')).toMatchObject([
       { name: 'web01', groups: ['prod', 'web'], tags: ['eu', 'new'], access: { port: 2222, jump: 'gate' } },
       { name: 'web02' },
-      { name: 'win', unusable: 'its ansible_connection is winrm, not SSH' },
+      { name: 'win', unusable: "the host's ansible_connection is winrm, but Nightshift supports only SSH" },
     ]);
   });
 
   it('reports the line of an error in an Ansible inventory without revealing its password', async () => {
     site.write('bad.ini', '[db]\ndb1 ansible_password="Zq7x');
     await expect(readInventory('bad.ini')).rejects.toThrow(
-      /^(?!.*Zq7x).*line 2 of \S+bad\.ini; `ansible-inventory --list -i bad\.ini` shows why$/,
+      /^(?!.*Zq7x).*line 2 of \S+bad\.ini; to see the details, run `ansible-inventory --list -i bad\.ini`$/,
     );
   });
 });

@@ -91,21 +91,21 @@ steps:
     onError: { continue: true, steps: [{ local: [tee, handled], stdin: "{{ steps.a.json.ids.0 }} {{ steps.b.error }}" }] }
   - { local: [tee, outcomes], stdin: "{{ steps.b.outcome }}" }`);
 
-    expect(read('jobs/handled')).toBe('9007199254740993 exit 3: broken');
+    expect(read('jobs/handled')).toBe('9007199254740993 exit code 3: broken');
     expect(read('jobs/outcomes')).toBe('web1: skipped\nweb2: failed');
   });
 
   it.each([
     ['local: ["false"], onError: continue', 'stdout', 'has no value: a failed'],
-    ['local: ["false"], onError: { continue: true, steps: [local: ["false"]] }', 'error', 'exit 1'],
+    ['local: ["false"], onError: { continue: true, steps: [local: ["false"]] }', 'error', 'exit code 1'],
     ['local: [echo, -rf]', 'stdout', 'would read it as a flag'],
-    ['local: [echo, a], capture: { n: b }', 'n', 'nothing matches b'],
+    ['local: [echo, a], capture: { n: b }', 'n', 'nothing in the output matches b'],
     [
       'local: [sleep, "60"], stdin: a, timeout: 1s, effect: read, retry: { tries: 2, pause: 1s }',
       'exit',
       'timeout is 1 s) (attempt 2)',
     ],
-    ['local: [printenv, TOKEN]', 'stdout', 'exit 1'],
+    ['local: [printenv, TOKEN]', 'stdout', 'exit code 1'],
   ])('stops the run after the step { %s }', async (first, output, why) => {
     const { error, steps } = await run(
       `steps: [{ name: a, ${first} }, { name: b, local: [echo, "{{ steps.a.${output} }}"] }]`,
@@ -161,7 +161,7 @@ steps:
 finally:
   - mail: { to: operators, subject: Output, text: "{{ steps.call.body }} {{ steps.leak.stdout }}" }`);
 
-    expect(error).toContain('exit 4');
+    expect(error).toContain('exit code 4');
     expect([received, read('received')]).toEqual(['Zq7x-command', `${SECRET}\nZq7x-first\nZq7x-second`]);
     const filesWith = (text: string, ...paths: string[]) =>
       spawnSync('grep', ['-rlF', text, ...paths], { cwd: site.dir, encoding: 'utf8' }).stdout;
@@ -173,8 +173,8 @@ finally:
 
   it.each([
     ['{ ssh: [id], stdin: "{{ secrets.a }}" }', 'the job other is not allowed to use the secret a'],
-    ['{ local: [id] }', 'add it to `localCommands.jobs`'],
-    ['{ ansible: { playbook: a.yml } }', 'add it to `localCommands.jobs`'],
+    ['{ local: [id] }', 'add the job to `localCommands.jobs`'],
+    ['{ ansible: { playbook: a.yml } }', 'add the job to `localCommands.jobs`'],
   ])(
     'fails a job before its first step if it is not allowed to use a secret or a local command: %s',
     async (step, why) => {
@@ -187,7 +187,9 @@ finally:
 
 it('names the calling job in the error when a child run lacks a permission', async () => {
   site.write('jobs/job.yaml', 'summary: x\nsteps: [local: [id]]');
-  expect((await run('steps: [job: { name: job }]', 'other')).error).toContain('other may not run commands');
+  expect((await run('steps: [job: { name: job }]', 'other')).error).toContain(
+    'other is not allowed to run commands',
+  );
 });
 
 describe('host keys', () => {

@@ -73,7 +73,7 @@ describe('a host that hangs', () => {
     const ended = await run({}, [step(NAME, 'sleep 600', { timeout: '1s' })]);
     await cancel(ended);
 
-    expect(ended.report?.headline).toBe('3 hosts: 1 waiting for a decision, 2 to come.');
+    expect(ended.report?.headline).toBe('3 hosts: 1 waiting for a decision, 2 remaining.');
   });
 });
 
@@ -145,7 +145,7 @@ describe('the result of a run', () => {
     await site.nightshift('approve', `${id}~call`, 'approval-1', '--answer', 'no', '--reason', 'too late');
 
     expect((await site.json<RunRecord>('resume', id)).report?.headline).toBe(
-      'The work was held back: other did not do its work (kim said no: too late).',
+      'The remaining steps were skipped: the job other did not complete its work (kim answered no: too late).',
     );
   });
 });

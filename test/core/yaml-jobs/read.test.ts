@@ -1,4 +1,4 @@
-/** Validation of YAML jobs: faults with line and column, and no command that would execute a value as code. */
+/** Validation of YAML jobs: errors with line and column, and no command that would execute a value as code. */
 import { describe, expect, it } from 'vitest';
 import { readYamlJob, restoreYamlJob } from '../../../src/core/yaml-jobs/yaml-job.ts';
 
@@ -38,14 +38,14 @@ describe('invalid YAML jobs', () => {
       ['5:5 steps.0 unknown step, did you mean `ssh`?'],
     ],
     [
-      'with a step without type',
+      'with a step that has no type',
       jobWith('  - name: rest'),
       [
         '5:5 steps.0 has no step type; a step needs one of these keys: ssh, script, local, copy, ansible, http, wait, approval, mail, job, reboot, drain',
       ],
     ],
     [
-      'with a step of two types',
+      'with a step that has two types',
       jobWith('  - { ssh: [a], wait: 1m }'),
       ['5:5 steps.0 has several types (ssh, wait); a step can have only one'],
     ],
@@ -67,7 +67,7 @@ describe('invalid YAML jobs', () => {
       ['3:34 targets.where.tags unknown key, did you mean `tag`?'],
     ],
     [
-      'with filters that can match no host',
+      'with filters that cannot match any host',
       'summary: x\nsteps: [ssh: [a]]\ntargets: { from: hosts, where: { group: "web, db" }, except: { name: ["!a*", "db[12]"] } }',
       [
         '3:34 targets.where.group "web, db" cannot match any host: use a list for several values; wildcards work only in `name`',
@@ -80,7 +80,7 @@ describe('invalid YAML jobs', () => {
       ['5:18 steps.0.ssh.1 3 must be a string; put quotes around the value'],
     ],
     [
-      'with an unknown effect, explaining the valid ones',
+      'with an unknown effect, and explains the valid effects',
       jobWith('  - { ssh: [a], effect: idempotnt }'),
       [
         '5:17 steps.0.effect "idempotnt" is not one of read, idempotent, verify, once, did you mean `idempotent`? Use read if the step changes nothing, idempotent if repeating it is harmless, verify if a `verify` check shows whether it took effect, or once (the default) if it must never be repeated automatically',
@@ -113,7 +113,7 @@ describe('invalid YAML jobs', () => {
       ['5:25 steps.0.wait.within 5 is not a valid duration (30s, 5m, 12h, 7d or 2w)'],
     ],
     [
-      'with a wait that is neither a duration nor a probe',
+      'with a wait that is neither a duration nor a check',
       jobWith('  - wait: soon'),
       [
         '5:5 steps.0.wait "soon" is not a valid duration (30s, 5m, 12h, 7d or 2w) or probe: { ssh: [...], stdout: …, within: 5m }',
@@ -147,7 +147,7 @@ describe('invalid YAML jobs', () => {
       ['2:1 schedule belongs in the configuration, as jobs.job.schedule'],
     ],
     [
-      'with a question during cleanup',
+      'with an approval during cleanup',
       `${jobWith('  - ssh: [a]')}\nfinally:\n  - approval: { question: "Sure?", within: 1h }`,
       ['7:5 finally.0.approval is not allowed in `finally`: cleanup steps cannot wait for an approval'],
     ],
@@ -179,7 +179,7 @@ describe('invalid YAML jobs', () => {
       ],
     ],
     [
-      'with the name of a built-in option',
+      'that declares an option with the name of a built-in option',
       jobWith('  - ssh: [a]', 'options: { outsideWindow: { type: boolean } }'),
       ['3:12 options.outsideWindow is a built-in option of every job; choose another name'],
     ],
@@ -189,7 +189,7 @@ describe('invalid YAML jobs', () => {
       ['5:13 steps.0.mail.to must be an email address or `operators`'],
     ],
     [
-      'with invalid targets, whose filter cannot be judged without a source',
+      'with invalid targets, and does not check the filter if `from` is invalid',
       'summary: x\ntargets: { from: routers, where: { aggregat: a }, batch: 0 }\nsteps: [{ ssh: [a] }]',
       [
         '2:12 targets.from "routers" is not one of hypervisors, hosts, servers',
@@ -235,7 +235,7 @@ describe('invalid YAML jobs', () => {
   it.each([
     ['{{ version }}', 'unknown name, did you mean `options.version`?'],
     ['{{ options.versoin }}', 'unknown name, did you mean `options.version`?'],
-    ['{{ options.note }}', 'may have no value: make the option `required`, or give it a `default`'],
+    ['{{ options.note }}', 'this option might have no value; make it `required`, or give it a `default`'],
     ['{{ .State }}', 'unknown name; to pass it to a program unchanged, write {{ "{{.State}}" }}'],
   ])('rejects a job that uses the template %s', (template, fault) => {
     expect(faultsIn(jobWith(`  - ssh: [a, '${template}']`, OPTIONS))).toEqual([
@@ -321,7 +321,7 @@ describe('valid YAML jobs', () => {
 
     expect(restoreYamlJob(source)).toMatchObject({ summary: 'Rest a while', timeoutMs: 7_200_000 });
     expect(() => restoreYamlJob(source.replace('"runbook":1', '"runbook":2'))).toThrow(
-      'its format version is 2, and this version of Nightshift reads 1',
+      'has format version 2, but this release of Nightshift reads only version 1',
     );
     expect(() => restoreYamlJob(source.replace('wait', 'weit'))).toThrow(
       'steps.0: unknown step, did you mean `wait`?',
@@ -342,7 +342,7 @@ it.each([
   ['{ ssh: ["{{ steps.frist.stdout }}"] }', 'did you mean `first`?'],
   ['{ ssh: ["{{ steps.first.stdot }}"] }', 'did you mean `stdout`?'],
   ['{ name: own, ssh: ["{{ steps.own.stdout }}"] }', 'own has not run yet'],
-  ['{ ssh: [a], when: { value: a } }', 'needs one of `is`'],
+  ['{ ssh: [a], when: { value: a } }', 'needs exactly one of `is`'],
   ['{ local: [a], onError: { steps: [{ ssh: [b] }] } }', 'has no target'],
   ['{ approval: { question: a, within: 1h, otherwise: "yes", secondPerson: true } }', 'cannot be yes'],
   [

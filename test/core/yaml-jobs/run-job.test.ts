@@ -65,8 +65,8 @@ finally:
         ],
       },
       lines: [
-        `steps  say  on each, effect once: sh -c 'echo "$1" >> "$2"' sh '{{ target.name }} a b; $(c) 'd' ${world.dir}/dry`,
-        `steps  wait-2  on each: wait until "grep -q x ${world.dir}/dry" answers as expected, at most 1 min`,
+        `steps  say  on each target, effect once: sh -c 'echo "$1" >> "$2"' sh '{{ target.name }} a b; $(c) 'd' ${world.dir}/dry`,
+        `steps  wait-2  on each target: wait up to 1 min until "grep -q x ${world.dir}/dry" returns the expected result`,
         'finally  finally-mail-1  once: mail the report to operators',
       ],
     });
@@ -77,7 +77,7 @@ finally:
   it.each([
     [
       { aggregates: ['canary'] },
-      '3 hypervisors are in aggregate general: 1 to work on, 2 held, 1 at a time.',
+      '3 hypervisors are in aggregate general: 1 to process, 2 skipped, 1 at a time.',
     ],
     [false, '3 hypervisors are in aggregate general: 3 to process, 1 at a time.'],
   ])('shows in a dry run which targets the job is armed for: %j', async (armed, headline) => {
@@ -148,7 +148,7 @@ describe('a run of a YAML job', () => {
     );
 
     expect(run.state).toBe('succeeded');
-    expect(run.report?.headline).toBe('3 hypervisors: 3 already so.');
+    expect(run.report?.headline).toBe('3 hypervisors: 3 unchanged.');
     expect(stepsOf(run)).toContain('unless act hv1: skipped');
   });
 
@@ -169,16 +169,16 @@ finally:
     expect(run).toMatchObject({ error: 'exit code 3: no hv2', failedStep: 'fail hv2' });
     expect(world.lines('stopped')).toEqual(['error hv1', 'back hv1', 'error hv2', 'back hv2']);
     expect(run.report).toEqual({
-      headline: '4 hypervisors: 2 held, 2 failed.',
+      headline: '4 hypervisors: 2 skipped, 2 failed.',
       lines: [
-        'failed  hv1  exit 3: no hv1',
-        'failed  hv2  exit 3: no hv2',
-        'held  2 (not started: 2 failed, maxFailed is 1): hv3 and hv10',
+        'failed  hv1  exit code 3: no hv1',
+        'failed  hv2  exit code 3: no hv2',
+        'skipped  2 (not started: 2 failed, which is more than maxFailed (1) allows): hv3 and hv10',
       ],
     });
     expect(notesOf(run)).toMatchObject({
-      'hypervisor hv2': 'needs you: job: exit 3: no hv2',
-      'hypervisor hv10': 'held: job: not started: 2 failed, maxFailed is 1',
+      'hypervisor hv2': 'needs you: job: exit code 3: no hv2',
+      'hypervisor hv10': 'held: job: not started: 2 failed, which is more than maxFailed (1) allows',
     });
   });
 
@@ -209,7 +209,7 @@ finally:
     expect(run.state).toBe('succeeded');
     expect(world.lines('goes-on')).toEqual(['hv1', 'hv2', 'hv3']);
     expect(notesOf(run)['hypervisor hv1']).toBe(
-      'done: job: try hv1 failed, and its onError is continue: exit 1: no output',
+      'done: job: try hv1 failed, but the run continued because the step has `onError: continue`: exit code 1: no output',
     );
   });
 
@@ -229,7 +229,7 @@ finally:
 
   it.each([
     ['exit: [0, 3]', "sh, -c, 'exit 3'", 'succeeded', undefined],
-    ['exit: 3', 'echo, hello', 'failed', 'exit 0: hello'],
+    ['exit: 3', 'echo, hello', 'failed', 'exit code 0: hello'],
     ['stdout: { contains: ell }', 'echo, hello', 'succeeded', undefined],
     ['stdout: { matches: "^h.llo$" }', 'echo, hello', 'succeeded', undefined],
     ['stdout: hell', 'echo, hello', 'failed', 'stdout is "hello", not "hell"'],
@@ -260,7 +260,7 @@ finally:
       acting: true,
     });
     expect(await engine.work(id)).toBe('waiting');
-    expect((await engine.runs.get(id))?.waiting?.for).toContain('on hv1 to answer as expected');
+    expect((await engine.runs.get(id))?.waiting?.for).toContain('on hv1 to return the expected result');
 
     await world.run(job(`  - { ssh: ${append('go', 'waited')}, on: hv1 }`, ''), { place: place() });
 
@@ -338,7 +338,7 @@ finally:
       expect(world.lines(file)).toHaveLength(done);
       if (answer === 'no')
         expect(run.report?.lines).toEqual([
-          'held  3 (not started: kim said no: looked at it): hv1, hv2 and hv3',
+          'skipped  3 (not started: kim answered no: looked at it): hv1, hv2 and hv3',
         ]);
     },
   );
@@ -368,7 +368,7 @@ finally:
     const run = await workToEnd(engine, id);
 
     expect(world.lines('each')).toEqual(['hv1', 'hv3']);
-    expect(run.report?.headline).toBe('3 hypervisors: 2 done, 1 held.');
+    expect(run.report?.headline).toBe('3 hypervisors: 2 done, 1 skipped.');
   });
 
   it("sends mails with a custom text or with the run's report", async () => {
@@ -418,7 +418,7 @@ finally:\n  - mail: { to: operators, template: report }`),
     });
 
     expect(run.report?.lines).toEqual([
-      `failed  hv2  ${id}~child-hv2 has failed: exit 1: no output`,
+      `failed  hv2  ${id}~child-hv2 has failed: exit code 1: no output`,
       'done  1: hv1',
       'skipped  hv3  not started: 1 failed, which is more than maxFailed (0) allows',
     ]);
@@ -520,7 +520,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
       clients: { cloud, host: (name) => cloud.host(name) },
     });
 
-    expect(run.report?.headline).toBe('3 hypervisors: 2 done, 1 already so.');
+    expect(run.report?.headline).toBe('3 hypervisors: 2 done, 1 unchanged.');
     expect(cloud.violations).toEqual([]);
     expect(cloud.calls.filter((call) => call.startsWith('reboot'))).toEqual(['reboot hv1', 'reboot hv2']);
   });
@@ -647,7 +647,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       if (act === 'cancel') {
         expect(run.report?.headline).toBe('3 hypervisors: 3 skipped.');
         expect(notesOf(run)['hypervisor hv3']).toBe(
-          `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to answer as expected`,
+          `held: job: not started: cancelled by kim: looked at it while waiting for "test -e ${world.dir}/cancel-go" on hv1 to return the expected result`,
         );
       }
     },
@@ -664,7 +664,9 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
       trigger: { kind: 'cli' },
       acting: true,
     });
-    expect((await workToEnd(engine, id)).report?.headline).toBe('3 hypervisors: 1 done, 1 held, 1 failed.');
+    expect((await workToEnd(engine, id)).report?.headline).toBe(
+      '3 hypervisors: 1 done, 1 skipped, 1 failed.',
+    );
 
     const repair = job(`  - { ssh: ${append('x', 'repaired')}, on: hv1 }`, '');
     expect(await world.run(repair, { place: place() })).toMatchObject({ state: 'succeeded' });
@@ -702,7 +704,7 @@ finally:\n  - ssh: ${append('off {{ target.name }}', act)}`,
     expect(await engine.work(second)).toBe('waiting');
 
     expect((await engine.runs.get(second))?.waiting?.for).toBe(
-      `"hypervisor hv1", which is held by ${first} (job works on it)`,
+      `"hypervisor hv1", which is held by ${first} (it is running the steps of job on this machine)`,
     );
   });
 });

@@ -97,46 +97,52 @@ it.each([
 });
 
 it.each([
-  [{ nodefilters: { filter: 'web[1-3]' } }, '"name: web[1-3]" cannot be expressed'],
-  [{ nodefilters: { filter: 'tags: a+b,c' } }, '"tags: a+b" cannot be expressed'],
-  [{ nodefilters: { filter: 'tags: prod !name: db..' } }, 'stood for any character'],
+  [{ nodefilters: { filter: 'web[1-3]' } }, '"name: web[1-3]" has no equivalent'],
+  [{ nodefilters: { filter: 'tags: a+b,c' } }, '"tags: a+b" has no equivalent'],
+  [{ nodefilters: { filter: 'tags: prod !name: db..' } }, 'matched any character'],
   [
     steps({ script: 'ls "$@"', args: '~/dumps', scriptInterpreter: 'sudo' }),
-    'interpreted ~ in its arguments',
+    'arguments contain the shell syntax ~',
   ],
-  [steps({ script: 'ls "$@"', args: '* >list' }), 'interpreted > in its arguments'],
-  [steps({ script: 'id', scriptInterpreter: 'cd /srv && bash' }), 'write its interpreter'],
-  [steps({ script: 'id', scriptInterpreter: 'bash <', args: 'a' }), 'write its interpreter'],
-  [{ nodefilters: { filter: 'web1 db.*' } }, 'Rundeck took it literally'],
+  [steps({ script: 'ls "$@"', args: '* >list' }), 'arguments contain the shell syntax >'],
+  [
+    steps({ script: 'id', scriptInterpreter: 'cd /srv && bash' }),
+    'rewrite it with the keys `sudo` and `interpreter`',
+  ],
+  [
+    steps({ script: 'id', scriptInterpreter: 'bash <', args: 'a' }),
+    'rewrite it with the keys `sudo` and `interpreter`',
+  ],
+  [{ nodefilters: { filter: 'web1 db.*' } }, 'because it is one of several values'],
   [steps({ script: 'echo $RD_RESULT_REASON' }), 'result.reason'],
   [steps({ script: '#!/usr/bin/perl\nprint "@option.x@"' }), 'RD_OPTION_X'],
   [steps({ script: '#!/usr/bin/python3\nprint("@option.x@"\n  "b")' }), 'RD_OPTION_X'],
   [steps({ script: '#!/usr/bin/python3\nprint(f"{@option.x@}")' }), 'RD_OPTION_X'],
   [playbook({ 'ansible-playbook-inline': '- when: ${option.x} == 1' }), 'into an expression'],
   [playbook({ 'ansible-playbook-inline': '- name: "{{ ${option.x} }}"' }), 'into an expression'],
-  [playbook({ 'ansible-extra-vars': 'a: "{{ b }}"' }), 'without Jinja'],
-  [playbook({ 'ansible-extra-param': '--limit web' }), 'the argument --limit'],
+  [playbook({ 'ansible-extra-vars': 'a: "{{ b }}"' }), 'contain Jinja'],
+  [playbook({ 'ansible-extra-param': '--limit web' }), 'the ansible-playbook argument --limit'],
   [steps({ script: 'exec sudo bash "$0"\nrm -r /srv/@option.x@' }), 'restarts itself with sudo'],
   [steps({ script: 'y="$(case x in x) echo \'@option.x@\';; esac)"' }), 'follows a `case`'],
-  [steps({ exec: 'echo ${job.project}' }), 'import it with --project'],
+  [steps({ exec: 'echo ${job.project}' }), 'run the import again with --project'],
   [{ nodefilters: 'web1' }, 'node filter'],
   [
     { nodefilters: { filter: '.* !name: ${option.x}' }, options: [{ name: 'x', value: 'db.*' }] },
-    'the value "db.*" of the option x is not one name',
+    'the value "db.*" of the option x is not a single name',
   ],
   [
     { nodefilters: { filter: '${option.x}' }, options: [{ name: 'x', values: ['web1', 'tags: db'] }] },
     'the value "tags: db"',
   ],
   [{ nodefilters: { filter: 'tags: a !name: b', excludeprecedence: false } }, 'inclusions and exclusions'],
-  [steps({ exec: '(Get-Item C:).Name' }), 'it is for Windows'],
-  [steps({ script: '# check\nGet-Service spooler' }), 'it is for Windows'],
+  [steps({ exec: '(Get-Item C:).Name' }), 'is written for Windows'],
+  [steps({ script: '# check\nGet-Service spooler' }), 'is written for Windows'],
   [{ orchestrator: { type: 'subset' } }, 'orchestrator subset'],
   [steps({ type: 'jira' }), 'step 1: the plugin jira'],
   [steps({ exec: 'true', runner: 'edge' }), 'no equivalent for runner'],
   [steps({ exec: 'echo ${data.id}' }), 'data.id'],
   [steps({ script: 'echo $RD_GLOBALS_URL' }), 'globals.url'],
-  [steps({ script: "cat <<'END'\n@option.x@\nEND" }), 'expands no variable'],
+  [steps({ script: "cat <<'END'\n@option.x@\nEND" }), 'does not expand variables'],
   [steps({ script: '#!/usr/bin/python3\nos.@option.x@()' }), 'RD_OPTION_X'],
   [steps({ scriptfile: '/opt/a.sh' }), 'does not contain /opt/a.sh'],
   [steps({ jobref: { name: 'b' } }), 'b, which is not in the export'],
@@ -150,17 +156,20 @@ it.each([
 
 it.each([
   [{ nodefilters: { filter: '!tags: a !name: b' } }, 'only nodes that matched all exclusions'],
-  [{ nodefilters: { filter: '${option.x}', excludeprecedence: true } }, 'option x is now one name or tag'],
+  [
+    { nodefilters: { filter: '${option.x}', excludeprecedence: true } },
+    'option x now takes a single name or tag',
+  ],
   [
     { options: [{ name: 'x', value: '~/a' }], ...steps({ script: 'ls @option.x@' }) },
-    'option x: the shell no longer interprets its value ~/a',
+    'option x: the shell no longer interprets the value ~/a',
   ],
   [
     {
       nodefilters: { filter: '.*' },
       sequence: { keepgoing: true, strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },
     },
-    'left out the remaining nodes for that step',
+    'skipped that step on the remaining nodes',
   ],
   [steps({ exec: 'rd keys get -p keys/db' }), 'seems to call Rundeck itself'],
 ])('converts %j, and asks the user to review it: %s', (given, why) => {
@@ -363,7 +372,7 @@ it('runs no later step on any host after a failure, if Rundeck would only have f
     sequence: { strategy: 'sequential', commands: [{ exec: 'a' }, { exec: 'b' }] },
   });
   expect(job!.definition).not.toHaveProperty('targets.maxFailed');
-  expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining('no further host starts'));
+  expect([...job!.notes.decisions]).toContainEqual(expect.stringContaining('no more hosts are started'));
 });
 
 it('calls a copy of a job if the job reference overrides its node filter', () => {

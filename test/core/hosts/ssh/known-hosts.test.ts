@@ -26,51 +26,56 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 describe('verifyHostKey', () => {
   it.each([
-    { title: 'a plain name', lines: [`hv01 ${text(ours)}`], port: 22, verdict: 'trusted' },
+    { title: 'the plain host name', lines: [`hv01 ${text(ours)}`], port: 22, verdict: 'trusted' },
     {
       title: 'a comment after the key',
       lines: [`hv01 ${text(ours)} root@hv01`],
       port: 22,
       verdict: 'trusted',
     },
-    { title: 'tabs and several blanks', lines: [`  hv01 \t ${text(ours)}`], port: 22, verdict: 'trusted' },
+    { title: 'tabs and several spaces', lines: [`  hv01 \t ${text(ours)}`], port: 22, verdict: 'trusted' },
     { title: 'lines that end in CRLF', lines: [`hv01 ${text(ours)}\r`], port: 22, verdict: 'trusted' },
-    { title: 'another case', lines: [`HV01 ${text(ours)}`], port: 22, verdict: 'trusted' },
+    { title: 'the name in upper case', lines: [`HV01 ${text(ours)}`], port: 22, verdict: 'trusted' },
     { title: 'a list of names', lines: [`10.0.0.7,hv01 ${text(ours)}`], port: 22, verdict: 'trusted' },
     { title: 'a wildcard', lines: [`hv?? ${text(ours)}`], port: 22, verdict: 'trusted' },
     { title: 'a dot, which is not a wildcard', lines: [`hv.1 ${text(ours)}`], port: 22, verdict: 'unknown' },
     {
-      title: 'a wildcard with an exception',
+      title: 'a wildcard that excludes the host',
       lines: [`hv*,!hv01 ${text(ours)}`],
       port: 22,
       verdict: 'unknown',
     },
-    { title: 'an exception for another', lines: [`!hv02,hv* ${text(ours)}`], port: 22, verdict: 'trusted' },
+    {
+      title: 'a wildcard that excludes another host',
+      lines: [`!hv02,hv* ${text(ours)}`],
+      port: 22,
+      verdict: 'trusted',
+    },
     { title: 'part of a name', lines: [`hv0 ${text(ours)}`], port: 22, verdict: 'unknown' },
-    { title: 'name and port', lines: [`[hv01]:2222 ${text(ours)}`], port: 2222, verdict: 'trusted' },
-    { title: 'a name for every port', lines: [`hv01 ${text(ours)}`], port: 2222, verdict: 'trusted' },
+    { title: 'the name and port', lines: [`[hv01]:2222 ${text(ours)}`], port: 2222, verdict: 'trusted' },
+    { title: 'the name without a port', lines: [`hv01 ${text(ours)}`], port: 2222, verdict: 'trusted' },
     { title: 'another key without the port', lines: [`hv01 ${text(other)}`], port: 2222, verdict: 'unknown' },
     { title: 'another port', lines: [`[hv01]:2223 ${text(ours)}`], port: 2222, verdict: 'unknown' },
     {
-      title: 'a port for the standard port',
+      title: 'an explicit port for a host on the standard port',
       lines: [`[hv01]:2222 ${text(ours)}`],
       port: 22,
       verdict: 'unknown',
     },
     {
-      title: 'its address, under which it was reached',
+      title: 'the address at which the host was reached',
       lines: [`10.0.0.7 ${text(ours)}`],
       port: 22,
       verdict: 'trusted',
     },
-    { title: 'a comment', lines: [`# hv01 ${text(ours)}`], port: 22, verdict: 'unknown' },
+    { title: 'the entry as a comment', lines: [`# hv01 ${text(ours)}`], port: 22, verdict: 'unknown' },
     {
-      title: 'one of several keys',
+      title: 'several keys for the host',
       lines: [`hv01 ${text(other)}`, `hv01 ${text(ours)}`],
       port: 22,
       verdict: 'trusted',
     },
-    { title: 'another key of the type', lines: [`hv01 ${text(other)}`], port: 22, verdict: 'changed' },
+    { title: 'another key of the same type', lines: [`hv01 ${text(other)}`], port: 22, verdict: 'changed' },
     { title: 'a key of another type', lines: [`hv01 ${text(rsa)}`], port: 22, verdict: 'changed' },
     {
       title: 'a type that does not match the key',
@@ -157,7 +162,9 @@ describe('verifyHostKey', () => {
   it('rejects a known_hosts file with an unreadable @revoked entry, and names the file and line', () => {
     const broken = `hv01 ${text(ours)}\n@revoked * ssh-ed25519 %%%`;
 
-    expect(() => parseKnownHosts(broken, '/etc/known_hosts')).toThrow('/etc/known_hosts line 2: @revoked');
+    expect(() => parseKnownHosts(broken, '/etc/known_hosts')).toThrow(
+      '/etc/known_hosts line 2: the key in this @revoked entry',
+    );
   });
 });
 

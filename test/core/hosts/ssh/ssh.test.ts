@@ -138,7 +138,7 @@ describe('an SSH command with an unknown outcome', () => {
     const failed = shell('echo begun; sleep 60', { signal: off.signal, onLine: () => off.abort() });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
-    await expect(failed).rejects.toThrow('it was aborted');
+    await expect(failed).rejects.toThrow('the command was aborted');
   });
 
   it('reports an unknown outcome when the SSH client is closed', async () => {
@@ -155,13 +155,13 @@ describe('an SSH command with an unknown outcome', () => {
     const failed = shell('echo begun; sleep 60', { onLine: () => sshd.signalSessions('SIGKILL') });
 
     await expect(failed).rejects.toMatchObject(outcomeUnknown);
-    await expect(failed).rejects.toThrow('the connection broke');
+    await expect(failed).rejects.toThrow('the connection was lost');
   });
 
   it.each([
-    { title: 'ends it without an exit code', end: (channel: ServerChannel) => channel.close() },
+    { title: 'closes the session without an exit code', end: (channel: ServerChannel) => channel.close() },
     {
-      title: 'vanishes between its exit code and the end of its output',
+      title: 'disconnects between the exit code and the end of its output',
       end: (channel: ServerChannel, client: Connection) => {
         channel.exit(0);
         channel.write('half a li', () => setImmediate(() => client.end()));
@@ -421,7 +421,7 @@ describe('logging in over SSH', () => {
     const agent = join(sshd.dir, 'no-agent');
 
     expect((await refused(connected({ key: undefined, agent }))).message).toContain(
-      `the agent at ${agent}, which failed: Failed to connect`,
+      `the SSH agent at ${agent}, which failed: Failed to connect`,
     );
   });
 
@@ -435,7 +435,7 @@ describe('logging in over SSH', () => {
     {
       title: 'a public key',
       settings: { key: 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f' },
-      says: 'private one is needed',
+      says: 'the private key is needed',
     },
     {
       title: 'an invalid address of the jump host',
@@ -494,12 +494,12 @@ describe('connecting through a jump host', () => {
 
   it.each([
     {
-      title: 'its own host key',
+      title: "the jump host's key",
       listed: () => sshd.knownHosts(),
       says: () => `key of 127.0.0.1:${bastion.port} is unknown`,
     },
     {
-      title: 'the host key behind it',
+      title: "the target host's key",
       listed: () => bastion.knownHosts(),
       says: () => `hv01 (127.0.0.1:${sshd.port}) is unknown`,
     },

@@ -6,25 +6,25 @@ import { Argument, Command } from '../schemas.ts';
 import { CommandStepKeys, checkCommandStep, commandAction, On } from './command-step.ts';
 import { stepType } from './step-type.ts';
 
-const Script = z
-  .strictObject(
-    {
-      text: Argument.min(1).refine((text) => !/\{\{\s*(options|secrets|steps|target|run)\./.test(text), {
+const Script = z.strictObject(
+  {
+    text: Argument.min(1)
+      .refine((text) => !/\{\{\s*(options|secrets|steps|target|run)\./.test(text), {
         error: 'contains a template, but scripts are uploaded unchanged; pass the value in `args` or `env`',
-      }),
-      /** Where `text` came from; see `inlineFiles`. */
-      file: z.string().optional().describe('The path of the script, relative to the job file'),
-      interpreter: Command.optional().describe(
-        "The command that runs the script. The default is the script's #! line, or else sh",
-      ),
-      local: z.boolean().default(false).describe("If true, the script runs on the daemon's machine"),
-    },
-    {
-      error: ({ code }) =>
-        code === 'invalid_type' ? 'must be the text of a script, or { file: PATH }' : undefined,
-    },
-  )
-  .describe('The text of the script. It must not contain templates');
+      })
+      .describe('The text of the script. It must not contain templates'),
+    /** Where `text` came from; see `inlineFiles`. */
+    file: z.string().optional().describe('The path of the script, relative to the job file'),
+    interpreter: Command.optional().describe(
+      "The command that runs the script. The default is the script's #! line, or else sh",
+    ),
+    local: z.boolean().default(false).describe("If true, the script runs on the daemon's machine"),
+  },
+  {
+    error: ({ code }) =>
+      code === 'invalid_type' ? 'must be the text of a script, or { file: PATH }' : undefined,
+  },
+);
 
 const Step = z
   .strictObject({

@@ -30,7 +30,9 @@ const WhileEmpty = z.strictObject({
 const Step = z.strictObject({
   drain: MaintenanceOptions.omit({ hypervisor: true, commands: true })
     .extend({
-      until: Until.optional(),
+      until: Until.optional().describe(
+        'When to enable the hypervisor again, as a time or a duration. By default, it is enabled after the commands',
+      ),
       whileEmpty: z.array(WhileEmpty).default([]).describe('Commands to run while the hypervisor is empty'),
     })
     .refine(({ until, whileEmpty }) => until !== undefined || whileEmpty.length > 0, {

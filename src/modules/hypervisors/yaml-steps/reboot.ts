@@ -6,7 +6,15 @@ import { rebootSettings } from '../reboot/steps/reboot-options.ts';
 
 const Step = z.strictObject({
   reboot: z
-    .strictObject({ ...rebootSettings, wait: z.boolean().default(false) })
+    .strictObject({
+      ...rebootSettings,
+      wait: z
+        .boolean()
+        .default(false)
+        .describe(
+          'If the hypervisor has servers that cannot be moved, disable it and wait for them instead of skipping it',
+        ),
+    })
     .describe('Drains and reboots the hypervisor. It takes the options of the job reboot-hypervisor'),
   ...FallibleStepKeys,
 });

@@ -26,7 +26,7 @@ const NEEDS_SHELL =
   /[^\w @%+=:,./-]|^\w+=|^(cd|exit|export|source|\.|set|ulimit|umask|type|command|exec|eval|time)(\s|$)/;
 /** A value in the arguments of a program that may execute them, where YAML jobs allow no template. */
 const RUNS_CODE = /(\b(ssh|watch)| -[a-z]*[ce][a-z]*) .*\$\{/;
-/** These would find the words of a plain command in the process that watches it. A script is in no process list. */
+/** These would match the process that monitors a plain command. The text of a script is not in the process list. */
 const SEARCHES_PROCESSES = /\b(pgrep|pkill)\b/;
 /** What a shell expands in the arguments of a script. */
 const EXPANDED = /(?<!\S)~|[$`*?]/;

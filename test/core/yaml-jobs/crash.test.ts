@@ -159,7 +159,7 @@ it('ends a YAML job like an uninterrupted run, at whichever journal boundary the
   });
 });
 
-it('keeps the order of its phases and runs each step of a pool once, wherever its owner dies', async () => {
+it('keeps the phases in order and runs each step in a pool once, at whichever journal boundary the daemon dies', async () => {
   const inPhases = (place: string, boundary?: number) =>
     night({ place, job: IN_PHASES, clients: withoutSsh(place), ...(boundary !== undefined && { boundary }) });
   const whole = await inPhases('phases');

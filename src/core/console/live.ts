@@ -15,7 +15,7 @@ export function addEventRoute(app: App, context: ServerContext): void {
     // A client that disconnected during authentication emits no further `close`.
     if (reply.raw.destroyed) return reply.code(204).send();
     if (streams >= context.limits.followers)
-      throw new Problem('too-many-requests', `${streams} pages are already live`);
+      throw new Problem('too-many-requests', `${streams} pages are already receiving live updates`);
     streams += 1;
     const disconnected = new AbortController();
     reply.raw.once('close', () => {

@@ -192,6 +192,6 @@ async function historyCard(visit: Visit, name: string, story: SubjectNote | unde
   const events = [...byPeople, ...byRuns];
   return card(
     'History',
-    events.length === 0 ? remark('Nothing has happened to this hypervisor yet.') : eventList(visit, events),
+    events.length === 0 ? remark('No events have been recorded yet.') : eventList(visit, events),
   );
 }

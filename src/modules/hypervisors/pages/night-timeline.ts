@@ -88,13 +88,15 @@ function drawTimeline(
     const { name, href, hasBadge, note, moved, from, to, bars } = row;
     const rects = bars.map(([mark, begin, end]) => {
       const height = { looking: 2, drain: 12, aborted: 12 }[mark] ?? 18;
-      return html`<rect class="${mark}" x="${x(begin)}" y="${16 - height / 2}" width="${percent(Math.max(end - begin, span / 400), span)}" height="${height}" rx="1.5"/>`;
+      // A check often fails within a moment, and must still be seen.
+      const width = Math.max(end - begin, span / (mark === 'check-failed' ? 80 : 400));
+      return html`<rect class="${mark}" x="${x(begin)}" y="${16 - height / 2}" width="${percent(width, span)}" height="${height}" rx="1.5"/>`;
     });
     const isRight = to - start > 0.7 * span;
     const text =
       note &&
       !(isRight && from - start < 0.3 * span) &&
-      html`<text class="note${row.tone === 'failed' && ' failed'}" x="${x(isRight ? from : to)}" dx="${isRight ? -8 : 8}" y="20" text-anchor="${isRight ? 'end' : 'start'}">${note}</text>`;
+      html`<text class="note${row.tone === 'failed' && ' failed'}" x="${x(isRight ? from : to)}" dx="${isRight ? -8 : 14}" y="20" text-anchor="${isRight ? 'end' : 'start'}">${note}</text>`;
     return html`<li class="${!hasBadge && 'job'}">
       <span class="who-ran">${href ? link(href, name) : html`<b>${name}</b>`}${hasBadge && badge(row)}</span>
       <svg aria-hidden="true">${background}${rects}${text}</svg>

@@ -153,7 +153,7 @@ function checksCard({ checks }: RebootStory): HtmlContent {
   const rows = checks.map(({ name, ok, saw }) => [
     CHECKS.get(name)?.[0] ?? capitalised(name),
     badge(ok ? { tone: 'done', word: 'passed' } : { tone: 'failed', word: 'failed' }),
-    (ok && CHECKS.get(name)?.[1](saw)) || asSentence(shortened(saw, 600)),
+    ok ? (CHECKS.get(name)?.[1](saw) ?? shortened(saw, 600)) : asSentence(shortened(saw, 600)),
   ]);
   return (
     rows.length > 0 &&

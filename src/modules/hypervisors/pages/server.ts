@@ -59,7 +59,7 @@ export async function serverPage(visit: Visit): Promise<ConsolePage> {
       card(
         'History',
         events.length === 0
-          ? remark('Nightshift has not migrated or stopped this server.')
+          ? remark('No migrations or shutdowns have been recorded.')
           : eventList(visit, events),
       ),
       card('About this server', [facts, remark(html`<code class="copy">${id}</code>`)]),

@@ -35,5 +35,5 @@ export default defineJob({
 
 function headlineOf(name: string, verdict: string): string {
   if (verdict === 'done') return `The maintenance of ${name} is over`;
-  return verdict === 'failed' ? `${name} needs you and stays disabled` : `${name} was not drained`;
+  return verdict === 'failed' ? `${name} needs attention and stays disabled` : `${name} was not drained`;
 }

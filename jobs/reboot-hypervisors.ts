@@ -3,10 +3,11 @@
  * Hypervisors whose servers cannot be moved wait in runs that outlive the campaign, so that they do not hold up others.
  *
  * Besides an operator, three things stop a campaign:
- * - `maxFailed` hypervisors were left disabled: one that does not come back is an incident, two are an outage.
- * - `maxGivenBack` drains failed without harm. One stuck guest must not cost a night, but many in a row mean that the
- *   fault is not the hypervisor's. A hypervisor that was given back goes last in later nights and no longer counts.
- * - The health gate, checked before each hypervisor, stays red.
+ * - More than `maxFailed` hypervisors failed and stay disabled. One that does not come back is an incident, and two are
+ *   an outage.
+ * - More than `maxGivenBack` drains in a row failed with all servers intact. One stuck server must not cost a night, but
+ *   many failures suggest a fault of the whole cloud. In later nights, such a hypervisor goes last and no longer counts.
+ * - A health check before a hypervisor keeps failing.
  */
 import { z } from 'zod';
 import { defineJob } from '../src/context.ts';
@@ -23,7 +24,7 @@ import {
 import { assertConfigured } from '../src/modules/hypervisors/reboot/steps/assert-configured.ts';
 
 export default defineJob({
-  summary: 'Drain and reboot hypervisors that await a kernel, one at a time',
+  summary: 'Drain and reboot the hypervisors that need a reboot, such as for a new kernel',
   options: z.strictObject(campaignSettings),
 
   async run(ctx) {

@@ -32,7 +32,7 @@ it('drains a libvirt host and reboots it into the default GRUB kernel', async ()
   expect([await migrationsOf(running), await migrationsOf(paused)]).toEqual([[COMPLETED], [COMPLETED]]);
   expect(await disabled()).toEqual({});
   expect(site.handback()).toEqual([]);
-  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 rebooted') }]);
+  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 hypervisors rebooted') }]);
 });
 
 it('drains and reboots a host even if the daemon is killed during a migration and during the boot', async () => {
@@ -77,7 +77,7 @@ it('drains and reboots a host even if the daemon is killed during a migration an
   expect(await domainsOf(guest)).toEqual([expect.stringMatching(/^running on kv[23]$/)]);
   expect(await cloud.server(guest)).toMatchObject({ status: 'ACTIVE' });
   expect(await disabled()).toEqual({});
-  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 rebooted') }]);
+  expect(site.mails()).toMatchObject([{ subject: expect.stringContaining('2 hypervisors rebooted') }]);
 });
 
 const FAILING_UNIT = `

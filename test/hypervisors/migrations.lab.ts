@@ -33,7 +33,7 @@ it('aborts the migration of a guest with a local disk if it never converges, eve
   const { exit, out, err } = await draining;
 
   expect(exit).toBe(1);
-  expect(out + err).toContain('the guest writes faster than it can be copied');
+  expect(out + err).toContain('the server changes its memory faster than it can be copied');
   expect(await migrationsOf(busy)).toEqual([ABORTED, ABORTED]);
   expect(await domainsOf(busy)).toEqual(['running on kv2']);
 });

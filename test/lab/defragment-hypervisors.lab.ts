@@ -124,7 +124,7 @@ describe('five hypervisors with one server each', () => {
     expect(others['batch']).toBe(`ACTIVE on ${HV03}`);
     expect((await cloud.migrations(servers.batch)).map(({ status }) => status)).toEqual(['failed']);
     expect(await cloud.migrations(servers.gpu)).toEqual([]);
-    expect(night.out).toMatch(/^ +batch \w{4}… did not leave /m);
+    expect(night.out).toMatch(/^ +batch did not leave /m);
   });
 
   it('keeps the empty hypervisors disabled, with a reason that says why and until when', async () => {

@@ -77,7 +77,7 @@ it('puts hosts into maintenance in Masakari for their reboot, and blocks them wh
   await expect(reportFailure(HV01)).rejects.toThrow('under maintenance');
   const { report } = await site.reached(run, 'succeeded');
 
-  expect(report?.headline).toBe('2 needed a reboot: 2 done.');
+  expect(report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
   const inMaintenance = (await listFailoverHosts(masakari)).filter((host) => host.onMaintenance);
   expect(inMaintenance.map(({ hypervisor }) => hypervisor)).toEqual([HV02]);
   expect([await disabled(), site.handback()]).toEqual([{}, []]);

@@ -26,7 +26,7 @@ describe('a rebooted hypervisor of a real OpenStack', () => {
       const { exit, out, err } = await site.nightshift('run', 'reboot-hypervisors', '--go');
 
       expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-      expect(out).toContain('1 needed a reboot: 1 done.');
+      expect(out).toContain('1 hypervisor needed a reboot. 1 was rebooted.');
       expect(kernelOf(HV01)).toBe(NEW_KERNEL);
       expect(await disabled()).toEqual({});
       expect(await standing()).toEqual({});

@@ -176,6 +176,6 @@ it('migrates each server off each hypervisor only once, and loses no server', as
 it('mails one report at the end', async () => {
   await until(() => {
     const reports = site.mails().filter(({ subject }) => !subject.includes('needs attention: did'));
-    expect(reports).toMatchObject([{ subject: expect.stringMatching(/: 4 rebooted$/) }]);
+    expect(reports).toMatchObject([{ subject: expect.stringMatching(/] 4 hypervisors rebooted \(/) }]);
   });
 });

@@ -54,7 +54,7 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
   const run = await start([HV01, HV02], { maxFailed: 2, backWithinMinutes: 0.3 });
 
   await site.reached(run, 'failed');
-  const text = await mailed('2 need you');
+  const text = await mailed('2 hypervisors need attention');
   expect(text).toMatch(
     new RegExp(`^ +${HV01} .*the host is running kernel ${OLD_KERNEL} instead of ${NEW_KERNEL}`, 'm'),
   );
@@ -67,8 +67,8 @@ it('keeps hypervisors disabled if they boot the old kernel or do not come back, 
 });
 
 it('resumes both failed reboots after an operator has repaired the machines', async () => {
-  const text = await mailed('2 need you');
-  const commands = commandsAfter('resume once repaired:', text);
+  const text = await mailed('2 hypervisors need attention');
+  const commands = commandsAfter('After fixing it, run:', text);
   rmSync(fileOf(HV01, FALLS_BACK));
   rmSync(fileOf(HV02, NO_RETURN));
   await Promise.all([atMachine(HV01, 'reboot'), atMachine(HV02, 'on')]);

@@ -46,9 +46,14 @@ it('refuses to reboot a hypervisor that a server left through an unconfirmed res
 
   expect(exit).toBe(0);
   expect(out).toMatch(
-    new RegExp(`^given back +${HV01} .*migration \\d+ of .* is not over \\(finished\\)`, 'm'),
+    new RegExp(
+      `^Returned to service.*\\n +${HV01} .*migration \\d+ of .* is still open \\(status finished\\)`,
+      'm',
+    ),
   );
-  expect(out).toMatch(new RegExp(`^held +${HV02} .*resized .*has a resize that nobody has confirmed`, 'm'));
+  expect(out).toMatch(
+    new RegExp(`^Skipped\\n +${HV02} .*resized .*has a resize that nobody has confirmed`, 'm'),
+  );
   expect([HV01, HV02].map(kernelOf)).toEqual([OLD_KERNEL, OLD_KERNEL]);
   expect(await disabled()).toEqual({});
   await act(servers.resized, 'revertResize', 'ACTIVE');
@@ -142,11 +147,11 @@ it('refuses to reboot a hypervisor that only looks empty because its cell is dow
   expect(await disabled()).toEqual({ hv05: expect.stringContaining(run) });
 
   const mail = await until(() => {
-    const found = site.mails().find(({ text }) => text.includes(run) && text.includes('Needs you'));
+    const found = site.mails().find(({ text }) => text.includes(run) && text.includes('Needs attention'));
     expect(found).toBeDefined();
     return found;
   });
-  const [command] = commandsAfter('resume once repaired:', mail?.text ?? '');
+  const [command] = commandsAfter('After fixing it, run:', mail?.text ?? '');
   expect(await site.type(command)).toMatchObject({
     exit: 0,
     out: expect.stringContaining(`${runOf(run, HV05)} resumed.`),

@@ -32,7 +32,7 @@ it('drains hypervisors of two zones at once, while Nova queues the second server
 
   expect(await watching.stop()).toMatchObject({ mostOut: 2, cutOff: [] });
   expect({ exit, err }, out).toEqual({ exit: 0, err: '' });
-  expect(out).toContain('2 needed a reboot: 2 done.');
+  expect(out).toContain('2 hypervisors needed a reboot. 2 were rebooted.');
   expect([HV01, HV04].map(kernelOf)).toEqual([NEW_KERNEL, NEW_KERNEL]);
   expect(await disabled()).toEqual({});
   expect(Object.values(await standing())).toEqual(

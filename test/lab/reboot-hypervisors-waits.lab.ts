@@ -38,7 +38,7 @@ describe('a hypervisor whose server cannot be moved', () => {
 
     const { report } = await site.reached(campaign, 'succeeded');
 
-    expect(report?.headline).toBe('2 needed a reboot: 1 done, 1 waits.');
+    expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 was rebooted and 1 is blocked.');
     expect([HV04, HV05].map(kernelOf)).toEqual([NEW_KERNEL, OLD_KERNEL]);
   });
 
@@ -66,9 +66,11 @@ describe('a hypervisor whose server cannot be moved', () => {
     const next = await site.start('--option', `hosts=${HV05}`);
 
     const { report } = await site.reached(next, 'succeeded');
-    expect(report?.headline).toBe('1 needed a reboot: 1 waits.');
+    expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 is blocked.');
     expect(report?.lines).toEqual([
-      expect.stringMatching(new RegExp(`^waits +${HV05} .*since .*${runOf(campaign, HV05)}`)),
+      '',
+      'Blocked',
+      expect.stringMatching(new RegExp(`^ +${HV05} .*${runOf(campaign, HV05)} has been waiting since`)),
     ]);
   });
 

@@ -39,10 +39,10 @@ async function watched(site: Site): Promise<Said & Seen> {
   return { ...said, ...(await watching.stop()) };
 }
 
-/** `5 needed a reboot: 4 done, 1 held. 1 could not be checked.` as numbers. */
+/** `5 hypervisors needed a reboot. 4 were rebooted and 1 was skipped. 1 could not be checked.` as numbers. */
 function countsIn(text: string): { all: number; parts: Record<string, number> } {
-  const [, all = '', list = ''] = /^(\d+) needed a reboot: (.*)\.$/m.exec(text) ?? [];
-  const parts = list.split(/, |\. /).map((part) => part.split(/ (.*)/));
+  const [, all = '', list = ''] = /^(\d+) hypervisors? needed a reboot\. (.*)\.$/m.exec(text) ?? [];
+  const parts = list.split(/, | and |\. /).map((part) => part.split(/ (.*)/));
   return { all: Number(all), parts: Object.fromEntries(parts.map(([n, what]) => [what, Number(n)])) };
 }
 
@@ -71,7 +71,7 @@ describe('five hypervisors that need a new kernel', () => {
 
     expect(exit).toBe(0);
     expect(out).toContain('This is a dry run, so nothing will be changed (add --go to make changes).');
-    expect(out).toContain('5 hypervisors need a reboot. Tonight 5, held 0, not tonight 0.');
+    expect(out).toContain('5 hypervisors need a reboot. 5 would be rebooted in this run.');
     expect(out).toContain(`kernel ${OLD_KERNEL} is running, but ${NEW_KERNEL} boots next`);
     expect(await everything()).toEqual(before);
     expect(site.mails()).toEqual([]);
@@ -113,8 +113,8 @@ describe('five hypervisors that need a new kernel', () => {
     const [mail, ...others] = site.mails();
 
     expect(others).toEqual([]);
-    expect(mail?.subject).toMatch(/^\[nightshift\] \w{3} \d{1,2} \w{3} \d{4}: 5 rebooted$/);
-    expect(countsIn(mail?.text ?? '')).toEqual({ all: 5, parts: { done: 5 } });
+    expect(mail?.subject).toMatch(/^\[nightshift\] 5 hypervisors rebooted \(night of \d+ \w+\)$/);
+    expect(countsIn(mail?.text ?? '')).toEqual({ all: 5, parts: { 'were rebooted': 5 } });
     for (const name of ALL) expect(mail?.text).toContain(name);
     expect(night.out).toContain(mail?.text.trim());
   });
@@ -195,15 +195,26 @@ describe('a night with many failures', () => {
   it('sends a report that lists every hypervisor once, with the reason for its state', () => {
     const [mail] = site.mails();
 
-    expect(mail?.subject).toMatch(/: 1 rebooted, 2 given back$/);
+    expect(mail?.subject).toMatch(/] 1 hypervisor rebooted, 2 could not be drained \(/);
     expect(countsIn(mail?.text ?? '')).toEqual({
       all: 4,
-      parts: { done: 1, 'given back': 2, held: 1, 'could not be checked': 1 },
+      parts: {
+        'was rebooted': 1,
+        'were returned to service without a reboot': 2,
+        'was skipped': 1,
+        'could not be checked': 1,
+      },
     });
-    expect(mail?.text).toMatch(new RegExp(`^given back +${HV01} .*stubborn .*ended as failed`, 'm'));
-    expect(mail?.text).toMatch(new RegExp(`^given back +${HV04} .*refusing .*ended as error`, 'm'));
-    expect(mail?.text).toMatch(new RegExp(`^held +${HV02} .*disabled by somebody else: "${THEIRS}"`, 'm'));
-    expect(mail?.text).toMatch(new RegExp(`^not checked +${HV03} .*host key`, 'm'));
+    expect(mail?.text).toMatch(
+      new RegExp(`^Returned to service.*\\n(?: .*\\n)* +${HV01} .*stubborn .*ended as failed`, 'm'),
+    );
+    expect(mail?.text).toMatch(
+      new RegExp(`^Returned to service.*\\n(?: .*\\n)* +${HV04} .*refusing .*ended as error`, 'm'),
+    );
+    expect(mail?.text).toMatch(
+      new RegExp(`^Skipped\\n +${HV02} +Disabled by somebody else: "${THEIRS}"`, 'm'),
+    );
+    expect(mail?.text).toMatch(new RegExp(`^Not checked\\n +${HV03} .*host key`, 'm'));
   });
 
   it.each([

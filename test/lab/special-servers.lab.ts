@@ -36,7 +36,7 @@ it('reboots four hypervisors, and asks the owner of a vTPM server for permission
 
   const { report } = await site.reached(campaign, 'succeeded');
 
-  expect(report?.headline).toBe('5 needed a reboot: 4 done, 1 waits.');
+  expect(report?.headline).toBe('5 hypervisors needed a reboot. 4 were rebooted and 1 is blocked.');
   await until(() =>
     expect(site.mails().find(({ subject }) => subject.includes('of your servers'))?.text).toContain('vTPM'),
   );

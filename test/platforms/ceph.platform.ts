@@ -153,7 +153,7 @@ engine: { leaseMs: 10000, renewMs: 1000, reconcileMs: 1000 }`,
 
   async function expectHarmless(run: RunRecord): Promise<void> {
     console.log(`${writes.length} writes; the slowest took ${Math.max(...writes).toFixed(1)} s`);
-    expect(run.report?.headline).toBe('3 needed a reboot: 3 done.');
+    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');
     expect(reboots.toSorted((a, b) => a.host.localeCompare(b.host))).toEqual(
       HOSTS.map((host) => ({ host, without: [], noout: [host] })),
     );

@@ -101,7 +101,7 @@ it('predicts correctly for nine deadlines in ten whether they will be met, and w
     judge('verdict', onTime === finish <= site.deadline, headline, finish);
     if (blocked === 0)
       judge('night', Math.abs(Date.parse(finishAt!) - finish) < DAY_MS / 2, headline, finish);
-    for (const advice of lines.filter((line) => line.includes('to spare'))) {
+    for (const advice of lines.filter((line) => line.includes(' early'))) {
       const changed = await openSite(seed);
       follow(advice, changed.settings);
       changed.shutDown(({ name }) => lines.some((line) => line.includes('@') && line.includes(` ${name} `)));

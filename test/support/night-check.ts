@@ -120,7 +120,7 @@ function countsThatLie({ log, notes, report }: NightSeen): string[] {
   const faults = done
     .filter((subject) => !booted.has(subject))
     .map((subject) => `${subject} is called done and did not boot`);
-  const said = /(\d+) done/.exec(report?.headline ?? '')?.[1];
+  const said = /(\d+) (?:was|were) rebooted/.exec(report?.headline ?? '')?.[1];
   if (said !== undefined && Number(said) !== done.length)
     faults.push(`the report counts ${said} done, the notes ${done.length}`);
   return faults;

@@ -43,25 +43,28 @@ export function describeForecast(forecast: Forecast, zone: string): ForecastRepo
 function headlineOf(forecast: Forecast, zone: string): string {
   const { courses, left, nights } = forecast;
   const needed = courses[0]?.needed ?? 0;
-  if (needed === 0) return 'Nothing needs a reboot.';
-  const head = `${formatCount(needed, 'hypervisor')} ${needed === 1 ? 'needs' : 'need'} a reboot`;
+  if (needed === 0) return 'No hypervisor needs a reboot.';
+  const head = `${formatCount(needed, 'hypervisor needs', 'hypervisors need')} a reboot.`;
+  const finish = formatFinish(forecast, zone);
   const [only] = courses;
   if (courses.length === 1 && only !== undefined) {
-    const done = `${only.done} done in ${formatCount(only.nights, 'night')}`;
+    const done =
+      only.done === 0
+        ? 'The rehearsal rebooted none'
+        : `The rehearsal rebooted ${only.done} in ${formatCount(only.nights, 'night')}`;
     const rest = only.unfinished.length;
     if (isCutShort(only))
-      return `${head}: ${done}; ${rest - only.blocked} still to do, ${formatFinish(forecast, zone)} at this pace${formatCannot(only.blocked)}.`;
-    return `${head}: ${done}, ${formatFinish(forecast, zone)}${formatCannot(rest)}.`;
+      return `${head} ${done}, which leaves ${rest - only.blocked} to do. At this pace, the campaign ${finish}.${formatCannot(only.blocked)}`;
+    return `${head} ${done}. The campaign ${finish}.${formatCannot(rest)}`;
   }
-  const among = `(half of ${courses.length} rehearsals, nine in ten)`;
+  const basis = `The figures are the median and the 90th percentile of ${courses.length} rehearsals.`;
   const within = `${formatRange(nights)} ${nights.p90 === 1 ? 'night' : 'nights'}`;
   if (courses.some(isCutShort)) {
     const toDo = spreadOf(courses.map(({ unfinished, blocked }) => unfinished.length - blocked));
     const blocked = spreadOf(courses.map((course) => course.blocked)).p90;
-    const rest = `${formatRange(toDo)} still to do after ${within}`;
-    return `${head}: ${rest}, ${formatFinish(forecast, zone)} at this pace ${among}${formatCannot(blocked)}.`;
+    return `${head} After ${within}, the campaign still has ${formatRange(toDo)} to do. At this pace, it ${finish}.${formatCannot(blocked)} ${basis}`;
   }
-  return `${head}: ${formatFinish(forecast, zone)}, in ${within} ${among}${formatCannot(left.p90)}.`;
+  return `${head} The campaign runs for ${within} and ${finish}.${formatCannot(left.p90)} ${basis}`;
 }
 
 /** Whether the nights ran out while there were hypervisors that the campaign would still have reached. */
@@ -75,14 +78,15 @@ function formatRange({ p50, p90 }: Spread<number>): string {
 
 function formatFinish({ finished, courses }: Forecast, zone: string): string {
   const { p50, p90 } = finished;
-  if (p50 === null) return 'never finished';
-  if (courses.every(({ lastBackAt }) => lastBackAt === undefined)) return 'nothing to finish';
-  if (p90 === null) return `finished ${formatDateRange(new Date(p50), new Date(p50), zone)} or never`;
-  return `finished ${formatDateRange(new Date(p50), new Date(p90), zone)}`;
+  if (p50 === null) return 'never finishes';
+  if (courses.every(({ lastBackAt }) => lastBackAt === undefined))
+    return 'has no hypervisor that it can reboot';
+  if (p90 === null) return `finishes ${formatDateRange(new Date(p50), new Date(p50), zone)} or never`;
+  return `finishes ${formatDateRange(new Date(p50), new Date(p90), zone)}`;
 }
 
 function formatCannot(count: number): string {
-  return count === 0 ? '' : `; ${count} cannot finish`;
+  return count === 0 ? '' : ` ${formatCount(count, 'hypervisor')} cannot be rebooted.`;
 }
 
 function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTable {
@@ -91,23 +95,32 @@ function sheetOf(forecast: Forecast, zone: string, several: boolean): ForecastTa
   const row = <T>(what: string, { p50, p90 }: Spread<T>, format: (value: T) => string) =>
     several ? [what, format(p50), format(p90)] : [what, format(p50)];
   return {
-    columns: several ? ['', 'half', 'nine in ten'] : ['', ''],
+    columns: several ? ['', 'median', '90th percentile'] : ['', ''],
     rows: [
       row('finished', forecast.finished, day),
       row('nights', forecast.nights, String),
       row('not finished', forecast.left, String),
       row('servers moved', forecast.moves, String),
       row('GiB moved', forecast.movedGib, String),
-      row('memory free at the least', forecast.headroomShare, percent),
+      row('lowest free memory', forecast.headroomShare, percent),
       row('owners mailed', forecast.ownersMailed, String),
-      row('times that a person was needed', forecast.calls, String),
+      row('times an operator was needed', forecast.calls, String),
     ],
   };
 }
 
 function rehearsalsOf(courses: readonly RehearsalOutcome[], zone: string): ForecastTable {
   return {
-    columns: ['seed', 'finished', 'nights', 'done', 'not finished', 'GiB moved', 'owners', 'person'],
+    columns: [
+      'seed',
+      'finished',
+      'nights',
+      'done',
+      'not finished',
+      'GiB moved',
+      'owners mailed',
+      'operator needed',
+    ],
     rows: courses.map((course) => {
       const at = finishedAt(course);
       return [
@@ -127,9 +140,9 @@ function rehearsalsOf(courses: readonly RehearsalOutcome[], zone: string): Forec
 /** Groups hypervisors that share a reason. */
 function reasonsOf({ unfinished }: Forecast) {
   const alike = Map.groupBy(unfinished, ({ why, courses }) => `${courses} ${why}`);
-  return [...alike.values()].map((those) => ({
-    names: those.map(({ hypervisor }) => hypervisor),
-    why: those[0]?.why ?? '',
-    courses: those[0]?.courses ?? 0,
+  return [...alike.values()].map((group) => ({
+    names: group.map(({ hypervisor }) => hypervisor),
+    why: group[0]?.why ?? '',
+    courses: group[0]?.courses ?? 0,
   }));
 }

@@ -12,9 +12,9 @@ export function describeRecommendation(
 ) {
   const [current, chosen] = [trials[0]!, trials[best]!];
   const sheet = {
-    columns: ['settings', 'nights', 'not finished', 'migrations', 'at once'],
+    columns: ['settings', 'nights', 'not finished', 'migrations', 'hypervisors at once'],
     rows: trials.map(({ changes, atOnce, forecast: { nights, left, moves } }, index) => [
-      (index === 0 ? 'yours' : Object.keys(changes).join(', ')) + (index === best ? ' (recommended)' : ''),
+      (index === 0 ? 'current' : Object.keys(changes).join(', ')) + (index === best ? ' (recommended)' : ''),
       nights.p50,
       left.p50,
       moves.p50,
@@ -23,7 +23,7 @@ export function describeRecommendation(
   };
   const advice =
     chosen === current
-      ? ['Keep your settings: none of the others finished sooner.']
+      ? ['Keep your current settings. None of the alternatives finished sooner.']
       : changeTo(chosen, current);
   return { sheet, lines: [...advice, ...adviceOnWaits(fleet, own)] };
 }
@@ -36,7 +36,7 @@ function changeTo(chosen: Trial, current: Trial): string[] {
     'limit' in chosen.changes &&
       'A faulty update reaches more hypervisors in one night. To limit that risk, set the option rings.',
     chosen.atOnce > current.atOnce &&
-      `Up to ${chosen.atOnce} hypervisors are out of service at once instead of ${current.atOnce}, and the network carries their migrations together.`,
+      `Up to ${chosen.atOnce} hypervisors are out of service at once instead of ${current.atOnce}, and their migrations share the network.`,
     then.moves.p50 > now.moves.p50 &&
       `There are ${formatCount(then.moves.p50 - now.moves.p50, 'more migration')}.`,
   ].filter((cost) => cost !== false);
@@ -59,8 +59,8 @@ function adviceOnWaits({ servers }: FleetFile, own: Trial['changes']): string[] 
   return [
     '',
     `The nights above leave out ${formatCount(count, 'hypervisor')} with servers that cannot be moved.`,
-    'These options were not rehearsed, because the result depends on the owners. If they agree to a',
-    'restart, it follows after the notice period. A waiting hypervisor accepts no new servers.',
+    'The following options were not rehearsed, because the result depends on the owners. If they agree,',
+    'their servers are restarted after the notice period. A waiting hypervisor accepts no new servers.',
     ...asConfiguration(changes),
   ];
 }

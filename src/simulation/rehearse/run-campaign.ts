@@ -24,8 +24,8 @@ export interface CampaignRunOptions {
 
 /** The job whose notes explain why a hypervisor is not rebooted. Notes of other jobs may concern something else. */
 const REBOOTS = 'reboot-hypervisors';
-/** Matches a line of its report: `not tonight  8 (limit=12): hv01 …`. */
-const NOT_TONIGHT = /^not tonight {2}\d+ \((.+?)\): /;
+/** Matches a line of its report: `hv01 has to wait for a later run: the limit is 12 hypervisors per run`. */
+const POSTPONED = / to wait for a later run: (.+)$/;
 /** Ends after this many nights without change; long enough for servers that end after a weekend. */
 const QUIET_NIGHTS = 5;
 
@@ -115,7 +115,7 @@ async function unfinishedOn({ engine, simulator }: Environment): Promise<Unfinis
 async function whyNoTurn({ runs }: Environment['engine']): Promise<string> {
   const [last] = await runs.list({ job: REBOOTS, limit: 1 });
   const report = last === undefined ? undefined : (await runs.get(last.id))?.report;
-  const whys = (report?.lines ?? []).flatMap((line) => NOT_TONIGHT.exec(line)?.[1] ?? []);
+  const whys = (report?.lines ?? []).flatMap((line) => POSTPONED.exec(line)?.[1] ?? []);
   return whys.length === 0 ? '' : ` (the last campaign: ${whys.join('; ')})`;
 }
 

@@ -121,6 +121,13 @@ describe('reports', () => {
     expect(html`${richText(text)}`.markup).toBe(markup);
   });
 
+  it('show the heading of a section as a badge, and drop the empty line before it', () => {
+    const { markup } = reportLines(['', 'Blocked', '  hv19  It has a GPU server.']);
+
+    expect(DomUtils.getElementsByTagName('li', parseDocument(markup))).toHaveLength(2);
+    expect(markup).toMatch(/<li><span class="[^"]*waits[^"]*">.*Blocked.*<b>hv19<\/b>/s);
+  });
+
   it('collapse only the commands that are listed under an item', () => {
     const { markup } = reportLines([
       '  hv05  it failed',

@@ -116,9 +116,9 @@ describe('the report of a defragmentation run', () => {
   it('names every affected hypervisor and server', () => {
     const night = emptied({
       avoided: [{ name: 'aggregate gpu', why: 'Nova refused 2 migrations into or out of it' }],
-      failed: [{ name: 'a 3f2a…', why: 'a 3f2a… did not leave hv3' }],
+      failed: [{ name: 'a 3f2a…', why: 'a did not leave hv3' }],
       dropped: [{ name: 'b 91cc…', why: 'it is gone' }],
-      back: [{ name: 'hv3', why: 'a 3f2a… did not leave hv3' }],
+      back: [{ name: 'hv3', why: 'a did not leave hv3' }],
       needAttention: [{ name: 'hv4', why: 'c is in ERROR' }],
       stopped: '4 migrations failed, more than maxFailed=3',
     });
@@ -134,9 +134,9 @@ describe('the report of a defragmentation run', () => {
         'The run emptied hv2 and hv10.',
         'hv2 is disabled and reserved for reboot-hypervisors until Wed 25 Nov 2026 05:00 UTC.',
         'No longer reserved',
-        '  hv3: a 3f2a… did not leave hv3',
+        '  hv3: a did not leave hv3',
         'Could not be moved',
-        '  a 3f2a… did not leave hv3',
+        '  a did not leave hv3',
         'No longer had to be moved',
         '  b 91cc…: it is gone',
         'Avoided after refused or failed migrations',

@@ -12,7 +12,7 @@ world.state.groups.push({ id: 'quorum', name: 'quorum', policy: 'anti-affinity',
 /** Faults that the check finds in a night with these events. */
 function judge(news: readonly NewLogEvent[], more: Partial<Parameters<typeof whatWentWrong>[0]> = {}) {
   const log: LoggedEvent[] = news.map((each, at) => ({ ...each, at }));
-  const report = { headline: '1 needed a reboot: 1 done.' };
+  const report = { headline: '1 hypervisor needed a reboot. 1 was rebooted.' };
   const notes = [{ subject: 'hypervisor hv01', verdict: 'done', why: '' }];
   const quiet = structuredClone(world.state);
   return whatWentWrong({ log, state: quiet, notes, report, handback: [], outAtOnce: 1, ...more });
@@ -87,7 +87,7 @@ it('detects a hypervisor that is left disabled without a report or undo instruct
 });
 
 it('detects counts in a report that do not add up', () => {
-  const report = { headline: '2 needed a reboot: 2 done.' };
+  const report = { headline: '2 hypervisors needed a reboot. 2 were rebooted.' };
 
   expect(judge(boot('hv01'), { report })).toEqual(['the report counts 2 done, the notes 1']);
 });

@@ -142,7 +142,7 @@ describe('a campaign with safeguards', () => {
 
     expect(more).toEqual([]);
     expect(mail?.to).toEqual(['ops@example.org']);
-    expect(mail?.subject).toMatch(/: 1 rebooted$/);
+    expect(mail?.subject).toMatch(/] 1 hypervisor rebooted \(/);
     expect(mail?.text).toContain(run.report?.headline);
   });
 
@@ -156,7 +156,7 @@ describe('a campaign with safeguards', () => {
     const [server] = guestsOn(world, 'hv01');
     const [mail, ...more] = await mails();
 
-    expect(says('hv01')).toMatch(/^held: too early to stop .*its owner must be notified first/);
+    expect(says('hv01')).toMatch(/^held: it is too early to shut down .*its owner must be notified first/);
     expect(run.notes.filter(({ verdict }) => verdict === 'told')).toHaveLength(1);
     expect(more).toEqual([]);
     expect(mail?.to).toEqual([server.metadata['owner']]);
@@ -178,9 +178,9 @@ describe('a campaign with safeguards', () => {
     });
 
     expect(says('hv01')).toMatch(/^done/);
-    expect(says('hv02')).toMatch(/^held: 1 server cannot leave now: .*is locked/);
+    expect(says('hv02')).toMatch(/^held: 1 server cannot be moved right now: .*is locked/);
     expect(says('hv04')).toMatch(/^held: server group quorum \(affinity\) ties /);
-    expect(says('hv07')).toMatch(/^held: 1 server cannot move: .*PCI device/);
+    expect(says('hv07')).toMatch(/^held: 1 server cannot be live-migrated: .*PCI device/);
   });
 
   it('applies a budget to the whole maintenance window, however many campaigns run in it', async () => {
@@ -256,7 +256,7 @@ describe('a campaign with safeguards', () => {
 
     expect([says('hv01'), says('hv02')].filter((said) => said.startsWith('done'))).toHaveLength(1);
     expect(run.state).toBe('failed');
-    expect(run.report?.headline).toMatch(/1 done, 1 needs you/);
+    expect(run.report?.headline).toMatch(/1 was rebooted(,| and) 1 needs attention/);
   });
 
   it('disables a hypervisor again if it becomes unhealthy after its reboot, and does not start the next hypervisor', async () => {
@@ -318,6 +318,6 @@ describe('a campaign in a cloud with other services', () => {
 
     expect(says('hv01')).toMatch(/^done/);
     expect(all('cordoned')).toEqual(['hv01']);
-    expect(run.report?.lines?.join('\n')).toMatch(/nothing started: .*storage/);
+    expect(run.report?.lines?.join('\n')).toMatch(/the health check "storage" failed/);
   });
 });

@@ -49,7 +49,7 @@ describe('nightshift rehearse', () => {
     expect(out).toContain(
       'three: 3 hypervisors, 2 servers; from Mon 23 Nov 2026 00:00 UTC; faults: none; seed 1\n' +
         '  reboot-hypervisors  30 22 * * mon-thu (UTC)\n\n' +
-        '3 hypervisors need a reboot: 2 done in 1 night, finished on Mon 23 Nov 2026; 1 cannot finish.\n',
+        '3 hypervisors need a reboot. The rehearsal rebooted 2 in 1 night. The campaign finishes on Mon 23 Nov 2026. 1 hypervisor cannot be rebooted.\n',
     );
     expect(out).toMatch(/\nGiB moved +\d+\n/);
     expect(out).toMatch(/\nhv3 +held: disabled by somebody else: "disk swap"\n/);
@@ -61,7 +61,7 @@ describe('nightshift rehearse', () => {
     const { exit, out } = await site.nightshift('rehearse', ...wish);
 
     expect(out).toContain('faults: none; seeds 1 to 2\n');
-    expect(out).toMatch(/half +nine in ten\n/);
+    expect(out).toMatch(/median +90th percentile\n/);
     expect(out).toMatch(/\nseed +finished +nights/);
     expect(exit).toBe(0);
   });

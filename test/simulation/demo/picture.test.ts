@@ -100,7 +100,7 @@ describe("the demo's log lines", () => {
     {
       what: 'that a run of an earlier demo continues',
       runs: [run({ report, progress: { done: 1, total: 12, unit: 'hypervisors' } })],
-      lines: ['22:30  reboot-hypervisors  continues after 1 step; completed steps are not repeated'],
+      lines: ['22:30  reboot-hypervisors  is continuing after 1 step; completed steps are not repeated'],
     },
     {
       what: 'that a run is a dry run',

@@ -95,13 +95,14 @@ describe('the report', () => {
     {
       what: 'of one that is done',
       courses: [{}],
-      headline: '10 hypervisors need a reboot: 10 done in 6 nights, finished on Wed 2 Dec 2026.',
+      headline:
+        '10 hypervisors need a reboot. The rehearsal rebooted 10 in 6 nights. The campaign finishes on Wed 2 Dec 2026.',
     },
     {
       what: 'of one that leaves some',
       courses: [{ end: 'nothing changes', done: 8, unfinished: left('a', 'b') }],
       headline:
-        '10 hypervisors need a reboot: 8 done in 6 nights, finished on Wed 2 Dec 2026; 2 cannot finish.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
     },
     {
       what: 'of one that had too few nights',
@@ -115,13 +116,13 @@ describe('the report', () => {
         },
       ],
       headline:
-        '10 hypervisors need a reboot: 5 done in 2 nights; 5 still to do, finished on Fri 27 Nov 2026 at this pace.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 5 in 2 nights, which leaves 5 to do. At this pace, the campaign finishes on Fri 27 Nov 2026.',
     },
     {
       what: 'of one whose nights ran out when only blocked hypervisors were left',
       courses: [{ end: 'no more nights', done: 8, unfinished: left('a', 'b'), blocked: 2 }],
       headline:
-        '10 hypervisors need a reboot: 8 done in 6 nights, finished on Wed 2 Dec 2026; 2 cannot finish.',
+        '10 hypervisors need a reboot. The rehearsal rebooted 8 in 6 nights. The campaign finishes on Wed 2 Dec 2026. 2 hypervisors cannot be rebooted.',
     },
     {
       what: 'of several',
@@ -130,7 +131,7 @@ describe('the report', () => {
         { lastBackAt: '2026-12-03T01:00:00.000Z' },
       ],
       headline:
-        '10 hypervisors need a reboot: finished between 1 and 3 Dec 2026, in 5 to 6 nights (half of 2 rehearsals, nine in ten).',
+        '10 hypervisors need a reboot. The campaign runs for 5 to 6 nights and finishes between 1 and 3 Dec 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
     },
     {
       what: 'of several that had too few nights',
@@ -142,12 +143,12 @@ describe('the report', () => {
         unfinished: left('a', 'b', 'c', 'd', 'e', 'f').slice(0, 10 - done),
       })),
       headline:
-        '10 hypervisors need a reboot: 5 to 6 still to do after 2 nights, finished between 27 and 28 Nov 2026 at this pace (half of 2 rehearsals, nine in ten).',
+        '10 hypervisors need a reboot. After 2 nights, the campaign still has 5 to 6 to do. At this pace, it finishes between 27 and 28 Nov 2026. The figures are the median and the 90th percentile of 2 rehearsals.',
     },
     {
       what: 'of none that needs it',
       courses: [{ needed: 0, done: 0 }],
-      headline: 'Nothing needs a reboot.',
+      headline: 'No hypervisor needs a reboot.',
     },
   ])('$what', ({ courses, headline }) => {
     const forecast = forecastOf(courses.map((own) => course(own)));

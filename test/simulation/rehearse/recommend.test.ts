@@ -27,7 +27,7 @@ it('recommends a higher limit where that saves nights, and does not wait for GPU
 
   const { sheet, lines } = describeRecommendation(found, { fleet, own });
   expect(sheet.rows.map((row) => row.slice(0, 3))).toEqual([
-    ['yours', 3, 2],
+    ['current', 3, 2],
     ['limit, isolatedAggregates (recommended)', 1, 2],
   ]);
   expect(lines).toEqual(

@@ -19,16 +19,6 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
-const FIRST_WORD =
-  /^(?:all|an?|claimed|disabled|drained|failed:?|in|its?|kernel|left|no|none|not|nothing|rebooted|somebody|the|there|this|update) /;
-
-/** Turns a reason into a sentence. A suggested command at its end gets no full stop, which would be copied with it. */
-export function asSentence(text: string): string {
-  const isComplete = text === '' || /[.?!…:]$|(?:^|: +)(?:nightshift|openstack) /.test(text);
-  return text.replace(FIRST_WORD, capitalised) + (isComplete ? '' : '.');
-}
-
 /** Cuts before a suggested command rather than within it, where it would become another command. */
 export function shortened(text: string, most = 240): string {
   if (text.length <= most) return text;

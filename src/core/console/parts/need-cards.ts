@@ -1,8 +1,9 @@
 /** The cards under "Needs attention". No answer is highlighted, so that a page never leans towards disruption. */
+import { asSentence } from '../../../common/text/sentence.ts';
 import type { OperatorNeed } from '../needs.ts';
 import type { Visit } from '../visit.ts';
 import { confirmButton, whoMay } from './actions.ts';
-import { asSentence, buttons, link, shortened } from './blocks.ts';
+import { buttons, link, shortened } from './blocks.ts';
 import { type Html, type HtmlContent, html } from './html.ts';
 import { icon } from './icons.ts';
 import { richText } from './report-lines.ts';

@@ -24,6 +24,20 @@ const VERDICT_TONES = new Map<string, Tone>([
   ['verified', 'done'],
 ]);
 
+/** Headings of sections that are named after a state. */
+const HEADING_TONES = new Map<string, Tone>([
+  ['Needs attention', 'needs'],
+  ['Rebooted', 'done'],
+  ['Up to date', 'done'],
+  ['Returned to service without a reboot', 'held'],
+  ['Blocked', 'waits'],
+  ['Skipped', 'skipped'],
+  ['Disabled', 'held'],
+  ['Not checked', 'held'],
+  ['In progress or still to do', 'running'],
+  ['Postponed', 'next'],
+]);
+
 interface ReportLine {
   readonly depth: number;
   readonly label: string | undefined;
@@ -44,7 +58,7 @@ function badgeOfLabel(label: string): Html | undefined {
 /** Commands that are listed under an item are folded, because the console has buttons for most of them. */
 export function reportLines(lines: readonly string[]): Html {
   const groups: ReportLine[][] = [];
-  for (const line of lines.map(parseLine)) {
+  for (const line of lines.filter((text) => text !== '').map(parseLine)) {
     const last = groups.at(-1);
     if (last && isListedCommand(last[0]!) && isListedCommand(line)) last.push(line);
     else groups.push([line]);
@@ -77,7 +91,9 @@ function isListedCommand({ depth, text }: ReportLine): boolean {
 }
 
 function item({ depth, label, text }: ReportLine): Html {
-  const heading = label === undefined && badgeOfLabel(text);
+  const tone = depth === 0 ? HEADING_TONES.get(text) : undefined;
+  const heading =
+    label === undefined && (tone === undefined ? badgeOfLabel(text) : badge({ tone, word: text }));
   if (heading) return html`<li>${heading}</li>`;
   if (label === undefined || depth > 0)
     return html`<li class="indent-${depth}">${label && html`<b>${label}</b> `}${richText(text)}</li>`;

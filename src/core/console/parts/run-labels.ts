@@ -1,10 +1,11 @@
 /** Runs in words: titles instead of ids, states, and one line about how each is going. */
 
+import { asSentence } from '../../../common/text/sentence.ts';
 import { formatProgress, waitsForChild } from '../../actions/describe-runs.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { RunQuestion } from '../../engine/runs/records.ts';
 import type { RunBrief, RunState } from '../../engine/runs/runs.ts';
-import { asSentence, type Badge, capitalised, shortened } from './blocks.ts';
+import { type Badge, capitalised, shortened } from './blocks.ts';
 import { outcomeOfEarlierHeadline, questionOfEarlierWait } from './earlier-releases.ts';
 
 export const RUN_BADGES: Readonly<Record<RunState, Badge>> = {

@@ -1,6 +1,7 @@
 /** The page of one run: what failed or waits, then its report, child runs, steps and log. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../actions/activity.ts';
 import { formatProgress, formatRuntime } from '../../actions/describe-runs.ts';
 import { nonDefaultOptions } from '../../actions/job-options.ts';
@@ -11,7 +12,6 @@ import { findRunDetails } from '../../http/find-run.ts';
 import { runViewOf } from '../console-module.ts';
 import { confirmButton } from '../parts/actions.ts';
 import {
-  asSentence,
   type Badge,
   badge,
   buttons,

@@ -1,7 +1,8 @@
+import { asSentence } from '../../../common/text/sentence.ts';
 import { explainSubject } from '../../actions/explain.ts';
 import type { SubjectNote } from '../../engine/runs/runs.ts';
 import { Problem } from '../../http/problem.ts';
-import { asSentence, badge, capitalised, card, heading, link, shortened } from '../parts/blocks.ts';
+import { badge, capitalised, card, heading, link, shortened } from '../parts/blocks.ts';
 import { eventList } from '../parts/events.ts';
 import { type Html, html } from '../parts/html.ts';
 import { pathTo } from '../parts/links.ts';

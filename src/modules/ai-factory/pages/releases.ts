@@ -1,8 +1,9 @@
 /** Announced releases, led by the newest that is not installed: its bundle, its downtime and what is left to do. */
+
 import { formatList } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
 import {
-  asSentence,
   badge,
   buttons,
   capitalised,

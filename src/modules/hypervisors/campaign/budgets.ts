@@ -54,7 +54,7 @@ function formatSpent(budget: { scope: string; atMost: number; tried: number; pla
   const { scope, atMost, tried, planned } = budget;
   const parts = [
     tried > 0 ? `${tried} already attempted` : '',
-    planned > 0 ? `${planned} planned before it` : '',
+    planned > 0 ? `${planned} already planned` : '',
   ];
   const counts = parts.filter((part) => part !== '').join(', ');
   return `the budget of ${atMost} per window${scope === '' ? '' : ` in ${scope}`} is used up${counts === '' ? '' : `: ${counts}`}`;

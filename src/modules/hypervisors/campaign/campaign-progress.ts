@@ -29,7 +29,7 @@ export function runKeyOf({ plan, retried }: CampaignProgress, name: string): str
 }
 
 /**
- * The drains that have failed for the first time, and were not ended by a person. One that had failed in an earlier run
+ * The drains that have failed for the first time, and were not ended by an operator. One that had failed in an earlier run
  * has just had its second try. `byMigration`: a live migration failed, which another try may overcome.
  */
 export function failedOnce({

@@ -20,5 +20,5 @@ export function whyNoMoreDrains({ outcomes, order }: CampaignProgress, maxGivenB
     else if (verdict === 'given back' && !cancelled && !known.has(name)) row += 1;
   }
   if (row <= maxGivenBack) return null;
-  return `${formatCount(row, 'drain')} failed in a row, more than maxGivenBack=${maxGivenBack}`;
+  return `${formatCount(row, 'drain')} failed in a row, and the option maxGivenBack allows ${maxGivenBack}`;
 }

@@ -1,7 +1,6 @@
-/** Health gate: decides from several signals whether the cloud can spare another hypervisor. Each signal says why. */
+/** The health check before each hypervisor: decides from several signals whether the cloud can spare another hypervisor. Each signal says why. */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import type { CommandResult } from '../../../core/hosts/host.ts';
 import { lastWords } from '../../../core/hosts/host.ts';
 import type { OpenAlert, Sample } from '../../../core/monitoring/monitoring.ts';
@@ -67,7 +66,9 @@ export function evaluateGate(
 
 /** All red signals with their explanations; undefined when all are green. */
 export function formatFailedSignal(signals: readonly Signal[]): string | undefined {
-  const red = signals.filter(({ green }) => !green).map(({ name, says }) => `${name} is red: ${says}`);
+  const red = signals
+    .filter(({ green }) => !green)
+    .map(({ name, says }) => `the health check "${name}" failed: ${says}`);
   return red.length === 0 ? undefined : red.join('; ');
 }
 
@@ -89,7 +90,7 @@ function evaluateCloud(
 }
 
 function evaluateNewFaults(name: string, now: readonly string[], allowed: number): Signal {
-  if (now.length === 0) return { name, green: true, says: 'none since the start' };
+  if (now.length === 0) return { name, green: true, says: 'no new ones since the start' };
   const says = `${now.length} more than at the start: ${formatList(now, SHOWN)} (allowed: ${allowed})`;
   return { name, green: now.length <= allowed, says };
 }
@@ -140,7 +141,7 @@ function evaluateAlerts(alerts: readonly OpenAlert[] | Unanswered): Signal {
 }
 
 function formatError(server: CloudHealth['errors'][number]): string {
-  return `${serverName(server)} on ${server.hypervisor}`;
+  return `${server.name} on ${server.hypervisor}`;
 }
 
 function formatSample({ labels, value }: Sample): string {

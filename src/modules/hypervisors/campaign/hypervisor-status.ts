@@ -52,11 +52,14 @@ export const HypervisorStatusSchema = z
     roles: z
       .string()
       .optional()
-      .describe('What else it runs, such as Ceph OSDs, in words; missing if nothing'),
-    servers: z.int().optional().describe('At `seenAt`; missing if it was drained since'),
-    kernel: z.string().optional().describe('The running kernel; missing if it is not known'),
+      .describe("A description of the hypervisor's other roles, such as Ceph OSDs. Absent if it has none"),
+    servers: z
+      .int()
+      .optional()
+      .describe('The number of servers at `seenAt`. Absent if the hypervisor has been drained since then'),
+    kernel: z.string().optional().describe('The running kernel. Absent if it is unknown'),
     bootedAt: Timestamp.optional(),
-    seenAt: Timestamp.describe('When a job last read it from the cloud'),
+    seenAt: Timestamp.describe('When a job last read the hypervisor from the cloud'),
   })
   .meta({ id: 'Hypervisor' });
 export type HypervisorStatus = RecordOf<typeof HypervisorStatusSchema>;
@@ -140,7 +143,7 @@ function stateOf(facts: StoredFacts): State {
   if (!up && (later === undefined || later.at < facts.seen.at))
     return { state: 'down', why: 'its compute service does not report to Nova' };
   if (later !== undefined) return { state: 'up-to-date', why: later.why, run: later.run };
-  if (answer === undefined) return { state: 'unknown', why: 'no job has asked it yet' };
+  if (answer === undefined) return { state: 'unknown', why: 'no job has checked it yet' };
   if (answer.need === 'unclear') return { state: answer.unfit ? 'needs-reboot' : 'unknown', why: answer.why };
   return { state: answer.need === 'yes' ? 'needs-reboot' : 'up-to-date', why: answer.why };
 }

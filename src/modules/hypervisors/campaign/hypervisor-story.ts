@@ -53,7 +53,7 @@ export function explainHypervisor(facts: StoryFacts): SubjectNote {
       queue: [],
     }),
     present: [
-      sentence(`${name} ${PRESENT[label]}: ${reason}`),
+      sentence(`${name} ${PRESENT[label]}: ${withoutRoles(reason, status)}`),
       ...(isOutOfService ? ['It is disabled in Nova, so no new servers are placed on it.'] : []),
       ...(status.roles === undefined ? [] : [`Host roles: ${status.roles}.`]),
     ],
@@ -76,7 +76,12 @@ function describesPresent({ run, note }: SubjectNote, status: HypervisorStatus):
 }
 
 /** Newest first. */
-function historyOf({ seen: { answer }, reboot, noted }: StoryFacts): NonNullable<SubjectNote['history']> {
+function historyOf({
+  status,
+  seen: { answer },
+  reboot,
+  noted,
+}: StoryFacts): NonNullable<SubjectNote['history']> {
   const checked = answer?.need === 'unclear' ? 'Could not be checked' : 'Checked';
   const events = [
     answer && { at: answer.at, text: `${checked}: ${answer.why}` },
@@ -87,8 +92,16 @@ function historyOf({ seen: { answer }, reboot, noted }: StoryFacts): NonNullable
   ];
   return events
     .filter((event) => event !== undefined)
-    .map((event) => ({ ...event, text: sentence(event.text.replace(/^./, (first) => first.toUpperCase())) }))
+    .map((event) => ({
+      ...event,
+      text: sentence(withoutRoles(event.text, status).replace(/^./, (first) => first.toUpperCase())),
+    }))
     .toSorted((a, b) => compareText(b.at, a.at));
+}
+
+/** The result of a reboot names the host roles, which have their own line here. */
+function withoutRoles(text: string, { roles }: HypervisorStatus): string {
+  return roles === undefined ? text : text.replace(`; host roles: ${roles}`, '');
 }
 
 function sentence(text: string): string {

@@ -68,7 +68,12 @@ export function planReboots(input: RebootQuestion): RebootPlan {
     else if (why !== undefined) held.push({ name, why });
     else if (known === undefined && early !== undefined) held.push({ name, ...early });
     else if (known === undefined && refused !== undefined) held.push({ name, why: refused });
-    else if (known !== undefined) waits.push({ name, why: pinned ?? 'its turn', ...known });
+    else if (known !== undefined)
+      waits.push({
+        name,
+        why: pinned ?? 'no server blocks it any more, and it is waiting for its turn',
+        ...known,
+      });
     else if (pinned !== undefined) waits.push(plannedWait(question, { hypervisor, why: pinned, servers }));
     else ready.push(planned(question, { hypervisor, why: withRoles(need), servers }));
   }
@@ -119,12 +124,12 @@ function leftOut(
   const record = holds.records[name];
   const why =
     record?.run === run
-      ? `left on ${formatDay(new Date(record.at), holds.zone)}: ${record.why}`
+      ? `it failed on ${formatDay(new Date(record.at), holds.zone)}: ${record.why}`
       : 'the run that disabled it has ended without re-enabling it';
   return [{ name, why, run }];
 }
 
-/** Without those that were given back: they go last and do not count as room. */
+/** Excludes hypervisors whose drain has failed: they go last and do not count as room. */
 function reservedOf({ reserved = {}, needs, holds = NO_HOLDS }: RebootQuestion): Reservations {
   const fresh = Object.entries(reserved).filter(
     ([name]) => givenBackOf(holds.records[name], needs[name]) === undefined,

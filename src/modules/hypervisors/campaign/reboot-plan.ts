@@ -27,7 +27,7 @@ export type PlannedReboot = {
   readonly domains: readonly FailureDomain[];
   /** The number of features of its CPU, if they limit where its guests can go. */
   readonly cpuFeatures?: number;
-  /** Set if it was given back since its last boot. It then goes last. */
+  /** Set if its drain has failed since its last boot. It then goes last. */
   readonly givenBackAt?: string;
 };
 
@@ -51,11 +51,11 @@ export type PlannedWait = {
   readonly idleDays?: number;
   /** Tonight's drains do not need its room, so the wait starts before them. */
   readonly startsFirst?: true;
-  /** Set if it was given back since its last boot. Others are then waited for first. */
+  /** Set if its drain has failed since its last boot. Others are then waited for first. */
   readonly givenBackAt?: string;
 };
 
-/** A hypervisor that an ended run has left disabled for a person, and that still is. */
+/** A hypervisor that an ended run has left disabled for an operator, and that still is. */
 export type LeftOut = {
   readonly name: string;
   readonly why: string;
@@ -66,10 +66,10 @@ export type LeftOut = {
 export type RebootPlan = {
   /**
    * Reserved ones first, then other empty ones, then the newest CPUs, then by the cost of the drain; the hypervisor that Nightshift runs
-   * on comes last. Behind them follow those that were given back, the earliest first.
+   * on comes last. Behind them follow hypervisors whose drain has failed, the earliest first.
    */
   readonly order: readonly PlannedReboot[];
-  /** Waits under way first, then new ones; of the new ones, those that were given back come last. */
+  /** Waits under way first, then new ones; of the new ones, hypervisors whose drain has failed come last. */
   readonly waits: readonly PlannedWait[];
   readonly held: readonly HeldHypervisor[];
   /** Beyond the limit, in the order in which they would go. */

@@ -1,25 +1,26 @@
-/** Reports of a reboot campaign for people: the plan, the outcome, and the mail to operators. */
+/** The reports of a reboot campaign: its plan, its outcome, and the mail to operators. */
 
 import {
   formatCount,
-  formatDay,
   formatDuration,
   formatEstimate,
   formatInstant,
   formatList,
 } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { enableCommand } from '../probe/disable-reason.ts';
 import type { ObstacleCode } from '../probe/obstacle.ts';
 import { formatUnchecked, type Unchecked } from '../probe/unchecked.ts';
 import type { HeldHypervisor, LeftOut, PlannedWait, RebootPlan } from './reboot-plan.ts';
+import { countStates, reportSection, type StateCount } from './report-parts.ts';
 
 /** The outcome for one hypervisor of the plan. */
 export interface RebootOutcome {
   readonly name: string;
   /**
    * done: rebooted, verified and back in service · skipped: no longer needs a reboot · held: not started ·
-   * given back: its drain failed, it is in service as before · failed: it is disabled and needs a person.
+   * given back: its drain failed, it is in service as before · failed: it is disabled and needs an operator.
    */
   readonly verdict: 'done' | 'skipped' | 'held' | 'given back' | 'failed';
   readonly why: string;
@@ -44,7 +45,7 @@ export interface CampaignResult {
   readonly stopped?: string;
   /** The breaker that tonight's failures have opened, and how to reset it. */
   readonly broken?: string;
-  /** They were not started because a signal of the health gate stayed red. */
+  /** They were not started because a health check kept failing. */
   readonly red?: true;
   /** Somebody cancelled it. */
   readonly cancelled?: true;
@@ -57,14 +58,24 @@ export interface CampaignResult {
 const SHOWN = 12;
 
 /** The plan, as shown before anything is done. */
-export function describePlan(plan: RebootPlan, limit: number) {
-  const { order, waits, later, left = [] } = plan;
-  const { held, unchecked } = partsOf(plan);
-  const all = order.length + waits.length + held.length + later.length;
+export function describePlan(
+  plan: RebootPlan,
+  { limit, acting }: { readonly limit: number; readonly acting: boolean },
+) {
+  const { order, waits, later } = plan;
+  const { skipped, failedEarlier, unchecked } = heldIn(plan);
+  const all = order.length + failedEarlier + waits.length + skipped.length + later.length;
+  const states = countStates([
+    [order.length, `${acting ? 'will' : 'would'} be rebooted in this run`],
+    [failedEarlier, 'needs attention', 'need attention'],
+    [waits.length, 'is blocked', 'are blocked'],
+    [skipped.length, 'is skipped', 'are skipped'],
+    [later.length, `is over the limit of ${limit}`, `are over the limit of ${limit}`],
+  ]);
   const known =
     all === 0
       ? formatNone('needs', unchecked.length)
-      : `${formatCount(all, 'hypervisor')} ${all === 1 ? 'needs' : 'need'} a reboot. Tonight ${order.length}, ${waits.length === 0 ? '' : `${formatWaits(waits.length)}, `}held ${held.length}, not tonight ${later.length}.`;
+      : `${formatCount(all, 'hypervisor needs', 'hypervisors need')} a reboot. ${states}.`;
   const headline = known + formatHowManyUnchecked(unchecked.length);
   const rows = order.map(({ name, guests, why, drainSeconds, ramMb, diskGb }, index) => [
     index + 1,
@@ -72,15 +83,15 @@ export function describePlan(plan: RebootPlan, limit: number) {
     guests,
     why,
     guests === 0 ? null : formatEstimate(drainSeconds * 1000),
-    Math.round(ramMb / 1024 + diskGb),
+    guests === 0 ? null : Math.round(ramMb / 1024 + diskGb),
   ]);
-  const sheet = { columns: ['#', 'hypervisor', 'guests', 'why', 'drain', 'GiB'], rows };
+  const sheet = { columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'], rows };
   const lines = [
-    ...needsYou(left),
-    ...waits.map(formatWait),
-    ...held.map(({ name, why }) => `held  ${name}  ${why}`),
-    ...formatUnchecked(unchecked),
-    ...notTonight(later, `limit=${limit}`),
+    ...reportSection('Needs attention', (plan.left ?? []).flatMap(formatFailure)),
+    ...reportSection('Blocked', waits.map(formatWait)),
+    ...reportSection('Skipped', skipped.map(formatReason)),
+    ...reportSection('Not checked', formatUnchecked(unchecked)),
+    ...reportSection('Postponed', formatOverLimit(later, limit)),
   ];
   return rows.length === 0 ? { headline, lines } : { headline, sheet, lines };
 }
@@ -88,86 +99,117 @@ export function describePlan(plan: RebootPlan, limit: number) {
 /** The result of the night. Every hypervisor of the plan is counted once. */
 export function describeNight(night: CampaignResult) {
   const { plan, limit, stopped } = night;
-  const failed = outcomesOf(night, 'failed');
-  const done = outcomesOf(night, 'done');
-  const begun = new Set(night.outcomes.map(({ name }) => name));
-  const left = plan.order.map(({ name }) => name).filter((name) => !begun.has(name));
-  const { held: heldBefore, unchecked } = partsOf(plan);
-  const held = [...heldBefore, ...outcomesOf(night, 'held')].toSorted((a, b) => byName(a.name, b.name));
+  const { skipped, unchecked } = heldIn(plan);
+  const unreached = unreachedIn(night);
+  const { returned, blocked } = failedDrainsIn(night);
   const lines = [
-    ...needsYou([...failed, ...(plan.left ?? [])]),
-    ...(night.broken === undefined ? [] : [`  ${night.broken}`]),
-    ...(done.length === 0
-      ? []
-      : [`done  ${done.length}: ${formatList(namesOf(done), SHOWN)}${longestDrain(done)}`]),
-    ...outcomesOf(night, 'given back').map(
-      ({ name, why, isWaiting }) =>
-        `given back  ${name}  ${why}. ${isWaiting ? 'It is now disabled and is waiting for that server.' : 'It is in service as before.'}`,
+    ...reportSection('Needs attention', [
+      ...[...outcomesOf(night, 'failed'), ...(plan.left ?? [])].flatMap(formatFailure),
+      ...(night.broken === undefined ? [] : [asSentence(night.broken)]),
+    ]),
+    ...reportSection('Rebooted', formatRebooted(outcomesOf(night, 'done'))),
+    ...reportSection('Returned to service without a reboot', returned.map(formatReason)),
+    ...reportSection('Up to date', outcomesOf(night, 'skipped').map(formatReason)),
+    ...reportSection('Blocked', [
+      ...blocked.map(
+        (one) => `${formatReason(one)} The hypervisor is now disabled and is waiting for that server.`,
+      ),
+      ...plan.waits.map(formatWait),
+    ]),
+    ...reportSection(
+      'Skipped',
+      [...skipped, ...outcomesOf(night, 'held')].toSorted((a, b) => byName(a.name, b.name)).map(formatReason),
     ),
-    ...outcomesOf(night, 'skipped').map(({ name, why }) => `skipped  ${name}  ${why}`),
-    ...plan.waits.map(formatWait),
-    ...held.map(({ name, why }) => `held  ${name}  ${why}`),
-    ...formatUnchecked(unchecked),
-    ...(stopped === undefined ? stillToDo(left) : notTonight(left, stopped)),
-    ...notTonight(plan.later, `limit=${limit}`),
-    ...(night.forecast ? [night.forecast] : []),
+    ...reportSection('Not checked', formatUnchecked(unchecked)),
+    ...reportSection(
+      'In progress or still to do',
+      stopped === undefined && unreached.length > 0 ? [formatList(unreached, SHOWN)] : [],
+    ),
+    ...reportSection('Postponed', [
+      ...(stopped === undefined ? [] : formatPostponed(unreached, stopped)),
+      ...formatOverLimit(plan.later, limit),
+    ]),
+    ...(night.forecast ? ['', night.forecast] : []),
   ];
-  return { headline: headlineOf(night), lines };
+  return { headline: formatOutcomes(night) + formatHowManyUnchecked(unchecked.length), lines };
 }
 
-/** While the campaign is running. */
-function stillToDo(names: readonly string[]): string[] {
-  return names.length === 0 ? [] : [`in progress or still to do  ${formatList(names, SHOWN)}`];
-}
-
-/** The mail to operators; undefined when nothing changed, nothing stopped the campaign and nobody has to act. */
+/**
+ * The mail to operators about the night of `date` (`2026-11-24`). Undefined if nothing changed, nothing stopped the
+ * campaign and nobody has to act.
+ */
 export function nightMail(
   night: CampaignResult,
+  date: string,
 ): { readonly subject: string; readonly text: string } | undefined {
-  const [done, back, now = 0] = (['done', 'given back', 'failed'] as const).map(
-    (v) => outcomesOf(night, v).length,
-  );
-  const failed = now + (night.plan.left?.length ?? 0);
-  if (!done && !back && !failed && !night.red) return undefined;
-  const waits = night.plan.waits.length;
-  const parts = [
-    night.cancelled ? 'cancelled' : '',
-    night.red ? 'stopped by the health gate' : '',
-    done ? `${done} rebooted` : '',
-    back ? `${back} given back` : '',
-    waits ? formatWaits(waits) : '',
-    failed ? needYou(failed) : '',
+  const rebooted = outcomesOf(night, 'done').length;
+  const failed = outcomesOf(night, 'failed').length + (night.plan.left?.length ?? 0);
+  const { returned, blocked } = failedDrainsIn(night);
+  if (rebooted + failed + returned.length + blocked.length === 0 && !night.red) return undefined;
+  const counts: [number, string][] = [
+    [rebooted, 'rebooted'],
+    [failed, failed === 1 ? 'needs attention' : 'need attention'],
+    [returned.length, 'could not be drained'],
+    [blocked.length + night.plan.waits.length, 'blocked'],
   ];
+  const parts = [
+    ...(night.cancelled ? ['Campaign cancelled'] : []),
+    ...(night.red ? ['Campaign stopped by a health check'] : []),
+    ...counts
+      .filter(([count]) => count > 0)
+      .map(([count, state], i) => `${i === 0 ? formatCount(count, 'hypervisor') : count} ${state}`),
+  ];
+  const day = new Date(date).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', timeZone: 'UTC' });
   const { headline, lines } = describeNight(night);
   return {
-    subject: `[nightshift] ${formatDay(night.at, 'UTC')}: ${parts.filter((part) => part !== '').join(', ')}`,
+    subject: `[nightshift] ${parts.join(', ')} (night of ${day})`,
     text: `${[headline, ...lines].join('\n')}\n`,
   };
 }
 
-function headlineOf(night: CampaignResult): string {
-  const { unchecked } = partsOf(night.plan);
-  return formatEnds(night) + formatHowManyUnchecked(unchecked.length);
+function formatOutcomes(night: CampaignResult): string {
+  const { plan, stopped } = night;
+  const { skipped, failedEarlier, unchecked } = heldIn(plan);
+  const { returned, blocked } = failedDrainsIn(night);
+  const unreached = unreachedIn(night).length;
+  const toDo = stopped === undefined ? unreached : 0;
+  const states: StateCount[] = [
+    [outcomesOf(night, 'done').length, 'was rebooted', 'were rebooted'],
+    [outcomesOf(night, 'failed').length + failedEarlier, 'needs attention', 'need attention'],
+    [
+      returned.length,
+      'was returned to service without a reboot',
+      'were returned to service without a reboot',
+    ],
+    [outcomesOf(night, 'skipped').length, 'was already up to date', 'were already up to date'],
+    [plan.waits.length + blocked.length, 'is blocked', 'are blocked'],
+    [skipped.length + outcomesOf(night, 'held').length, 'was skipped', 'were skipped'],
+    [toDo, 'is still to do', 'are still to do'],
+    [plan.later.length + unreached - toDo, 'was postponed', 'were postponed'],
+  ];
+  const all = states.reduce((sum, [count]) => sum + count, 0);
+  if (all === 0) return formatNone('needed', unchecked.length);
+  return `${formatCount(all, 'hypervisor')} needed a reboot. ${countStates(states)}.`;
 }
 
-function formatEnds(night: CampaignResult): string {
-  const { plan, outcomes } = night;
+function unreachedIn({ plan, outcomes }: CampaignResult): string[] {
+  const begun = new Set(namesOf(outcomes));
+  return namesOf(plan.order).filter((name) => !begun.has(name));
+}
+
+function failedDrainsIn(night: CampaignResult) {
+  const { returned = [], blocked = [] } = Object.groupBy(outcomesOf(night, 'given back'), ({ isWaiting }) =>
+    isWaiting ? 'blocked' : 'returned',
+  );
+  return { returned, blocked };
+}
+
+/** A hypervisor that an earlier run has left disabled is reported as needing attention, and not also as skipped. */
+function heldIn(plan: RebootPlan) {
   const { held, unchecked } = partsOf(plan);
-  const counts: [number, string][] = [
-    [outcomesOf(night, 'done').length, 'done'],
-    [outcomesOf(night, 'given back').length, 'given back'],
-    [outcomesOf(night, 'skipped').length, 'no longer need it'],
-    [plan.waits.length, plan.waits.length === 1 ? 'waits' : 'wait'],
-    [held.length + outcomesOf(night, 'held').length, 'held'],
-    [plan.later.length + plan.order.length - outcomes.length, 'not tonight'],
-  ];
-  const failed = outcomesOf(night, 'failed').length;
-  const all = counts.reduce((sum, [n]) => sum + n, failed);
-  if (all === 0) return formatNone('needed', unchecked.length);
-  if (failed === all)
-    return `${formatCount(all, 'hypervisor')} needed a reboot and ${all === 1 ? 'needs' : 'need'} you.`;
-  const parts = counts.filter(([n]) => n > 0).map(([n, word]) => `${n} ${word}`);
-  return `${all} needed a reboot: ${[...parts, ...(failed > 0 ? [needYou(failed)] : [])].join(', ')}.`;
+  const failed = new Set(namesOf(plan.left ?? []));
+  const skipped = held.filter(({ name }) => !failed.has(name));
+  return { skipped, failedEarlier: held.length - skipped.length, unchecked };
 }
 
 /** Splits held hypervisors into those that need a reboot and those that could not be checked. */
@@ -193,41 +235,53 @@ function formatHowManyUnchecked(count: number): string {
   return count === 0 ? '' : ` ${count} could not be checked.`;
 }
 
-function formatWait({ name, why, since, run }: PlannedWait): string {
-  const begun = since === undefined ? '' : `, since ${formatInstant(new Date(since), 'UTC')} (${run})`;
-  return `waits  ${name}  ${why}${begun}`;
+function formatReason({ name, why }: { readonly name: string; readonly why: string }): string {
+  return `${name}  ${asSentence(why)}`;
 }
 
-function needsYou(disabled: readonly (LeftOut & Pick<RebootOutcome, 'cancelled'>)[]): string[] {
-  const lines = disabled.flatMap(({ name, why, run, cancelled }) => {
-    const resume = cancelled
-      ? `enable it, then nightshift run reboot-hypervisor --option hypervisor=${name} --go (a cancelled run cannot be resumed)`
-      : `nightshift resume ${run}`;
+function formatWait(wait: PlannedWait): string {
+  if (wait.since === undefined) return formatReason(wait);
+  const since = formatInstant(new Date(wait.since), 'UTC');
+  return `${formatReason(wait)} The run ${wait.run} has been waiting since ${since}.`;
+}
+
+function formatFailure(failure: LeftOut & Pick<RebootOutcome, 'cancelled'>): string[] {
+  const { name, run, cancelled } = failure;
+  const show = `  See what happened:      nightshift show ${run}`;
+  if (cancelled)
     return [
-      `  ${name}  ${why}. It is still disabled.`,
-      `    details:               nightshift show ${run}`,
-      `    resume once repaired:  ${resume}`,
-      `    or enable it yourself: ${enableCommand(name)}`,
+      `${formatReason(failure)} It is still disabled. Its run was cancelled and cannot be resumed.`,
+      show,
+      `  After fixing it, run:   ${enableCommand(name)}`,
+      `  Then try again:         nightshift run reboot-hypervisor --option hypervisor=${name} --go`,
     ];
-  });
-  return lines.length === 0 ? [] : ['Needs you', ...lines];
+  return [
+    `${formatReason(failure)} It is still disabled.`,
+    show,
+    `  After fixing it, run:   nightshift resume ${run}`,
+    `  Or enable it yourself:  ${enableCommand(name)}`,
+  ];
 }
 
-function formatWaits(n: number): string {
-  return n === 1 ? '1 waits' : `${n} wait`;
+function formatOverLimit(names: readonly string[], limit: number): string[] {
+  return formatPostponed(names, `the limit is ${formatCount(limit, 'hypervisor')} per run`);
 }
 
-function needYou(n: number): string {
-  return n === 1 ? '1 needs you' : `${n} need you`;
+function formatPostponed(names: readonly string[], why: string): string[] {
+  if (names.length === 0) return [];
+  return [
+    `${formatList(names, SHOWN)} ${names.length === 1 ? 'has' : 'have'} to wait for a later run: ${why}`,
+  ];
 }
 
-function notTonight(names: readonly string[], why: string): string[] {
-  return names.length === 0 ? [] : [`not tonight  ${names.length} (${why}): ${formatList(names, SHOWN)}`];
-}
-
-function longestDrain(done: readonly RebootOutcome[]): string {
-  const [longest] = done.toSorted((a, b) => (b.drainMs ?? 0) - (a.drainMs ?? 0));
-  return longest?.drainMs ? ` (longest drain ${longest.name}, ${formatDuration(longest.drainMs)})` : '';
+function formatRebooted(rebooted: readonly RebootOutcome[]): string[] {
+  const [slowest] = rebooted.toSorted((a, b) => (b.drainMs ?? 0) - (a.drainMs ?? 0));
+  if (slowest === undefined) return [];
+  const drain = slowest.drainMs
+    ? ` The longest drain took ${formatDuration(slowest.drainMs)} (${slowest.name}).`
+    : '';
+  const are = rebooted.length === 1 ? 'is' : 'are';
+  return [`${formatList(namesOf(rebooted), SHOWN)} ${are} back in service.${drain}`];
 }
 
 function outcomesOf(
@@ -237,6 +291,6 @@ function outcomesOf(
   return outcomes.filter((outcome) => outcome.verdict === verdict);
 }
 
-function namesOf(outcomes: readonly RebootOutcome[]): readonly string[] {
-  return outcomes.map(({ name }) => name);
+function namesOf(hypervisors: readonly { readonly name: string }[]): string[] {
+  return hypervisors.map(({ name }) => name);
 }

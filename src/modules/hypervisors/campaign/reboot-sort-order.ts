@@ -8,14 +8,14 @@ interface Ready {
   readonly name: string;
   readonly drainSeconds: number;
   readonly cpuFeatures?: number;
-  /** When it was given back since its last boot, ISO 8601 in UTC. */
+  /** When its drain last failed since it booted, ISO 8601 in UTC. */
   readonly givenBackAt?: string;
 }
 
 /**
  * Reserved and other empty ones go first. Then the newest CPUs, because once they are rebooted they can take the guests
- * of all others. Then the cheapest drain, and then `own`, the hypervisor that Nightshift runs on. Those that were given
- * back come last whatever they cost, so that they delay no other; the earliest goes first.
+ * of all others. Then the cheapest drain, and then `own`, the hypervisor that Nightshift runs on. Hypervisors whose drain
+ * has failed come last, so that they delay no other; the earliest failure goes first.
  */
 export function sortForReboot<T extends Ready>(
   ready: readonly T[],
@@ -33,12 +33,12 @@ export function sortForReboot<T extends Ready>(
   );
 }
 
-/** `given back on Tue 24 Nov 2026: no valid host for web-1; tried last`. */
+/** `its drain failed on Tue 24 Nov 2026, so it goes last: no valid host for web-1`. */
 export function formatTriedLast({ at, why }: GivenBack, zone: string): string {
-  return `given back on ${formatDay(new Date(at), zone)}: ${why.replace(/\.$/, '')}; tried last`;
+  return `its drain failed on ${formatDay(new Date(at), zone)}, so it goes last: ${why.replace(/\.$/, '')}`;
 }
 
-/** When it was given back, in ms since 1970; -Infinity if it was not. */
+/** When its drain last failed, in ms since 1970; -Infinity if it never did. */
 export function lastTurn({ givenBackAt }: Pick<Ready, 'givenBackAt'>): number {
   return givenBackAt === undefined ? Number.NEGATIVE_INFINITY : Date.parse(givenBackAt);
 }

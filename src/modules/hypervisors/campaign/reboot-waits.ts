@@ -25,7 +25,10 @@ export function knownWait(
 /** Why no wait may begin although none has the hypervisor disabled: the run of an earlier one has not ended yet. */
 export function whyNoSecondWait({ waiting }: RebootQuestion, { name }: Hypervisor): string | undefined {
   const known = waiting[name];
-  return known && `somebody has enabled it during the wait of ${known.run}, which will end at its next check`;
+  return (
+    known &&
+    `somebody enabled it while the run ${known.run} was waiting for its servers; that run will end at its next check`
+  );
 }
 
 /** Sorts unknown idle times behind all known ones. */
@@ -71,8 +74,8 @@ export function chooseWaits(waits: readonly PlannedWait[], most: number) {
 }
 
 function whyNotWaited(waiting: number): string {
-  if (waiting === 0) return 'this site does not wait for them';
-  return `${formatCount(waiting, 'hypervisor')} ${waiting === 1 ? 'is' : 'are'} already out of service for such a wait`;
+  if (waiting === 0) return 'waiting for such servers is turned off';
+  return `${formatCount(waiting, 'other hypervisor')} ${waiting === 1 ? 'is' : 'are'} already disabled and waiting for such servers`;
 }
 
 /**

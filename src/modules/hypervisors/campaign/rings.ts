@@ -21,7 +21,7 @@ export interface RingWorld {
   readonly fleet: Fleet;
   readonly needs: Readonly<Record<string, RebootNeed>>;
   readonly records: RebootRecords;
-  /** Names of those that only the rings could hold back tonight. */
+  /** Names of the hypervisors that only the rings could hold back tonight. */
   readonly ready: readonly string[];
   readonly now: Date;
   readonly zone: string;
@@ -71,7 +71,7 @@ function rolloutOf(kernel: string, rings: readonly Ring[], world: RingWorld): Ro
   for (const ring of rings) {
     const members = membersOf(ring, verified);
     const isLast = ring === rings.at(-1);
-    // One that was given back does not keep the next ring from beginning.
+    // A hypervisor whose drain failed does not keep the next ring from starting.
     const ready = world.ready.filter(
       (name) => isLast || givenBackOf(world.records[name], world.needs[name]) === undefined,
     );
@@ -127,18 +127,19 @@ function whyHeldByRing(
   world: RingWorld & { readonly name: string },
 ): string | undefined {
   const number = done.length + 1;
-  if (ring === undefined) return `no ring of kernel ${kernel} includes it; the last is ring ${rings.length}`;
+  if (ring === undefined)
+    return `it is not in any rollout ring of kernel ${kernel}; the last is ring ${rings.length}`;
   const unhealthy = done.flatMap((members, i) =>
     members.flatMap((member) => whyUnhealthy(member, kernel, world).map((why) => `${why} (ring ${i + 1})`)),
   )[0];
-  if (unhealthy !== undefined) return `ring ${number} of kernel ${kernel} is held: ${unhealthy}`;
+  if (unhealthy !== undefined) return `ring ${number} of kernel ${kernel} is paused, because ${unhealthy}`;
   const begins = Math.max(0, ...done.flat().map(({ record }) => Date.parse(record.at))) + ringDays * DAY_MS;
   if (done.length > 0 && world.now.getTime() < begins) {
     const days = formatDuration(ringDays * DAY_MS);
-    return `ring ${number} of kernel ${kernel} begins ${formatDay(new Date(begins), world.zone)}, when ring ${number - 1} has run it for ${ringDays === 1 ? '1 day' : days}`;
+    return `ring ${number} of kernel ${kernel} starts on ${formatDay(new Date(begins), world.zone)}, after ring ${number - 1} has run that kernel for ${ringDays === 1 ? '1 day' : days}`;
   }
   if (left > 0 && takes(ring, world)) return undefined;
-  return `a later ring of kernel ${kernel}: ring ${number} (${formatRing(ring)}) comes first`;
+  return `it is in a later rollout ring of kernel ${kernel}, and ring ${number} (${formatRing(ring)}) comes first`;
 }
 
 function takes(ring: Ring, { fleet, name }: RingWorld & { readonly name: string }): boolean {
@@ -161,7 +162,7 @@ function whyUnhealthy(
     return [`${name} runs ${need.running} again`];
   const errors = fleet.servers.filter((one) => one.hypervisor === name && one.status === 'ERROR').length;
   if (errors <= record.errors) return [];
-  return [`${name} has ${formatCount(errors, 'server')} in ERROR, ${record.errors} before`];
+  return [`${name} has ${formatCount(errors, 'server')} in ERROR, up from ${record.errors}`];
 }
 
 function formatRing(ring: Ring): string {

@@ -1,7 +1,6 @@
 /** Reasons against rebooting a hypervisor tonight, and the servers or owners that it waits for. */
 import { whyNotArmed } from '../../../common/dry-run.ts';
 import { formatCount, formatInstant, formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import { ANY_ROOM } from '../../openstack/fleet/capacity-rules.ts';
 import type { Fleet, Hypervisor, Server } from '../../openstack/fleet/cloud.ts';
 import { findRoom } from '../../openstack/fleet/find-room.ts';
@@ -50,12 +49,12 @@ function whyGuestsHold(servers: readonly Server[], policy?: DrainPolicy): string
   if (decisions.every(({ decision }) => decision.does !== 'held' && decision.does !== 'waits'))
     return undefined;
   const fixed = decisions.flatMap(({ server, decision }) =>
-    'why' in decision ? [`${serverName(server)} ${decision.why}`] : [],
+    'why' in decision ? [`${server.name} ${decision.why}`] : [],
   );
-  return `${formatCount(fixed.length, 'server')} cannot leave now: ${formatList(fixed, 3)}`;
+  return `${formatCount(fixed.length, 'server')} cannot be moved right now: ${formatList(fixed, 3)}`;
 }
 
-/** `2 servers cannot move: gpu-a 3f2a… (PCI device; half of its kind end within …) and …`; undefined when none is pinned. */
+/** `2 servers cannot be live-migrated: gpu-a (PCI device) and …`; undefined when none is pinned. */
 export function whyPinned(
   { policy, lives = {}, holds = NO_HOLDS }: RebootQuestion,
   servers: readonly Server[],
@@ -64,10 +63,10 @@ export function whyPinned(
     const decision = decideDrain(server, policy);
     if (decision.does !== 'pinned') return [];
     const outlook = formatExpectedEnd(expectedEndOf(lives, server, holds.now));
-    return [`${serverName(server)} (${decision.because}${outlook === undefined ? '' : `; ${outlook}`})`];
+    return [`${server.name} (${decision.because}${outlook === undefined ? '' : `; ${outlook}`})`];
   });
   if (names.length === 0) return undefined;
-  return `${formatCount(names.length, 'server')} cannot move: ${formatList(names, 3)}`;
+  return `${formatCount(names.length, 'server')} cannot be live-migrated: ${formatList(names, 3)}`;
 }
 
 /** Servers whose owners refused a stop. They are not waited for until the owner is asked again or changes the preference. */
@@ -77,10 +76,10 @@ export function whyRefused({ policy, notice, holds = NO_HOLDS }: RebootQuestion,
     const isPinned = decideDrain(server, policy).does === 'pinned';
     if (refusal === undefined || !isPinned || ownPreferenceOf(server)?.preference === 'stop') return [];
     const again = formatInstant(askedAgainAt(refusal), 'UTC');
-    return [`${serverName(server)} (${refusal.why}; asked again after ${again})`];
+    return [`${server.name} (${refusal.why}; the owner will be asked again after ${again})`];
   });
   if (refused.length === 0) return undefined;
-  return `${formatCount(refused.length, 'server')} may not be stopped: ${formatList(refused, 3)}`;
+  return `${formatCount(refused.length, 'server')} must not be stopped: ${formatList(refused, 3)}`;
 }
 
 /** Owners are notified before a stop or a cold migration, except those who have already agreed. */
@@ -96,7 +95,9 @@ export function whyTold({ policy, notice, holds = NO_HOLDS }: RebootQuestion, se
 /** No hypervisor can be shown to be empty while Nova does not know where some servers are. */
 function whyInvisible({ servers }: Fleet): string | undefined {
   const invisible = servers.filter((server) => server.status === 'UNKNOWN').length;
-  return invisible === 0 ? undefined : `Nova cannot see ${formatCount(invisible, 'server')}: a cell is down`;
+  return invisible === 0
+    ? undefined
+    : `Nova cannot see ${formatCount(invisible, 'server')}, because a cell is down`;
 }
 
 /** Why its guests do not fit elsewhere, or would leave no headroom; undefined when they fit. */

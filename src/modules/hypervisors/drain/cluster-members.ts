@@ -1,7 +1,6 @@
 /** Recognises servers that form a cluster, so that only one member at a time is migrated or stopped. */
 
 import { formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import { AT_REST } from '../../openstack/fleet/cloud.ts';
 import type { DrainPreference } from './drain-preference.ts';
@@ -80,8 +79,8 @@ export function whyMustWait(
       other.id !== server.id && clusterOf(other, classes) === cluster && !isWell(other, { mayBeStopped }),
   );
   if (others.length === 0) return undefined;
-  const names = others.map((other) => `${serverName(other)} is ${other.task ?? other.status}`);
-  return `its turn in ${cluster} has not come: ${formatList(names, 3)}`;
+  const names = others.map((other) => `${other.name} is ${other.task ?? other.status}`);
+  return `it must wait for the other members of ${cluster}: ${formatList(names, 3)}`;
 }
 
 const GONE = new Set(['DELETED', 'SOFT_DELETED']);

@@ -50,12 +50,16 @@ export function answerOf(
       return { is: 'yes', by: 'link', why, from: reply.time };
   }
   if (own?.preference === 'stop')
-    return { is: 'yes', by: 'owner', why: `its owner agrees to a stop (${own.says})` };
+    return { is: 'yes', by: 'owner', why: `its owner agrees to a restart (${own.says})` };
   if (noted === undefined || (own !== undefined && own.preference !== 'ask')) return undefined;
   const { answer, by, why } = noted;
   if (answer === 'yes')
-    return { is: 'yes', by: 'operator', why: `${by} noted that its owner agrees to a stop: ${why}` };
-  return { is: 'no', by: 'operator', why: `${by} noted that its owner does not agree to a stop: ${why}` };
+    return { is: 'yes', by: 'operator', why: `${by} recorded that its owner agrees to a restart: ${why}` };
+  return {
+    is: 'no',
+    by: 'operator',
+    why: `${by} recorded that its owner does not agree to a restart: ${why}`,
+  };
 }
 
 /** The reply to the question of this run. Consent to one maintenance is never taken for another. */
@@ -104,7 +108,7 @@ export interface DigestContext {
 /**
  * The mails that are due now. A question waits for a while so that others can join it. When one is due, all questions
  * to that owner go with it. Nobody gets two mails within a day. Owners who have already agreed are still notified,
- * because nothing is done without notice. Those who refused are not, and those who answered are not reminded.
+ * because nothing is done without notice. Owners who refused get no mail, and owners who answered get no reminder.
  */
 export function askingNow(open: readonly OpenQuestion[], { now, mails, gatherMs }: DigestContext): Asking {
   const owned = open.filter((one) => one.owner !== undefined);
@@ -199,7 +203,7 @@ export function formatAnswer(
       ? answer.why
       : `${answer.why}; the notice period is not over`;
   if (notice === undefined) return 'not asked yet';
-  if (notice.email === null) return 'no known owner to ask';
+  if (notice.email === null) return 'no owner is known';
   const reminded =
     notice.remindedAt === undefined ? '' : `, reminded ${formatInstant(new Date(notice.remindedAt), 'UTC')}`;
   return `no answer yet${reminded}`;

@@ -19,7 +19,7 @@ export function vainWaitMail(blocked: BlockedHypervisor): DecisionMail {
   const { hypervisor, why, asksOwners } = blocked;
   const remedy = asksOwners
     ? [
-        '- If you may decide for the owners, allow a restart of each server. The next wait then',
+        '- If you can decide for the owners, allow a restart of each server. The next wait then',
         '  stops it after the notice period, reboots the hypervisor and starts the server again:',
         '      openstack server set --property nightshift:drain=stop SERVER',
       ]
@@ -37,7 +37,7 @@ export function vainWaitMail(blocked: BlockedHypervisor): DecisionMail {
     '',
     '- Shut the servers down or migrate them yourself. The next campaign then reboots the hypervisor.',
     ...remedy,
-    `- Leave the hypervisor out for now; see: nightshift claim --help`,
+    `- Claim the hypervisor, so that campaigns skip it. See: nightshift claim --help`,
     '',
     'If you do nothing, later campaigns will disable the hypervisor and wait again.',
   ]);
@@ -49,7 +49,7 @@ export function failingDrainsMail(blocked: BlockedHypervisor): DecisionMail {
   const ask = asksOwners ? ', or for its owner to agree to a restart' : '';
   return mailOf(blocked, [
     `${hypervisor} still needs a reboot, but ${MOST_DRAINS} attempts to drain it have failed.`,
-    'Campaigns have stopped trying, so that no more servers are moved in vain. The last attempt ended like this:',
+    'Campaigns have stopped trying, to avoid moving more servers unnecessarily. The last attempt failed for this reason:',
     '',
     `  ${why}`,
     '',
@@ -61,7 +61,7 @@ export function failingDrainsMail(blocked: BlockedHypervisor): DecisionMail {
     `  cellPrefixes. Then cancel the run that is waiting for ${hypervisor}, if there is one, and try again:`,
     `      nightshift run reboot-hypervisor --option hypervisor=${hypervisor} --go`,
     '- Shut the server down or migrate it yourself. The next campaign then drains the hypervisor.',
-    '- Leave the hypervisor out for now; see: nightshift claim --help',
+    '- Claim the hypervisor, so that campaigns skip it. See: nightshift claim --help',
     '',
     `If you do nothing, campaigns may disable the hypervisor and wait for the server to be deleted${ask}.`,
   ]);

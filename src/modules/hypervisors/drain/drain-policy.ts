@@ -73,7 +73,7 @@ const STATUS: ReadonlyMap<string, KnownStatus> = new Map<string, KnownStatus>(
     REBUILD: { passes: 'is being rebuilt' },
     REBOOT: { passes: 'is being rebooted' },
     HARD_REBOOT: { passes: 'is being rebooted' },
-    PASSWORD: { passes: 'gets a new password' },
+    PASSWORD: { passes: 'is having its password changed' },
     RESIZE: { passes: 'is being resized' },
     REVERT_RESIZE: { passes: 'is being resized back' },
     MIGRATING: { passes: 'is being migrated' },
@@ -91,7 +91,7 @@ export type Drained = Pick<Server, 'status' | 'task' | 'locked' | 'pinned' | 'co
 
 /**
  * Servers with an unknown status are held. A lock counts as the owner's veto, although Nova lets administrators move
- * locked servers. Servers that are not running stay where they are, whatever the preference.
+ * locked servers. Servers that are not running stay where they are, regardless of the preference.
  */
 export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): DrainDecision {
   const known = STATUS.get(server.status);
@@ -108,7 +108,7 @@ export function decideDrain(server: Drained, policy: DrainPolicy = LIVE_ONLY): D
 export function whyStoppedStays(server: Drained, policy: DrainPolicy): string | undefined {
   if (server.status !== 'SHUTOFF') return `is ${server.status}, and Nova cannot migrate it in that state`;
   if (server.locked) return 'is locked';
-  if (server.coldMigration === 'refused') return 'cannot be migrated, not even cold';
+  if (server.coldMigration === 'refused') return 'cannot be live-migrated or cold-migrated';
   const stated = preferenceOf(server, policy);
   return stated?.preference === 'never'
     ? `has an owner who does not want it touched (${stated.says})`
@@ -151,7 +151,7 @@ function decideRunning(server: Drained, policy: DrainPolicy, known: 'runs' | 'pa
       return held(`has an owner who does not want it touched (${says})`);
     case undefined:
       return held(
-        `has an unknown drain preference (${says}); valid are ${formatList(validValuesFor({ preference, says }))}`,
+        `has an unknown drain policy (${says}); the valid values are ${formatList(validValuesFor({ preference, says }))}`,
       );
   }
 }

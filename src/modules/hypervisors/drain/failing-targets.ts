@@ -1,6 +1,5 @@
 /** Decides which hypervisors are avoided as targets, because live migrations to them keep failing. */
 import { formatCount } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import { HOUR_MS } from '../../../common/time/duration.ts';
 import type { Migration } from '../../openstack/fleet/cloud.ts';
 
@@ -44,7 +43,7 @@ export function failingTargetMail(
   const lines = [
     `The last ${formatCount(failures.length, 'live migration')} to ${target} failed:`,
     '',
-    ...failures.map(({ server, from }) => `  ${serverName(server)} from ${from}`),
+    ...failures.map(({ server, from }) => `  ${server.name} (${server.id}) from ${from}`),
     '',
     `For the next ${AVOIDED_HOURS} hours, drains send servers to ${target} only if no other hypervisor has room.`,
     `To find the cause, search the logs of nova-compute and libvirt on the source and on ${target}`,

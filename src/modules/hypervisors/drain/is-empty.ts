@@ -5,7 +5,6 @@
  */
 
 import { formatCount, formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import type { Occupancy } from '../../openstack/fleet/cloud.ts';
 import { allocationKey, type KnownRows, migrationKey } from '../../openstack/fleet/stale-records.ts';
 import type { HostGuests } from '../probe/host-guests.ts';
@@ -92,9 +91,9 @@ function formatUnlisted({ unlisted }: KnownGuests): string {
 function reasonsByServers({ servers }: Occupancy): string[] {
   const unseen = servers.filter((server) => server.status === 'UNKNOWN');
   const running = servers.filter((server) => server.status !== 'UNKNOWN' && !isAtRest(server));
-  const reasons = running.map((server) => `${serverName(server)} ${describeState(server)}`);
+  const reasons = running.map((server) => `${server.name} ${describeState(server)}`);
   if (unseen.length > 0)
-    reasons.push(`Nova cannot see ${formatCount(unseen.length, 'server')}: a cell is down`);
+    reasons.push(`Nova cannot see ${formatCount(unseen.length, 'server')}, because a cell is down`);
   return reasons;
 }
 
@@ -114,7 +113,7 @@ function reasonsByMigrations({ migrations }: Occupancy, stale: KnownRows): strin
   const open = migrations.filter((migration) => !stale.includes(migrationKey(migration)));
   return open.map(({ id, kind, status, serverId, from, to }) => {
     const way = to === undefined ? `off ${from}` : `from ${from} to ${to}`;
-    return `${kind} ${id} of ${serverId.slice(0, 4)}… ${way} is not over (${status})`;
+    return `${kind} ${id} of server ${serverId} ${way} is still open (status ${status})`;
   });
 }
 

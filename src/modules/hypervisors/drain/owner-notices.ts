@@ -1,7 +1,6 @@
 /** Notices to owners before a server is stopped or migrated cold, and the notice periods that follow from them. */
 
 import { formatInstant, formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
 import { DAY_MS, HOUR_MS } from '../../../common/time/duration.ts';
 import type { Owner, Server } from '../../openstack/fleet/cloud.ts';
 
@@ -75,7 +74,7 @@ export function earliestAfter({ at }: Pick<MaintenanceNotice, 'at'>, noticeHours
 /** `alice@alpha.example was notified Tue 24 Nov 2026 23:00 UTC`, or that no owner is known. */
 export function formatNotice({ email, at }: MaintenanceNotice): string {
   return email === null
-    ? 'no known owner to notify'
+    ? 'no owner is known who could be notified'
     : `${email} was notified ${formatInstant(new Date(at), 'UTC')}`;
 }
 
@@ -104,9 +103,9 @@ export function whyTooEarly(
     return [{ server, why, isUnnotified: false }];
   });
   if (early.length === 0) return undefined;
-  const said = early.map(({ server, why }) => `${serverName(server)} (${why})`);
+  const said = early.map(({ server, why }) => `${server.name} (${why})`);
   return {
-    why: `too early to stop or cold-migrate ${formatList(said, 3)}`,
+    why: `it is too early to shut down or cold-migrate ${formatList(said, 3)}`,
     tell: early.filter(({ isUnnotified }) => isUnnotified).map(({ server }) => server.id),
   };
 }

@@ -6,36 +6,40 @@ import type { Hypervisor } from '../../openstack/fleet/cloud.ts';
 const Limit = z.int().positive();
 
 export const ParallelSchema = z.strictObject({
-  hypervisors: Limit.default(1).describe('Hypervisors that a campaign drains and reboots at once'),
-  perZone: Limit.default(1).describe('Of these, maximum per availability zone'),
-  perRack: Limit.default(1).describe('Of these, maximum per rack; see rackPrefixes'),
-  zones: Limit.optional().describe('Maximum number of availability zones affected at once'),
+  hypervisors: Limit.default(1).describe(
+    'How many hypervisors a campaign drains and reboots at the same time',
+  ),
+  perZone: Limit.default(1).describe('How many of those hypervisors may be in the same availability zone'),
+  perRack: Limit.default(1).describe(
+    'How many of those hypervisors may be in the same rack (see rackPrefixes)',
+  ),
+  zones: Limit.optional().describe('How many availability zones may be affected at the same time'),
   servers: Limit.default(1).describe(
-    'Servers that leave one hypervisor at once; Nova queues those beyond its max_concurrent_live_migrations',
+    'How many servers leave one hypervisor at the same time. Nova queues migrations beyond its max_concurrent_live_migrations',
   ),
   moveOnce: z
     .boolean()
     .optional()
     .describe(
-      'Start a drain beside others only if all its servers fit on hypervisors that need no reboot; slower at first, but few servers move twice',
+      'Start an additional drain only if all its servers fit on hypervisors that need no reboot. This is slower at first, but few servers move twice',
     ),
-  migrations: Limit.optional().describe('Maximum number of migrations at once in the whole cloud'),
-  perTarget: Limit.optional().describe('Maximum number of migrations at once to one hypervisor'),
+  migrations: Limit.optional().describe('How many migrations may run at the same time in the whole cloud'),
+  perTarget: Limit.optional().describe('How many migrations may run to one hypervisor at the same time'),
   links: z
     .array(z.strictObject({ prefix: z.string().min(1), migrations: Limit }))
     .default([])
     .describe(
-      'Each aggregate or trait with this prefix has an uplink that carries this many migrations at once',
+      'Limits for network uplinks. Each aggregate or trait with the given prefix has an uplink that carries the given number of migrations at the same time',
     ),
 });
 export type ParallelLimits = z.output<typeof ParallelSchema>;
 
 /** What a drain that runs beside others may do. It does nothing else. */
 export const AssignmentSchema = z.strictObject({
-  moves: z.record(z.string(), z.string()).describe('Target by server id'),
-  stops: z.array(z.string()).describe('Ids of the servers that are stopped in place'),
-  atOnce: z.int().nonnegative().describe('Number of simultaneous migrations'),
-  links: z.array(z.string()).describe('Network links on which that many migrations are reserved'),
+  moves: z.record(z.string(), z.string()).describe('The target hypervisor for each server id'),
+  stops: z.array(z.string()).describe('The ids of the servers that are shut down instead of migrated'),
+  atOnce: z.int().nonnegative().describe('The number of simultaneous migrations'),
+  links: z.array(z.string()).describe('The network links on which these migrations are reserved'),
 });
 export type Assignment = RecordOf<typeof AssignmentSchema>;
 

@@ -1,6 +1,7 @@
 /** Report on a hypervisor that waits for servers to end: start and deadline, and owner, expected lifetime and answer per server. */
 
-import { formatCount, formatList } from '../../../common/format.ts';
+import { formatCount, formatDuration, formatList } from '../../../common/format.ts';
+import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Server } from '../../openstack/fleet/cloud.ts';
 import type { ExpectedEnd } from '../../openstack/fleet/server-lifetimes.ts';
 import { describeCordon } from '../probe/disable-reason.ts';
@@ -33,63 +34,56 @@ export interface WaitQuestion {
   readonly disabled: string | undefined;
 }
 
-/** Content of the note about the wait. Days have one decimal. */
+/** The content of the note about the wait. `why` continues the words "is waiting". */
 export function describeWait({ run, since, until, servers, disabled }: WaitQuestion) {
   const whys = [...new Set(servers.map(({ why }) => why))];
   const isAsked = servers.some(({ asked }) => asked !== undefined);
-  const isMixed = whys.length > 1;
-  const columns = [
-    'server',
-    'id',
-    'project',
-    'owner',
-    'told',
-    'median, days',
-    '1 in 10 over, days',
-    'n',
-    ...(isMixed ? ['cannot be moved'] : []),
-    ...(isAsked ? ['asked to agree to stop and start'] : []),
-  ];
   const rows = servers.map((one) => [
     one.server.name,
-    `${one.server.id.slice(0, 4)}…`,
     one.project ?? one.server.projectId,
     one.owner ?? null,
     one.told === undefined ? null : { at: one.told },
-    days(one.kind.medianDays),
-    days(one.kind.ninetyDays),
-    one.kind.endings,
-    ...(isMixed ? [one.why] : []),
-    ...(isAsked ? [one.asked ?? null] : []),
+    one.asked ?? null,
+    whys.length > 1 ? one.why : null,
   ]);
-  const they = servers.length === 1 ? 'it' : 'they';
-  const agree = isAsked
-    ? `, or ${servers.length === 1 ? 'its owner' : 'their owners'} to agree to a stop`
-    : '';
+  const [they, owners] = servers.length === 1 ? ['that server', 'its owner'] : ['they', 'their owners'];
+  const agree = isAsked ? `, or for ${owners} to agree to a restart` : '';
   return {
-    why: `for ${formatCount(servers.length, 'server')} to end${agree}; ${they} cannot be moved (${formatList(whys, 3)})`,
+    why: `for ${formatCount(servers.length, 'server')} to be deleted or shut down${agree}, because ${they} cannot be live-migrated (${formatList(whys, 3)})`,
     since: since.toISOString(),
     until: until.toISOString(),
-    sheet: { columns, rows },
+    sheet: { columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason'], rows },
     lines: [
       formatDisabled(disabled),
+      ...formatLifetimes(servers),
       ...servers.filter(({ isOpen }) => isOpen).map((one) => recordCommand(run, one)),
     ],
   };
 }
 
+/** Servers with the same statistics share a sentence. */
+function formatLifetimes(servers: readonly Awaited[]): string[] {
+  return [...Map.groupBy(servers, ({ kind }) => formatLifetime(kind))].flatMap(([lifetime, alike]) => {
+    const names = alike.map(({ server }) => server.name);
+    return lifetime === undefined ? [] : [`Servers like ${formatList(names, 3)} ${lifetime}.`];
+  });
+}
+
+function formatLifetime({ medianDays, ninetyDays, endings }: ExpectedEnd): string | undefined {
+  if (medianDays === undefined) return undefined;
+  const most = ninetyDays === undefined ? '' : `, and 9 in 10 within ${formatDuration(ninetyDays * DAY_MS)}`;
+  return `are usually deleted within ${formatDuration(medianDays * DAY_MS)} of their creation${most} (based on ${formatCount(endings, 'server')})`;
+}
+
 function formatDisabled(disabled: string | undefined): string {
-  if (disabled === undefined) return 'It is no longer disabled, so new servers may be placed on it.';
-  return `It is ${describeCordon(disabled)}, so no new servers are placed on it.`;
+  if (disabled === undefined)
+    return 'The hypervisor is no longer disabled, so new servers may be placed on it.';
+  return `The hypervisor is ${describeCordon(disabled)}, so no new servers are placed on it.`;
 }
 
 function recordCommand(run: string, { server: { id, name } }: Awaited): string {
-  return `To record that the owner of ${name} agrees (--answer no if not): nightshift approve ${run} 'stop ${id}' --answer yes --reason '…'`;
+  return `To record that the owner of ${name} agrees to a restart (or refuses, with --answer no): nightshift approve ${run} 'stop ${id}' --answer yes --reason '…'`;
 }
 
-function days(amount: number | undefined): number | null {
-  return amount === undefined ? null : Math.round(amount * 10) / 10;
-}
-
-/** A wait under way, as its run has written it down. */
+/** A wait that is in progress, as its run has recorded it. */
 export type KnownWait = { readonly run: string; readonly since: string };

@@ -14,15 +14,22 @@ import { rebootRunOf, runOf } from '../probe/disable-reason.ts';
 
 export type CampaignQuestion = RebootQuestion & { readonly holds: Exclusions; readonly admission: Admission };
 
+/** A hypervisor that the campaign will not reboot until somebody acts. */
+export interface StalledHypervisor {
+  readonly name: string;
+  readonly why: string;
+  readonly state: 'failed' | 'blocked' | 'disabled' | 'skipped' | 'unknown';
+}
+
 export interface Backlog {
   /** In the campaign's order. `notBefore`: the end of its claim or notice period, in ms since 1970. */
   readonly queue: readonly (PlannedReboot & { readonly notBefore: number })[];
-  readonly blocked: readonly HeldHypervisor[];
+  readonly blocked: readonly StalledHypervisor[];
   /** Of the blocked ones, those with servers that cannot be moved. */
   readonly waiting: readonly string[];
 }
 
-/** The fleet without what passes by itself: operations on servers, and reboots under way. */
+/** The fleet as it will be once the current operations on servers and the current reboots have finished. */
 export function settledFleet({ fleet, ended = [] }: RebootQuestion): Fleet {
   const hypervisors = fleet.hypervisors.map((host) => {
     const { disabled = '', ...enabled } = host;
@@ -59,7 +66,12 @@ export function withMaintenancesAsClaims<Question extends CampaignQuestion>(
 /** `nextRun`: when owners who have had no notice will get one. */
 export function backlogOf(question: CampaignQuestion, nextRun: number): Backlog {
   const { holds, admission, fleet } = question;
-  const { order, waits, held } = planReboots({
+  const {
+    order,
+    waits,
+    held,
+    left = [],
+  } = planReboots({
     ...question,
     // The settled fleet has enabled the hypervisors that are waiting, which must not look like somebody's interference.
     waiting: {},
@@ -70,14 +82,26 @@ export function backlogOf(question: CampaignQuestion, nextRun: number): Backlog 
     admission: { ...admission, rings: [], budgets: [], window: undefined },
   });
   const broken = whyAllStopped(holds);
-  const blocked = [...waits, ...held].map(({ name, why }) => ({ name, why }));
+  const disabled = new Set(
+    fleet.hypervisors.flatMap((host) => (host.disabled === undefined ? [] : [host.name])),
+  );
+  const stalled = ({ name, why, unchecked }: HeldHypervisor): StalledHypervisor => {
+    const failure = left.find((one) => one.name === name);
+    if (failure !== undefined) return { name, why: failure.why, state: 'failed' };
+    if (disabled.has(name)) return { name, why, state: 'disabled' };
+    return { name, why, state: unchecked === undefined ? 'skipped' : 'unknown' };
+  };
+  const blocked = [
+    ...waits.map(({ name, why }): StalledHypervisor => ({ name, why, state: 'blocked' })),
+    ...held.map(stalled),
+  ];
   const queue: Backlog['queue'][number][] = [];
   const byHost = Map.groupBy(fleet.servers, ({ hypervisor }) => hypervisor);
   for (const planned of order) {
     const { name } = planned;
     const claim = claimOn(holds.claims, name);
     const notices = (byHost.get(name) ?? []).map((server) => endOfNotice(question, server, nextRun));
-    if (broken !== undefined) blocked.push({ name, why: broken });
+    if (broken !== undefined) blocked.push({ name, why: broken, state: 'skipped' });
     else queue.push({ ...planned, notBefore: Math.max(claim ? Date.parse(claim.until) : 0, ...notices) });
   }
   return { queue, blocked, waiting: waits.map(({ name }) => name) };

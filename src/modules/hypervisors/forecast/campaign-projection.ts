@@ -4,11 +4,11 @@ import { admissionRules } from '../campaign/admission-rules.ts';
 import type { Budget } from '../campaign/budgets.ts';
 import type { ParallelEmpty } from '../campaign/parallel/parallel-batches.ts';
 import { ENOUGH_OF_FLEET, predictorFor } from '../campaign/prediction.ts';
-import type { HeldHypervisor, PlannedReboot } from '../campaign/reboot-plan.ts';
+import type { PlannedReboot } from '../campaign/reboot-plan.ts';
 import { sortForReboot } from '../campaign/reboot-sort-order.ts';
 import type { ParallelLimits } from '../drain/parallel-limits.ts';
 import { type RebootRecord, type RebootRecords, recordOf } from '../reboot/reboot-record.ts';
-import type { Backlog, CampaignQuestion } from './campaign-backlog.ts';
+import type { Backlog, CampaignQuestion, StalledHypervisor } from './campaign-backlog.ts';
 import { ProjectedLoad } from './projected-load.ts';
 import { fitsWindow, projectRun, type RunConditions, type RunTimes } from './projected-run.ts';
 
@@ -28,7 +28,7 @@ export interface Projection {
   /** When each hypervisor is back in service, the earliest first. */
   readonly ends: readonly number[];
   /** Hypervisors that no run reaches. */
-  readonly blocked: readonly HeldHypervisor[];
+  readonly blocked: readonly StalledHypervisor[];
 }
 
 export interface Course extends Scenario, RunConditions {
@@ -94,7 +94,9 @@ export function projectCampaign(backlog: Backlog, given: Course): Projection {
     ends.sort((a, b) => a - b);
   }
   const never = `no scheduled run reaches it within ${HORIZON_DAYS} days`;
-  const unreached = [...left.keys()].map((name) => ({ name, why: whys.get(name) ?? never }));
+  const unreached = [...left.keys()].map(
+    (name): StalledHypervisor => ({ name, why: whys.get(name) ?? never, state: 'skipped' }),
+  );
   return { ends, blocked: [...backlog.blocked, ...unreached] };
 }
 

@@ -113,6 +113,6 @@ function higherBudgets({ budgets: current }: Scenario): Speedup[] {
 /** Half a day lets the next ring begin in the next night. */
 function shorterRings({ ringDays }: Scenario): Speedup[] {
   return ringDays > 0.5
-    ? [setting('start each ring a night after the last (ringDays: 0.5)', { ringDays: 0.5 })]
+    ? [setting('start each ring one night after the previous ring (ringDays: 0.5)', { ringDays: 0.5 })]
     : [];
 }

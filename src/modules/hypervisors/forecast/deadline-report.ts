@@ -1,9 +1,11 @@
 /** Reports on a campaign's deadline: the forecast with what would help, and past forecasts against the outcome. */
 
 import { formatCount, formatDay, formatDuration, formatInstant, formatList } from '../../../common/format.ts';
-import { serverName } from '../../../common/names.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { DAY_MS } from '../../../common/time/duration.ts';
 import type { Owner } from '../../openstack/fleet/cloud.ts';
+import { countStates, reportSection } from '../campaign/report-parts.ts';
+import type { StalledHypervisor } from './campaign-backlog.ts';
 import type { CampaignForecast } from './campaign-forecast.ts';
 import { CAMPAIGN_JOB, type ForecastRecord } from './forecast-record.ts';
 import { describeWaitOutlook, type WaitRules } from './wait-outlook.ts';
@@ -21,6 +23,18 @@ interface ReportFacts {
 
 const SHOWN = 12;
 const SAME_NIGHT_MS = DAY_MS / 2;
+const STATES = [
+  { state: 'failed', heading: 'Needs attention', singular: 'needs attention', plural: 'need attention' },
+  { state: 'blocked', heading: 'Blocked', singular: 'is blocked', plural: 'are blocked' },
+  { state: 'disabled', heading: 'Disabled', singular: 'is disabled', plural: 'are disabled' },
+  { state: 'skipped', heading: 'Skipped', singular: 'is skipped', plural: 'are skipped' },
+  {
+    state: 'unknown',
+    heading: 'Not checked',
+    singular: 'could not be checked',
+    plural: 'could not be checked',
+  },
+] as const;
 
 export function describeCampaignForecast(
   forecast: CampaignForecast,
@@ -30,24 +44,18 @@ export function describeCampaignForecast(
   const { now, deadline } = facts;
   const remaining = ends.length + blocked.length;
   const finish = remaining === 0 ? now : ends.at(-1);
-  const byReason = [...Map.groupBy(blocked, ({ why }) => why)];
   const lines = [
-    ...section(
-      'Blocked',
-      byReason.map(
-        ([why, all]) =>
-          `${formatList(
-            all.map(({ name }) => name),
-            SHOWN,
-          )}: ${why}`,
-      ),
-    ),
+    ...stalledLines(blocked),
     ...describeWaitOutlook(forecast.waits, facts.waitRules),
     ...ownerLines(forecast, facts),
     ...suggestionLines(forecast, facts),
     ...(forecast.isTight && ends.length > 0
-      ? ['There is no spare run: whatever the last one leaves undone misses the deadline.']
+      ? [
+          '',
+          'There is no time for an extra run. Any hypervisor that the last run does not finish will miss the deadline.',
+        ]
       : []),
+    '',
     ...basisOf(forecast, facts),
   ];
   return {
@@ -76,28 +84,49 @@ function headlineOf(forecast: CampaignForecast, facts: ReportFacts): string {
 function expectationOf({ ends, blocked }: CampaignForecast, facts: ReportFacts): string {
   const { deadline, zone, now } = facts;
   const finish = ends.at(-1);
-  const parts = [
-    ...(blocked.length === 0
-      ? []
-      : [`${formatCount(blocked.length, 'hypervisor is', 'hypervisors are')} blocked`]),
-    ...(finish === undefined
-      ? []
-      : [
-          `${formatCount(ends.length, blocked.length === 0 ? 'hypervisor' : 'other')} should be ${formatFinish(finish, facts)}`,
-        ]),
-  ].join('; ');
-  if (deadline === undefined) return `Forecast: ${parts}.`;
+  const states = countStates(
+    STATES.map(({ state, singular, plural }) => [
+      blocked.filter((one) => one.state === state).length,
+      singular,
+      plural,
+    ]),
+  );
+  const sentences = [
+    finish !== undefined &&
+      `${formatCount(ends.length, 'hypervisor')} should be ${formatFinish(finish, facts)}.`,
+    blocked.length > 0 &&
+      `${formatCount(blocked.length, finish === undefined ? 'hypervisor' : 'other')} cannot be rebooted yet: ${states}.`,
+  ]
+    .filter((sentence) => sentence !== false)
+    .join(' ');
+  if (deadline === undefined) return `Forecast: ${sentences}`;
   const date = `The deadline of ${formatInstant(new Date(deadline), zone)}`;
-  if (deadline < now) return `${date} has passed: ${parts}.`;
+  if (deadline < now) return `${date} has passed. ${sentences}`;
   const late = ends.filter((end) => end > deadline).length;
-  if (late > 0) return `${date} will be missed, with ${late + blocked.length} left: ${parts}.`;
-  return `${date} ${blocked.length > 0 ? 'will be missed unless somebody acts' : 'is on track'}: ${parts}.`;
+  if (late > 0)
+    return `${date} will be missed, with ${formatCount(late + blocked.length, 'hypervisor')} left. ${sentences}`;
+  return `${date} ${blocked.length > 0 ? 'will be missed unless somebody acts' : 'should be met'}. ${sentences}`;
+}
+
+/** A section for each state. Hypervisors with the same reason share a line. */
+function stalledLines(stalled: readonly StalledHypervisor[]): string[] {
+  return STATES.flatMap(({ state, heading }) => {
+    const byReason = Map.groupBy(
+      stalled.filter((one) => one.state === state),
+      ({ why }) => why,
+    );
+    const lines = [...byReason].map(([why, alike]) => {
+      const names = alike.map(({ name }) => name);
+      return `${formatList(names, SHOWN)}  ${asSentence(why)}`;
+    });
+    return reportSection(heading, lines);
+  });
 }
 
 function formatFinish(finish: number, { deadline, zone }: Pick<ReportFacts, 'deadline' | 'zone'>): string {
-  const done = `done ${formatInstant(new Date(finish), zone)}`;
+  const done = `done by ${formatInstant(new Date(finish), zone)}`;
   if (deadline === undefined) return done;
-  return `${done}, ${formatDuration(Math.abs(finish - deadline))} ${finish > deadline ? 'late' : 'to spare'}`;
+  return `${done}, ${formatDuration(Math.abs(finish - deadline))} ${finish > deadline ? 'late' : 'early'}`;
 }
 
 function ownerLines({ owners, beyondHelp }: CampaignForecast, facts: ReportFacts): string[] {
@@ -115,7 +144,7 @@ function ownerLines({ owners, beyondHelp }: CampaignForecast, facts: ReportFacts
     [...byOwner].map(
       ([owner, servers]) =>
         `${owner}: ${formatList(
-          servers.map((one) => `${serverName(one)} on ${one.hypervisor}`),
+          servers.map((one) => `${one.name} on ${one.hypervisor}`),
           SHOWN,
         )}`,
     ),
@@ -129,33 +158,40 @@ function suggestionLines(
   const { deadline = Number.POSITIVE_INFINITY } = facts;
   if (suggestions.length === 0)
     return ends.some((end) => end > deadline)
-      ? ['No higher limit, longer window or parallel drain would help.']
+      ? ['', 'A higher limit, a longer window or parallel drains would not help.']
       : [];
   const isEnough = suggestions.every(({ finish }) => finish <= deadline);
-  const enough = suggestions.length === 1 ? 'This change is enough' : 'Any one of these changes is enough';
+  const enough =
+    suggestions.length === 1
+      ? 'This change is enough to meet the deadline'
+      : 'Any one of these changes is enough to meet the deadline';
   const scope = owners ? ", with those owners' help" : '';
   return section(
-    `${isEnough ? enough : 'No change that was tried is enough; this comes closest'}${scope}${exceptFor(beyondHelp)}`,
+    `${isEnough ? enough : 'None of the changes that Nightshift tried meets the deadline, but this comes closest'}${scope}${exceptFor(beyondHelp)}`,
     suggestions.map(({ changes, finish }) => `${formatList(changes)}: ${formatFinish(finish, facts)}`),
   );
 }
 
 function exceptFor(blocked = 0): string {
-  return blocked > 0 ? `, except for ${formatCount(blocked, 'blocked hypervisor')}` : '';
+  return blocked > 0
+    ? `, except for ${formatCount(blocked, 'hypervisor that needs', 'hypervisors that need')} other action`
+    : '';
 }
 
 function basisOf({ pace }: CampaignForecast, { isScheduled }: ReportFacts): string[] {
   const boot = formatDuration(pace.bootSeconds * 1000);
   return [
     pace.reboots === 0
-      ? `No reboot has been measured yet. Assumes ${boot} for each, drains at mbPerSecond, and no failure.`
-      : `Based on ${formatCount(pace.reboots, 'measured reboot')} (${boot} on average, without the drain).`,
-    ...(isScheduled ? [] : [`${CAMPAIGN_JOB} has no schedule. Assumes that somebody starts it every day.`]),
+      ? `No reboot has been measured yet. This forecast assumes ${boot} per reboot, migrations at the speed of the option mbPerSecond, and no failures.`
+      : `This forecast is based on ${formatCount(pace.reboots, 'measured reboot')} (${boot} on average, without the drain).`,
+    ...(isScheduled
+      ? []
+      : [`${CAMPAIGN_JOB} has no schedule. This forecast assumes that somebody starts the job every day.`]),
   ];
 }
 
 function section(title: string, lines: readonly string[]): string[] {
-  return lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
+  return reportSection(`${title}:`, lines);
 }
 
 /** The subject of the daily mail. */
@@ -163,7 +199,7 @@ export function forecastSubject({ onTime, remaining, blocked, finishAt, deadline
   const lateMs = finishAt === null || deadline === null ? 0 : Date.parse(finishAt) - Date.parse(deadline);
   return [
     ...(onTime ? ['on track'] : lateMs > 0 ? [`${formatDuration(lateMs)} late`] : []),
-    ...(blocked > 0 ? [`${blocked} blocked`] : []),
+    ...(blocked > 0 ? [`${blocked} ${blocked === 1 ? 'needs' : 'need'} action`] : []),
     `${formatCount(remaining, 'hypervisor')} left`,
   ].join(', ');
 }
@@ -181,21 +217,22 @@ export function compareForecasts(
   const left = formatCount(forecasts.at(-1)?.remaining ?? 0, 'hypervisor');
   const outcome =
     finish === undefined
-      ? `${left} still left; the daily reports end here`
+      ? `the campaign still has ${left} left, and this is the last daily report`
       : `all hypervisors were ${formatFinish(finish, { deadline, zone })}`;
   const made = forecasts.filter(({ at }) => Date.parse(at) < deadline);
   const lines = made.map(({ at, finishAt, onTime, blocked }) => {
     const said = `${formatInstant(new Date(at), zone)}  ${onTime ? 'on track' : 'will be missed'}`;
-    if (finishAt === null || blocked > 0) return `${said}, ${blocked} blocked`;
+    if (finishAt === null || blocked > 0)
+      return `${said}, because ${formatCount(blocked, 'hypervisor')} needed action`;
     const error = finish === undefined ? undefined : Date.parse(finishAt) - finish;
     const off =
       error === undefined ? '' : ` (${formatDuration(Math.abs(error))} too ${error < 0 ? 'early' : 'late'})`;
-    return `${said}, done ${formatInstant(new Date(finishAt), zone)}${off}`;
+    return `${said}, expected to finish ${formatInstant(new Date(finishAt), zone)}${off}`;
   });
   const right = made.filter(({ onTime }) => onTime === met).length;
   return {
     met,
     headline: `The deadline of ${formatInstant(new Date(deadline), zone)} was ${met ? 'met' : 'missed'}: ${outcome}.`,
-    lines: section(`${right} of ${formatCount(made.length, 'forecast')} said so`, lines),
+    lines: section(`${right} of ${formatCount(made.length, 'forecast')} predicted this outcome`, lines),
   };
 }

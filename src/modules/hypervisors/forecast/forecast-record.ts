@@ -10,15 +10,26 @@ export const ForecastSchema = z
   .object({
     at: Timestamp,
     run: z.string().describe('The run that made the forecast'),
-    remaining: z.int().describe('Hypervisors that need a reboot or could not be checked'),
-    blocked: z.int().describe('Of these, the ones that will not be rebooted unless somebody acts'),
-    finishAt: Timestamp.nullable().describe('When all others will be done; null if all are blocked'),
-    latestFinishAt: Timestamp.optional().describe(
-      'When they will be done if drains are slow or fail; absent until a reboot has been measured',
+    remaining: z.int().describe('The number of hypervisors that need a reboot or could not be checked'),
+    blocked: z
+      .int()
+      .describe(
+        'How many of the remaining hypervisors will not be rebooted unless somebody acts. This includes failed, disabled and skipped hypervisors',
+      ),
+    finishAt: Timestamp.nullable().describe(
+      'When the other remaining hypervisors should be done. Null if there are none',
     ),
-    daysLeft: z.number().nullable().describe('Days from `at` to `finishAt`'),
+    latestFinishAt: Timestamp.optional().describe(
+      'When they should be done if drains are slow or fail. Absent until a reboot has been measured',
+    ),
+    daysLeft: z.number().nullable().describe('The number of days from `at` to `finishAt`'),
     deadline: Timestamp.nullable(),
-    onTime: z.boolean().nullable().describe('False while any is blocked; null without a deadline'),
+    onTime: z
+      .boolean()
+      .nullable()
+      .describe(
+        'Whether the deadline should be met. False while `blocked` is above 0, and null without a deadline',
+      ),
     headline: z.string(),
     lines: Strings,
   })

@@ -40,12 +40,12 @@ export function describeWaitOutlook({ count, days }: WaitOutlook, rules: WaitRul
     days.length > 0 &&
       `Judging by the lifetimes of similar servers, the wait will take ${range} for ${formatCount(days.length, 'hypervisor')}.`,
     tooLong > 0 &&
-      `waitDays=${waitDays} is probably too short for ${formatCount(tooLong, 'hypervisor')}. Raise it to ${Math.ceil(days.at(-1) ?? 0)}, or the wait will be in vain.`,
+      `waitDays=${waitDays} is probably too short for ${formatCount(tooLong, 'hypervisor')}. Raise it to ${Math.ceil(days.at(-1) ?? 0)}, or the wait will end before the servers do.`,
     count > maxWaiting &&
-      `Only ${maxWaiting} may wait at a time. With maxWaiting=${count} all wait at once, but accept no new servers meanwhile.`,
-    !owners?.ask && 'With owners.ask, Nightshift asks the owners to agree to a restart.',
+      `The option maxWaiting lets only ${maxWaiting} wait at a time. With maxWaiting=${count}, all of them wait at once, but they accept no new servers during the wait.`,
+    !owners?.ask && 'Set the option owners.ask to have Nightshift ask the owners to agree to a restart.',
   ].filter((line) => line !== false);
   if (advice.length === 0) return [];
   const heading = `${formatCount(count, 'hypervisor has', 'hypervisors have')} servers that cannot be moved:`;
-  return [heading, ...advice.map((line) => `  ${line}`)];
+  return ['', heading, ...advice.map((line) => `  ${line}`)];
 }

@@ -1,6 +1,8 @@
 /** The result of a night in figures and sentences. The night's page and the morning report both show it. */
+
 import { formatCount, formatDay, formatList } from '../../../common/format.ts';
 import { compareText } from '../../../common/text/compare-text.ts';
+import { countStates } from '../campaign/report-parts.ts';
 import type { NightEntry, NotRebooted } from './night-record.ts';
 import type { MoveOutcome } from './story-moves.ts';
 
@@ -105,7 +107,10 @@ export function nightFigures({ rebooted, inProgress, notRebooted, moves }: Night
       note:
         stopped + cold === 0
           ? 'No server was shut down.'
-          : `${stopped} for a reboot and ${cold} for a cold migration.`,
+          : `${countStates([
+              [stopped, 'for a reboot'],
+              [cold, 'for a cold migration'],
+            ])}.`,
     },
   ];
 }

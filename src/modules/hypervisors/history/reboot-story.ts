@@ -68,7 +68,7 @@ function unfinished({ from, to }: Phase, isPast: boolean): Phase {
   return isPast ? { state: 'failed', from, to } : { state: 'running', from };
 }
 
-/** A drain is complete when two looks in a row have found no guest. */
+/** A drain is complete when two checks in a row have found no server. */
 function endsEmpty(looks: readonly JournalEntry[]): boolean {
   const empty = looks.slice(-2).filter(({ value }) => {
     const found = value as { running: unknown[]; stuck: string | null } | undefined;

@@ -70,7 +70,7 @@ export function movesIn(journal: readonly JournalEntry[], isOver: boolean): Stor
 function outcomeOf({ state, value, details }: JournalEntry, verb: string, isOver: boolean): MoveOutcome {
   if (state === 'failed') return 'failed';
   if (state === 'begun' || state === 'unknown') return isOver ? 'failed' : 'running';
-  // A step that a person has declared done has no value.
+  // A step that an operator has declared done has no value.
   const { how = verb === 'stop' ? 'stopped' : 'moved' } = (value ?? {}) as { how?: string };
   if (how === 'late' || how === 'refused') return 'stayed';
   if (how !== 'moved') return how === 'stopped' && verb === 'stop' ? 'stopped' : 'gone';

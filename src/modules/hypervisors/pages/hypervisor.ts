@@ -1,10 +1,11 @@
 /** The page of one hypervisor: its state with the reason, its servers, the owners it waits for, and what has happened to it. */
+
 import { byName } from '../../../common/names.ts';
 import { didYouMean } from '../../../common/text/did-you-mean.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { LIST_ACTIVITY } from '../../../core/actions/activity.ts';
 import { confirmButton, jobButton, whoMay } from '../../../core/console/parts/actions.ts';
 import {
-  asSentence,
   badge,
   buttons,
   captioned,

@@ -2,9 +2,9 @@
 
 import { formatCount } from '../../../common/format.ts';
 import { byName } from '../../../common/names.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import { jobButton } from '../../../core/console/parts/actions.ts';
 import {
-  asSentence,
   badge,
   buttons,
   capitalised,

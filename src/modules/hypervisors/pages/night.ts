@@ -1,7 +1,8 @@
 /** The permanent page of a night, the list of nights, and the latest night on the start page. */
+
 import { formatCount, formatDuration } from '../../../common/format.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import {
-  asSentence,
   badge,
   buttons,
   captioned,

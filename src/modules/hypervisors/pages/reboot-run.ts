@@ -1,9 +1,10 @@
 /** What the page of a reboot's run shows: its phases, the servers that it moved, and the checks after the reboot. */
+
 import { formatCount, formatList } from '../../../common/format.ts';
 import { shortName } from '../../../common/names.ts';
+import { asSentence } from '../../../common/text/sentence.ts';
 import type { RunSections } from '../../../core/console/console-module.ts';
 import {
-  asSentence,
   type Badge,
   badge,
   capitalised,

@@ -50,7 +50,7 @@ export function formatNoneChecked(unchecked: readonly Unchecked[]): string {
 
 /** One line per cause, the most common first. */
 export function formatUnchecked(unchecked: readonly Unchecked[]): string[] {
-  return byCause(unchecked).map((group) => `not checked  ${formatGroup(group)}`);
+  return byCause(unchecked).map(formatGroup);
 }
 
 /** A note for each hypervisor, with a shared cause worded the same in all of them. */

@@ -162,7 +162,7 @@ describe('defragment-hypervisors', () => {
     await process.engine.create({ job: 'reboot-hypervisors', id, options, trigger, acting: true });
     const { run } = await work(process, id);
 
-    expect(run.report?.headline).toBe('4 needed a reboot: 3 done, 1 not tonight.');
+    expect(run.report?.headline).toBe('4 hypervisors needed a reboot. 3 were rebooted and 1 was postponed.');
     expect(cloud.calls.slice(calls).filter((call) => call.startsWith('migrate'))).toEqual([]);
     expect(cloud.calls.slice(calls).filter((call) => call.startsWith('reboot'))).toEqual([
       'reboot hv1',
@@ -227,7 +227,7 @@ describe('defragment-hypervisors', () => {
     expect(worked.outcome).toBe('succeeded');
     expect(emptyOnes()).toEqual(['hv1', 'hv2']);
     expect(whyOf(worked, 'server c1')).toMatch(
-      /^stays: c1 c1… did not leave hv3: its migration \d+ to hv\d ended as failed/,
+      /^stays: c1 did not leave hv3: its migration \d+ to hv\d ended as failed/,
     );
     expect(cloud.hosts.get('hv3')?.disabled).toBeUndefined();
     expect(cloud.calls.filter((call) => call.startsWith('migrate c1'))).toHaveLength(1);
@@ -247,13 +247,13 @@ describe('defragment-hypervisors', () => {
       /^2 hypervisors were emptied, .*\. 1 server could not be moved\.$/,
     );
     expect(whyOf(worked, 'server a1')).toBe(
-      'stays: it may not go to hv4; Nova says: No valid host was found. There are not enough hosts available',
+      'stays: Nova refused to move it to hv4; Nova says: No valid host was found. There are not enough hosts available',
     );
 
     const again = await work(process, await start(process, options, { id: `${ID}-again` }));
 
     expect(whyOf(again, 'hypervisor hv1')).toMatch(
-      /^held: 1 of its servers cannot move \(it may not go to hv4; /,
+      /^held: 1 of its servers cannot move \(Nova refused to move it to hv4; /,
     );
     expect(cloud.calls.filter((call) => call.startsWith('migrate a1'))).toEqual(['migrate a1 to hv4']);
 
@@ -310,7 +310,7 @@ describe('defragment-hypervisors', () => {
 
     expect(worked.outcome).toBe('failed');
     expect(worked.run.error).toBe('these hypervisors are still disabled and need attention: hv1');
-    expect(whyOf(worked, 'hypervisor hv1')).toMatch(/^needs you: .*a1 a1… is in ERROR/);
+    expect(whyOf(worked, 'hypervisor hv1')).toMatch(/^needs you: .*a1 is in ERROR/);
     expect(cloud.hosts.get('hv1')?.disabled).toContain('kept empty for reboot-hypervisors');
     expect([...world.handback.keys()]).toContain('hypervisor hv1');
   });

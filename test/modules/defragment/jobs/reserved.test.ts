@@ -94,7 +94,7 @@ describe('a hypervisor reserved for a campaign', () => {
     });
     const { run } = await work(process, id);
 
-    expect(run.report?.headline).toBe('3 needed a reboot: 2 done, 1 not tonight.');
+    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 2 were rebooted and 1 was postponed.');
     expect(cloud.calls.slice(2)).toEqual([
       'cordon hv2',
       'reboot hv2',

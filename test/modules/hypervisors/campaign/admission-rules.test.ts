@@ -66,7 +66,7 @@ describe('the maintenance window', () => {
 
 describe('the reboot budget of a maintenance window', () => {
   const budgets = [{ per: 'window', atMost: 2 } as const];
-  const spent = 'hv2: the budget of 2 per window is used up: 1 already attempted, 1 planned before it';
+  const spent = 'hv2: the budget of 2 per window is used up: 1 already attempted, 1 already planned';
 
   it.each([
     {

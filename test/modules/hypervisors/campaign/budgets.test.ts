@@ -22,8 +22,8 @@ it.each([
     budgets: [{ per: 'zone', atMost: 1 } as const],
     order: ['hv1', 'hv3'],
     held: [
-      'the budget of 1 per window in zone a is used up: 1 planned before it',
-      'the budget of 1 per window in zone b is used up: 1 planned before it',
+      'the budget of 1 per window in zone a is used up: 1 already planned',
+      'the budget of 1 per window in zone b is used up: 1 already planned',
     ],
   },
   {
@@ -31,8 +31,8 @@ it.each([
     budgets: [{ per: 'rack', atMost: 1 } as const, { per: 'zone', atMost: 2 } as const],
     order: ['hv1', 'hv2'],
     held: [
-      'the budget of 1 per window in rack r1 is used up: 1 planned before it',
-      'the budget of 1 per window in rack r2 is used up: 1 planned before it',
+      'the budget of 1 per window in rack r1 is used up: 1 already planned',
+      'the budget of 1 per window in rack r2 is used up: 1 already planned',
     ],
   },
   {
@@ -41,8 +41,8 @@ it.each([
     spent: [one('hv9', 'zone z')],
     order: ['hv1', 'hv2'],
     held: [
-      'the budget of 3 per window is used up: 1 already attempted, 2 planned before it',
-      'the budget of 3 per window is used up: 1 already attempted, 2 planned before it',
+      'the budget of 3 per window is used up: 1 already attempted, 2 already planned',
+      'the budget of 3 per window is used up: 1 already attempted, 2 already planned',
     ],
   },
   {

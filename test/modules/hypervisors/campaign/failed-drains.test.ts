@@ -22,7 +22,7 @@ function worked(ends: string) {
   return { outcomes, order };
 }
 
-const IN_A_ROW = '3 drains failed in a row, more than maxGivenBack=2';
+const IN_A_ROW = '3 drains failed in a row, and the option maxGivenBack allows 2';
 
 it.each([
   { what: 'no drain has finished', ends: '', why: null },
@@ -39,5 +39,7 @@ it.each([
 });
 
 it('stops the campaign at the first failed drain if no failures are allowed', () => {
-  expect(whyNoMoreDrains(worked('b'), 0)).toBe('1 drain failed in a row, more than maxGivenBack=0');
+  expect(whyNoMoreDrains(worked('b'), 0)).toBe(
+    '1 drain failed in a row, and the option maxGivenBack allows 0',
+  );
 });

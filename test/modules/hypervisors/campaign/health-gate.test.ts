@@ -39,8 +39,8 @@ describe('the health check before each hypervisor', () => {
         NOTHING_WRONG,
       ),
     ).toEqual([
-      { name: 'ERROR servers', green: true, says: 'none since the start' },
-      { name: 'down services and agents', green: true, says: 'none since the start' },
+      { name: 'ERROR servers', green: true, says: 'no new ones since the start' },
+      { name: 'down services and agents', green: true, says: 'no new ones since the start' },
       { name: 'API latency', green: true, says: 'OpenStack answered in 0.3 s (allowed: 10 s)' },
       { name: 'ceph', green: true, says: '0, below 1 as required' },
       { name: 'ok-to-stop', green: true, says: 'ok to stop' },
@@ -58,7 +58,7 @@ describe('the health check before each hypervisor', () => {
     {
       what: 'a new server in ERROR',
       health: { errors: broken('a') },
-      says: 'ERROR servers is red: 1 more than at the start: a a… on hv4 (allowed: 0)',
+      says: 'the health check "ERROR servers" failed: 1 more than at the start: a on hv4 (allowed: 0)',
     },
     {
       what: 'a server that was already in ERROR at the start',
@@ -70,7 +70,7 @@ describe('the health check before each hypervisor', () => {
       what: 'a new server in ERROR while another has recovered',
       health: { errors: broken('b') },
       at: { errors: broken('a') },
-      says: 'ERROR servers is red: 1 more than at the start: b b… on hv4 (allowed: 0)',
+      says: 'the health check "ERROR servers" failed: 1 more than at the start: b on hv4 (allowed: 0)',
     },
     {
       what: 'the allowed number of servers in ERROR',
@@ -82,7 +82,7 @@ describe('the health check before each hypervisor', () => {
       what: 'one more server in ERROR than allowed',
       health: { errors: broken('a', 'b', 'c') },
       allowed: { errorServers: 2 },
-      says: 'ERROR servers is red: 3 more than at the start: a a… on hv4, b b… on hv4 and c c… on hv4 (allowed: 2)',
+      says: 'the health check "ERROR servers" failed: 3 more than at the start: a on hv4, b on hv4 and c on hv4 (allowed: 2)',
     },
     {
       what: 'a server in ERROR while that check is turned off',
@@ -94,13 +94,13 @@ describe('the health check before each hypervisor', () => {
       what: 'a service that went down',
       health: { down: ['nova-compute on cmp3', 'nova-conductor on ctl1'] },
       at: { down: ['nova-compute on cmp3'] },
-      says: 'down services and agents is red: 1 more than at the start: nova-conductor on ctl1 (allowed: 0)',
+      says: 'the health check "down services and agents" failed: 1 more than at the start: nova-conductor on ctl1 (allowed: 0)',
     },
     {
       what: 'a network agent that went down',
       health: { down: ['neutron-dhcp-agent on cmp3', 'neutron-dhcp-agent on cmp4'] },
       at: { down: ['neutron-dhcp-agent on cmp3'] },
-      says: 'down services and agents is red: 1 more than at the start: neutron-dhcp-agent on cmp4 (allowed: 0)',
+      says: 'the health check "down services and agents" failed: 1 more than at the start: neutron-dhcp-agent on cmp4 (allowed: 0)',
     },
   ])('evaluates the health of the cloud with $what', ({ health, at = {}, allowed = {}, says }) => {
     expect(red(openStack(health), allowed, baselineOf({ errors: [], down: [], ...at }))).toBe(says);
@@ -108,24 +108,34 @@ describe('the health check before each hypervisor', () => {
 
   it.each([
     { tookMs: 10_000, says: undefined },
-    { tookMs: 10_040, says: 'API latency is red: OpenStack answered in 10.0 s (allowed: 10 s)' },
-    { tookMs: 12_345, says: 'API latency is red: OpenStack answered in 12.3 s (allowed: 10 s)' },
+    {
+      tookMs: 10_040,
+      says: 'the health check "API latency" failed: OpenStack answered in 10.0 s (allowed: 10 s)',
+    },
+    {
+      tookMs: 12_345,
+      says: 'the health check "API latency" failed: OpenStack answered in 12.3 s (allowed: 10 s)',
+    },
   ])('evaluates the API response time when OpenStack takes $tookMs ms', ({ tookMs, says }) => {
     expect(red(openStack({}, tookMs))).toBe(says);
   });
 
   it.each<{ bounds: Bounds; values: number[]; says: string | undefined }>([
     { bounds: { below: 5 }, values: [4.9], says: undefined },
-    { bounds: { below: 5 }, values: [5], says: 'q is red: 5 (n=0), must be below 5' },
-    { bounds: { above: 5 }, values: [5], says: 'q is red: 5 (n=0), must be above 5' },
+    { bounds: { below: 5 }, values: [5], says: 'the health check "q" failed: 5 (n=0), must be below 5' },
+    { bounds: { above: 5 }, values: [5], says: 'the health check "q" failed: 5 (n=0), must be above 5' },
     {
       bounds: { above: 1, below: 5 },
       values: [2, 6],
-      says: 'q is red: 6 (n=1), must be above 1 and below 5',
+      says: 'the health check "q" failed: 6 (n=1), must be above 1 and below 5',
     },
-    { bounds: { below: 5 }, values: [Number.NaN], says: 'q is red: NaN (n=0), must be below 5' },
+    {
+      bounds: { below: 5 },
+      values: [Number.NaN],
+      says: 'the health check "q" failed: NaN (n=0), must be below 5',
+    },
     { bounds: { above: 5 }, values: [Infinity], says: undefined },
-    { bounds: { below: 5 }, values: [], says: 'q is red: Prometheus returned no series' },
+    { bounds: { below: 5 }, values: [], says: 'the health check "q" failed: Prometheus returned no series' },
   ])(
     'compares a Prometheus query against the bounds $bounds when it returns $values',
     ({ bounds, values, says }) => {
@@ -141,10 +151,10 @@ describe('the health check before each hypervisor', () => {
       exit: 16,
       stdout: 'unsafe to stop osd.3\n\n',
       stderr: 'warning',
-      says: 'c is red: unsafe to stop osd.3 (exit 16)',
+      says: 'the health check "c" failed: unsafe to stop osd.3 (exit 16)',
     },
-    { exit: 2, stdout: '', stderr: 'no cluster\n', says: 'c is red: no cluster (exit 2)' },
-    { exit: 1, stdout: '', stderr: '', says: 'c is red: exit 1' },
+    { exit: 2, stdout: '', stderr: 'no cluster\n', says: 'the health check "c" failed: no cluster (exit 2)' },
+    { exit: 1, stdout: '', stderr: '', says: 'the health check "c" failed: exit 1' },
   ])('evaluates a health check command that exits with $exit', ({ says, ...answer }) => {
     expect(red({ commands: [{ name: 'c', answer }] })).toBe(says);
   });
@@ -157,7 +167,7 @@ describe('the health check before each hypervisor', () => {
     }));
 
     expect(red({ alerts })).toBe(
-      'open alerts is red: 5 alerts: OsdDown, OsdDown on osd2, OsdDown on osd3 and 2 more',
+      'the health check "open alerts" failed: 5 alerts: OsdDown, OsdDown on osd2, OsdDown on osd3 and 2 more',
     );
   });
 
@@ -171,6 +181,10 @@ describe('the health check before each hypervisor', () => {
         commands: [{ name: 'c', answer: { trouble } }],
         alerts: { trouble },
       }),
-    ).toBe(['OpenStack', 'q', 'c', 'open alerts'].map((name) => `${name} is red: ${trouble}`).join('; '));
+    ).toBe(
+      ['OpenStack', 'q', 'c', 'open alerts']
+        .map((name) => `the health check "${name}" failed: ${trouble}`)
+        .join('; '),
+    );
   });
 });

@@ -1,4 +1,5 @@
 /** What `why` says about a hypervisor: the present first, and nothing that a newer observation has disproved. */
+
 import { expect, it } from 'vitest';
 import { renderWhy } from '../../../../src/core/cli/output/render-runs.ts';
 import type { Note } from '../../../../src/core/engine/job.ts';
@@ -6,6 +7,7 @@ import { formatFleetStatus } from '../../../../src/modules/hypervisors/campaign/
 import { hypervisorStatus } from '../../../../src/modules/hypervisors/campaign/hypervisor-status.ts';
 import { explainHypervisor } from '../../../../src/modules/hypervisors/campaign/hypervisor-story.ts';
 import { describeWait } from '../../../../src/modules/hypervisors/drain/wait-report.ts';
+import { withRoles } from '../../../../src/modules/hypervisors/roles/host-roles.ts';
 
 const at = (time: string) => `2026-11-24T${time}:00.000Z`;
 const answer = {
@@ -45,7 +47,7 @@ it('explains the current state of a hypervisor first, and shows the date of a no
     'hv02 was rebooted and is up to date: 12 of 12 checks.',
     '',
     'History',
-    '  Tue 24 Nov 2026 23:00 UTC  Held: restart-ovs: not started.',
+    '  Tue 24 Nov 2026 23:00 UTC  Skipped: restart-ovs: not started.',
     '                             Run: r2',
     '  Tue 24 Nov 2026 22:30 UTC  Reboot succeeded: 12 of 12 checks.',
     '                             Run: r1',
@@ -81,11 +83,11 @@ it('shows the servers that block a hypervisor', () => {
 
   const { lines } = why(
     facts,
-    noteBy('r1', '22:10', { verdict: 'waits', why: '1 server cannot move', sheet }),
+    noteBy('r1', '22:10', { verdict: 'waits', why: '1 server cannot be live-migrated', sheet }),
   );
 
   expect(lines.slice(0, 4)).toEqual([
-    'hv02 needs a reboot but is blocked: 1 server cannot move.',
+    'hv02 needs a reboot but is blocked: 1 server cannot be live-migrated.',
     'It is disabled in Nova, so no new servers are placed on it.',
     '  server',
     '  gpu-a',
@@ -113,7 +115,7 @@ it('explains in a sentence why a hypervisor is waiting, and mentions only once t
   );
 
   expect(lines[0]).toBe(
-    'hv02 needs a reboot but is blocked: it is waiting for 1 server to end; it cannot be moved (GPU).',
+    'hv02 needs a reboot but is blocked: it is waiting for 1 server to be deleted or shut down, because that server cannot be live-migrated (GPU).',
   );
   expect(lines.filter((line) => line.includes('disabled'))).toHaveLength(1);
 });
@@ -134,3 +136,21 @@ it.each([
     expect(formatFleetStatus([{ label: 'rebooted' }, { label }], { finishAt: at(finish) }, here)).toBe(text);
   },
 );
+
+it('names the host roles of a rebooted hypervisor only once', () => {
+  const roles = [{ name: 'ceph', label: 'Ceph OSDs' }] as const;
+  const result = withRoles({ why: '12 of 12 checks', roles });
+  const reboot = {
+    verdict: 'done',
+    at: at('22:30'),
+    why: result,
+    kernel: '2',
+    run: 'r1',
+    errors: 0,
+    took: [],
+  } as const;
+
+  const { lines } = why({ seen: { ...seen, roles }, reboot });
+
+  expect(lines.filter((line) => line.includes('Ceph'))).toEqual(['Host roles: Ceph OSDs.']);
+});

@@ -130,7 +130,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
 
     expect(order.at(-1)).toMatchObject({
       name: 'hv1',
-      why: 'a kernel waits; given back on Tue 24 Nov 2026: no valid host for web-1; tried last',
+      why: 'a kernel waits; its drain failed on Tue 24 Nov 2026, so it goes last: no valid host for web-1',
       givenBackAt: '2026-11-24T23:00:00.000Z',
     });
   });
@@ -146,7 +146,9 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     expect(held).toEqual([
       {
         name: 'hv1',
-        why: expect.stringMatching(/given back on Tue 24 Nov 2026: .*; tried last; 1 hypervisor /),
+        why: expect.stringMatching(
+          /its drain failed on Tue 24 Nov 2026, so it goes last: .*; 1 other hypervisor /,
+        ),
       },
     ]);
   });

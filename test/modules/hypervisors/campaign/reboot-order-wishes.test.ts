@@ -33,20 +33,20 @@ describe('a hypervisor whose guests have drain preferences', () => {
     [
       'never',
       server('a', 'hv1', wish('never')),
-      'a a… has an owner who does not want it touched (nightshift:drain = never)',
+      'a has an owner who does not want it touched (nightshift:drain = never)',
     ],
     [
       'ask',
       server('a', 'hv1', wish('ask')),
-      'a a… has an owner who wants to be asked first (nightshift:drain = ask)',
+      'a has an owner who wants to be asked first (nightshift:drain = ask)',
     ],
     [
       'never, inherited from its project',
       server('a', 'hv1', { projectId: 'beta' }),
-      'a a… has an owner who does not want it touched (project beta: never)',
+      'a has an owner who does not want it touched (project beta: never)',
     ],
   ])('does not plan a hypervisor with a server whose drain preference is %s', (_, guest, why) => {
-    expect(plan([guest]).held).toEqual([{ name: 'hv1', why: `1 server cannot leave now: ${why}` }]);
+    expect(plan([guest]).held).toEqual([{ name: 'hv1', why: `1 server cannot be moved right now: ${why}` }]);
   });
 
   it('requires spare capacity for servers that are migrated, but not for servers that are stopped', () => {
@@ -92,7 +92,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
       waits: [
         {
           name: 'hv1',
-          why: '1 server cannot move: a a… (PCI device of class gpu; no device of class VGPU is free elsewhere (0 of 1))',
+          why: '1 server cannot be live-migrated: a (PCI device of class gpu; no device of class VGPU is free elsewhere (0 of 1))',
         },
       ],
     });
@@ -105,7 +105,7 @@ describe('a server with a passthrough device that prefers cold migration', () =>
 });
 
 describe('an owner who refuses to have a server stopped', () => {
-  const why = 'kim noted that its owner does not agree to a stop: a long job';
+  const why = 'kim recorded that its owner does not agree to a restart: a long job';
   const gpu = { pinned: 'PCI device of class gpu' };
   const holds = { ...NO_HOLDS, now: new Date('2026-11-26T22:00:00Z') };
   const refused = (at: string) => ({ noticeHours: 0, notices: {}, refusals: { a: { why, at } } });
@@ -117,7 +117,7 @@ describe('an owner who refuses to have a server stopped', () => {
     expect(plan([server('a', 'hv1', gpu)], { holds, notice, policy }).held).toEqual([
       {
         name: 'hv1',
-        why: `1 server may not be stopped: a a… (${why}; asked again after Thu 24 Dec 2026 22:00 UTC)`,
+        why: `1 server must not be stopped: a (${why}; the owner will be asked again after Thu 24 Dec 2026 22:00 UTC)`,
       },
     ]);
     const agrees = server('a', 'hv1', { ...gpu, ...wish('stop') });

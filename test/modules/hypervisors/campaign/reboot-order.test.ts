@@ -120,19 +120,19 @@ describe('planReboots', () => {
       },
     },
     {
-      why: '2 servers cannot leave now: gpu-a gpu-… cannot be moved (PCI device) and web web… is locked',
+      why: '2 servers cannot be moved right now: gpu-a cannot be moved (PCI device) and web is locked',
       guests: [server('gpu-a', 'hv1', { pinned: 'PCI device' }), server('web', 'hv1', { locked: true })],
     },
     {
-      why: '1 server cannot leave now: web web… has a resize that nobody has confirmed',
+      why: '1 server cannot be moved right now: web has a resize that nobody has confirmed',
       guests: [server('web', 'hv1', { status: 'VERIFY_RESIZE' })],
     },
     {
-      why: '1 server cannot leave now: web web… is being built',
+      why: '1 server cannot be moved right now: web is being built',
       guests: [server('web', 'hv1', { status: 'BUILD' })],
     },
     {
-      why: 'Nova cannot see 1 server: a cell is down',
+      why: 'Nova cannot see 1 server, because a cell is down',
       guests: [server('lost', '', { status: 'UNKNOWN' })],
     },
     {
@@ -176,7 +176,7 @@ describe('planReboots', () => {
 
   describe('servers that cannot be moved', () => {
     const RUN = 'reboot-hypervisors~20261123T224100Z~hv1';
-    const why = '1 server cannot move: gpu gpu… (PCI device)';
+    const why = '1 server cannot be live-migrated: gpu (PCI device)';
     const gpus = ['hv1', 'hv2'].map((hv) =>
       server(hv === 'hv1' ? 'gpu' : 'gpu2', hv, { pinned: 'PCI device' }),
     );
@@ -188,7 +188,7 @@ describe('planReboots', () => {
       expect(held).toEqual([
         {
           name: 'hv2',
-          why: '1 server cannot move: gpu2 gpu2… (PCI device); 1 hypervisor is already out of service for such a wait (maxWaiting=1)',
+          why: '1 server cannot be live-migrated: gpu2 (PCI device); 1 other hypervisor is already disabled and waiting for such servers (maxWaiting=1)',
         },
       ]);
     });
@@ -200,7 +200,7 @@ describe('planReboots', () => {
       expect(held).toEqual([
         {
           name: 'hv1',
-          why: '1 server cannot move: gpu gpu… (PCI device); this site does not wait for them (maxWaiting=0)',
+          why: '1 server cannot be live-migrated: gpu (PCI device); waiting for such servers is turned off (maxWaiting=0)',
         },
       ]);
     });
@@ -233,7 +233,7 @@ describe('planReboots', () => {
       expect(waits).toEqual([
         {
           name: 'hv2',
-          why: '1 server cannot move: short shor… (PCI device; half of similar servers are gone within 2 days and 90% within 2 days, based on 5 servers)',
+          why: '1 server cannot be live-migrated: short (PCI device; half of similar servers are gone within 2 days and 90% within 2 days, based on 5 servers)',
           idleDays: 2,
         },
       ]);
@@ -280,7 +280,10 @@ describe('planReboots', () => {
 
     expect([order.map(({ name }) => name), waits.map(({ name }) => name)]).toEqual([['hv1'], []]);
     expect(held).toEqual([
-      { name: 'hv2', why: 'a later ring of kernel 6.1.0-28: ring 1 (1 hypervisor) comes first' },
+      {
+        name: 'hv2',
+        why: 'it is in a later rollout ring of kernel 6.1.0-28, and ring 1 (1 hypervisor) comes first',
+      },
     ]);
   });
 

@@ -10,6 +10,7 @@ import {
 } from '../../../../src/modules/hypervisors/campaign/reboot-report.ts';
 
 const RUN = 'reboot-hypervisors~20261124T224100Z';
+const DRY_RUN = { limit: 2, acting: false };
 const kernel = '6.1.0-18 runs, 6.1.0-28 boots next';
 const plan: RebootPlan = {
   order: [
@@ -50,18 +51,23 @@ const night: CampaignResult = {
 
 describe('describePlan', () => {
   it('shows which hypervisors are rebooted tonight, which are blocked and why, and which are postponed', () => {
-    expect(describePlan(plan, 2)).toEqual({
-      headline: '5 hypervisors need a reboot. Tonight 2, held 1, not tonight 2.',
+    expect(describePlan(plan, DRY_RUN)).toEqual({
+      headline:
+        '5 hypervisors need a reboot. 2 would be rebooted in this run, 1 is skipped and 2 are over the limit of 2.',
       sheet: {
-        columns: ['#', 'hypervisor', 'guests', 'why', 'drain', 'GiB'],
+        columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'],
         rows: [
-          [1, 'hv03', 0, kernel, null, 0],
+          [1, 'hv03', 0, kernel, null, null],
           [2, 'hv07', 11, kernel, '~6 min', 104],
         ],
       },
       lines: [
-        'held  hv11  disabled by somebody else: "disk swap, ask Kim"',
-        'not tonight  2 (limit=2): hv04 and hv05',
+        '',
+        'Skipped',
+        '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
+        '',
+        'Postponed',
+        '  hv04 and hv05 have to wait for a later run: the limit is 2 hypervisors per run',
       ],
     });
   });
@@ -69,7 +75,7 @@ describe('describePlan', () => {
   it('says in one line that no hypervisor needs a reboot', () => {
     const nothing = { order: [], waits: [], held: [], later: [] };
 
-    expect(describePlan(nothing, 2)).toEqual({ headline: 'No hypervisor needs a reboot.', lines: [] });
+    expect(describePlan(nothing, DRY_RUN)).toEqual({ headline: 'No hypervisor needs a reboot.', lines: [] });
   });
 });
 
@@ -80,13 +86,13 @@ describe('hypervisors that could not be checked', () => {
     unchecked: 'the host cannot be reached',
   }));
   const some: RebootPlan = { ...plan, held: [...plan.held, ...away] };
-  const line = 'not checked  2: hv21 and hv22  the host cannot be reached';
+  const line = '  2: hv21 and hv22  the host cannot be reached';
 
   it('does not count unchecked hypervisors as needing a reboot, and prints one line for each cause', () => {
-    const { headline, lines } = describePlan(some, 2);
+    const { headline, lines } = describePlan(some, DRY_RUN);
 
     expect(headline).toBe(
-      '5 hypervisors need a reboot. Tonight 2, held 1, not tonight 2. 2 could not be checked.',
+      '5 hypervisors need a reboot. 2 would be rebooted in this run, 1 is skipped and 2 are over the limit of 2. 2 could not be checked.',
     );
     expect(lines).toContain(line);
   });
@@ -94,12 +100,14 @@ describe('hypervisors that could not be checked', () => {
   it('does not count unchecked hypervisors as needing a reboot in the morning report', () => {
     const { headline, lines } = describeNight({ ...night, plan: some });
 
-    expect(headline).toBe('5 needed a reboot: 2 done, 1 held, 2 not tonight. 2 could not be checked.');
+    expect(headline).toBe(
+      '5 hypervisors needed a reboot. 2 were rebooted, 1 was skipped and 2 were postponed. 2 could not be checked.',
+    );
     expect(lines).toContain(line);
   });
 
   it('does not claim that everything is up to date if some hypervisors could not be checked', () => {
-    const { headline } = describePlan({ order: [], waits: [], held: away, later: [] }, 2);
+    const { headline } = describePlan({ order: [], waits: [], held: away, later: [] }, DRY_RUN);
 
     expect(headline).toBe('No hypervisor that could be checked needs a reboot. 2 could not be checked.');
   });
@@ -107,13 +115,19 @@ describe('hypervisors that could not be checked', () => {
 
 describe('nightMail', () => {
   it('describes a successful night', () => {
-    expect(nightMail(night)).toEqual({
-      subject: '[nightshift] Tue 24 Nov 2026: 2 rebooted',
+    expect(mailOf(night)).toEqual({
+      subject: '[nightshift] 2 hypervisors rebooted (night of 24 November)',
       text: [
-        '5 needed a reboot: 2 done, 1 held, 2 not tonight.',
-        'done  2: hv03 and hv07 (longest drain hv07, 11 min)',
-        'held  hv11  disabled by somebody else: "disk swap, ask Kim"',
-        'not tonight  2 (limit=2): hv04 and hv05',
+        '5 hypervisors needed a reboot. 2 were rebooted, 1 was skipped and 2 were postponed.',
+        '',
+        'Rebooted',
+        '  hv03 and hv07 are back in service. The longest drain took 11 min (hv07).',
+        '',
+        'Skipped',
+        '  hv11  Disabled by somebody else: "disk swap, ask Kim".',
+        '',
+        'Postponed',
+        '  hv04 and hv05 have to wait for a later run: the limit is 2 hypervisors per run',
         '',
       ].join('\n'),
     });
@@ -121,52 +135,55 @@ describe('nightMail', () => {
 
   it('starts the morning report with the problems that need attention and the commands to fix them', () => {
     const why = 'failed 1 of 6 checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28';
-    const mail = nightMail({
+    const mail = mailOf({
       ...night,
       outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03` }],
-      stopped: 'nothing was rebooted after hv03',
+      stopped: 'the campaign stopped after hv03',
     });
 
-    expect(mail?.subject).toBe('[nightshift] Tue 24 Nov 2026: 1 needs you');
-    expect(mail?.text.split('\n').slice(0, 6)).toEqual([
-      '5 needed a reboot: 1 held, 3 not tonight, 1 needs you.',
-      'Needs you',
-      `  hv03  ${why}. It is still disabled.`,
-      '    details:               nightshift show reboot-hypervisors~20261124T224100Z~hv03',
-      '    resume once repaired:  nightshift resume reboot-hypervisors~20261124T224100Z~hv03',
-      '    or enable it yourself: openstack compute service set --enable "$(openstack hypervisor show hv03 -f value -c service_host)" nova-compute',
+    expect(mail?.subject).toBe('[nightshift] 1 hypervisor needs attention (night of 24 November)');
+    expect(mail?.text.split('\n').slice(0, 7)).toEqual([
+      '5 hypervisors needed a reboot. 1 needs attention, 1 was skipped and 3 were postponed.',
+      '',
+      'Needs attention',
+      '  hv03  Failed 1 of 6 checks: the host is running kernel 6.1.0-18 instead of 6.1.0-28. It is still disabled.',
+      '    See what happened:      nightshift show reboot-hypervisors~20261124T224100Z~hv03',
+      '    After fixing it, run:   nightshift resume reboot-hypervisors~20261124T224100Z~hv03',
+      '    Or enable it yourself:  openstack compute service set --enable "$(openstack hypervisor show hv03 -f value -c service_host)" nova-compute',
     ]);
-    expect(mail?.text).toContain('not tonight  1 (nothing was rebooted after hv03): hv07');
+    expect(mail?.text).toContain('hv07 has to wait for a later run: the campaign stopped after hv03');
   });
 
   it('reports that a night was cancelled, and what to do about a run that cannot be resumed', () => {
-    const why = 'the drain left 1 server broken: a a… is in ERROR';
-    const mail = nightMail({
+    const why = 'the drain left 1 server broken: a is in ERROR';
+    const mail = mailOf({
       ...night,
       outcomes: [{ name: 'hv03', verdict: 'failed', why, run: `${RUN}~hv03`, cancelled: true }],
       stopped: 'cancelled by kim: wrong night',
       cancelled: true,
     });
 
-    expect(mail?.subject).toBe('[nightshift] Tue 24 Nov 2026: cancelled, 1 needs you');
+    expect(mail?.subject).toBe(
+      '[nightshift] Campaign cancelled, 1 hypervisor needs attention (night of 24 November)',
+    );
     expect(mail?.text).toContain(
-      '    resume once repaired:  enable it, then nightshift run reboot-hypervisor --option hypervisor=hv03 --go (a cancelled run cannot be resumed)\n',
+      '    Then try again:         nightshift run reboot-hypervisor --option hypervisor=hv03 --go\n',
     );
     expect(mail?.text).not.toContain('nightshift resume');
-    expect(mail?.text).toContain('not tonight  1 (cancelled by kim: wrong night): hv07');
+    expect(mail?.text).toContain('hv07 has to wait for a later run: cancelled by kim: wrong night');
   });
 
   it('writes no morning report for a night in which nothing was changed', () => {
     const outcomes = [{ name: 'hv03', verdict: 'held', why: 'no room', run: `${RUN}~hv03` } as const];
 
-    expect(nightMail({ ...night, outcomes })).toBeUndefined();
+    expect(mailOf({ ...night, outcomes })).toBeUndefined();
   });
 });
 
 describe('describeNight', () => {
   it.each([
-    { names: ['hv03'], says: '1 hypervisor needed a reboot and needs you.' },
-    { names: ['hv03', 'hv07'], says: '2 hypervisors needed a reboot and need you.' },
+    { names: ['hv03'], says: '1 hypervisor needed a reboot. 1 needs attention.' },
+    { names: ['hv03', 'hv07'], says: '2 hypervisors needed a reboot. 2 need attention.' },
   ])('writes the headline "$says"', ({ names, says }) => {
     const order = plan.order.filter(({ name }) => names.includes(name));
     const outcomes = names.map((name) => ({ name, verdict: 'failed', why: 'x', run: RUN }) as const);
@@ -208,9 +225,8 @@ describe('describeNight', () => {
 
           const numbers = [...headline.matchAll(/\d+/g)].map(Number);
           const [all = 0, ...parts] = numbers;
-          // If all of them need a person, there is only one number.
-          const isOneKind = parts.length === 0;
-          expect(isOneKind ? all : parts.reduce((sum, n) => sum + n, 0)).toBe(all);
+          expect(parts).not.toContain(0);
+          expect(parts.reduce((sum, n) => sum + n, 0)).toBe(all);
           expect(all).toBe(order.length + waits + held + later);
         },
       ),
@@ -220,4 +236,17 @@ describe('describeNight', () => {
 
 function names(n: number, as: string): string[] {
   return Array.from({ length: n }, (_, i) => `${as}${i}`);
+}
+
+it('reports a hypervisor that failed on an earlier night as needing attention, and not also as skipped', () => {
+  const left = [{ name: 'hv11', why: 'it failed on Monday', run: RUN }];
+
+  const { headline, lines } = describePlan({ ...plan, later: [], left }, { limit: 2, acting: true });
+
+  expect(headline).toBe('3 hypervisors need a reboot. 2 will be rebooted in this run and 1 needs attention.');
+  expect(lines.filter((line) => /^\S/.test(line))).toEqual(['Needs attention']);
+});
+
+function mailOf(result: CampaignResult) {
+  return nightMail(result, '2026-11-24');
 }

@@ -64,15 +64,15 @@ describe('rollout rings', () => {
       what: 'start with one hypervisor',
       given: {},
       go: ['hv1'],
-      why: { hv2: `a later ring of kernel ${K}: ring 1 (1 hypervisor) comes first` },
+      why: { hv2: `it is in a later rollout ring of kernel ${K}, and ring 1 (1 hypervisor) comes first` },
     },
     {
       what: 'delay the second ring for a day',
       given: { verified: { hv1: 0.5 } },
       go: [],
       why: {
-        hv2: `ring 2 of kernel ${K} begins Wed 25 Nov 2026, when ring 1 has run it for 1 day`,
-        hv5: `ring 2 of kernel ${K} begins Wed 25 Nov 2026, when ring 1 has run it for 1 day`,
+        hv2: `ring 2 of kernel ${K} starts on Wed 25 Nov 2026, after ring 1 has run that kernel for 1 day`,
+        hv5: `ring 2 of kernel ${K} starts on Wed 25 Nov 2026, after ring 1 has run that kernel for 1 day`,
       },
     },
     {
@@ -84,13 +84,13 @@ describe('rollout rings', () => {
       what: 'complete a ring that was started on an earlier night',
       given: { verified: { hv1: 3, hv2: 1.5 } },
       go: ['hv3'],
-      why: { hv4: `a later ring of kernel ${K}: ring 2 (2 hypervisors) comes first` },
+      why: { hv4: `it is in a later rollout ring of kernel ${K}, and ring 2 (2 hypervisors) comes first` },
     },
     {
       what: 'can consist of a whole aggregate',
       given: { verified: { hv1: 5, hv2: 3, hv3: 3 } },
       go: ['hv5', 'hv6'],
-      why: { hv4: `a later ring of kernel ${K}: ring 3 (aggregate canary) comes first` },
+      why: { hv4: `it is in a later rollout ring of kernel ${K}, and ring 3 (aggregate canary) comes first` },
     },
     {
       what: 'can end with all remaining hypervisors',
@@ -106,7 +106,7 @@ describe('rollout rings', () => {
       what: 'include no further hypervisors after the last ring',
       given: { rings: [{ hypervisors: 1 }], verified: { hv1: 2 } },
       go: [],
-      why: { hv2: `no ring of kernel ${K} includes it; the last is ring 1` },
+      why: { hv2: `it is not in any rollout ring of kernel ${K}; the last is ring 1` },
     },
     {
       what: 'do not count a hypervisor that was rebooted into another kernel',
@@ -144,13 +144,13 @@ describe('rollout rings', () => {
     {
       what: 'it has more servers in ERROR than before',
       given: { servers: [server('a', 'hv1', { status: 'ERROR' })] },
-      sick: 'hv1 has 1 server in ERROR, 0 before (ring 1)',
+      sick: 'hv1 has 1 server in ERROR, up from 0 (ring 1)',
     },
   ])('blocks all later rings if a hypervisor in the first ring has a problem: $what', ({ given, sick }) => {
     const { go, why } = tonight({ ...given, verified: { hv1: 9 } });
 
     expect(go).toEqual([]);
-    expect(why.hv2).toBe(`ring 2 of kernel ${K} is held: ${sick}`);
+    expect(why.hv2).toBe(`ring 2 of kernel ${K} is paused, because ${sick}`);
   });
 
   it('continues with the next ring despite servers that were already in ERROR', () => {

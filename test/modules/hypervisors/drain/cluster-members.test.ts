@@ -69,9 +69,9 @@ describe('whyNotItsTurn', () => {
 
   it.each<[string, object, string | undefined]>([
     ['the other nodes are running', {}, undefined],
-    ['another node is stopped', { status: 'SHUTOFF' }, 'n2 n2… is SHUTOFF'],
-    ['another node is migrating', { status: 'MIGRATING', task: 'migrating' }, 'n2 n2… is migrating'],
-    ['another node is in ERROR', { status: 'ERROR' }, 'n2 n2… is ERROR'],
+    ['another node is stopped', { status: 'SHUTOFF' }, 'n2 is SHUTOFF'],
+    ['another node is migrating', { status: 'MIGRATING', task: 'migrating' }, 'n2 is migrating'],
+    ['another node is in ERROR', { status: 'ERROR' }, 'n2 is ERROR'],
     ['the other node is in a different cluster', { metadata: {}, status: 'ERROR' }, undefined],
     ['the other node is in a different project', { projectId: 'beta', status: 'ERROR' }, undefined],
     ['another node is deleted', { status: 'SOFT_DELETED' }, undefined],
@@ -79,7 +79,7 @@ describe('whyNotItsTurn', () => {
     const servers = [node('n1'), node('n2', is), server('web-1', 'hv1', { status: 'ERROR' })];
 
     expect(whyMustWait(servers[0]!, servers, USUAL_CLASSES)).toBe(
-      why && `its turn in cluster prod of project alpha has not come: ${why}`,
+      why && `it must wait for the other members of cluster prod of project alpha: ${why}`,
     );
   });
 

@@ -17,7 +17,11 @@ const AT = '2026-11-24T23:00:00.000Z';
 const ALICE = { email: 'alice@alpha.example', name: 'alice', by: 'user' } as const;
 const BOB = { email: 'bob@beta.example', by: 'user' } as const;
 const YES: Answer = { is: 'yes', by: 'owner', why: 'its owner agrees' };
-const NO: Answer = { is: 'no', by: 'operator', why: 'kim noted that its owner does not agree to a stop: no' };
+const NO: Answer = {
+  is: 'no',
+  by: 'operator',
+  why: 'kim recorded that its owner does not agree to a restart: no',
+};
 
 const QUESTION: ConsentRequest = {
   run: 'r1',

@@ -133,7 +133,7 @@ describe('decideDrain, with drain preferences', () => {
       { metadata: { [KEY]: 'Live' } },
       {},
       'held',
-      'has an unknown drain preference (nightshift:drain = Live); valid are live, cold, stop, ask and never',
+      'has an unknown drain policy (nightshift:drain = Live); the valid values are live, cold, stop, ask and never',
     ],
     [
       "uses the project's preference stop if the server has none",

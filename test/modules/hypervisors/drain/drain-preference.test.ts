@@ -21,7 +21,7 @@ it.each([
 it('blocks the drain of a server that has a misspelt tag', () => {
   expect(decideDrain(server('a', 'hv1', { tags: [tag('poweroff'), tag('notfy')] }), POLICY)).toEqual({
     does: 'held',
-    why: `has an unknown drain preference (tag ${tag('notfy')}); valid are notify, live_migrate and poweroff`,
+    why: `has an unknown drain policy (tag ${tag('notfy')}); the valid values are notify, live_migrate and poweroff`,
   });
 });
 

@@ -64,8 +64,8 @@ describe('checkEmpty', () => {
     },
     {
       what: 'the host cannot list its guests',
-      host: { known: false, why: 'its guests cannot be listed: connection refused' },
-      why: ['its guests cannot be listed: connection refused'],
+      host: { known: false, why: 'its servers cannot be listed: connection refused' },
+      why: ['its servers cannot be listed: connection refused'],
     },
     {
       what: 'Nova has a running server on it',
@@ -73,17 +73,17 @@ describe('checkEmpty', () => {
         servers: [row('3f2a', 'ACTIVE')],
         allocations: [{ consumer: '3f2a', resources: '2 VCPU' }],
       },
-      why: ['3f2a 3f2a… is ACTIVE'],
+      why: ['3f2a is ACTIVE'],
     },
     {
       what: 'a stopped server is being started',
       occupancy: { servers: [row('3f2a', 'SHUTOFF', 'powering-on')] },
-      why: ['3f2a 3f2a… is SHUTOFF (powering-on)'],
+      why: ['3f2a is SHUTOFF (powering-on)'],
     },
     {
       what: 'Nova cannot see some servers',
       occupancy: { servers: [row('a', 'UNKNOWN'), row('b', 'UNKNOWN')] },
-      why: ['Nova cannot see 2 servers: a cell is down'],
+      why: ['Nova cannot see 2 servers, because a cell is down'],
     },
     {
       what: 'Placement has an allocation for a server that Nova does not list',
@@ -95,7 +95,7 @@ describe('checkEmpty', () => {
     {
       what: 'a resize away from it is not confirmed',
       occupancy: { migrations: [resize], allocations: [{ consumer: 'm42-uuid', resources: '2 VCPU' }] },
-      why: ['resize 42 of 3f2a… from hv03 to hv04 is not over (finished)'],
+      why: ['resize 42 of server 3f2a-server from hv03 to hv04 is still open (status finished)'],
     },
     {
       what: 'collecting the evidence took too long',

@@ -32,29 +32,20 @@ const QUESTION = {
 
 it("lists each server that blocks a hypervisor with its owner, its kind and the owner's answer", () => {
   expect(describeWait(QUESTION)).toEqual({
-    why: 'for 2 servers to end, or their owners to agree to a stop; they cannot be moved (PCI device of class gpu)',
+    why: 'for 2 servers to be deleted or shut down, or for their owners to agree to a restart, because they cannot be live-migrated (PCI device of class gpu)',
     since: '2026-11-24T22:58:00.000Z',
     until: '2026-12-08T22:58:00.000Z',
     sheet: {
-      columns: [
-        'server',
-        'id',
-        'project',
-        'owner',
-        'told',
-        'median, days',
-        '1 in 10 over, days',
-        'n',
-        'asked to agree to stop and start',
-      ],
+      columns: ['server', 'project', 'owner', 'notified', 'answer', 'reason'],
       rows: [
-        ['gpu-a', '3f2a…', 'alpha', 'alice@alpha.example', { at: GPU_A.told }, 3, 26, 41, 'no answer yet'],
-        ['gpu-b', '91cc…', 'p2', null, null, null, null, 2, 'its owner agrees'],
+        ['gpu-a', 'alpha', 'alice@alpha.example', { at: GPU_A.told }, 'no answer yet', null],
+        ['gpu-b', 'p2', null, null, 'its owner agrees', null],
       ],
     },
     lines: [
-      'It is disabled (by nightshift r1~hv19), so no new servers are placed on it.',
-      "To record that the owner of gpu-a agrees (--answer no if not): nightshift approve r1~hv19 'stop 3f2a0000-aaaa' --answer yes --reason '…'",
+      'The hypervisor is disabled (by nightshift r1~hv19), so no new servers are placed on it.',
+      'Servers like gpu-a are usually deleted within 3 days of their creation, and 9 in 10 within 26 days 1 h (based on 41 servers).',
+      "To record that the owner of gpu-a agrees to a restart (or refuses, with --answer no): nightshift approve r1~hv19 'stop 3f2a0000-aaaa' --answer yes --reason '…'",
     ],
   });
 });
@@ -64,15 +55,20 @@ it('omits the answers if owners are not asked, and lists the devices if they dif
   const servers = [GPU_A, vgpu].map((one) => ({ ...one, asked: undefined, isOpen: false }));
   const { why, sheet, lines } = describeWait({ ...QUESTION, servers });
 
-  expect(why).toBe('for 2 servers to end; they cannot be moved (PCI device of class gpu and virtual GPU)');
-  expect(sheet.columns.at(-1)).toBe('cannot be moved');
+  expect(why).toBe(
+    'for 2 servers to be deleted or shut down, because they cannot be live-migrated (PCI device of class gpu and virtual GPU)',
+  );
+  expect(sheet.columns.at(-1)).toBe('reason');
   expect(sheet.rows.map((row) => row.at(-1))).toEqual(['PCI device of class gpu', 'virtual GPU']);
-  expect(lines).toHaveLength(1);
+  expect(lines).toHaveLength(2);
 });
 
 it.each([
-  ['', 'It is disabled by somebody else, who gave no reason, so no new servers are placed on it.'],
-  [undefined, 'It is no longer disabled, so new servers may be placed on it.'],
+  [
+    '',
+    'The hypervisor is disabled by somebody else, who gave no reason, so no new servers are placed on it.',
+  ],
+  [undefined, 'The hypervisor is no longer disabled, so new servers may be placed on it.'],
 ])('says who disabled the waiting hypervisor when the disable reason is %j', (disabled, line) => {
   expect(describeWait({ ...QUESTION, disabled }).lines[0]).toBe(line);
 });

@@ -19,6 +19,7 @@ import {
   progressAfter,
 } from '../../../../src/modules/hypervisors/forecast/deadline-progress.ts';
 import { describeCampaignForecast } from '../../../../src/modules/hypervisors/forecast/deadline-report.ts';
+import { rebootReason } from '../../../../src/modules/hypervisors/probe/disable-reason.ts';
 import type { Server } from '../../../../src/modules/openstack/fleet/cloud.ts';
 import type { Lives } from '../../../../src/modules/openstack/fleet/server-lifetimes.ts';
 import { hypervisor, needsNone, needsReboot, server } from '../../../support/builders.ts';
@@ -38,13 +39,30 @@ interface Given {
   readonly servers?: readonly Server[];
   readonly by?: string;
   readonly lives?: Lives;
+  /** Disable reasons by hypervisor. */
+  readonly disabled?: Readonly<Record<string, string>>;
+  readonly ended?: readonly string[];
   readonly waiting?: Readonly<Record<string, { run: string; since: string }>>;
 }
 
 /** Eight hypervisors in two zones, ten minutes each, four a night, from Tue 24 Nov. */
-function forecast({ options: given, holds, servers = [], lives = {}, waiting = {}, by = '25T12:00' }: Given) {
+function forecast({
+  options: given,
+  holds,
+  servers = [],
+  lives = {},
+  waiting = {},
+  disabled = {},
+  ended = [],
+  by = '25T12:00',
+}: Given) {
   const options = Options.parse({ limit: 100, ...given });
-  const hypervisors = Array.from({ length: 8 }, (_, i) => hypervisor(`hv${i}`, { zone: `az${i % 2}` }));
+  const hypervisors = Array.from({ length: 8 }, (_, i) =>
+    hypervisor(`hv${i}`, {
+      zone: `az${i % 2}`,
+      ...(disabled[`hv${i}`] !== undefined && { disabled: disabled[`hv${i}`] }),
+    }),
+  );
   const [now, deadline] = [at('24T08:00'), at(by)];
   const result = forecastCampaign({
     question: {
@@ -53,6 +71,7 @@ function forecast({ options: given, holds, servers = [], lives = {}, waiting = {
       needs: Object.fromEntries(hypervisors.map(({ name }) => [name, needsReboot()])),
       armed: true,
       waiting,
+      ended,
       lives,
       devices: undefined,
       policy: options,
@@ -107,11 +126,13 @@ describe('the forecast', () => {
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
       [
-        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 left: 8 hypervisors should be done Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late.",
-        "Any one of these changes is enough:",
-        "  extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done Tue 24 Nov 2026 23:20 UTC, 12 h 40 min to spare",
-        "  work on 2 zones in parallel (parallel: { hypervisors: 2, perZone: 1 }): done Tue 24 Nov 2026 22:40 UTC, 13 h 20 min to spare",
-        "No reboot has been measured yet. Assumes 10 min for each, drains at mbPerSecond, and no failure.",
+        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 hypervisors left. 8 hypervisors should be done by Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late.",
+        "",
+        "Any one of these changes is enough to meet the deadline:",
+        "  extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done by Tue 24 Nov 2026 23:20 UTC, 12 h 40 min early",
+        "  work on 2 zones in parallel (parallel: { hypervisors: 2, perZone: 1 }): done by Tue 24 Nov 2026 22:40 UTC, 13 h 20 min early",
+        "",
+        "No reboot has been measured yet. This forecast assumes 10 min per reboot, migrations at the speed of the option mbPerSecond, and no failures.",
       ]
     `);
   });
@@ -124,16 +145,21 @@ describe('the forecast', () => {
 
     expect([headline, ...lines]).toMatchInlineSnapshot(`
       [
-        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 left: 1 hypervisor is blocked; 7 others should be done Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late.",
-        "Blocked:",
-        "  hv0: 1 server cannot move: gpu gpu… (virtual GPU)",
+        "The deadline of Wed 25 Nov 2026 12:00 UTC will be missed, with 4 hypervisors left. 7 hypervisors should be done by Wed 25 Nov 2026 22:30 UTC, 10 h 30 min late. 1 other cannot be rebooted yet: 1 is blocked.",
+        "",
+        "Blocked",
+        "  hv0  1 server cannot be live-migrated: gpu (virtual GPU).",
+        "",
         "1 hypervisor has servers that cannot be moved:",
-        "  With owners.ask, Nightshift asks the owners to agree to a restart.",
-        "These owners can unblock 1 hypervisor by shutting down their servers before the next run (done Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late):",
-        "  alice@alpha.example: gpu gpu… on hv0",
-        "This change is enough, with those owners' help:",
-        "  allow more hypervisors per run (limit: 8) and extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done Tue 24 Nov 2026 23:20 UTC, 12 h 40 min to spare",
-        "No reboot has been measured yet. Assumes 10 min for each, drains at mbPerSecond, and no failure.",
+        "  Set the option owners.ask to have Nightshift ask the owners to agree to a restart.",
+        "",
+        "These owners can unblock 1 hypervisor by shutting down their servers before the next run (done by Wed 25 Nov 2026 22:40 UTC, 10 h 40 min late):",
+        "  alice@alpha.example: gpu on hv0",
+        "",
+        "This change is enough to meet the deadline, with those owners' help:",
+        "  allow more hypervisors per run (limit: 8) and extend window nightly by 1 hour (startBy: "23:40", backBy: "00:30"): done by Tue 24 Nov 2026 23:20 UTC, 12 h 40 min early",
+        "",
+        "No reboot has been measured yet. This forecast assumes 10 min per reboot, migrations at the speed of the option mbPerSecond, and no failures.",
       ]
     `);
   });
@@ -145,7 +171,7 @@ describe('the forecast', () => {
     ];
 
     expect(forecast({ servers, by: '30T12:00' }).lines.join()).toContain(
-      'to spare, except for 1 blocked hypervisor)',
+      'early, except for 1 hypervisor that needs other action)',
     );
   });
 
@@ -153,7 +179,28 @@ describe('the forecast', () => {
     const servers = [server('gpu', 'hv0', { pinned: 'virtual GPU' })];
     const waiting = { hv0: { run: 'reboot-hypervisors~1~hv0', since: iso('23T22:00') } };
 
-    expect(forecast({ servers, waiting }).lines).toContainEqual(expect.stringMatching(/hv0: .*virtual GPU/));
+    const disabled = { hv0: rebootReason(waiting.hv0.run) };
+
+    expect(forecast({ servers, waiting, disabled }).lines).toContainEqual(
+      expect.stringMatching(/hv0 .*virtual GPU/),
+    );
+  });
+
+  it('does not call failed or disabled hypervisors blocked, but counts them in the JSON field', () => {
+    const run = 'reboot-hypervisors~1~hv1';
+    const { headline, lines, blocked } = forecast({
+      servers: [server('gpu', 'hv0', { pinned: 'virtual GPU' })],
+      disabled: { hv1: rebootReason(run), hv2: 'disk swap' },
+      ended: [run],
+    });
+
+    expect(headline).toContain(
+      '3 others cannot be rebooted yet: 1 needs attention, 1 is blocked and 1 is disabled.',
+    );
+    expect(lines.join('\n')).toMatch(
+      /Needs attention\n {2}hv1 .*\n\nBlocked\n {2}hv0 .*\n\nDisabled\n {2}hv2 /,
+    );
+    expect(blocked).toBe(3);
   });
 
   it('estimates waits from the lifetimes of servers, and names the options that are too low', () => {
@@ -172,8 +219,8 @@ describe('the forecast', () => {
     expect(forecast({ servers, lives }).lines).toEqual(
       expect.arrayContaining([
         '  Judging by the lifetimes of similar servers, the wait will take between 14 days and 16 days for 2 hypervisors.',
-        '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will be in vain.',
-        '  Only 1 may wait at a time. With maxWaiting=2 all wait at once, but accept no new servers meanwhile.',
+        '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will end before the servers do.',
+        '  The option maxWaiting lets only 1 wait at a time. With maxWaiting=2, all of them wait at once, but they accept no new servers during the wait.',
       ]),
     );
   });
@@ -212,8 +259,8 @@ describe('the forecast', () => {
   });
 
   it('does not predict that the deadline will be met if it comes before the next run', () => {
-    expect(forecast({ by: '24T12:00' }).lines[0]).toBe(
-      'No change that was tried is enough; this comes closest:',
+    expect(forecast({ by: '24T12:00' }).lines[1]).toBe(
+      'None of the changes that Nightshift tried meets the deadline, but this comes closest:',
     );
   });
 

@@ -86,7 +86,7 @@ describe('a stuck live migration', () => {
 
     expect(worked.outcome).toBe('succeeded');
     expect(said(worked)).toMatch(
-      /^given back: a a… did not leave hv1: no progress for \d+ ms, with 8\.0 GiB of its memory left to copy; its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
+      /^given back: a did not leave hv1: no progress for \d+ ms, with 8\.0 GiB of its memory left to copy; its migration to hv3 was aborted, after an earlier attempt to move it to hv2$/,
     );
     expect(cloud.calls).toEqual([
       'cordon hv1',
@@ -153,7 +153,7 @@ describe('a stuck live migration', () => {
 describe('a guest with a device and a preference for cold migration', () => {
   const options = { allow: { cold: true }, wait: true, waitPollSeconds: 0.01 };
   const gpu = { ...wish('cold'), pinned: 'PCI device of class gpu' };
-  const WHY = 'a a… (PCI device of class gpu; no device of class CUSTOM_GPU is free elsewhere (0 of 2))';
+  const WHY = 'a (PCI device of class gpu; no device of class CUSTOM_GPU is free elsewhere (0 of 2))';
 
   beforeEach(() => {
     cloud.add(server('a', 'hv1', gpu));
@@ -179,7 +179,7 @@ describe('a guest with a device and a preference for cold migration', () => {
 
     const worked = await reboot({ ...options, wait: false });
 
-    expect(said(worked)).toBe(`held: 1 server cannot move: ${WHY}`);
+    expect(said(worked)).toBe(`held: 1 server cannot be live-migrated: ${WHY}`);
     expect(cloud.calls).toEqual([]);
   });
 
@@ -227,7 +227,7 @@ describe('a guest with a preference for cold migration', () => {
     const worked = await reboot();
 
     expect(said(worked)).toBe(
-      'held: 1 server cannot leave now: a a… is only to be migrated cold (nightshift:drain = cold), which this site does not allow (allow.cold)',
+      'held: 1 server cannot be moved right now: a is only to be migrated cold (nightshift:drain = cold), which this site does not allow (allow.cold)',
     );
     expect(cloud.calls).toEqual([]);
   });
@@ -252,7 +252,7 @@ describe('a guest with a preference for cold migration', () => {
     const worked = await reboot({ allow: { cold: true } });
 
     expect(said(worked)).toBe(
-      'given back: a a… did not leave hv1: its migration 1 ended as error; Nova says: No valid host was found. There are not enough hosts available',
+      'given back: a did not leave hv1: its migration 1 ended as error; Nova says: No valid host was found. There are not enough hosts available',
     );
     expect(cloud.state.servers).toEqual({ a: 'ACTIVE on hv1' });
   });
@@ -314,7 +314,9 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(said(worked)).toMatch(/^done: /);
-    expect(said(worked, 'server a')).toBe('left: somebody has acted on it since (stop), so it is left alone');
+    expect(said(worked, 'server a')).toBe(
+      'left: somebody has acted on it since (stop), so Nightshift did not start it',
+    );
     expect(cloud.state.servers).toEqual({ a: 'SHUTOFF on hv1' });
     expect(cloud.calls).not.toContain('start a');
     expect(world.handback).toEqual(new Map());
@@ -338,7 +340,7 @@ describe('a guest that prefers to be stopped', () => {
 
     const worked = await reboot(ALLOWED);
 
-    expect(said(worked)).toMatch(/^given back: b b… did not leave hv1/);
+    expect(said(worked)).toMatch(/^given back: b did not leave hv1/);
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'migrate b', 'start a', 'uncordon hv1']);
     expect(cloud.state.servers).toMatchObject({ a: 'ACTIVE on hv1' });
   });
@@ -349,7 +351,7 @@ describe('a guest that prefers to be stopped', () => {
     const worked = await reboot(ALLOWED);
 
     expect(worked.outcome).toBe('failed');
-    expect(said(worked)).toMatch(/^needs you: rebooted into kernel .*; a a… is in ERROR$/);
+    expect(said(worked)).toMatch(/^needs you: rebooted into kernel .*; a is in ERROR$/);
     expect(cloud.calls).not.toContain('uncordon hv1');
     expect([...world.handback.keys()].toSorted()).toEqual(['hypervisor hv1', 'server a a']);
   });
@@ -372,7 +374,7 @@ describe('a guest that prefers to be stopped', () => {
     await process.engine.control.resume(id, { by: 'kim', why: 'repaired' });
     const repaired = await work(process, id);
 
-    expect(said(failed)).toMatch(/^needs you: 1 server is stopped for it: a a…; /);
+    expect(said(failed)).toMatch(/^needs you: 1 server is stopped for it: a; /);
     expect(said(repaired)).toMatch(/^done: /);
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
   });
@@ -438,7 +440,7 @@ describe('a member of a cluster', () => {
     const worked = await reboot({ migrateAtLeastSeconds: 1, mbPerSecond: 1e6 });
 
     expect(said(worked)).toBe(
-      'given back: a a… did not leave hv1: not moved within 1 s; its turn in cluster quorum of project alpha has not come: b b… is ERROR',
+      'given back: a did not leave hv1: not moved within 1 s; it must wait for the other members of cluster quorum of project alpha: b is ERROR',
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
@@ -528,7 +530,9 @@ describe('stale records in Nova and Placement', () => {
 
     const worked = await reboot();
 
-    expect(said(worked)).toBe('given back: resize 1 of resi… from hv1 to hv3 is not over (finished)');
+    expect(said(worked)).toBe(
+      'given back: resize 1 of server resized from hv1 to hv3 is still open (status finished)',
+    );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });
 });

@@ -123,7 +123,7 @@ describe('hypervisors with Ceph OSDs', () => {
 
     const run = await campaign(options);
 
-    expect(run.report?.headline).toBe('3 needed a reboot: 3 done.');
+    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 3 were rebooted.');
     expect([...ceph.noout, ...site.handback.keys()]).toEqual([]);
   });
 
@@ -208,7 +208,9 @@ describe('hypervisors with Ceph OSDs', () => {
     site.addCeph().spare = 2;
     site.cloud.mayBeOut = 3;
 
-    expect((await campaign(TOGETHER)).report?.headline).toBe('3 needed a reboot: 3 done.');
+    expect((await campaign(TOGETHER)).report?.headline).toBe(
+      '3 hypervisors needed a reboot. 3 were rebooted.',
+    );
   });
 
   it('clears the noout flag and does not reboot if the run is cancelled', async () => {
@@ -371,7 +373,7 @@ describe('hypervisors with routers', () => {
 
     const run = await campaign(TOGETHER);
 
-    expect([run.report?.headline, stranded]).toEqual(['3 needed a reboot: 3 done.', []]);
+    expect([run.report?.headline, stranded]).toEqual(['3 hypervisors needed a reboot. 3 were rebooted.', []]);
     expect([...site.cloud.routers.values()].map(({ length }) => length)).toEqual([1, 1, 1]);
   });
 

@@ -38,9 +38,7 @@ it.each([1, 2])(
     const { state, report } = await site.run();
 
     expect([state, ...site.disabled()]).toEqual(['succeeded']);
-    expect(report?.lines?.at(-1)).toContain(
-      `not tonight  ${6 - hypervisors} (stopped by kim: storage is slow)`,
-    );
+    expect(report?.lines?.at(-1)).toContain(`have to wait for a later run: stopped by kim: storage is slow`);
   },
 );
 
@@ -57,7 +55,9 @@ describe('a parallel campaign', () => {
 
     const { report } = await site.run();
 
-    expect(report?.headline).toBe('6 needed a reboot: 1 done, 4 not tonight, 1 needs you.');
+    expect(report?.headline).toBe(
+      '6 hypervisors needed a reboot. 1 was rebooted, 1 needs attention and 4 were postponed.',
+    );
     expect(site.disabled()).toEqual(['hv01']);
   });
 
@@ -69,7 +69,9 @@ describe('a parallel campaign', () => {
     const { state, report } = await site.run();
 
     expect([state, ...site.disabled()]).toEqual(['cancelled']);
-    expect(report?.headline).toBe('3 needed a reboot: 2 given back, 1 not tonight.');
+    expect(report?.headline).toBe(
+      '3 hypervisors needed a reboot. 2 were returned to service without a reboot and 1 was postponed.',
+    );
   });
 
   it('migrates only the servers that the parallel scheduler has checked', async () => {
@@ -78,8 +80,8 @@ describe('a parallel campaign', () => {
 
     const { report } = await site.run();
 
-    expect(report?.lines?.[0]).toMatch(
-      /^given back .* arrived or changed after this parallel drain was checked/,
+    expect(report?.lines?.join('\n')).toMatch(
+      /^Returned to service.*\n.* arrived or changed after this parallel drain was checked/m,
     );
   });
 
@@ -90,7 +92,7 @@ describe('a parallel campaign', () => {
 
     const { report } = await site.run();
 
-    expect(report?.headline).toBe('1 needed a reboot: 1 done.');
+    expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 was rebooted.');
     expect(new Set(site.world.state.migrations.slice(0, 3).map(({ createdAt }) => createdAt)).size).toBe(1);
   });
 });
@@ -111,17 +113,17 @@ describe('a deadline', () => {
     await site.day();
 
     const mails = (await site.mails()).filter(({ subject }) => subject.includes('Reboots due'));
-    expect(lines[1]).toContain('(limit: 4)');
+    expect(lines[2]).toContain('(limit: 4)');
     expect([...mails.map(({ subject }) => subject), mails.at(-1)?.text]).toMatchInlineSnapshot(`
       [
         "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 50 min late, 6 hypervisors left",
         "[nightshift] Reboots due Thu 26 Nov 2026: 22 h 33 min late, 4 hypervisors left",
         "[nightshift] Reboots due Thu 26 Nov 2026: met",
-        "The deadline of Thu 26 Nov 2026 00:00 UTC was met: all hypervisors were done Wed 25 Nov 2026 22:36 UTC, 1 h 23 min to spare.
+        "The deadline of Thu 26 Nov 2026 00:00 UTC was met: all hypervisors were done by Wed 25 Nov 2026 22:36 UTC, 1 h 23 min early.
 
-      0 of 2 forecasts said so:
-        Tue 24 Nov 2026 22:30 UTC  will be missed, done Thu 26 Nov 2026 22:50 UTC (24 h 14 min too late)
-        Wed 25 Nov 2026 08:00 UTC  will be missed, done Thu 26 Nov 2026 22:32 UTC (23 h 56 min too late)
+      0 of 2 forecasts predicted this outcome:
+        Tue 24 Nov 2026 22:30 UTC  will be missed, expected to finish Thu 26 Nov 2026 22:50 UTC (24 h 14 min too late)
+        Wed 25 Nov 2026 08:00 UTC  will be missed, expected to finish Thu 26 Nov 2026 22:32 UTC (23 h 56 min too late)
 
       Details: nightshift show reboot-hypervisors~20261124T223001Z~deadline
       ",
@@ -136,7 +138,9 @@ describe('a deadline', () => {
       const site = await open({ hosts: ['hv01'] }, 18);
       site.world.state.faults.rules.push({ what: 'no valid host', when: { nth: 1 } });
 
-      expect((await site.run(deadline)).report?.headline).toBe('1 needed a reboot: 1 done.');
+      expect((await site.run(deadline)).report?.headline).toBe(
+        '1 hypervisor needed a reboot. 1 was rebooted.',
+      );
     },
   );
 
@@ -146,7 +150,9 @@ describe('a deadline', () => {
       Object.assign(hv(site.world, 'hv01'), { disabled: false, disabledReason: null });
     });
 
-    expect((await site.run({ by: '2d' })).report?.headline).toBe('1 needed a reboot: 1 given back.');
+    expect((await site.run({ by: '2d' })).report?.headline).toBe(
+      '1 hypervisor needed a reboot. 1 was returned to service without a reboot.',
+    );
   });
 
   it('fails a manual run that is given an invalid deadline, but not a run whose configured deadline is invalid', async () => {

@@ -97,7 +97,7 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
 
         hosts.close();
         expect(note).toBe(
-          'red: quorum is red: 2, must be above 2; ok-to-stop is red: no: hv1 (exit 16); open alerts is red: 1 alert: OsdDown on osd7',
+          'red: the health check "quorum" failed: 2, must be above 2; the health check "ok-to-stop" failed: no: hv1 (exit 16); the health check "open alerts" failed: 1 alert: OsdDown on osd7',
         );
         expect(cloud.calls).toEqual([]);
       } finally {
@@ -110,7 +110,9 @@ describe.skipIf(!HAS_ALERTMANAGER || !HAS_PROMETHEUS)(
 
       const note = await noteOnGate({ prometheus: [{ name: 'q', query: '1', above: 0 }] });
 
-      expect(note).toMatch(/^red: q is red: Prometheus at 127\.0\.0\.1:1: .* ECONNREFUSED/);
+      expect(note).toMatch(
+        /^red: the health check "q" failed: Prometheus at 127\.0\.0\.1:1: .* ECONNREFUSED/,
+      );
     });
   },
 );

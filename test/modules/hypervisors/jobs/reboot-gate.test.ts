@@ -99,17 +99,19 @@ describe('the health check before each hypervisor', () => {
     const worked = await work(process, await create(process, AT_ONCE));
     await process.engine.sendMails();
 
-    const why = 'ERROR servers is red: 1 more than at the start: a a… on hv3 (allowed: 0)';
+    const why = 'the health check "ERROR servers" failed: 1 more than at the start: a on hv3 (allowed: 0)';
     expect(rebooted()).toEqual(['reboot hv1']);
     expect(worked.outcome).toBe('succeeded');
-    expect(worked.run.report?.headline).toBe('2 needed a reboot: 1 done, 1 not tonight.');
-    expect(worked.run.report?.lines).toContain(`not tonight  1 (nothing started: ${why}): hv2`);
+    expect(worked.run.report?.headline).toBe(
+      '2 hypervisors needed a reboot. 1 was rebooted and 1 was postponed.',
+    );
+    expect(worked.run.report?.lines).toContain(`  hv2 has to wait for a later run: ${why}`);
     expect(note(worked, 'gate before hv2')).toBe(`red: ${why}`);
     const mails = testBed.sent.slice(before);
     expect(mails.map(({ subject }) => subject)).toEqual([
-      expect.stringMatching(/: stopped by the health gate, 1 rebooted$/),
+      expect.stringMatching(/] Campaign stopped by a health check, 1 hypervisor rebooted \(/),
     ]);
-    expect(mails[0]?.text).toContain(`nothing started: ${why}`);
+    expect(mails[0]?.text).toContain(`${why}`);
   });
 
   it('emails operators even if the first health check fails and nothing was started', async () => {
@@ -123,10 +125,10 @@ describe('the health check before each hypervisor', () => {
 
     expect(cloud.calls).toEqual([]);
     expect(run.report?.lines).toContain(
-      'not tonight  2 (nothing started: ok-to-stop is red: is well (exit 1)): hv1 and hv2',
+      '  hv1 and hv2 have to wait for a later run: the health check "ok-to-stop" failed: is well (exit 1)',
     );
     expect(testBed.sent.slice(before).map(({ subject }) => subject)).toEqual([
-      expect.stringMatching(/: stopped by the health gate$/),
+      expect.stringMatching(/] Campaign stopped by a health check \(/),
     ]);
   });
 
@@ -145,7 +147,7 @@ describe('the health check before each hypervisor', () => {
     const worked = await night(AT_ONCE);
 
     expect(note(worked, 'gate before hv2')).toBe(
-      'red: down services and agents is red: 1 more than at the start: nova-compute on hv3 (allowed: 0)',
+      'red: the health check "down services and agents" failed: 1 more than at the start: nova-compute on hv3 (allowed: 0)',
     );
     expect(rebooted()).toEqual(['reboot hv1']);
   });
@@ -159,7 +161,7 @@ describe('the health check before each hypervisor', () => {
     const worked = await night(AT_ONCE);
 
     expect(note(worked, 'gate before hv2')).toBe(
-      'red: down services and agents is red: 1 more than at the start: neutron-openvswitch-agent on hv3 (allowed: 0)',
+      'red: the health check "down services and agents" failed: 1 more than at the start: neutron-openvswitch-agent on hv3 (allowed: 0)',
     );
     expect(rebooted()).toEqual(['reboot hv1']);
   });
@@ -190,8 +192,12 @@ describe('the health check before each hypervisor', () => {
       return one.outcome === 'succeeded' && one;
     });
 
-    expect(parked.waiting?.for).toContain('a green gate: ok-to-stop is red: is ok-hv2 (exit 1)');
-    expect(note(worked, 'gate before hv2')).toMatch(/^green: after .*; before, ok-to-stop is red/);
+    expect(parked.waiting?.for).toContain(
+      'the cloud to become healthy: the health check "ok-to-stop" failed: is ok-hv2 (exit 1)',
+    );
+    expect(note(worked, 'gate before hv2')).toMatch(
+      /^green: healthy again after .*; before that, the health check "ok-to-stop" failed/,
+    );
     expect(rebooted()).toEqual(['reboot hv1', 'reboot hv2']);
   });
 
@@ -208,7 +214,9 @@ describe('the health check before each hypervisor', () => {
       return one.outcome === 'succeeded' && one;
     });
 
-    expect(note(worked, 'gate before hv1')).toBe('red: osds is red: 1 of 12 down (exit 2)');
+    expect(note(worked, 'gate before hv1')).toBe(
+      'red: the health check "osds" failed: 1 of 12 down (exit 2)',
+    );
     expect(cloud.calls).toEqual([]);
   });
 
@@ -218,7 +226,9 @@ describe('the health check before each hypervisor', () => {
     const worked = await night({ ...AT_ONCE, commands }, { job: 'reboot-hypervisor', hypervisor: 'hv1' });
 
     expect(worked.outcome).toBe('succeeded');
-    expect(note(worked, 'hypervisor hv1')).toBe('held: nothing started: ok-to-stop is red: is well (exit 1)');
+    expect(note(worked, 'hypervisor hv1')).toBe(
+      'held: the health check "ok-to-stop" failed: is well (exit 1)',
+    );
     expect(cloud.calls).toEqual([]);
   });
 
@@ -243,7 +253,7 @@ describe('the health check before each hypervisor', () => {
     });
 
     expect(note(worked, 'hypervisor hv1')).toBe(
-      'given back: nothing started: ok-to-stop is red: is well (exit 1)',
+      'given back: the health check "ok-to-stop" failed: is well (exit 1)',
     );
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
   });

@@ -68,7 +68,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
       [
         'hv1',
         expect.stringMatching(
-          /^kernel 6\.1\.0-18 is running, .* next; given back on \w{3} \d+ \w{3} \d{4}: a a….*; tried last$/,
+          /^kernel 6\.1\.0-18 is running, .* next; its drain failed on \w{3} \d+ \w{3} \d{4}, so it goes last: a.*$/,
         ),
       ],
     ]);
@@ -105,7 +105,7 @@ describe('a hypervisor that was returned to service without a reboot', () => {
     await night(5);
 
     expect(held.run.report?.lines?.join()).toMatch(
-      /held +hv1 +1 stale record in Nova and Placement has appeared/,
+      /Skipped, +hv1 +1 stale record in Nova and Placement has appeared/,
     );
     expect(cloud.state.hosts).toMatchObject({
       hv1: '6.1.0-18, enabled, 0 reboots',

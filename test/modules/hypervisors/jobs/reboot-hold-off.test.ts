@@ -345,7 +345,7 @@ describe('alert silences and holdOff commands', () => {
 
     const { run } = await work(process, id);
 
-    expect(run.report?.headline).toBe('2 needed a reboot: 2 done.');
+    expect(run.report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
     expect(seen.filter((call) => call.startsWith('reboot')).every((call) => call.endsWith('calm'))).toBe(
       true,
     );

@@ -113,16 +113,16 @@ describe('the circuit breaker', () => {
 
     expect(first.outcome).toBe('failed');
     expect(first.run.report?.lines?.join('\n')).toMatch(
-      /^ {2}the breaker "reboot-hypervisors" has been open since .*reset-breaker reboot-hypervisors --reason '…'$/m,
+      /^ {2}The breaker "reboot-hypervisors" has been open since .*reset-breaker reboot-hypervisors --reason '…'$/m,
     );
     expect(rebooted()).toEqual(['hv1']);
     expect(second.outcome).toBe('succeeded');
     expect(second.run.children).toEqual([]);
     expect(whyOf(second, 'breaker reboot-hypervisors')).toMatch(
-      /^open: the breaker "reboot-hypervisors" has been open since .* \(hv1 was left disabled, and maxFailed=0\); to reset it: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
+      /^open: the breaker "reboot-hypervisors" has been open since .* \(hv1 was left disabled, and the option maxFailed allows 0\); to reset it: nightshift reset-breaker reboot-hypervisors --reason '…'$/,
     );
     expect(second.run.report?.lines?.join('\n')).toContain(
-      'not tonight  3 (the breaker "reboot-hypervisors"',
+      'have to wait for a later run: the breaker "reboot-hypervisors"',
     );
 
     await resetBreaker(
@@ -192,12 +192,12 @@ describe('rollout rings', () => {
 
     expect(whyOf(first, 'hypervisor hv1')).toMatch(/^done: /);
     expect(whyOf(first, 'hypervisor hv2')).toBe(
-      'held: a later ring of kernel 6.1.0-28: ring 1 (1 hypervisor) comes first',
+      'held: it is in a later rollout ring of kernel 6.1.0-28, and ring 1 (1 hypervisor) comes first',
     );
     expect(whyOf(second, 'hypervisor hv2')).toMatch(
-      /^held: ring 2 of kernel 6\.1\.0-28 begins \w{3} \d+ \w{3} \d{4}, when ring 1 has run it for 1 day$/,
+      /^held: ring 2 of kernel 6\.1\.0-28 starts on \w{3} \d+ \w{3} \d{4}, after ring 1 has run that kernel for 1 day$/,
     );
-    expect(third.run.report?.headline).toBe('2 needed a reboot: 2 done.');
+    expect(third.run.report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
     expect(rebooted()).toEqual(['hv1', 'hv2', 'hv3']);
   });
 
@@ -235,7 +235,7 @@ describe('budgets', () => {
 
     expect(rebooted()).toEqual(['a1', 'a2', 'b1']);
     expect(whyOf(second, 'hypervisor a3')).toBe(
-      'held: the budget of 2 per window in zone a is used up: 1 already attempted, 1 planned before it',
+      'held: the budget of 2 per window in zone a is used up: 1 already attempted, 1 already planned',
     );
   });
 });
@@ -261,7 +261,7 @@ describe('empty hypervisors', () => {
 
     const worked = await night({ parallelEmpty });
 
-    expect(worked.run.report?.headline).toBe('4 needed a reboot: 4 done.');
+    expect(worked.run.report?.headline).toBe('4 hypervisors needed a reboot. 4 were rebooted.');
     expect(cloud.violations).toEqual([]);
     const calls = cloud.calls.map((call) => call.replace(/ hv[13]$/, ' hv1 or hv3'));
     expect(calls.slice(0, 6)).toEqual([
@@ -306,8 +306,8 @@ describe('empty hypervisors', () => {
     const { outcome, run } = await night({ parallelEmpty });
 
     expect(outcome).toBe('failed');
-    expect(run.error).toBe('left disabled for a person: hv1, hv2');
-    expect(run.report?.headline).toBe('3 needed a reboot: 1 not tonight, 2 need you.');
+    expect(run.error).toBe('hv1 and hv2 need attention and are still disabled');
+    expect(run.report?.headline).toBe('3 hypervisors needed a reboot. 2 need attention and 1 was postponed.');
     expect(rebooted().toSorted()).toEqual(['hv1', 'hv2']);
   });
 });

@@ -458,7 +458,7 @@ describe('the observation period after a reboot (soakMinutes)', () => {
     {
       what: 'a server goes into ERROR',
       happens: () => cloud.add(server('late', 'hv1', { status: 'ERROR' })),
-      why: '1 server on it went into ERROR: late late…',
+      why: '1 server on it went into ERROR: late',
     },
     {
       what: 'its compute service goes down',

@@ -93,7 +93,7 @@ describe('reboot-hypervisors', () => {
       hv3: '6.1.0-28, enabled, 0 reboots',
     });
     expect(cloud.state.servers.stopped).toBe('SHUTOFF on hv1');
-    expect(run.report?.headline).toBe('2 needed a reboot: 2 done.');
+    expect(run.report?.headline).toBe('2 hypervisors needed a reboot. 2 were rebooted.');
     expect(run.progress).toEqual({ done: 2, total: 2, unit: 'hypervisors' });
     expect(run.notes.map(({ subject, verdict }) => `${subject} ${verdict}`).toSorted()).toEqual([
       'hypervisor hv1 done',
@@ -112,8 +112,8 @@ describe('reboot-hypervisors', () => {
     const mails = testBed.sent.slice(before);
     expect(mails).toHaveLength(1);
     expect(mails[0]).toMatchObject({ to: ['ops@example.org'] });
-    expect(mails[0]?.subject).toMatch(/^\[nightshift\] \w{3} \d+ \w{3} \d{4}: 2 rebooted$/);
-    expect(mails[0]?.text).toContain('done  2: hv2 and hv1');
+    expect(mails[0]?.subject).toMatch(/^\[nightshift\] 2 hypervisors rebooted \(night of \d+ \w+\)$/);
+    expect(mails[0]?.text).toContain('Rebooted\n  hv2 and hv1 are back in service.');
   });
 
   it('writes the hand-back file before it disables a hypervisor', async () => {
@@ -147,12 +147,12 @@ describe('reboot-hypervisors', () => {
     expect(cloud.calls).toEqual([]);
     expect(run.steps.map(({ key, effect }) => `${key} ${effect}`)).toEqual(['needs read', 'plan read']);
     expect(run.report).toEqual({
-      headline: '2 hypervisors need a reboot. Tonight 1, held 1, not tonight 0.',
+      headline: '2 hypervisors need a reboot. 1 would be rebooted in this run and 1 is skipped.',
       sheet: {
-        columns: ['#', 'hypervisor', 'guests', 'why', 'drain', 'GiB'],
+        columns: ['#', 'hypervisor', 'servers', 'reason', 'drain time', 'GiB to move'],
         rows: [[1, 'hv1', 2, kernels, '~6 min', 36]],
       },
-      lines: ['held  hv2  disabled by somebody else: "disk swap, ask Kim"'],
+      lines: ['', 'Skipped', '  hv2  Disabled by somebody else: "disk swap, ask Kim".'],
     });
   });
 
@@ -180,7 +180,7 @@ describe('reboot-hypervisors', () => {
 
     expect(outcome).toBe('succeeded');
     expect(run.report?.headline).toBe(
-      '1 hypervisor needs a reboot. Tonight 1, held 0, not tonight 0. 1 could not be checked.',
+      '1 hypervisor needs a reboot. 1 would be rebooted in this run. 1 could not be checked.',
     );
   });
 
@@ -265,28 +265,28 @@ describe('reboot-hypervisors', () => {
       [
         {
           fault: 'refused',
-          why: /^given back: a a… did not leave hv1: its migration \d+ ended as error; Nova says: No valid host was found\. There are not enough hosts available \(second try\)$/,
+          why: /^given back: a did not leave hv1: its migration \d+ ended as error; Nova says: No valid host was found\. There are not enough hosts available \(second try\)$/,
           tries: 2,
         },
         {
           fault: 'rolled back',
-          why: /^given back: a a… did not leave hv1: its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d; the cause is in the logs of nova-compute and libvirt on hv1 or hv\d; this is not the first failed drain of hv1/,
+          why: /^given back: a did not leave hv1: its migration \d+ to hv\d ended as failed, after an earlier attempt to move it to hv\d; look for the cause in the logs of nova-compute and libvirt on hv1 and hv\d; this is not the first failed drain of hv1/,
           tries: 2,
         },
         {
           fault: 'stuck',
-          why: /^given back: a a… did not leave hv1: not moved within 1 s; its migration to hv\d was aborted, after an earlier attempt to move it to hv\d; this is not the first failed drain of hv1/,
+          why: /^given back: a did not leave hv1: not moved within 1 s; its migration to hv\d was aborted, after an earlier attempt to move it to hv\d; this is not the first failed drain of hv1/,
           tries: 2,
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
         {
           fault: 'never begun',
-          why: 'a a… did not leave hv1: not moved within 1 s; Nova accepted the migration, but none appeared',
+          why: 'a did not leave hv1: not moved within 1 s; Nova accepted the request, but no migration started',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
         {
           fault: 'booked for ever',
-          why: 'a a… did not leave hv1: not moved within 1 s; it is on hv2, and Placement still allocates it on hv1',
+          why: 'a did not leave hv1: not moved within 1 s; it is on hv2, and Placement still allocates it on hv1',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
       ],
@@ -335,7 +335,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night();
 
       expect(whyOf(worked, 'hv1')).toBe(
-        'given back: not rebooted: resize 1 of resi… from hv1 to hv3 is not over (finished)',
+        'given back: not rebooted: resize 1 of server resized from hv1 to hv3 is still open (status finished)',
       );
       expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1', 'cordon hv2', 'reboot hv2', 'uncordon hv2']);
     });
@@ -356,7 +356,7 @@ describe('reboot-hypervisors', () => {
 
       const worked = await night({ migrateAtLeastSeconds: 1 });
 
-      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot leave: late late… is being built');
+      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot be moved: late is being built');
       expect(cloud.calls).not.toContain('reboot hv1');
     });
 
@@ -367,7 +367,7 @@ describe('reboot-hypervisors', () => {
 
       const worked = await night();
 
-      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot leave: b b… is locked');
+      expect(whyOf(worked, 'hv1')).toBe('given back: 1 server cannot be moved: b is locked');
     });
   });
 
@@ -380,7 +380,7 @@ describe('reboot-hypervisors', () => {
 
     expect(cloud.calls).toEqual(['cordon hv2', 'migrate c to hv3', 'migrate c', 'uncordon hv2']);
     expect(worked.run.report?.lines).toContain(
-      'not tonight  1 (1 drain failed in a row, more than maxGivenBack=0): hv1',
+      '  hv1 has to wait for a later run: 1 drain failed in a row, and the option maxGivenBack allows 0',
     );
   });
 
@@ -392,7 +392,7 @@ describe('reboot-hypervisors', () => {
 
     expect(worked.outcome).toBe('failed');
     expect(whyOf(worked, 'hv1')).toBe(
-      'needs you: a a… did not leave hv1: its migration 1 to hv3 ended as failed; the cause is in the logs of nova-compute and libvirt on hv1 or hv3; the drain left 1 server broken: a a… is in ERROR',
+      'needs you: a did not leave hv1: its migration 1 to hv3 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv1 and hv3; the drain left 1 server broken: a is in ERROR',
     );
     expect(hostOf('hv1').disabled).toContain('nightshift');
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
@@ -435,7 +435,9 @@ describe('reboot-hypervisors', () => {
         expect(whyOf(worked, 'hv2')).toMatch(why);
         expect(hostOf('hv2').disabled).toBe(`nightshift ${ID}~hv2: reboot for a new kernel`);
         expect(cloud.calls).not.toContain('cordon hv1');
-        expect(worked.run.report?.headline).toBe('2 needed a reboot: 1 not tonight, 1 needs you.');
+        expect(worked.run.report?.headline).toBe(
+          '2 hypervisors needed a reboot. 1 needs attention and 1 was postponed.',
+        );
         expect([...world.handback.keys()]).toEqual(['hypervisor hv2']);
         expect(cloud.violations).toEqual([]);
       },
@@ -447,7 +449,7 @@ describe('reboot-hypervisors', () => {
       const worked = await night({ maxFailed: 1 });
 
       expect(worked.outcome).toBe('failed');
-      expect(worked.run.error).toBe('left disabled for a person: hv2');
+      expect(worked.run.error).toBe('hv2 needs attention and is still disabled');
       expect(hostOf('hv1')).toMatchObject({ kernel: '6.1.0-28', disabled: undefined });
     });
 
@@ -470,7 +472,7 @@ describe('reboot-hypervisors', () => {
 
       expect(repaired.outcome).toBe('succeeded');
       expect(next.outcome).toBe('succeeded');
-      expect(next.run.report?.headline).toBe('1 needed a reboot: 1 done.');
+      expect(next.run.report?.headline).toBe('1 hypervisor needed a reboot. 1 was rebooted.');
       expect(cloud.calls).toEqual([
         'cordon hv2',
         'reboot hv2',
@@ -623,9 +625,9 @@ describe('reboot-hypervisors', () => {
     expect(outcome).toBe('cancelled');
     expect(cloud.state.hosts.hv1).toMatch(/nightshift/);
     expect(run.notes.find(({ subject }) => subject === 'hypervisor hv1')?.verdict).toBe('needs you');
-    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('needs you'));
-    expect(mail?.subject).toMatch(/: cancelled, 1 rebooted, 1 needs you$/);
-    expect(mail?.text).toContain('a cancelled run cannot be resumed');
+    const mail = testBed.sent.slice(before).find(({ subject }) => subject.includes('1 needs attention'));
+    expect(mail?.subject).toMatch(/] Campaign cancelled, 1 hypervisor rebooted, 1 needs attention \(/);
+    expect(mail?.text).toContain('Its run was cancelled and cannot be resumed.');
   });
 
   it('aborts a running migration when all work is halted, and restarts it after the freeze is lifted', async () => {
@@ -668,7 +670,7 @@ describe('reboot-hypervisors', () => {
     const worked = await work(process, id);
 
     expect(cloud.calls.slice(-3)).toEqual(['migrate b', 'abort b', 'uncordon hv1']);
-    expect(whyOf(worked, 'hv1')).toMatch(/^given back: not drained any further: outside the window/);
+    expect(whyOf(worked, 'hv1')).toMatch(/^given back: the drain was stopped: outside the window/);
   });
 
   it('does nothing when the campaign runs a second time', async () => {

@@ -137,7 +137,9 @@ describe('servers that cannot be moved', () => {
 
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     const why = noteOf({ notes }, 'hypervisor hv1');
-    expect(why).toMatch(/^given back: 2 servers neither ended nor may be stopped by /);
+    expect(why).toMatch(
+      /^given back: the wait ended on .*, with 2 servers still running and no consent to a restart: /,
+    );
     expect(why).toContain('(it has an owner who does not want it touched (nightshift:drain = never))');
     expect(why).toContain('(bob@beta.example was notified');
   });
@@ -157,7 +159,7 @@ describe('servers that cannot be moved', () => {
     const waiting = await until('the wait', CHILD, ({ state }) => state === 'waiting');
 
     expect(await mails()).toEqual([]);
-    expect(noteOf(waiting, 'server gpu-a')).toMatch(/^needs you: no known owner to notify/);
+    expect(noteOf(waiting, 'server gpu-a')).toMatch(/^needs you: no owner is known who could be notified/);
   });
 
   it('sends at most one email per owner and day, across campaigns', async () => {
@@ -168,7 +170,7 @@ describe('servers that cannot be moved', () => {
 
     expect((await mails()).map(({ to }) => to)).toEqual([['bob@beta.example']]);
     expect(noteOf(waiting, 'server gpu-a')).toMatch(
-      /^told later: alice@alpha.example had a mail within the last day/,
+      /^told later: alice@alpha.example already received a mail in the last 24 hours/,
     );
   });
 
@@ -187,9 +189,9 @@ it('reports no wait for owners if the campaign stops before it starts one', asyn
 
   const run = await campaign({ owners: { ask: true } });
 
-  expect(run.report?.headline).toBe('2 needed a reboot: 1 held, 1 not tonight.');
+  expect(run.report?.headline).toBe('2 hypervisors needed a reboot. 1 was skipped and 1 was postponed.');
   expect(noteOf(run, 'hypervisor hv1')).toMatch(
-    /^held.*; no wait was started, because .* \(stopped by kim: not tonight\)$/,
+    /^held.*; Nightshift did not start waiting for them, because .* \(stopped by kim: not tonight\)$/,
   );
   expect(run.children).toEqual([]);
 });
@@ -197,7 +199,7 @@ it('reports no wait for owners if the campaign stops before it starts one', asyn
 describe('an operator who records a reply', () => {
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
   const NO = { key: 'stop gpu-c', answer: 'no', by: 'kim', why: 'bob runs a long job' } as const;
-  const WHY = 'kim noted that its owner does not agree to a stop: bob runs a long job';
+  const WHY = 'kim recorded that its owner does not agree to a restart: bob runs a long job';
   const NEXT = 'reboot-hypervisors~20261125T224100Z';
 
   it('ends the wait when an operator records a refusal, returns the hypervisor to service, and does not wait for it again', async () => {
@@ -209,12 +211,12 @@ describe('an operator who records a reply', () => {
     expect(cloud.calls).toEqual(['cordon hv1', 'uncordon hv1']);
     expect(noteOf({ notes }, 'server gpu-c')).toBe(`refused: ${WHY}`);
     expect(noteOf({ notes }, 'hypervisor hv1')).toBe(
-      `given back: 1 server may not be stopped: gpu-c gpu-… (${WHY})`,
+      `given back: 1 server must not be stopped: gpu-c (${WHY})`,
     );
 
     const next = await campaign({ owners }, NEXT);
     expect(noteOf(next, 'hypervisor hv1')).toContain(
-      `held: 1 server may not be stopped: gpu-c gpu-… (${WHY}; asked`,
+      `held: 1 server must not be stopped: gpu-c (${WHY}; the owner will be asked`,
     );
     expect(await mails()).toHaveLength(2);
   });
@@ -237,7 +239,7 @@ describe('an operator who records a reply', () => {
 });
 
 describe('the report on a waiting hypervisor', () => {
-  const NOTED = 'kim noted that its owner agrees to a stop: alice said so on the phone';
+  const NOTED = 'kim recorded that its owner agrees to a restart: alice said so on the phone';
   const owners = { ask: true, noticeHours: 0, gatherMinutes: 0 };
 
   it('shows the owner, notice, kind and answer for each server that a hypervisor is waiting for', async () => {
@@ -248,23 +250,23 @@ describe('the report on a waiting hypervisor', () => {
     const known = await eventually('what it waits for', async () => {
       await work(process, CHILD);
       const why = await process.engine.runs.why('hypervisor hv1');
-      return JSON.stringify(why?.note.sheet ?? '').includes('kim noted') && why;
+      return JSON.stringify(why?.note.sheet ?? '').includes('kim recorded') && why;
     });
 
     const { note, held, queue } = known;
     expect(note.verdict).toBe('waits');
     expect(note.why).toBe(
-      'for 3 servers to end, or their owners to agree to a stop; they cannot be moved (PCI device of class gpu)',
+      'for 3 servers to be deleted or shut down, or for their owners to agree to a restart, because they cannot be live-migrated (PCI device of class gpu)',
     );
     expect(Date.parse(note.until ?? '') - Date.parse(note.since ?? '')).toBe(14 * 86_400_000);
     const told = { at: expect.stringMatching(/^\d{4}-.*Z$/) };
     expect(note.sheet?.rows).toEqual([
-      ['gpu-a', 'gpu-…', 'alpha', 'alice@alpha.example', told, null, null, 0, 'no answer yet'],
-      ['gpu-b', 'gpu-…', 'alpha', 'alice@alpha.example', told, null, null, 0, 'no answer yet'],
-      ['gpu-c', 'gpu-…', 'Project Beta', 'bob@beta.example', told, null, null, 0, NOTED],
+      ['gpu-a', 'alpha', 'alice@alpha.example', told, 'no answer yet', null],
+      ['gpu-b', 'alpha', 'alice@alpha.example', told, 'no answer yet', null],
+      ['gpu-c', 'Project Beta', 'bob@beta.example', told, NOTED, null],
     ]);
     expect(note.lines).toEqual([
-      `It is disabled (by nightshift ${CHILD}), so no new servers are placed on it.`,
+      `The hypervisor is disabled (by nightshift ${CHILD}), so no new servers are placed on it.`,
       ...['gpu-a', 'gpu-b'].map((id) => expect.stringContaining(`nightshift approve ${CHILD} 'stop ${id}'`)),
     ]);
     expect([held?.run, queue]).toEqual([CHILD, []]);
@@ -275,8 +277,8 @@ describe('the report on a waiting hypervisor', () => {
     const { notes } = await until('the wait', CHILD, ({ state }) => state === 'waiting');
 
     const note = notes.find(({ subject }) => subject === 'hypervisor hv1');
-    expect(note?.sheet?.columns).not.toContain('asked to agree to stop and start');
-    expect(note?.sheet?.rows.map(([name, , , owner]) => [name, owner])).toEqual([
+    expect(note?.sheet?.rows.map(([, , , , answer]) => answer)).toEqual([null, null, null]);
+    expect(note?.sheet?.rows.map(([name, , owner]) => [name, owner])).toEqual([
       ['gpu-a', 'alice@alpha.example'],
       ['gpu-b', 'alice@alpha.example'],
       ['gpu-c', 'bob@beta.example'],
@@ -380,7 +382,7 @@ describe('servers that prefer a stop or a cold migration', () => {
   it('does not drain a hypervisor until the notice period for stopping or cold-migrating its servers has passed', async () => {
     const first = await campaign({ allow, owners: { noticeHours: 48 } });
 
-    expect(noteOf(first, 'hypervisor hv1')).toMatch(/^held: too early to stop or cold-migrate db/);
+    expect(noteOf(first, 'hypervisor hv1')).toMatch(/^held: it is too early to shut down or cold-migrate db/);
     expect((await mails()).map(({ to, subject }) => [...to, subject.slice(0, 22)])).toEqual([
       ['alice@alpha.example', '2 of your servers: mai'],
     ]);

@@ -101,7 +101,7 @@ it('gives the same result if the daemon crashes at any step of a batch of empty 
   expect(others).toEqual([]);
   expect(whole.seen).toBeGreaterThan(100);
   expect(whole.end).toMatchObject({
-    headline: '3 needed a reboot: 3 done.',
+    headline: '3 hypervisors needed a reboot. 3 were rebooted.',
     drainedLast: ['cordon hv3', 'migrate a', 'reboot hv3', 'uncordon hv3'],
     violations: [],
     records: ['hv1 done', 'hv2 done', 'hv3 done'],

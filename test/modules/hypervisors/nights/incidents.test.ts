@@ -92,7 +92,7 @@ it('a hypervisor in a boot loop does not count as back, even if it responds in b
 });
 
 it.each<{ how: string; rules: FaultRule[]; why: string }>([
-  { how: 'and comes back', rules: [], why: 'it has rebooted, but not by this run' },
+  { how: 'and comes back', rules: [], why: 'it was rebooted, but not by this run' },
   {
     how: 'and stays down',
     rules: [{ what: 'never back' }],
@@ -107,8 +107,8 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
     });
     const { report } = await rehearsal.play('reboot-hypervisors', {});
 
-    expect(report?.headline).toBe('1 hypervisor needed a reboot and needs you.');
-    expect(report?.lines?.[1]).toContain(
+    expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
+    expect(report?.lines?.[2]).toContain(
       `; ${why}, so servers that ran on it may be down. It is still disabled`,
     );
     expect(hv(rehearsal.simulator.world, 'hv01').disabled).toBe(true);
@@ -128,7 +128,7 @@ it('a ten-minute Nova outage fails one drain and leaves no hypervisor disabled',
       }),
   });
 
-  expect(says('hv01')).toMatch(/^given back: its guests cannot be listed: Nova: .* returned 503/);
+  expect(says('hv01')).toMatch(/^given back: its servers cannot be listed: Nova: .* returned 503/);
   expect(says('hv02')).toMatch(/^done/);
   expect([run.state, hv(world, 'hv01').disabled]).toEqual(['succeeded', false]);
 });
@@ -158,7 +158,7 @@ it('a hypervisor that was left disabled is reported every night, even if it no l
 
   expect(second.run.report?.headline).toBe('No hypervisor needed a reboot.');
   expect(second.says('hv01')).toMatch(
-    /^needs you: left on Tue 24 Nov 2026: the hypervisor failed its checks: the unit \S+ has failed/,
+    /^needs you: it failed on Tue 24 Nov 2026: the hypervisor failed its checks: the unit \S+ has failed/,
   );
   expect(mail?.subject).toBe(first?.subject);
   expect(mail?.text).toContain(`nightshift resume ${RUN}~hv01`);
@@ -232,10 +232,10 @@ it('a hypervisor no longer counts as waiting once its run is killed', async () =
   await control.kill(`${RUN}~hv07`, { by: 'kim', why: 'enough' });
   const { report } = await play('reboot-hypervisors', {});
 
-  expect(report?.headline).toBe('1 needed a reboot: 1 held.');
-  expect(report?.lines?.slice(0, 2)).toEqual([
-    'Needs you',
-    '  hv07  the run that disabled it has ended without re-enabling it. It is still disabled.',
+  expect(report?.headline).toBe('1 hypervisor needed a reboot. 1 needs attention.');
+  expect(report?.lines?.slice(1, 3)).toEqual([
+    'Needs attention',
+    '  hv07  The run that disabled it has ended without re-enabling it. It is still disabled.',
   ]);
 });
 
@@ -247,7 +247,7 @@ it('a drain that takes all night is not followed by a reboot in the morning', as
   });
 
   expect(says('hv01')).toBe(
-    'given back: not drained any further: it takes ~30 min and would not be finished by 05:00 (window nightly)',
+    'given back: the drain was stopped: it takes ~30 min and would not be finished by 05:00 (window nightly)',
   );
   expect(all('reboot asked')).toEqual([]);
   expect(guestsOn(world, 'hv01')).toHaveLength(1);

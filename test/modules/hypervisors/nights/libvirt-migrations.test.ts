@@ -104,8 +104,8 @@ describe('a target whose libvirt cannot be reached', () => {
 
       The last 2 live migrations to hv03 failed:
 
-        notebook-6 8f3d… from hv01
-        db-2 b29a… from hv01
+        notebook-6 (8f3daf84-8d22-4fc5-a355-df9bf3f9faec) from hv01
+        db-2 (b29a9c2d-ee5a-4344-8cf7-b331a8497a7b) from hv01
 
       For the next 36 hours, drains send servers to hv03 only if no other hypervisor has room.
       To find the cause, search the logs of nova-compute and libvirt on the source and on hv03
@@ -128,7 +128,7 @@ describe('a target whose libvirt cannot be reached', () => {
     const { says, world, again } = await night({ ...brokenTarget(), prepare: (w) => takeOut(w, 'hv02') });
 
     expect(says('hv01')).toMatch(
-      /did not leave hv01: its migration \d+ to hv03 ended as failed; the cause is in the logs of nova-compute and libvirt on hv01 or hv03 \(second try\)$/,
+      /did not leave hv01: its migration \d+ to hv03 ended as failed; look for the cause in the logs of nova-compute and libvirt on hv01 and hv03 \(second try\)$/,
     );
     expect([...(await rehearsal.control.rows('failed-arrivals')).keys()]).toEqual(['hv03']);
 

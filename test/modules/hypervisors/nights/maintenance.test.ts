@@ -160,8 +160,8 @@ describe('a drain for maintenance', () => {
     await wait(16 * 60);
     const { report } = await play('reboot-hypervisors', { ...QUICK, holdOff });
 
-    expect(report?.headline).toBe('2 needed a reboot: 1 done, 1 held.');
-    expect(report?.lines?.join()).toContain('in maintenance: "disk swap"');
+    expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 was rebooted and 1 was skipped.');
+    expect(report?.lines?.join()).toContain('In maintenance: "disk swap"');
     expect([...ceph.flags]).toEqual(['noout']);
     expect(alertmanager.silences).toMatchObject([{ until: new Date('2026-11-26T12:15Z'), ended: false }]);
     await undrain();
@@ -306,7 +306,7 @@ describe('a drain for maintenance', () => {
 
     const { report } = await show(await start('reboot-hypervisors', { by: '8d' }, false));
 
-    expect(report?.lines?.join()).toContain('is on track: 1 hypervisor should be done Thu 26 Nov');
+    expect(report?.lines?.join()).toContain('should be met. 1 hypervisor should be done by Thu 26 Nov');
   });
 
   it('cancels a drain with undrain before all servers have moved', async () => {
@@ -383,8 +383,10 @@ describe('a campaign', () => {
 
       expect(all('booted')).toEqual([approved.key]);
       expect(declined.about.join()).toContain(guestsOn(world, declined.key)[0].name);
-      expect(report?.headline).toBe('3 needed a reboot: 1 done, 1 held, 1 not tonight.');
-      expect(report?.lines?.join()).toMatch(/declined by lee: as agreed.*nobody approved hv0\d within/);
+      expect(report?.headline).toBe(
+        '3 hypervisors needed a reboot. 1 was rebooted, 1 was skipped and 1 was postponed.',
+      );
+      expect(report?.lines?.join()).toMatch(/Declined by lee: as agreed.*nobody approved hv0\d within/);
     },
   );
 
@@ -422,6 +424,6 @@ describe('a campaign', () => {
 
     const { report, children } = await play('reboot-hypervisors', { approveEach: true });
 
-    expect([report?.headline, children]).toEqual(['1 needed a reboot: 1 held.', []]);
+    expect([report?.headline, children]).toEqual(['1 hypervisor needed a reboot. 1 was skipped.', []]);
   });
 });

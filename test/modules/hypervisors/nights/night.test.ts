@@ -62,7 +62,9 @@ describe('a night on the simulated cloud', () => {
     Object.values(world.simulator.world.state.hypervisors).map(({ name, boot }) => `${name} ${boot.kernel}`);
 
   it('reports the outcome for each hypervisor', () => {
-    expect(run.report?.headline).toBe('6 needed a reboot: 3 done, 1 waits, 1 held, 1 needs you.');
+    expect(run.report?.headline).toBe(
+      '6 hypervisors needed a reboot. 3 were rebooted, 1 needs attention, 1 is blocked and 1 was skipped.',
+    );
     expect(run.notes.map(({ subject, verdict }) => `${subject} ${verdict}`).toSorted()).toEqual([
       'hypervisor hv01.site.example done',
       'hypervisor hv02.site.example needs you',

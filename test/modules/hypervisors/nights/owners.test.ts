@@ -47,8 +47,12 @@ it('asks the owner once, performs the agreed action two days later, and reverts 
 it('gives the owner five days to answer, then enables the hypervisor without a reboot', async () => {
   const { whys, booted, uncordoned } = await wait({});
 
-  expect(whys[`server ${SERVER}`]).toMatch(/^told: bob@beta\.example was notified .*, and asked to agree/);
-  expect(whys[`hypervisor ${HV}`]).toMatch(/^given back: 1 server neither ended nor may be stopped by /);
+  expect(whys[`server ${SERVER}`]).toMatch(
+    /^told: bob@beta\.example was notified .*, and was asked to agree/,
+  );
+  expect(whys[`hypervisor ${HV}`]).toMatch(
+    /^given back: the wait ended on .*, with 1 server still running and no consent to a restart: /,
+  );
   expect(booted).toEqual([]);
   expect(uncordoned).toEqual([5]);
 });
@@ -105,7 +109,9 @@ describe('a server with a device and the preference "cold"', () => {
     const { said, moves } = await play([]);
 
     expect(moves).toEqual([]);
-    expect(said).toMatch(/^given back: timed out waiting for servers to end: 1 server cannot move: gpu-40 /);
+    expect(said).toMatch(
+      /^given back: timed out waiting for servers to be deleted or shut down: 1 server cannot be live-migrated: gpu-40 /,
+    );
     expect(said).toContain('no device of class CUSTOM_PCI_10DE_20B5 is free elsewhere (0 of 2)');
   });
 });
@@ -120,8 +126,10 @@ it('waits for other hypervisors after the wait for one hypervisor has timed out'
     const campaign = await rehearsal.play('reboot-hypervisors', { hosts: [HV, OTHER], ...patience });
 
     const said = campaign.report?.lines?.join('\n') ?? '';
-    expect(said).toMatch(new RegExp(`waits +${OTHER} `));
-    expect(said).toMatch(new RegExp(`held +${HV} .*given back on .*: timed out waiting .*; tried last`));
+    expect(said).toMatch(new RegExp(`Blocked\\n +${OTHER} `));
+    expect(said).toMatch(
+      new RegExp(`Skipped\\n +${HV} .*its drain failed on .*, so it goes last: timed out waiting .*`),
+    );
   } finally {
     await rehearsal.close();
   }
@@ -141,7 +149,7 @@ it('asks an owner once about all hypervisors that are waiting for their servers,
       ...patience,
       owners,
     });
-    expect(campaign.report?.headline).toBe('2 needed a reboot: 2 wait.');
+    expect(campaign.report?.headline).toBe('2 hypervisors needed a reboot. 2 are blocked.');
     // It continues when no other run waits for that hypervisor.
     await rehearsal.play('reboot-hypervisor', { hypervisor: OTHER });
 

@@ -54,7 +54,7 @@ describe('a server whose live migration always fails', () => {
     const asked = (await site.mails()).filter(({ to }) => !to.includes(OPERATOR));
     expect(asked.map(({ text }) => text)).toEqual([expect.stringContaining(STUBBORN)]);
     const report = (await site.mails()).find(({ to }) => to.includes(OPERATOR));
-    expect(report?.text).toContain('It is now disabled and is waiting for that server.');
+    expect(report?.text).toContain('The hypervisor is now disabled and is waiting for that server.');
 
     site.world.server(STUBBORN)!.metadata['nightshift:drain'] = 'stop';
     await site.passDays(1);
@@ -76,7 +76,7 @@ describe('a server whose live migration always fails', () => {
     const site = await openWith({ allow: { cold: true }, owners: { noticeHours: 12 } });
 
     await site.passDays(2);
-    expect(await site.why('hv1')).toMatch(/too early to stop or cold-migrate hv1-s3/);
+    expect(await site.why('hv1')).toMatch(/it is too early to shut down or cold-migrate hv1-s3/);
     await site.passDays(1);
 
     expect(site.rebootNights().hv1).toBe(3);

@@ -205,7 +205,7 @@ describe('the monitoring of a server during its migration', () => {
     const { text, world, control, run, wait, all } = await campaign((_, hasMoved) => Number(hasMoved));
 
     expect(text).toMatch(
-      /1 not tonight, 1 needs you.*no longer responds at 192\.0\.2\.\d after its migration/s,
+      /1 needs attention and 1 was postponed.*no longer responds at 192\.0\.2\.\d after its migration/s,
     );
     expect(world.state.migrations).toHaveLength(1);
     expect((await control.rows(BREAKERS)).get(ALL_REBOOTS)).toMatchObject({ state: 'open' });
@@ -220,14 +220,14 @@ describe('the monitoring of a server during its migration', () => {
   });
 
   it.for<[string, Parameters<typeof campaign>[0], RegExp]>([
-    ['always responds', () => 0, /2 done/],
-    ['never responded', () => 1, /2 done/],
+    ['always responds', () => 0, /2 were rebooted/],
+    ['never responded', () => 1, /2 were rebooted/],
     [
       'is unresponsive only while it migrates',
       ({ task }) => Number(task !== null),
-      /2 given back.*did not respond at .* for 10 s; its migration to hv\d+ was aborted/s,
+      /2 were returned to service.*did not respond at .* for 10 s; its migration to hv\d+ was aborted/s,
     ],
-    ['cannot be probed', () => 127, /2 given back.*cannot run on net/s],
+    ['cannot be probed', () => 127, /2 were returned to service.*cannot run on net/s],
   ])('does not count a migrated server as lost if it %s', async ([, ping, outcome]) => {
     const { text, control } = await campaign(ping);
 
@@ -249,7 +249,7 @@ describe('the monitoring of a server during its migration', () => {
 
       const { report } = await play('reboot-hypervisors', { maxFailed: 5, gate: { errorServers: false } });
 
-      expect(report?.headline).toBe('2 needed a reboot: 1 not tonight, 1 needs you.');
+      expect(report?.headline).toBe('2 hypervisors needed a reboot. 1 needs attention and 1 was postponed.');
       expect(report?.lines?.join()).toContain('a server was lost');
     },
   );

@@ -74,7 +74,7 @@ describe('the night, after a later dry run', () => {
 
   it('is linked from the morning report, which has an HTML part', async () => {
     await site.engine.sendMails();
-    const report = site.testBed.sent.find(({ subject }) => subject.includes('1 rebooted'));
+    const report = site.testBed.sent.find(({ subject }) => subject.includes('1 hypervisor rebooted'));
 
     expect(report?.text).toContain(`https://console.example${nightPath}`);
     expect(report?.html).toContain(`href="https://console.example${nightPath}"`);

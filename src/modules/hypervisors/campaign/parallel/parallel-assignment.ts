@@ -1,5 +1,4 @@
 /** The planner of one parallel drain: targets and network links that the drains under way do not need. */
-import { serverName } from '../../../../common/names.ts';
 import type { Fleet, Hypervisor, Server } from '../../../openstack/fleet/cloud.ts';
 import { findRoom, type Room } from '../../../openstack/fleet/find-room.ts';
 import { whyNoHeadroom } from '../../../openstack/fleet/headroom.ts';
@@ -77,7 +76,7 @@ function withArrivals(hypervisors: readonly Hypervisor[], arriving: readonly Ser
 function membershipsOf(server: Server, { groups }: Fleet, { clusterOf }: ParallelRules): string[] {
   const own = groups.filter(({ members }) => members.includes(server.id));
   const cluster = clusterOf(server);
-  return [...own.map((group) => `server group ${serverName(group)}`), ...(cluster ? [cluster] : [])];
+  return [...own.map((group) => `server group ${group.name}`), ...(cluster ? [cluster] : [])];
 }
 
 function propose(name: string, planning: Planning): AssignedDrain | string {
@@ -145,9 +144,9 @@ function whyNotNow(server: Server, planning: Planning): string | undefined {
   const { after, policy, disturbed } = planning;
   const decision = decideDrain(server, policy);
   if (decision.does === 'stays') return undefined;
-  if ('why' in decision) return `${serverName(server)} ${decision.why}`;
+  if ('why' in decision) return `${server.name} ${decision.why}`;
   if (needsDeviceElsewhere(server, policy))
-    return `${serverName(server)} needs a free device, so its hypervisor is drained alone`;
+    return `${server.name} needs a free device, so its hypervisor is drained alone`;
   const shared = membershipsOf(server, after, planning).find((one) => disturbed.has(one));
   return shared && `${shared} is already affected by the drain of ${disturbed.get(shared)}`;
 }
@@ -158,7 +157,7 @@ function spareBetween(from: Hypervisor, to: Hypervisor, { limits, load }: Planni
 }
 
 /**
- * Prefers, in this order: hypervisors that are no last resort; those of the same kind, which Nova's filters are likely
+ * Prefers, in this order: hypervisors that are not a last resort; those of the same kind, which Nova's filters are likely
  * to accept; those that need no reboot, which `moveOnce` puts before the kind; those without a newer CPU, whose room
  * fewer servers depend on; those with enough bandwidth for all migrations at once; those behind the same uplinks.
  */
@@ -211,7 +210,7 @@ function chooseTargets(
   return anywhere.found ? { found: false, why: 'the network links to its targets are in use' } : anywhere;
 }
 
-/** Its aggregates and custom traits, except those that only say where it stands. */
+/** Its aggregates and custom traits, except those that only describe its location. */
 export function kindOf(
   { aggregates, traits }: Hypervisor,
   { rackPrefixes, limits }: Pick<ParallelRules, 'rackPrefixes' | 'limits'>,

@@ -18,12 +18,12 @@ interface Ordered {
   /** Number of guests that must move first. */
   readonly guests: number;
   readonly domains: readonly FailureDomain[];
-  /** Set if it was given back; it then keeps its place behind all others. */
+  /** Set if its drain has failed; it then keeps its place behind all others. */
   readonly givenBackAt?: string;
 }
 
 /**
- * A batch begins when the previous candidate is over. Each takes empty hypervisors in order, within the limits. Those
+ * A batch starts when the previous batch has finished. Each takes empty hypervisors in order, within the limits. Those
  * that do not fit go into a later batch.
  */
 export function batchesOf<T extends Ordered>(order: readonly T[], limits: ParallelEmpty): readonly T[][] {
@@ -54,7 +54,7 @@ function fill<T extends Ordered>(queue: readonly T[], { atOnce, perZone, perRack
   };
   const batch: T[] = [];
   for (const candidate of queue) {
-    // The first always goes, whatever the limits.
+    // The first always goes, regardless of the limits.
     if (batch.length >= atOnce || (batch.length > 0 && !candidate.domains.every(fits))) continue;
     batch.push(candidate);
     for (const domain of candidate.domains) counts.set(domain, (counts.get(domain) ?? 0) + 1);

@@ -55,7 +55,7 @@ function* emptiness({ drain, serversOn, moves, allMoves, source }: Situation): G
     const leaves = drain.stops.includes(server.id) || moves.some((move) => move.server === server);
     if (RUNNING.has(server.status) && !leaves) yield `${server.name} has no target`;
   }
-  if (allMoves.some(({ to }) => to === source)) yield `servers are on their way to ${source.name}`;
+  if (allMoves.some(({ to }) => to === source)) yield `servers are being migrated to ${source.name}`;
 }
 
 function* targets({ moves, source, underWay, reach, limits, pending }: Situation): Generator<string> {
@@ -71,7 +71,7 @@ function* targets({ moves, source, underWay, reach, limits, pending }: Situation
       yield `${to.name} is in another cell`;
     for (const isolated of reach.isolatedAggregates ?? [])
       if ([source, to].filter(({ aggregates }) => aggregates.includes(isolated)).length === 1)
-        yield `${server.name} would cross the border of the isolated aggregate ${isolated}`;
+        yield `${server.name} would enter or leave the isolated aggregate ${isolated}`;
     for (const trait of server.requiredTraits ?? [])
       if (source.traits.includes(trait) && !to.traits.includes(trait)) yield `${to.name} lacks ${trait}`;
   }

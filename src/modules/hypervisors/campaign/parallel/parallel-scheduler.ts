@@ -45,7 +45,7 @@ export function nextDrain(
     }
     const objections = checkDrain(drain, state, rules);
     if (objections.length === 0) return { is: 'parallel', name, drain };
-    whys.push(`the checker objects: ${objections.join('; ')}`);
+    whys.push(`the safety check failed: ${objections.join('; ')}`);
   }
   const [[name], [why = '']] = [queue, whys];
   return busy.length === 0 ? { is: 'alone', name, why } : { is: 'wait', why: `${name} is next, but ${why}` };

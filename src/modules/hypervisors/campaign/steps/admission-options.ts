@@ -17,28 +17,28 @@ export const admissionSettings = {
     .array(Ring)
     .default([])
     .describe(
-      'Which hypervisors get a new kernel first, as [{ hypervisors: 1 }, { aggregate: canary }, all]; empty: all at once',
+      'The rollout rings, which say which hypervisors get a new kernel first, such as [{ hypervisors: 1 }, { aggregate: canary }, all]. Without rings, any hypervisor can be first',
     ),
   ringDays: z
     .number()
     .nonnegative()
     .default(1)
-    .describe('Days for which a ring must have run a kernel in good health before the next one begins'),
+    .describe('How long a ring must run a new kernel without problems before the next ring starts, in days'),
   budgets: z
     .array(Budget)
     .default([])
     .describe(
-      'Maximum number of reboots per window (per day if there is no window), as [{ per: zone, atMost: 4 }]; failed ones count',
+      'The maximum number of reboots per maintenance window, or per day if there is no window, such as [{ per: zone, atMost: 4 }]. Failed attempts count too',
     ),
   self: z
     .string()
     .min(1)
     .optional()
     .describe(
-      'Id of the server that Nightshift runs on; its hypervisor goes last. Default: read from the firmware',
+      'The id of the server that Nightshift runs on, whose hypervisor is rebooted last. By default, Nightshift reads the id from the firmware',
     ),
   rackPrefixes: z
     .array(z.string().min(1))
     .default(['rack-', 'CUSTOM_RACK_'])
-    .describe('Prefixes of aggregates and traits that name the rack of a hypervisor'),
+    .describe('The prefixes of the aggregates and traits that name the rack of a hypervisor'),
 };

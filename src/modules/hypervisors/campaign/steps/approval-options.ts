@@ -2,10 +2,15 @@
 import { z } from 'zod';
 
 export const approvalSettings = {
-  approveEach: z.boolean().default(false).describe('Ask operators before each hypervisor; no skips it'),
+  approveEach: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Ask operators for approval before each hypervisor. If they answer no, the hypervisor is skipped',
+    ),
   approveWithinMinutes: z
     .number()
     .positive()
     .default(60)
-    .describe('Stop the campaign if nobody answers within this time'),
+    .describe('How long to wait for an approval before the campaign stops, in minutes'),
 };

@@ -1,4 +1,4 @@
-/** Health gate before each hypervisor. Reads all signals at once and waits a limited time for red ones to turn green. */
+/** Runs the health checks before each hypervisor, and waits a limited time for failed checks to pass. */
 
 import { z } from 'zod';
 import { messageOf } from '../../../../common/errors.ts';
@@ -27,10 +27,10 @@ const Query = z
   .strictObject({
     name: Text,
     query: Text.describe(
-      'Instant query; it must return at least one series, and each must be within the bounds',
+      'A Prometheus instant query. It must return at least one series, and every value must be within the bounds',
     ),
-    below: z.number().optional().describe('Green while the value is below this'),
-    above: z.number().optional().describe('Green while the value is above this'),
+    below: z.number().optional().describe('The check passes if the value is below this number'),
+    above: z.number().optional().describe('The check passes if the value is above this number'),
   })
   .refine(({ below, above }) => below !== undefined || above !== undefined, {
     error: 'needs `below` or `above`',
@@ -39,43 +39,47 @@ const Query = z
 const Command = z.strictObject({
   name: Text,
   run: Argv.describe(
-    'Command as a list of words; exit code 0 is green, and the last line of output is shown as the reason',
+    'The command and its arguments, as a list. The check passes if the command exits with 0. Its last line of output is shown as the reason',
   ),
-  on: Template.describe('The host on which it runs'),
-  withinSeconds: z.number().positive().default(30),
+  on: Template.describe('The host on which the command runs'),
+  withinSeconds: z.number().positive().default(30).describe('How long the command may take, in seconds'),
 });
 
 export const gateSettings = z
   .strictObject({
     errorServers: Count.default(0).describe(
-      'How many more servers may be in ERROR than at the start; false: any number',
+      'How many more servers may be in ERROR than at the start of the run. Set false to turn this check off',
     ),
     services: Count.default(0).describe(
-      'How many more Nova services and Neutron agents may be down than at the start; false: any number',
+      'How many more Nova services and Neutron agents may be down than at the start of the run. Set false to turn this check off',
     ),
     apiSeconds: z
       .union([z.number().positive(), z.literal(false)], { error: 'must be a number of seconds, or false' })
       .default(10)
-      .describe('Seconds within which Nova and Neutron must answer; false: no limit'),
+      .describe('How quickly Nova and Neutron must respond, in seconds. Set false to turn this check off'),
     prometheus: z
       .array(Query)
       .superRefine(uniqueNames)
       .default([])
-      .describe("Queries to the site's Prometheus"),
-    commands: z.array(Command).superRefine(uniqueNames).default([]).describe('Site commands'),
+      .describe('Prometheus queries whose results must be within bounds'),
+    commands: z
+      .array(Command)
+      .superRefine(uniqueNames)
+      .default([])
+      .describe('Your own commands, which must succeed'),
     alerts: z
       .strictObject({ matchers: Matchers })
       .optional()
-      .describe('Red while an alert that matches these is firing'),
+      .describe('The check fails while an alert with these labels is firing in Alertmanager'),
     patienceMinutes: z
       .number()
       .nonnegative()
       .default(10)
-      .describe('How long to wait for a red signal to turn green'),
+      .describe('How long to wait for a failed health check to pass before the campaign stops, in minutes'),
   })
   .prefault({})
   .describe(
-    'Signals checked before each hypervisor, as { errorServers: 0, services: 0, apiSeconds: 10, prometheus: [{ name, query, below }], commands: [{ name, run: [word, …], on }], alerts: { matchers }, patienceMinutes: 10 }',
+    'The health checks that must pass before each hypervisor. By default, they cover servers in ERROR, Nova services, Neutron agents and API latency. You can add Prometheus queries, commands and alerts',
   );
 
 export interface GateSettings {
@@ -116,10 +120,10 @@ export async function whyUnhealthy(
   const last = formatFailedSignal(await waitForGreen(ctx, name, { baseline, first, key }));
   if (last !== undefined) {
     ctx.note({ subject: key, verdict: 'red', why: last });
-    return { red: `nothing started: ${last}`, waited: true };
+    return { red: last, waited: true };
   }
   const took = formatDuration(ctx.now().getTime() - since);
-  ctx.note({ subject: key, verdict: 'green', why: `after ${took}; before, ${first}` });
+  ctx.note({ subject: key, verdict: 'green', why: `healthy again after ${took}; before that, ${first}` });
   return { red: null, waited: true };
 }
 
@@ -132,7 +136,7 @@ async function waitForGreen(
   const patienceMs = ctx.options.gate.patienceMinutes * 60_000;
   const everyMs = Math.max(1, Math.min(AGAIN_MS, patienceMs));
   // The check itself ends the wait, so that it can return what it saw last.
-  const wait = { why: `a green gate: ${first}`, withinMs: patienceMs + 60 * 60_000, everyMs };
+  const wait = { why: `the cloud to become healthy: ${first}`, withinMs: patienceMs + 60 * 60_000, everyMs };
   return ctx.waitUntil(`${key}, again`, wait, async (scope) => {
     const signals = await readSignals(ctx, name, { baseline, scope });
     const isOver = scope.now().getTime() - scope.since.getTime() >= patienceMs;

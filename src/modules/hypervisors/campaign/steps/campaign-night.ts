@@ -17,7 +17,7 @@ export type CampaignStop = Partial<Pick<CampaignResult, 'stopped' | 'broken' | '
 export interface CampaignNight extends CampaignProgress {
   /** The faults that the cloud had when the campaign began. */
   readonly baseline: Baseline;
-  /** The hypervisors that a person has approved. */
+  /** The hypervisors that an operator has approved. */
   readonly approved: Set<string>;
   readonly outcomes: RebootOutcome[];
   readonly retried: Set<string>;
@@ -94,6 +94,6 @@ export async function continueUnlessCancelled(ctx: Campaign, name: string): Prom
 function breakerInput(ctx: Campaign, outcomes: readonly RebootOutcome[]) {
   const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
   const { maxFailed } = ctx.options;
-  const many = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and maxFailed=${maxFailed}`;
+  const many = `${formatList(failed)} ${failed.length === 1 ? 'was' : 'were'} left disabled, and the option maxFailed allows ${maxFailed}`;
   return { rule: ruleOf(ctx), tonight: failed.length > maxFailed ? many : undefined };
 }

@@ -20,37 +20,49 @@ const Names = z.union([
 ]);
 
 export const campaignSettings = {
-  limit: z.int().positive().default(5).describe('Maximum number of hypervisors to reboot in one run'),
-  hosts: Names.default([]).describe('Only these hypervisors, by hypervisor hostname; empty: all'),
+  limit: z.int().positive().default(5).describe('The maximum number of hypervisors to reboot in one run'),
+  hosts: Names.default([]).describe(
+    'Consider only the hypervisors with these hypervisor hostnames. By default, all are considered',
+  ),
   by: DeadlineOption.optional(),
   maxFailed: z
     .int()
     .nonnegative()
     .default(0)
-    .describe('Continue after up to this many hypervisors were left disabled'),
+    .describe('How many hypervisors may fail and stay disabled before the campaign stops'),
   maxGivenBack: z
     .int()
     .nonnegative()
     .default(3)
     .describe(
-      'Continue after up to this many drains in a row have failed without harm; hypervisors that failed before do not count',
+      'How many drains in a row may fail, with all servers intact, before the campaign stops. Hypervisors whose drain also failed in an earlier run do not count',
     ),
   maxWaiting: z
     .int()
     .nonnegative()
     .default(1)
     .describe(
-      'Maximum number of hypervisors disabled at once while waiting for servers that cannot be moved',
+      'How many hypervisors may be disabled at the same time while they wait for servers that cannot be migrated',
     ),
   ...admissionSettings,
   ...approvalSettings,
   breaker: z
     .strictObject({
-      failures: z.int().positive().default(3).describe('Number of hypervisors left disabled'),
-      days: z.number().positive().default(7).describe('within this many days'),
+      failures: z
+        .int()
+        .positive()
+        .default(3)
+        .describe('How many hypervisors must fail and stay disabled for the breaker to open'),
+      days: z
+        .number()
+        .positive()
+        .default(7)
+        .describe('The period in which those failures are counted, in days'),
     })
     .prefault({})
-    .describe('Stop all campaigns until somebody resets the breaker; exceeding maxFailed does the same'),
+    .describe(
+      'The circuit breaker, which stops all campaigns after repeated failures until an operator resets it. It also opens when a run exceeds maxFailed',
+    ),
   ...rebootSettings,
 };
 

@@ -1,4 +1,4 @@
-/** Reservations: keeps emptied hypervisors disabled for the next campaign, and gives them back in time. */
+/** Reservations: keeps emptied hypervisors disabled for the next campaign, and enables them again in time. */
 
 import { isPermanent, messageOf } from '../../../../common/errors.ts';
 import type { Context, StepScope } from '../../../../context.ts';
@@ -28,7 +28,7 @@ export async function readReservations({ table }: Pick<StepScope, 'table'>): Pro
 }
 
 /**
- * Announces that this run is about to reserve, and starts a run that gives back at `until` whatever no campaign has
+ * Announces that this run is about to reserve, and starts a run that enables at `until` every hypervisor no campaign has
  * taken, even if this run dies. A frozen run stops here.
  */
 export async function beginReserving(ctx: Context<unknown>, until: string): Promise<void> {
@@ -77,7 +77,7 @@ export async function reserve(ctx: Context<unknown>, name: string, until: string
 
 /**
  * Enables the hypervisor again if it is still disabled under exactly the reason of `run`. `moved` are the servers
- * that were to leave it: while one of them is broken, it stays disabled and a person has to look.
+ * that were to leave it: while one of them is broken, it stays disabled and an operator has to inspect it.
  */
 export async function endReservation(
   ctx: Context<{ readonly pollMs: number }>,

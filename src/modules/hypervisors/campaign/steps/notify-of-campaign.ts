@@ -54,7 +54,7 @@ function toAffectedServer({ id, name, projectId }: Server, how: AffectedServer['
  */
 export async function announceMoves(ctx: Ctx, moves: (server: Server) => boolean): Promise<void> {
   if (!ctx.options.owners?.announceMoves) return;
-  await ctx.lease('owner mails', 'tells owners');
+  await ctx.lease('owner mails', 'notifies owners');
   const options = { effect: 'idempotent' } as const;
   const said = await tryStep(() =>
     ctx.step('announce the moves', options, (scope) => announce(ctx, scope, moves)),

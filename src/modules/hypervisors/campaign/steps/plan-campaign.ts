@@ -26,6 +26,7 @@ import { obstaclesIn, PLAN_OBSTACLES } from '../plan-obstacles.ts';
 import { planReboots } from '../reboot-order.ts';
 import type { RebootPlan, RebootQuestion } from '../reboot-plan.ts';
 import { describePlan, partsOf } from '../reboot-report.ts';
+import { reportSection } from '../report-parts.ts';
 import { settingsHints } from '../settings-hints.ts';
 import { unknownAggregates } from '../unknown-aggregates.ts';
 import { admissionOf, type Campaign, type CampaignSite, ruleOf } from './campaign-options.ts';
@@ -61,7 +62,11 @@ export async function planCampaign(ctx: Campaign): Promise<CampaignPlan> {
     };
   });
   for (const name of plan.idle)
-    ctx.note({ subject: `claim ${name}`, verdict: 'holds nothing', why: `no hypervisor is called ${name}` });
+    ctx.note({
+      subject: `claim ${name}`,
+      verdict: 'holds nothing',
+      why: `no hypervisor is called ${name}`,
+    });
   const { stopped } = plan;
   if (stopped !== null) ctx.note({ subject: `breaker ${ALL_REBOOTS}`, verdict: 'open', why: stopped });
   const { held, unchecked } = partsOf(plan);
@@ -93,8 +98,9 @@ async function recordObstacles(
 
 /** The plan for people. A dry run also points out settings that slow the campaign down. */
 export function reportOnPlan({ options, acting }: Campaign, plan: RebootPlan) {
-  const report = describePlan(plan, options.limit);
-  return { ...report, lines: [...report.lines, ...(acting ? [] : settingsHints(plan, options))] };
+  const report = describePlan(plan, { limit: options.limit, acting });
+  const hints = acting ? [] : settingsHints(plan, options);
+  return { ...report, lines: [...report.lines, ...reportSection('How to finish sooner', hints)] };
 }
 
 /** The planner's input, from the cloud and the tables. For use inside a step. */

@@ -46,7 +46,7 @@ export async function retryDrains(
     night.report();
     if (second.verdict === 'held') continue;
     if (second.cancelled || second.verdict === 'given back') await continueUnlessCancelled(ctx, key);
-    if (broken !== null) return { stopped: `nothing was rebooted after ${name}`, broken };
+    if (broken !== null) return { stopped: `the campaign stopped after ${name}`, broken };
   }
   return undefined;
 }

@@ -1,9 +1,11 @@
 /** Executes a campaign's plan batch by batch, until it is done or something stops it. */
 
 import { PermanentError } from '../../../../common/errors.ts';
+import { formatList } from '../../../../common/format.ts';
 import { isCancelled, tryStep } from '../../../../core/steps/try-step.ts';
 import { forecastAfterRun } from '../../forecast/steps/campaign-deadline.ts';
 import { withNightPage } from '../../history/night-mail.ts';
+import { nightOf } from '../../history/night-record.ts';
 import { recordCampaign } from '../../history/steps/record-night.ts';
 import { updateBreakers } from '../../reboot/steps/update-breakers.ts';
 import { dueForSecondTry } from '../campaign-progress.ts';
@@ -29,8 +31,8 @@ import { holdUnstartedWaits, startWaits, type WaitTurns } from './start-waits.ts
 import { waitForStubborn } from './wait-for-stubborn.ts';
 
 /**
- * Each hypervisor gets its own run. Reports and mails the result. Throws when a hypervisor was left disabled for a
- * person, and when the run was cancelled.
+ * Each hypervisor gets its own run. Reports and mails the result. Throws when a hypervisor was left disabled for an
+ * operator, and when the run was cancelled.
  */
 export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<void> {
   const outcomes: RebootOutcome[] = [];
@@ -47,13 +49,16 @@ export async function runCampaign(ctx: Campaign, plan: CampaignPlan): Promise<vo
   const forecast = await forecastAfterRun(ctx, plan, outcomes);
   const result = report({ ...how, forecast });
   const night = await recordCampaign(ctx, result);
-  const plain = nightMail(result);
+  const plain = nightMail(result, night?.date ?? nightOf(result.at, ctx.zone));
   const mail = plain && night ? withNightPage(plain, { night, consoleUrl: ctx.consoleUrl, forecast }) : plain;
   if (mail !== undefined && ctx.operators.length > 0)
     await ctx.mail('report', { to: ctx.operators, ...mail });
   if (error !== undefined) throw error;
   const failed = outcomes.filter(({ verdict }) => verdict === 'failed').map(({ name }) => name);
-  if (failed.length > 0) throw new PermanentError(`left disabled for a person: ${failed.join(', ')}`);
+  if (failed.length > 0)
+    throw new PermanentError(
+      `${formatList(failed)} ${failed.length === 1 ? 'needs attention and is' : 'need attention and are'} still disabled`,
+    );
 }
 
 /** Runs the batches until something stops the campaign. Returns what did, with the error if the run was cancelled. */
@@ -71,7 +76,8 @@ async function runBatches(
     const baseline = await tryStep(async () =>
       plan.order.length === 0 ? NOTHING_WRONG : takeBaseline(ctx, 'baseline'),
     );
-    if (!baseline.ok) return { stopped: `nothing started: ${baseline.error.message}`, red: true };
+    if (!baseline.ok)
+      return { stopped: `the health of the cloud could not be read: ${baseline.error.message}`, red: true };
     const night = {
       plan,
       baseline: baseline.value,
@@ -104,7 +110,7 @@ async function runBatches(
   }
 }
 
-/** Runs those of a batch that pass the checks. Returns what stops the campaign, if anything. */
+/** Runs the hypervisors of a batch that pass the checks. Returns what stops the campaign, if anything. */
 async function admitAndRun(
   ctx: Campaign,
   night: CampaignNight,
@@ -124,7 +130,7 @@ async function admitAndRun(
   );
   return broken === null
     ? undefined
-    : { stopped: `nothing was rebooted after ${outcomes.at(-1)?.name}`, broken };
+    : { stopped: `the campaign stopped after ${outcomes.at(-1)?.name}`, broken };
 }
 
 /** Runs a batch in parallel and waits for all of it. Returns why nothing more is started, or null. */

@@ -35,7 +35,7 @@ type Start = Exclude<NextDrain, { is: 'wait' }> & { readonly at: number };
 
 /** Servers that have moved free links and groups before their hypervisor's run ends. */
 const POLLS_PER_CHOICE = 15;
-/** An older choice is made again before it takes effect: the gate, a person or a freeze has delayed it. */
+/** An older choice is made again before it takes effect: the gate, an operator or a freeze has delayed it. */
 const FRESH_MS = 5000;
 /** How long the cloud may be unreadable while nothing is under way. */
 const UNREADABLE_MS = 10 * 60_000;
@@ -60,7 +60,11 @@ export class ParallelCampaign {
       while (this.#stop === undefined && this.#queue.length > 0) {
         this.#round += 1;
         const round = await tryStep(async () => this.#act(await this.#awaitMove()));
-        if (!round.ok) this.#stop = { stopped: `nothing started: ${round.error.message}`, red: true };
+        if (!round.ok)
+          this.#stop = {
+            stopped: `the next hypervisor could not be chosen: ${round.error.message}`,
+            red: true,
+          };
       }
     } finally {
       for (const { name } of this.#running) await this.#collect(name);
@@ -165,7 +169,7 @@ export class ParallelCampaign {
     const broken = await addOutcome(ctx, night, await outcomeOf(ctx, name, await run.end()));
     night.report();
     if (broken !== null)
-      this.#stop = { stopped: `nothing was started after ${name} failed`, ...this.#stop, broken };
+      this.#stop = { stopped: `the campaign stopped after ${name} failed`, ...this.#stop, broken };
     const stopped = whyNoMoreDrains({ ...night, order: night.plan.order }, ctx.options.maxGivenBack);
     if (stopped !== null && this.#queue.length > 0) this.#stop ??= { stopped };
     // Once the queue is empty, second tries follow after the last hypervisor.

@@ -40,7 +40,9 @@ export function holdUnstartedWaits(
     return [
       {
         name,
-        why: turn ?? `${why}; no wait was started, because the campaign ended before its turn (${stopped})`,
+        why:
+          turn ??
+          `${why}; Nightshift did not start waiting for them, because the campaign stopped first (${stopped})`,
       },
     ];
   });

@@ -8,7 +8,7 @@ import { askBoot } from '../../probe/steps/ask-host.ts';
 /** How long a host may be unreachable before it counts as down. */
 const PATIENCE_MS = 2 * 60_000;
 
-/** Permanent error when it is no longer in the boot `bootId`, or does not answer. Skipped in a resumed run: a person has checked it. */
+/** Permanent error when it is no longer in the boot `bootId`, or does not answer. Skipped in a resumed run: an operator has checked it. */
 export async function assertNotRebooted(
   ctx: Context<{ readonly pollMs: number }>,
   name: string,
@@ -26,7 +26,7 @@ export async function assertNotRebooted(
     const polling = { everyMs: ctx.options.pollMs, withinMs: PATIENCE_MS, signal, timers };
     const is = await poll(look, polling);
     if (is === bootId || attempt > 1) return;
-    const what = is === undefined ? `it no longer answers (${away})` : 'it has rebooted, but not by this run';
+    const what = is === undefined ? `it no longer answers (${away})` : 'it was rebooted, but not by this run';
     throw new PermanentError(`${what}, so servers that ran on it may be down`);
   });
 }

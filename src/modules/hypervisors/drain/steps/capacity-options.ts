@@ -5,38 +5,42 @@ import type { RoomRules } from '../../../openstack/fleet/capacity-rules.ts';
 export const roomSettings = {
   headroom: z
     .strictObject({
-      hypervisors: z.int().nonnegative().default(0),
+      hypervisors: z.int().nonnegative().default(0).describe('How many hypervisor failures to keep room for'),
       pools: z
         .array(z.string().min(1))
         .default([])
         .describe(
-          'Aggregates that are separate pools; all other hypervisors belong to the pool of their zone',
+          'Aggregates that each need their own spare capacity. All other hypervisors share it with their availability zone',
         ),
     })
     .prefault({})
     .describe(
-      'Spare capacity: number of the largest hypervisors of a pool that may fail while one is out of service, with room for all their guests',
+      'The spare capacity to keep. A hypervisor is drained only if there would still be room for all servers should this many of the largest other hypervisors fail',
     ),
   cpuDirection: z
     .boolean()
     .default(true)
     .describe(
-      'Use only hypervisors whose CPU has at least the same features, according to the traits HW_CPU_X86_*',
+      'Live-migrate servers only to hypervisors whose CPU has at least the same features, according to the HW_CPU_X86_* traits',
     ),
   cellPrefixes: z
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Prefixes of aggregates that stand for cells, which servers never leave; Nova does not report cells',
+      'The prefixes of the aggregates that represent your cells. Servers never leave their cell, but Nova does not report cells',
     ),
   crossAzAttach: z
     .boolean()
     .default(true)
-    .describe('Same as cross_az_attach in Nova; false: volumes keep servers in their zone'),
+    .describe(
+      'The value of cross_az_attach in your Nova configuration. If it is false, servers with volumes stay in their availability zone',
+    ),
   isolatedAggregates: z
     .array(z.string().min(1))
     .default([])
-    .describe('Aggregates that accept only servers that request them; Nova does not report which do'),
+    .describe(
+      'The aggregates that accept only servers that request them, such as GPU aggregates. Nova does not report which aggregates do',
+    ),
 };
 
 export type RoomSettings = z.output<z.ZodObject<typeof roomSettings>> & {

@@ -2,7 +2,6 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatDuration } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import type { Context } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Migration } from '../../../openstack/fleet/cloud.ts';
@@ -10,6 +9,7 @@ import { moveStep } from '../../history/steps/record-servers.ts';
 import {
   causeOf,
   type GuestMove,
+  logArrival,
   type Migrated,
   type MoveScope,
   standingOf,
@@ -53,10 +53,11 @@ async function moveCold(
   const { cloud } = ctx;
   const { pollMs } = move.settings;
   const { guest, from } = move;
-  const stuck = `${serverName(guest)} did not leave ${from}`;
+  const stuck = `${guest.name} did not leave ${from}`;
   const { signal, timers, revoked } = scope;
-  let pending = 'Nova accepted the migration, but none appeared';
+  let pending = 'Nova accepted the request, but no migration started';
   const whyItWaits = turnOf(ctx, move, scope);
+  const startedAt = scope.now();
   let asked = false;
   let confirmed = false;
 
@@ -88,7 +89,9 @@ async function moveCold(
         await cloud.coldMigrate(guest.id, guest.target ?? undefined);
         asked = true;
         scope.log.info(
-          guest.isStopped ? 'migration of a stopped server requested' : 'cold migration requested',
+          guest.isStopped
+            ? `Migrating the stopped server ${guest.name}.`
+            : `Cold-migrating ${guest.name}, which restarts it.`,
           {
             server: guest.name,
             to: guest.target,
@@ -104,10 +107,10 @@ async function moveCold(
     if (server?.status !== 'VERIFY_RESIZE' || server.task !== undefined) return;
     const last = (await cloud.actions(guest.id)).find(({ action }) => action === 'migrate');
     if (last?.ours !== true)
-      throw new PermanentError(`${stuck}: somebody else has migrated it cold and must confirm the migration`);
+      throw new PermanentError(`${stuck}: somebody else has cold-migrated it and must confirm the migration`);
     await cloud.confirmResize(guest.id);
     confirmed = true;
-    scope.log.info('migration confirmed', { server: guest.name, to: migration.to });
+    scope.log.info(`Confirmed the migration of ${guest.name}.`, { server: guest.name, to: migration.to });
   };
 
   const ended = await poll(look, { everyMs: pollMs, withinMs: withinMs + SETTLE_MS, signal, timers });
@@ -115,7 +118,7 @@ async function moveCold(
     throw new PermanentError(
       `${stuck}: not moved within ${formatDuration(withinMs + SETTLE_MS)}; ${pending}`,
     );
-  if (ended.how === 'moved') scope.log.info('server moved', { server: guest.name, to: ended.to });
+  if (ended.how === 'moved') logArrival(scope, guest, { to: ended.to, startedAt });
   else scope.skipped('why' in ended ? ended.why : `it was ${ended.how} in the meantime`);
   return ended;
 }

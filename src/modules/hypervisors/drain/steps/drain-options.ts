@@ -6,18 +6,24 @@ import { DRAIN_PREFERENCES } from '../drain-preference.ts';
 const Preference = z.enum(DRAIN_PREFERENCES);
 
 const Class = z.strictObject({
-  class: z.string().min(1).describe('Name of the class, shown in reasons'),
-  name: z.string().optional().describe("Pattern for the servers' names; * matches anything, ? one character"),
-  metadata: z.record(z.string(), z.string()).optional().describe('Pattern for the value of each key'),
-  project: z.string().optional().describe('Project id'),
-  tag: z.string().optional().describe('Pattern for one of their tags'),
+  class: z.string().min(1).describe('The name of the class, which reports show'),
+  name: z
+    .string()
+    .optional()
+    .describe('A pattern for the names of servers. * matches any text, and ? matches one character'),
+  metadata: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('The metadata keys that a server must have, each with a pattern for its value'),
+  project: z.string().optional().describe('The id of the project that a server must belong to'),
+  tag: z.string().optional().describe("A pattern that one of the server's tags must match"),
   oneAtATime: z
     .union([z.literal(true), z.string().min(1)])
     .optional()
     .describe(
-      'Members of one cluster. true: all of one project; *: those whose names are equal up to the last fixed text of the pattern; a metadata key: those with the same value',
+      'Which matching servers form a cluster, whose members move one at a time. Use true for all servers of a project, "*" for servers whose names are equal up to the last fixed text of the name pattern, or a metadata key for servers with the same value',
     ),
-  drain: Preference.optional().describe('Drain preference for all of them'),
+  drain: Preference.optional().describe('The drain policy for the matching servers'),
 });
 
 export const drainSettings = {
@@ -27,60 +33,68 @@ export const drainSettings = {
         .boolean()
         .default(false)
         .describe(
-          'Migrate servers cold if their owner prefers that, or, after notice (see owners), if their live migration keeps failing',
+          'Cold-migrate a server if its drain policy is cold. If the option owners is set, also do so after the notice period when its live migration keeps failing',
         ),
       stop: z
         .boolean()
         .default(false)
-        .describe('Stop servers and start them again if their owner prefers that'),
+        .describe('Shut a server down and start it again after the reboot if its drain policy is stop'),
       forceComplete: z
         .boolean()
         .default(false)
-        .describe('As a last resort, let Nova pause a guest whose live migration makes no progress'),
+        .describe(
+          'As a last resort, let Nova pause a server to complete a live migration that makes no progress',
+        ),
     })
     .prefault({})
     .describe('What a drain may do in addition to live migration'),
   projects: z
     .record(z.string(), Preference)
     .default({})
-    .describe('Preferences of projects by project id: live, cold, stop, ask or never'),
+    .describe('The drain policy for each project id: live, cold, stop, ask or never'),
   classes: z
     .array(Class)
     .default(() => structuredClone(USUAL_CLASSES) as z.output<typeof Class>[])
-    .describe('Rules for servers that form a cluster without a server group; replaces the default rules'),
+    .describe(
+      'Rules that give servers a drain policy, or recognise clusters that have no server group. Your rules replace the default rules',
+    ),
   movable: z
     .array(z.string().min(1))
     .default([])
     .describe(
-      'Patterns of reasons that do not prevent live migration at this site: "PCI device of class gpu-vf" if that is live_migratable (Nova 2025.1), "virtual GPU" (2024.1)',
+      'Patterns for the reasons that do not prevent live migration in your cloud. Examples are "PCI device of class gpu-vf" if that device is live_migratable (Nova 2025.1), and "virtual GPU" (Nova 2024.1)',
     ),
   avoid: z
     .array(z.string())
     .default([])
-    .describe('Hypervisors to be drained soon; guests are sent to others while there is room'),
+    .describe(
+      'Hypervisors that will be drained soon. Servers are sent to them only if no other hypervisor has room',
+    ),
   mbPerSecond: z
     .number()
     .positive()
     .default(100)
-    .describe('Assumed throughput of live migration, memory and disk together, until it has been measured'),
+    .describe(
+      'The assumed speed of live migration in MB per second, for memory and disk together. It is used until the speed has been measured',
+    ),
   migrateAtLeastSeconds: z
     .number()
     .positive()
     .default(300)
-    .describe('Minimum time for a migration that reports no progress'),
+    .describe('The minimum time that a migration gets if Nova reports no progress for it, in seconds'),
   migrateAtMostSeconds: z
     .number()
     .positive()
     .default(4 * 3600)
-    .describe('Maximum time for a migration that is making progress'),
+    .describe('The maximum time that a migration gets while it is making progress, in seconds'),
   stalledAfterSeconds: z
     .number()
     .positive()
     .default(150)
-    .describe('Abort a live migration that makes no progress for this long'),
+    .describe('Abort a live migration that has made no progress for this many seconds'),
   mostRewrites: z
     .number()
     .positive()
     .default(3)
-    .describe('Abort a live migration that has copied the memory this many times'),
+    .describe("Abort a live migration that has copied the server's memory this many times"),
 };

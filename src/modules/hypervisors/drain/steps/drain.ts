@@ -2,7 +2,6 @@
 
 import { codeOf } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import type { Context } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -59,7 +58,7 @@ export async function drain(
   let moved = 0;
   for (let look = 1; look <= MOST_LOOKS; look += 1) {
     const aboard = await tryStep(() => findGuests(ctx, name, { look, settings }));
-    if (!aboard.ok) return { why: `its guests cannot be listed: ${aboard.error.message}` };
+    if (!aboard.ok) return { why: `its servers cannot be listed: ${aboard.error.message}` };
     if (aboard.value.stuck !== null) return { why: aboard.value.stuck, code: aboard.value.code };
     const total = moved + aboard.value.running.length;
     if (total > moved) onProgress?.(moved, total);
@@ -91,11 +90,17 @@ export async function drain(
     quiet = aboard.value.running.length === 0 ? quiet + 1 : 0;
     if (quiet === 2) return undefined;
   }
-  return { why: `new guests kept appearing in ${MOST_LOOKS} checks` };
+  return { why: `new servers kept appearing during ${MOST_LOOKS} checks` };
 }
 
 const WAYS = { live: migrateMonitored, cold: migrateCold, stop: stopGuest } as const;
 const KEYS = { live: 'migrate', cold: 'migrate cold', stop: 'stop' } as const;
+
+function formatWork(guests: readonly Guest[]): string {
+  const stops = guests.filter(({ by }) => by === 'stop').length;
+  if (stops === guests.length) return `Stopping ${formatCount(stops, 'server')}.`;
+  return `Migrating ${formatCount(guests.length - stops, 'server')}${stops === 0 ? '' : ` and stopping ${stops}`}.`;
+}
 
 function asMoved({ id, name, by, action }: Guest): Moved {
   return { id, name, by, action };
@@ -110,7 +115,7 @@ async function findGuests(
   const { pollMs, migrateAtLeastSeconds } = settings;
   const withinMs = migrateAtLeastSeconds * 1000;
   const options = { effect: 'read', timeoutMs: withinMs + SLOW_ANSWERS_MS } as const;
-  return ctx.step(`guests of ${name}, look ${look}`, options, async ({ signal, timers, table, now }) => {
+  return ctx.step(`guests of ${name}, look ${look}`, options, async ({ signal, timers, table, now, log }) => {
     // Pause between checks, or the second would see the same as the first.
     if (look > 1) await timers.pause(pollMs, signal);
     const notOurs = await whyNotOurs(ctx, name);
@@ -127,7 +132,7 @@ async function findGuests(
       { everyMs: pollMs, withinMs, signal, timers },
     );
     if (settled === undefined || blocked.length > 0) {
-      const stuck = `${formatCount(blocked.length, 'server')} cannot leave: ${formatList(blocked, 3)}`;
+      const stuck = `${formatCount(blocked.length, 'server')} cannot be moved: ${formatList(blocked, 3)}`;
       return { running: [], stuck };
     }
     // No guest is moved for a reboot that cannot happen. Only checked at first: later, guests that have just left may still show.
@@ -143,7 +148,9 @@ async function findGuests(
     if (unchecked !== undefined) return { running: [], stuck: unchecked };
     const failing = (await readLastResorts({ table, now }, settings.avoid)).filter((one) => one !== name);
     const guests = await withFailedTargets({ table, now }, name, settled);
-    return { running: await withTargets(ctx, guests, { from: name, settings, failing }), stuck: null };
+    const running = await withTargets(ctx, guests, { from: name, settings, failing });
+    if (running.length > 0) log.info(formatWork(running));
+    return { running, stuck: null };
   });
 }
 
@@ -168,9 +175,8 @@ async function readGuests(
       const target = place !== undefined && 'to' in place ? place.to : null;
       running.push({ ...(await asGuest(ctx, server, decision.does, settings)), mbPerSecond, target });
     }
-    if (decision.does === 'held' || decision.does === 'pinned')
-      held.push(`${serverName(row)} ${decision.why}`);
-    if (decision.does === 'waits') waits.push(`${serverName(row)} ${decision.why}`);
+    if (decision.does === 'held' || decision.does === 'pinned') held.push(`${row.name} ${decision.why}`);
+    if (decision.does === 'waits') waits.push(`${row.name} ${decision.why}`);
   }
   return { running, held, waits };
 }

@@ -1,5 +1,6 @@
 /** A guest of a hypervisor under drain, and its current state according to its migrations, the server and Placement. */
 
+import { formatDuration } from '../../../../common/format.ts';
 import type { Context, StepScope } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import type { Cloud, Migration } from '../../../openstack/fleet/cloud.ts';
@@ -145,9 +146,7 @@ export async function standingOf(
   if (decision.does === 'waits') return { is: 'pending', why: `it ${decision.why}` };
   if (isStopped)
     return decision.does === 'stays' ? { is: 'here' } : { is: 'failed', why: 'it has been started' };
-  return decision.does === by
-    ? { is: 'here' }
-    : { is: 'failed', why: 'its owner has changed the preference' };
+  return decision.does === by ? { is: 'here' } : { is: 'failed', why: 'its drain policy has changed' };
 }
 
 /** See `withAbortsMarked`. Reads the server's actions only if one of the migrations has failed. */
@@ -174,7 +173,7 @@ export async function causeOf(
   const said = await looking.catch(() => undefined);
   if (said !== undefined) return `; Nova says: ${said.replace(/\.$/, '')}`;
   if (!failedOnTheWay(migration)) return '';
-  return `; the cause is in the logs of nova-compute and libvirt on ${migration.from} or ${migration.to}`;
+  return `; look for the cause in the logs of nova-compute and libvirt on ${migration.from} and ${migration.to}`;
 }
 
 async function holds(cloud: Cloud, hypervisor: string, consumers: readonly string[]): Promise<boolean> {
@@ -190,4 +189,13 @@ export async function migrationsSince(
   const all = await cloud.migrations(id);
   const before = all.findIndex((migration) => migration.id === newest);
   return (await markAborts(cloud, before < 0 ? all : all.slice(0, before))).toReversed();
+}
+
+export function logArrival(
+  { log, now }: Pick<MoveScope, 'log' | 'now'>,
+  { name }: Pick<Guest, 'name'>,
+  { to, startedAt }: { readonly to: string; readonly startedAt: Date },
+): void {
+  const took = formatDuration(now().getTime() - startedAt.getTime());
+  log.info(`${name} moved to ${to} in ${took}.`, { server: name, to });
 }

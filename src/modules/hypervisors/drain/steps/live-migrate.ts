@@ -5,7 +5,6 @@
  */
 
 import { isRetryable, PermanentError } from '../../../../common/errors.ts';
-import { serverName } from '../../../../common/names.ts';
 import { DAY_MS } from '../../../../common/time/duration.ts';
 import type { Context } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
@@ -20,6 +19,7 @@ import {
   causeOf,
   type Guest,
   type GuestMove,
+  logArrival,
   type Migrated,
   type MoveScope,
   migrationsSince,
@@ -80,6 +80,7 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated
       },
     },
     async (scope) => {
+      const startedAt = scope.now();
       const attempts = await MigrationAttempts.read(ctx, move, scope);
       const ended = await new LiveMigration(ctx, move, { scope, attempts }).run(longestMs);
       await recordFailedArrivals(ctx, { guest, migrations: attempts.ended }, scope);
@@ -88,7 +89,7 @@ function migrationStep(ctx: Context<unknown>, move: GuestMove): Promise<Migrated
         attempts: attempts.ended.map(({ to, status }) => ({ to, status })),
       });
       if (ended.how === 'moved') recordArrival(scope, ended.to);
-      if (ended.how === 'moved') scope.log.info('server moved', { server: guest.name, to: ended.to });
+      if (ended.how === 'moved') logArrival(scope, guest, { to: ended.to, startedAt });
       else if (ended.how === 'refused') scope.log.info(ended.why, { server: guest.name });
       else scope.skipped(ended.how === 'late' ? ended.why : `it was ${ended.how} in the meantime`);
       return ended;
@@ -113,11 +114,11 @@ class LiveMigration {
   readonly #move: GuestMove;
   readonly #scope: MoveScope;
   readonly #attempts: MigrationAttempts;
-  /** Aborted when the step ends, or when a person stops the run. */
+  /** Aborted when the step ends, or when an operator stops the run. */
   readonly #signal: AbortSignal;
   #asked = false;
   readonly #whyItWaits: ReturnType<typeof turnOf>;
-  #pending = 'Nova accepted the migration, but none appeared';
+  #pending = 'Nova accepted the request, but no migration started';
   #phase: MigrationState['phase'] = 'waits';
   #sinceMs: number;
   #watch = NO_REPORTS;
@@ -144,7 +145,7 @@ class LiveMigration {
       if (this.#scope.revoked.aborted && !this.#scope.signal.aborted) return undefined;
       throw error;
     });
-    return ended ?? this.#giveUp('it does not end');
+    return ended ?? this.#giveUp('its migration did not finish in time');
   }
 
   async #look(): Promise<Migrated | undefined> {
@@ -202,15 +203,19 @@ class LiveMigration {
     const late = tooLateToMigrate(this.#move, this.#scope);
     if (late !== undefined) return late;
     if (waits !== undefined) {
-      if (waits !== this.#pending) this.#scope.log.info(waits, { server: guest.name });
+      if (waits !== this.#pending)
+        this.#scope.log.info(`${guest.name} has to wait: ${waits}.`, { server: guest.name });
       this.#pending = waits;
       return undefined;
     }
     await this.#ctx.cloud.liveMigrate(guest.id, target);
     this.#asked = true;
-    this.#pending = 'Nova accepted the migration, but none appeared';
+    this.#pending = 'Nova accepted the request, but no migration started';
     const where = target === undefined ? {} : { to: target };
-    this.#scope.log.info('live migration requested', { server: guest.name, ...where });
+    this.#scope.log.info(`Live-migrating ${guest.name}${target === undefined ? '' : ` to ${target}`}.`, {
+      server: guest.name,
+      ...where,
+    });
     return undefined;
   }
 
@@ -226,8 +231,9 @@ class LiveMigration {
     const { log, timers } = this.#scope;
     if (migration && (await this.#attempts.mayRetry(migration))) {
       this.#startOver(migration);
-      if (isRefusal(migration)) log.info('target refused; trying another', { server: guest.name });
-      else log.warn(`${why}; trying another target`, { server: guest.name });
+      if (isRefusal(migration))
+        log.info(`Nova refused the target for ${guest.name}. Trying another target.`, { server: guest.name });
+      else log.warn(`${guest.name} did not move: ${why}. Trying another target.`, { server: guest.name });
       return undefined;
     }
     const cause = migration
@@ -238,13 +244,13 @@ class LiveMigration {
         })
       : '';
     if (migration && isRefusal(migration) && onlyThere)
-      return { how: 'refused', why: `it may not go to ${guest.target}${cause}` };
+      return { how: 'refused', why: `Nova refused to move it to ${guest.target}${cause}` };
     const earlier = this.#attempts.earlierAttempts;
     const hasBegun = migration && (!isRefusal(migration) || this.#attempts.hasBegunBefore);
     // An abort by somebody else says nothing about the server.
     const isOwnFault = migration !== undefined && migration.status !== 'cancelled';
     const code: ObstacleCode = hasBegun ? 'migration-failed' : 'migration-refused';
-    const message = `${serverName(guest)} did not leave ${from}: ${why}${earlier}${cause}`;
+    const message = `${guest.name} did not leave ${from}: ${why}${earlier}${cause}`;
     throw new PermanentError(message, isOwnFault ? { code } : {});
   }
 
@@ -275,7 +281,10 @@ class LiveMigration {
       mayForce: await this.#mayForce(),
     });
     if (action === 'give up') return this.#giveUp(trouble, 'migration-failed');
-    this.#scope.log.warn(`${trouble}; ${ACTION_LOG[action]}`, { server: guest.name, to: migration.to });
+    this.#scope.log.warn(`The migration of ${guest.name} is stuck: ${trouble}. ${ACTION_LOG[action]}`, {
+      server: guest.name,
+      to: migration.to,
+    });
     if (action === 'force-complete') {
       await this.#ctx.cloud.forceComplete(guest.id, migration.id);
       this.#enter('forced');
@@ -303,7 +312,7 @@ class LiveMigration {
     const late = ended.aborted
       ? `its migration${to} was aborted${this.#attempts.earlierAttempts}`
       : this.#pending;
-    throw new PermanentError(`${serverName(guest)} did not leave ${from}: ${trouble}; ${late}`, { code });
+    throw new PermanentError(`${guest.name} did not leave ${from}: ${trouble}; ${late}`, { code });
   }
 
   /** `aborted`: the migration that was running, if there was one. */
@@ -317,7 +326,8 @@ class LiveMigration {
       if (standing.is === 'over') return standing.value;
       if (standing.is !== 'running') return { aborted };
       aborted = standing.migration;
-      if (looks === 0) this.#scope.log.info('aborting the migration', { server: guest.name });
+      if (looks === 0)
+        this.#scope.log.info(`Aborting the migration of ${guest.name}.`, { server: guest.name });
       if (looks % LOOKS_PER_ABORT === 0)
         await cloud.abortMigration(guest.id, standing.migration.id).catch(later);
       looks += 1;
@@ -331,7 +341,7 @@ class LiveMigration {
     const ended = await poll(settle, { everyMs: settings.pollMs, withinMs: ABORT_MS, signal, timers });
     if (ended !== undefined) return ended;
     throw new PermanentError(
-      `the migration of ${serverName(guest)} off ${from} can be neither finished nor aborted`,
+      `the migration of ${guest.name} off ${from} did not finish and could not be aborted`,
     );
   }
 
@@ -367,6 +377,6 @@ class LiveMigration {
 }
 
 const ACTION_LOG = {
-  'another target': 'aborting it and trying another target',
-  'force-complete': 'forcing completion: Nova pauses the guest until everything is copied',
+  'another target': 'Aborting it and trying another target.',
+  'force-complete': 'Forcing it to complete, which pauses the server until everything is copied.',
 } as const;

@@ -2,7 +2,6 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatList } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import type { Context } from '../../../../context.ts';
 import { withCandidates } from '../../../openstack/fleet/candidates.ts';
 import type { Fleet } from '../../../openstack/fleet/cloud.ts';
@@ -38,7 +37,10 @@ export function whyUnassigned({ assigned }: AssignedSettings, guests: readonly G
     ({ id, by }) => !(by === 'stop' ? assigned.stops.includes(id) : id in assigned.moves),
   );
   if (others.length === 0) return undefined;
-  return `${formatList(others.map(serverName), 3)} arrived or changed after this parallel drain was checked`;
+  return `${formatList(
+    others.map(({ name }) => name),
+    3,
+  )} arrived or changed after this parallel drain was checked`;
 }
 
 /** The guests with their targets, and with their server groups if several leave at once. */
@@ -75,7 +77,7 @@ export async function fallbackTarget(
   const target = await chooseAnother(ctx, move, { tried: [...tried, guest.target ?? from] });
   if (target !== undefined) return target;
   throw new PermanentError(
-    `${serverName(guest)} did not leave ${from}: ${guest.target} did not take it, and no other hypervisor on the network links reserved for this drain has room`,
+    `${guest.name} did not leave ${from}: ${guest.target} did not accept it, and no other hypervisor on the network links reserved for this drain has room`,
   );
 }
 

@@ -9,25 +9,29 @@ const Word = z.string().refine((word) => !fillPlaceholders(word, { address: '', 
 
 export const Monitor = z
   .strictObject({
-    on: z.string().min(1).describe('The host on which the probe runs; it must be able to reach the servers'),
+    on: z.string().min(1).describe('The host on which the probe runs. It must be able to reach the servers'),
     run: z
       .array(Word)
       .refine((words) => words.some((word) => word.includes('{{')), {
         error: 'must name the server with {{ address }} or {{ id }}',
       })
       .default(['ping', '-c', '1', '-W', '1', '{{ address }}'])
-      .describe('Command that exits 0 if the server responds'),
+      .describe('A command that exits with 0 if the server responds'),
     abortAfterSeconds: z
       .number()
       .positive()
       .default(10)
-      .describe('Abort the migration of a server that has not responded for this long'),
+      .describe('Abort the migration if the server has not responded for this many seconds'),
     lostAfterSeconds: z
       .number()
       .positive()
       .default(60)
-      .describe('A server is lost if it does not respond within this time after its migration'),
+      .describe(
+        'Treat the server as lost if it does not respond within this many seconds after its migration',
+      ),
   })
-  .describe('Probe servers before, during and after their live migration, as { on: net1 }');
+  .describe(
+    'Check that servers respond before, during and after their live migration. For example, { on: net1 } pings them from net1',
+  );
 
 export type MonitorRules = z.output<typeof Monitor>;

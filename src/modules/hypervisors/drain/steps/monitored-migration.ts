@@ -4,7 +4,6 @@
  */
 
 import { PermanentError } from '../../../../common/errors.ts';
-import { serverName } from '../../../../common/names.ts';
 import { fillPlaceholders } from '../../../../common/text/placeholders.ts';
 import type { Context } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
@@ -47,12 +46,12 @@ export async function migrateMonitored(
   );
   if (migrated.ok) {
     if (migrated.value?.how === 'late') return migrated.value;
-    // A step that a person has decided has no value.
+    // A step that an operator has decided has no value.
     const isInError = migrated.value?.how === 'moved' && migrated.value.inError;
     const lost = probe || isInError ? await whyLost(ctx, move, probe) : null;
     return lost === null
       ? migrated.value
-      : { how: 'lost', why: `${serverName(move.guest)} ${lost} after its migration` };
+      : { how: 'lost', why: `${move.guest.name} ${lost} after its migration` };
   }
   const lost = await tryStep(() => whyLost(ctx, move, probe));
   if (!lost.ok || lost.value === null) throw migrated.error;
@@ -66,7 +65,7 @@ async function findProbe(ctx: Ctx, { guest: { id }, key, settings }: GuestMove):
   const found = await ctx.step(`probe before ${key}`, { effect: 'read' }, async (scope) => {
     for (const address of (await ctx.cloud.server(id))?.addresses ?? [])
       if (await responds(ctx, { ...monitor, id, address }, scope.signal)) return address;
-    scope.skipped('it responds at none of its addresses, so only its status is monitored');
+    scope.skipped('it does not respond at any of its addresses, so only its status is monitored');
     return null;
   });
   return found === null ? undefined : { ...monitor, id, address: found };

@@ -18,7 +18,7 @@ interface Mover {
 }
 
 export function formatLate(why: string): string {
-  return `not drained any further: ${why}`;
+  return `the drain was stopped: ${why}`;
 }
 
 /**

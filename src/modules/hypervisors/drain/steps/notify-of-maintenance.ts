@@ -57,7 +57,7 @@ export async function notifyOfMaintenance(
 ): Promise<void> {
   if (!ctx.acting) return;
   // Without the lease, two runs could each send the same owner the first mail of the day.
-  await ctx.lease('owner mails', 'tells owners');
+  await ctx.lease('owner mails', 'notifies owners');
   const notified = await tryStep(() =>
     ctx.step<readonly NotifiedServer[]>(key, { effect: 'idempotent' }, (scope) =>
       notifyOwners(ctx, scope, request),
@@ -97,7 +97,7 @@ export function formatLater(email: string, notBefore: Date): { verdict: string; 
   const after = formatInstant(notBefore, 'UTC');
   return {
     verdict: 'told later',
-    why: `${email} had a mail within the last day; next one not before ${after}`,
+    why: `${email} already received a mail in the last 24 hours, and will get the next one after ${after}`,
   };
 }
 

@@ -7,48 +7,52 @@ export const ownerSettings = {
       ask: z
         .boolean()
         .default(false)
-        .describe('Ask owners of servers that cannot be moved to agree to a stop and restart'),
+        .describe('Ask the owners of servers that cannot be migrated to agree to a restart'),
       noticeHours: z
         .number()
         .nonnegative()
         .default(48)
-        .describe('Notice period before a server is stopped or migrated cold'),
+        .describe(
+          'How long after its owner was notified a server may be shut down or cold-migrated, in hours',
+        ),
       deadlineDays: z
         .number()
         .positive()
         .default(14)
-        .describe('How long to wait for answers of owners; used instead of waitDays'),
+        .describe('How long to wait for the answers of owners, in days. It replaces waitDays'),
       otherwise: z
         .enum(['give-back', 'wait'])
         .default('give-back')
         .describe(
-          'If an owner does not agree: give the hypervisor back, or wait up to waitDays for the server to end',
+          'What to do if an owner does not agree. give-back returns the hypervisor to service without a reboot, and wait waits up to waitDays for the server to be deleted or shut down',
         ),
       reminderDays: z
         .number()
         .nonnegative()
         .optional()
         .describe(
-          'Days before the deadline at which owners without an answer are reminded, once; 0: never; default: a third of deadlineDays',
+          'How many days before the deadline owners who have not answered get one reminder. The default is a third of deadlineDays, and 0 turns reminders off',
         ),
       gatherMinutes: z
         .number()
         .nonnegative()
         .default(10)
         .describe(
-          'How long to collect questions from other hypervisors, so that an owner gets a single mail',
+          'How long to collect questions about other hypervisors so that each owner gets a single mail, in minutes',
         ),
       announceMoves: z
         .boolean()
         .default(false)
-        .describe("Notify projects' contacts of live migrations on the night itself"),
+        .describe('Notify the contacts of projects about live migrations, in the night in which they happen'),
     })
     .refine(({ reminderDays = 0, deadlineDays }) => reminderDays < deadlineDays, {
       path: ['reminderDays'],
       message: 'must be less than deadlineDays, or the reminder would come before the question',
     })
     .optional()
-    .describe('Mail to the owners of servers; default: none, and no notice periods'),
+    .describe(
+      'How to notify and ask the owners of servers. Without this option, owners get no mail and there is no notice period',
+    ),
 };
 
 export type OwnerSettings = z.output<z.ZodObject<typeof ownerSettings>>;

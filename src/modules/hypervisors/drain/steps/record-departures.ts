@@ -1,5 +1,4 @@
 /** Remembers between runs which servers a drain could not live-migrate. */
-import { serverName } from '../../../../common/names.ts';
 import type { Context, StepScope } from '../../../../context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
 import type { Obstacle } from '../../probe/obstacle.ts';
@@ -42,7 +41,7 @@ export async function recordFailedDeparture(
     }),
   );
   if (!stubborn.ok || stubborn.value === null) return { why, code };
-  const consequence = `this is not the first failed drain of ${from}, so campaigns now treat ${serverName(guest)} as a server that cannot be moved`;
+  const consequence = `this is not the first failed drain of ${from}, so campaigns now treat ${guest.name} as a server that cannot be moved`;
   return { why: `${why}; ${consequence}`, code: stubborn.value };
 }
 

@@ -51,7 +51,7 @@ export async function requestConsent(
 ): Promise<RequestResult> {
   if (!ctx.acting) return 'nothing';
   // Without the lease, two runs could each send the same owner the first mail of the day.
-  await ctx.lease('owner mails', 'tells owners');
+  await ctx.lease('owner mails', 'notifies owners');
   const asked = await tryStep(() =>
     ctx.step<RequestResult>(key, { effect: 'idempotent' }, (scope) => ask(ctx, scope, asking)),
   );

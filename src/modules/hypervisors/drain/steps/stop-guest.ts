@@ -2,7 +2,6 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import type { Context } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP, tryStep } from '../../../../core/steps/try-step.ts';
@@ -52,7 +51,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
       const { signal, revoked, timers, log } = scope;
       const whyItWaits = turnOf(ctx, move, scope);
       let asked = false;
-      let pending = 'it does not shut down';
+      let pending = 'it did not shut down';
       const look = async (): Promise<Stopped | TooLate | undefined> => {
         const how = await isDown(ctx.cloud, guest);
         if (how !== undefined || asked) return how && { how };
@@ -64,7 +63,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         if (decision.does === 'waits') pending = `it ${decision.why}`;
         else if (decision.does !== 'stop')
           throw new PermanentError(
-            `${serverName(guest)} is not stopped: ${'why' in decision ? `it ${decision.why}` : 'its owner has changed the preference'}`,
+            `${guest.name} is not stopped: ${'why' in decision ? `it ${decision.why}` : 'its drain policy has changed'}`,
           );
         const waits = await whyItWaits();
         pending = waits ?? pending;
@@ -82,12 +81,12 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         );
         await ctx.cloud.stop(guest.id);
         asked = true;
-        pending = 'it does not shut down';
-        log.info('stop requested, as its owner prefers', { server: guest.name });
+        pending = 'it did not shut down';
+        log.info(`Shutting down ${guest.name}, as its owner prefers.`, { server: guest.name });
         return undefined;
       };
       const ended = await poll(look, { everyMs: move.settings.pollMs, withinMs, signal, timers });
-      if (ended === undefined) throw new PermanentError(`${serverName(guest)} is not stopped: ${pending}`);
+      if (ended === undefined) throw new PermanentError(`${guest.name} is not stopped: ${pending}`);
       if (ended.how === 'late') scope.skipped(ended.why);
       return ended;
     },
@@ -112,19 +111,18 @@ async function startAgain(
       if (server === undefined) return 'it was deleted in the meantime';
       if (server.task !== undefined) return undefined;
       const acted = actionSinceStop(await ctx.cloud.actions(id), guest.action);
-      if (acted.is === 'nobody') return 'it was not stopped by us';
+      if (acted.is === 'nobody') return 'Nightshift did not stop it';
       if (acted.is === 'somebody')
-        return `somebody has acted on it since (${acted.action}), so it is left alone`;
+        return `somebody has acted on it since (${acted.action}), so Nightshift did not start it`;
       if (server.status === 'ACTIVE') return STARTED;
-      if (server.status !== 'SHUTOFF')
-        throw new PermanentError(`${serverName(guest)} is in ${server.status}`);
-      if (acted.started) throw new PermanentError(`${serverName(guest)} does not stay up`);
+      if (server.status !== 'SHUTOFF') throw new PermanentError(`${guest.name} is in ${server.status}`);
+      if (acted.started) throw new PermanentError(`${guest.name} stopped again after it was started`);
       await ctx.cloud.start(id);
-      log.info('start requested', { server: guest.name });
+      log.info(`Starting ${guest.name} again.`, { server: guest.name });
       return undefined;
     };
     const ended = await poll(look, { everyMs: ctx.options.pollMs, withinMs: START_MS, signal, timers });
-    if (ended === undefined) throw new PermanentError(`${serverName(guest)} does not start`);
+    if (ended === undefined) throw new PermanentError(`${guest.name} does not start`);
     await ctx.handback.clear(subjectOf(guest));
     if (ended === STARTED) return null;
     scope.skipped(ended);
@@ -153,7 +151,7 @@ export async function startAllAgain(
 
 /** `1 server is stopped for it: db-1 3f2a…`; undefined if none is. */
 export function formatStopped(touched: ReadonlyMap<string, Moved>): string | undefined {
-  const names = [...touched.values()].filter(({ by }) => by === 'stop').map(serverName);
+  const names = [...touched.values()].filter(({ by }) => by === 'stop').map(({ name }) => name);
   if (names.length === 0) return undefined;
   const are = names.length === 1 ? 'is' : 'are';
   return `${formatCount(names.length, 'server')} ${are} stopped for it: ${formatList(names, 3)}`;

@@ -1,7 +1,6 @@
 /** Waits until every server that cannot be moved has ended, or its owner has agreed to a stop and restart. */
 
 import { formatCount, formatInstant, formatList } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import { DAY_MS, HOUR_MS } from '../../../../common/time/duration.ts';
 import type { Context, StepScope } from '../../../../context.ts';
 import { tryStep } from '../../../../core/steps/try-step.ts';
@@ -77,7 +76,7 @@ export async function waitForConsent(
     rules.otherwise === 'wait' ? Math.max(rules.deadlineDays, ctx.options.waitDays) : rules.deadlineDays;
   const asking: AskingOf = { hypervisor: name, need, deadline, remindAt: remindAt(deadline, rules), rules };
   const wait = {
-    why: `the servers pinned to ${name} to end, or their owners to agree to a stop`,
+    why: `the servers that block ${name} to be deleted or shut down, or for their owners to agree to a restart`,
     // One day more, because the check itself reports that the deadline has passed.
     withinMs: (mostDays + 1) * DAY_MS,
     everyMs: ctx.options.waitPollSeconds * 1000,
@@ -166,11 +165,11 @@ async function check(
   if (refused.length > 0 && rules.otherwise === 'give-back')
     return {
       is: 'over',
-      why: `${formatCount(refused.length, 'server')} may not be stopped: ${listed(pinned, 'refused')}`,
+      why: `${formatCount(refused.length, 'server')} must not be stopped: ${listed(pinned, 'refused')}`,
     };
   if (scope.now() >= term.until) {
     const by = formatInstant(rules.otherwise === 'wait' ? term.until : deadline, 'UTC');
-    const why = `${formatCount(open.length, 'server')} neither ended nor may be stopped by ${by}: ${listed(pinned)}`;
+    const why = `the wait ended on ${by}, with ${formatCount(open.length, 'server')} still running and no consent to a restart: ${listed(pinned)}`;
     return { is: 'over', why, code: 'waited-in-vain' };
   }
   if (scope.now() >= again && (await isSomebodyToBeAsked(ctx, scope, { pinned, rules })))
@@ -199,7 +198,7 @@ async function readStatus(
   const pinned = aboard.map(async ({ server, decision, because }): Promise<PinnedServer> => {
     const { notice, answer: said } = await consentOf(server, ctx.runId);
     if (because === undefined) {
-      const why = 'why' in decision ? `it ${decision.why}` : 'it moves';
+      const why = 'why' in decision ? `it ${decision.why}` : 'it can be migrated';
       const standing = { is: 'open', why } as const;
       return {
         server,
@@ -235,7 +234,7 @@ function listed(pinned: readonly PinnedServer[], only?: ConsentStatus['is']): st
   const said = pinned.flatMap(({ server, standing }) =>
     standing.is === 'agreed' || (only !== undefined && standing.is !== only)
       ? []
-      : [`${serverName(server)} (${standing.why})`],
+      : [`${server.name} (${standing.why})`],
   );
   return formatList(said, 3);
 }
@@ -299,6 +298,6 @@ function formatAsked(
   server: string,
 ): { verdict: string; why: string } {
   const { verdict, why } = formatTold(notice);
-  const how = `; to agree to a stop for its owner: nightshift approve ${run} 'stop ${server}' --answer yes --reason '…'`;
-  return { verdict, why: why + (notice.email === null ? how : ', and asked to agree to stop and start') };
+  const how = `; to agree to a restart on behalf of the owner: nightshift approve ${run} 'stop ${server}' --answer yes --reason '…'`;
+  return { verdict, why: why + (notice.email === null ? how : ', and was asked to agree to a restart') };
 }

@@ -53,7 +53,11 @@ async function awaitEnds(ctx: Context<WaitSettings>, name: string, why: string):
   const since = ctx.now();
   const withinMs = waitDays * DAY_MS;
   const term = { since, until: new Date(since.getTime() + withinMs) };
-  const wait = { why: `servers to end: ${why}`, withinMs, everyMs: waitPollSeconds * 1000 };
+  const wait = {
+    why: `servers to be deleted or shut down: ${why}`,
+    withinMs,
+    everyMs: waitPollSeconds * 1000,
+  };
   const waited = await tryStep(() =>
     ctx.waitUntil<true | Obstacle>(`end of the servers pinned to ${name}`, wait, async (scope) => {
       const pointless = await whyWaitIsPointless(ctx, name, scope);

@@ -9,7 +9,7 @@ import { makeForecast } from './make-forecast.ts';
 import { readDeadline } from './read-deadline.ts';
 import { DEADLINES, openDeadlines, type WatchedDeadline } from './watch-deadline.ts';
 
-/** An unusable deadline fails the run if a person has just given it. One from the configuration is only noted. */
+/** An unusable deadline fails the run if an operator has just given it. One from the configuration is only noted. */
 export async function campaignDeadline(ctx: Campaign): Promise<number | undefined> {
   const { by } = ctx.options;
   if (by === undefined) return undefined;
@@ -33,7 +33,7 @@ export async function previewDeadline(ctx: Campaign, plan: CampaignPlan, deadlin
     makeForecast(ctx, scope, { site: ctx, needs: plan.needs, deadline }),
   );
   const report = reportOnPlan(ctx, plan);
-  ctx.report({ ...report, lines: [...report.lines, headline, ...lines] });
+  ctx.report({ ...report, lines: [...report.lines, '', headline, ...lines] });
 }
 
 /** Starts the daily reports, unless this deadline already has them. */

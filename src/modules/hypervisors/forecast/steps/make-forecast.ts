@@ -16,7 +16,7 @@ import { describeCampaignForecast } from '../deadline-report.ts';
 import { CAMPAIGN_JOB, type ForecastRecord } from '../forecast-record.ts';
 
 const FORECASTER = import.meta.resolve('../campaign-forecast.ts');
-/** For the gate and the checks before a hypervisor is disabled. */
+/** For the health check and the other checks before a hypervisor is disabled. */
 const OVERHEAD_SECONDS = 5;
 /** A hypervisor does not answer during its reboot, but is not blocked. */
 const BOOTING = { need: 'yes', why: 'it is rebooting', bootId: '', running: '', next: '' } as const;

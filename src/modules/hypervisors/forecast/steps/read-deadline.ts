@@ -14,7 +14,7 @@ export const DeadlineOption = z
   .refine((text) => (advisoryAddress(text) ?? parseDeadline(text, 'UTC', new Date(0))) !== undefined, {
     error: `must be ${FORMATS}`,
   })
-  .describe(`Deadline for all reboots, with a daily forecast for operators: ${FORMATS}`);
+  .describe(`The deadline for all reboots, about which operators get a daily forecast. Give ${FORMATS}`);
 
 /** In ms since 1970, at a full minute. Permanent error if it cannot be determined or has passed. */
 export function readDeadline(ctx: Context<unknown>, by: string): Promise<number> {

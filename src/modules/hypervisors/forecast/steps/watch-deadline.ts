@@ -84,7 +84,7 @@ type DailyReport = Pick<ForecastRecord, 'headline' | 'lines'>;
 
 const NOTHING_YET: DailyReport = {
   headline: 'No hypervisor has needed a reboot since this deadline was set.',
-  lines: ['Either the fix is already running, or it is not installed yet.'],
+  lines: ['', 'Either the fix is already running, or it is not installed yet.'],
 };
 
 async function assess(
@@ -130,7 +130,7 @@ async function publish(
     scope.mail(`report ${day}`, {
       to: ctx.operators,
       subject: `[nightshift] Reboots due ${formatDay(new Date(deadline), ctx.zone ?? 'UTC')}: ${subject}`,
-      text: `${[headline, '', ...lines, '', `Details: nightshift show ${ctx.runId}`].join('\n')}\n`,
+      text: `${[headline, ...lines, '', `Details: nightshift show ${ctx.runId}`].join('\n')}\n`,
     });
   });
 }

@@ -2,7 +2,6 @@
 
 import { PermanentError } from '../../../../common/errors.ts';
 import { formatCount, formatList } from '../../../../common/format.ts';
-import { serverName } from '../../../../common/names.ts';
 import type { Context, StepScope } from '../../../../context.ts';
 import { poll } from '../../../../core/steps/pause.ts';
 import { CLEANUP } from '../../../../core/steps/try-step.ts';
@@ -162,17 +161,15 @@ export async function assertWhole(
       signal,
       timers,
     });
-    if (over === undefined)
-      throw new PermanentError(`the migration of ${serverName({ id, name })} did not finish in time`);
+    if (over === undefined) throw new PermanentError(`the migration of ${name} did not finish in time`);
   }
   // Uses the names from before: Nova does not know the name of a server whose cell is down.
   const broken = await Promise.all(
     moved.map(async ({ id, name, by, lost }) => {
       const server = await cloud.server(id);
-      if (server !== undefined && isBroken(server, by))
-        return [`${serverName({ id, name })} is in ${server.status}`];
+      if (server !== undefined && isBroken(server, by)) return [`${name} is in ${server.status}`];
       // Whoever resumes the run has dealt with it.
-      return lost === undefined || resumed ? [] : [`${serverName({ id, name })} was lost`];
+      return lost === undefined || resumed ? [] : [`${name} was lost`];
     }),
   );
   const faults = broken.flat();

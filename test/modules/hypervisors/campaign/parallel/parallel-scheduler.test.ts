@@ -59,7 +59,7 @@ describe('a second drain in parallel', () => {
     ['no headroom', 'no headroom', { options: { headroom: { hypervisors: 1 } } }],
     ['c has no target', 'is locked', { servers: [A, B, server('c', 'hv2', { locked: true })] }],
     [
-      'on their way to hv2',
+      'being migrated to hv2',
       'moving servers to it',
       { state: { underWay: [{ ...FIRST, moves: { a: 'hv2' } }] } },
     ],

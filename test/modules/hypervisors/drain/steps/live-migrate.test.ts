@@ -63,7 +63,7 @@ it('identifies a live migration step by its server and its target', async () => 
   });
 
   expect(said).toEqual([
-    ['live migration requested', { server: 'web-1' }],
-    ['server moved', { server: 'web-1', to: 'hv2' }],
+    ['Live-migrating web-1.', { server: 'web-1' }],
+    [expect.stringMatching(/^web-1 moved to hv2 in \d+ m?s\.$/), { server: 'web-1', to: 'hv2' }],
   ]);
 });

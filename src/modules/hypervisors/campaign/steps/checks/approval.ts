@@ -1,4 +1,4 @@
-/** Check before a hypervisor: a person has approved it. Nothing is disabled while the question is open. */
+/** Check before a hypervisor: an operator has approved it. Nothing is disabled while the question is open. */
 import { formatCount, formatDuration } from '../../../../../common/format.ts';
 import { tryStep } from '../../../../../core/steps/try-step.ts';
 import type { DrainPolicy } from '../../../drain/drain-policy.ts';

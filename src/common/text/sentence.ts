@@ -1,0 +1,12 @@
+/** Turns the reasons that jobs record, which are fragments, into sentences. */
+
+/** Reasons often begin with the name of a host or a program, which must keep its case. These words are not names. */
+const FIRST_WORD =
+  /^(?:all|an?|claimed|declined|disabled|drained|failed:?|in|its?|kernel|left|no|none|not|nothing|rebooted|ring|somebody|the|there|this|update) /;
+
+/** A suggested command at the end gets no full stop, which would be copied with it. */
+export function asSentence(text: string): string {
+  const isComplete = text === '' || /[.?!…:]$|(?:^|: +)(?:nightshift|openstack) /.test(text);
+  const capitalised = text.replace(FIRST_WORD, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+  return capitalised + (isComplete ? '' : '.');
+}

@@ -3,6 +3,7 @@
 import { byName } from '../../common/names.ts';
 import { DAY_MS } from '../../common/time/duration.ts';
 import { instantOf, wallClockAt } from '../../common/time/local-time.ts';
+import { verdictName } from '../../core/actions/verdict-names.ts';
 import { latestForecast } from '../../modules/hypervisors/actions/campaigns.ts';
 import type { SimulatedHypervisor } from '../cloud/state.ts';
 import type { World } from '../cloud/world.ts';
@@ -105,8 +106,8 @@ async function unfinishedOn({ engine, simulator }: Environment): Promise<Unfinis
   const noTurn = `the campaign had not reached it yet${await whyNoTurn(engine)}`;
   const found = [...names].toSorted(byName).map(async (hypervisor): Promise<Unfinished> => {
     const latest = await engine.runs.why(`hypervisor ${hypervisor}`);
-    const isExplained = latest?.run.split('~')[0] === REBOOTS;
-    return { hypervisor, why: isExplained ? `${latest?.note.verdict}: ${latest?.note.why}` : noTurn };
+    if (latest?.run.split('~')[0] !== REBOOTS) return { hypervisor, why: noTurn };
+    return { hypervisor, why: `${verdictName(latest.note.verdict)}: ${latest.note.why}` };
   });
   return Promise.all(found);
 }

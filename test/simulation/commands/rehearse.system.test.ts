@@ -52,7 +52,7 @@ describe('nightshift rehearse', () => {
         '3 hypervisors need a reboot. The rehearsal rebooted 2 in 1 night. The campaign finishes on Mon 23 Nov 2026. 1 hypervisor cannot be rebooted.\n',
     );
     expect(out).toMatch(/\nGiB moved +\d+\n/);
-    expect(out).toMatch(/\nhv3 +held: disabled by somebody else: "disk swap"\n/);
+    expect(out).toMatch(/\nhv3 +skipped: disabled by somebody else: "disk swap"\n/);
     expect(exit).toBe(0);
   });
 

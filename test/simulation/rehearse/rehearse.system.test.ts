@@ -83,8 +83,8 @@ describe('a rehearsal', () => {
 
     expect(courses[0]).toMatchObject({ needed: 3, done: 1, end: 'nothing changes' });
     expect(unfinished).toEqual([
-      { hypervisor: 'hv1', courses: 1, why: expect.stringContaining('held: ') },
-      { hypervisor: 'hv3', courses: 1, why: 'held: disabled by somebody else: "disk swap, ask Kim"' },
+      { hypervisor: 'hv1', courses: 1, why: expect.stringContaining('skipped: ') },
+      { hypervisor: 'hv3', courses: 1, why: 'skipped: disabled by somebody else: "disk swap, ask Kim"' },
     ]);
   });
 
@@ -96,7 +96,7 @@ describe('a rehearsal', () => {
     // The breaker is reset before the second night.
     expect(courses[0]).toMatchObject({ needed: 4, done: 3, calls: 1 });
     expect(unfinished).toEqual([
-      { hypervisor: 'hv2', courses: 1, why: expect.stringMatching(/^(needs you|held): /) },
+      { hypervisor: 'hv2', courses: 1, why: expect.stringMatching(/^(needs attention|skipped): /) },
     ]);
   });
 

@@ -72,16 +72,7 @@ export function describeCampaignForecast(
   };
 }
 
-function headlineOf(forecast: CampaignForecast, facts: ReportFacts): string {
-  const { ends, latest } = forecast;
-  const isRange = latest !== undefined && latest - (ends.at(-1) ?? latest) > SAME_NIGHT_MS;
-  const late = isRange
-    ? ` If drains are slow or fail, it may take until ${formatDay(new Date(latest), facts.zone)}.`
-    : '';
-  return expectationOf(forecast, facts) + late;
-}
-
-function expectationOf({ ends, blocked }: CampaignForecast, facts: ReportFacts): string {
+function headlineOf({ ends, blocked, latest }: CampaignForecast, facts: ReportFacts): string {
   const { deadline, zone, now } = facts;
   const finish = ends.at(-1);
   const states = countStates(
@@ -94,6 +85,9 @@ function expectationOf({ ends, blocked }: CampaignForecast, facts: ReportFacts):
   const sentences = [
     finish !== undefined &&
       `${formatCount(ends.length, 'hypervisor')} should be ${formatFinish(finish, facts)}.`,
+    latest !== undefined &&
+      latest - (finish ?? latest) > SAME_NIGHT_MS &&
+      `If drains are slow or fail, it may take until ${formatDay(new Date(latest), zone)}.`,
     blocked.length > 0 &&
       `${formatCount(blocked.length, finish === undefined ? 'hypervisor' : 'other')} cannot be rebooted yet: ${states}.`,
   ]

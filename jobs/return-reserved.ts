@@ -12,13 +12,17 @@ import {
 } from '../src/modules/hypervisors/campaign/steps/keep-empty.ts';
 
 const Options = z.strictObject({
-  run: z.string().min(1).describe('Run that reserved them'),
+  run: z.string().min(1).describe('The ID of the run that reserved the hypervisors'),
   until: z.iso
     .datetime()
     .describe(
-      'End of the reservation, in UTC: hypervisors that no campaign has taken by then are given back',
+      'The end of the reservation, in UTC. Hypervisors that no campaign has started on by then are returned to service',
     ),
-  pollMs: z.int().positive().default(2000).describe('Polling interval'),
+  pollMs: z
+    .int()
+    .positive()
+    .default(2000)
+    .describe('How often to check the reserved hypervisors, in milliseconds'),
 });
 
 type Ctx = Context<z.output<typeof Options>>;
@@ -27,7 +31,7 @@ const LOOK_EVERY_MS = 60_000;
 
 export default defineJob({
   title: 'Return reserved hypervisors',
-  summary: 'Enable hypervisors that were kept empty for a campaign which did not take them',
+  summary: 'Enable hypervisors that were kept empty for a campaign but were not rebooted',
   options: Options,
 
   async run(ctx) {
@@ -48,8 +52,8 @@ export default defineJob({
     ctx.report({
       headline:
         back.length === 0
-          ? 'Nothing was left to give back.'
-          : `${formatCount(back.length, 'hypervisor')} given back: ${formatList(back)}.`,
+          ? 'No hypervisor was still reserved.'
+          : `${formatCount(back.length, 'hypervisor')} returned to service: ${formatList(back)}.`,
     });
     if (cancelled !== undefined) throw cancelled;
   },
@@ -58,7 +62,7 @@ export default defineJob({
 /** Waits until the reservation ends or nothing is left to give back. If the run is cancelled, returns that error at once. */
 async function awaitEnd(ctx: Ctx): Promise<Error | undefined> {
   const { run, until } = ctx.options;
-  const why = `${formatInstant(new Date(until), 'UTC')}: what ${run} has reserved is then given back`;
+  const why = `${formatInstant(new Date(until), 'UTC')}, when the hypervisors that ${run} reserved return to service`;
   const wait = { why, withinMs: 30 * DAY_MS, everyMs: LOOK_EVERY_MS };
   try {
     await ctx.waitUntil('end of the reservations', wait, async (scope) => {
@@ -76,7 +80,7 @@ async function awaitEnd(ctx: Ctx): Promise<Error | undefined> {
 async function giveBack(ctx: Ctx, name: string): Promise<boolean> {
   const subject = `hypervisor ${name}`;
   try {
-    await ctx.lease(subject, 'gives it back');
+    await ctx.lease(subject, 'returns it to service');
   } catch (error) {
     if (!isCancelled(error)) throw error;
     ctx.note({ subject, verdict: 'left', why: 'another run is working on it' });
@@ -86,6 +90,10 @@ async function giveBack(ctx: Ctx, name: string): Promise<boolean> {
   await ctx.release(subject);
   if (ended.to === 'taken') return false;
   const verdict = ended.to === 'service' ? 'given back' : 'left';
-  ctx.note({ subject, verdict, why: 'why' in ended ? ended.why : 'nobody took it in time' });
+  ctx.note({
+    subject,
+    verdict,
+    why: 'why' in ended ? ended.why : 'no campaign rebooted it before the reservation ended',
+  });
   return ended.to === 'service';
 }

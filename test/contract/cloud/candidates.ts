@@ -14,7 +14,7 @@ export function candidatesContract(open: () => Bench): void {
     ['more vCPUs than a machine has cores, although overcommitment leaves room', { vcpus: 64 }, [], []],
     ['a required trait', {}, ['CUSTOM_GPU_A100'], [3, 4]],
     ['a forbidden trait', {}, ['!CUSTOM_GPU_A100'], [0, 1, 2]],
-  ])('are the hypervisors that can take %s', async (_, size, traits, expected) => {
+  ])('lists the hypervisors that have room for %s', async (_, size, traits, expected) => {
     const { cloud, hv } = open();
 
     const [names] = await cloud.candidates([
@@ -24,7 +24,7 @@ export function candidatesContract(open: () => Bench): void {
     expect(names?.toSorted()).toEqual(expected.map((index) => hv[index]));
   });
 
-  it('include a disabled hypervisor, and leave out one whose room is in use', async () => {
+  it('lists a disabled hypervisor as a candidate, but not a hypervisor that is full', async () => {
     const bench = open();
     const [used, ...others] = bench.hv;
     await bench.create('web', { on: used });

@@ -53,7 +53,7 @@ async function withSettings(http: Partial<Config['http']>, more: Partial<Config>
 }
 
 describe('signing in', () => {
-  it('is required for every page and form', async () => {
+  it('requires sign-in for every page and form', async () => {
     for (const path of [
       ...Object.keys(PAGES),
       ...Object.keys(await allForms()).map((name) => `/do/${name}`),
@@ -123,7 +123,7 @@ describe('a session', () => {
       'an operator in the console',
       async () => (await (await signedIn(OPERATE)).open('/settings')).press('End session'),
     ],
-  ])('is ended by %s', async (_, end) => {
+  ])('ends a session after %s', async (_, end) => {
     const client = await signedIn(READ);
     const { cookie } = client;
     expect(await isSignedIn(cookie)).toBe(true);
@@ -131,7 +131,7 @@ describe('a session', () => {
     expect(await isSignedIn(cookie)).toBe(false);
   });
 
-  it('is valid on every daemon until its token is replaced', async () => {
+  it('accepts a session on every daemon until its token is replaced', async () => {
     const [kim, lee] = [await signedIn(OPERATE), await signedIn(READ)];
     const url = await withSettings({
       tokens: server.config.http.tokens.map((one) =>
@@ -145,7 +145,7 @@ describe('a session', () => {
     [[6, 12, 18, 24, 29], true],
     [[6, 12, 18, 24, 29, 31], false],
     [[8], false],
-  ])('that is used after %j days is valid: %s', async (days, isValid) => {
+  ])('decides whether a session that is used after %j days is still valid: %s', async (days, isValid) => {
     const [secret = ''] = (await signedIn(READ)).cookies.values();
     let session;
     for (const day of days)
@@ -153,7 +153,7 @@ describe('a session', () => {
     expect(session !== undefined).toBe(isValid);
   });
 
-  it('must be recent for actions that cannot be undone', async () => {
+  it('requires a recent sign-in for actions that cannot be undone', async () => {
     const client = await signedIn(OPERATE);
     const fields = {
       name: 'kim',
@@ -170,7 +170,7 @@ describe('a session', () => {
     expect((await page.press('Sign in', { token: OPERATE })).text).toContain('Type mine to confirm');
   });
 
-  it('cannot be used for the API, and the API reveals neither its secret nor its token', async () => {
+  it('does not accept a console session for the API, and never reveals its secret or token through the API', async () => {
     const client = await signedIn(OPERATE);
     expect((await client.open('/api/v1/runs')).status).toBe(401);
     const { text } = await server.ask('/api/v1/sessions');
@@ -184,13 +184,13 @@ describe('a change', () => {
     [{ csrf: 'x'.repeat(43) }, {}],
     [{}, { origin: 'https://other.example' }],
     [{}, { 'sec-fetch-site': 'same-site' }],
-  ])('is refused with the fields %j and the headers %j', async (fields, headers) => {
+  ])('refuses a change with the fields %j and the headers %j', async (fields, headers) => {
     const form = await (await signedIn(OPERATE)).open('/do/freeze');
     expect((await form.press('Pause all work', fields, headers)).status).toBe(403);
     expect(await mode()).toBe('');
   });
 
-  it('is never accepted with Basic authentication, which still shows pages', async () => {
+  it('shows pages with Basic authentication, but accepts no change', async () => {
     const client = new ConsoleClient(server.url);
     expect((await server.ask('/', { token: null })).headers.get('www-authenticate')).toMatch(/^Basic /);
     expect((await client.open('/read-only')).headers.get('www-authenticate')).toMatch(/^Basic /);
@@ -202,7 +202,7 @@ describe('a change', () => {
     expect((await server.post('/api/v1/freeze', {}, basic(OPERATE))).status).toBe(401);
   });
 
-  it.each([READ, LIMITED])('is refused by every form for %s', async (token) => {
+  it.each([READ, LIMITED])('refuses every form for %s', async (token) => {
     const client = await signedIn(token);
     const [, csrf = ''] = /name="csrf" value="(.*?)"/.exec((await client.open('/')).html) ?? [];
     for (const [name, { scope }] of Object.entries(await allForms())) {
@@ -214,7 +214,7 @@ describe('a change', () => {
     }
   });
 
-  it('cannot set the commands of a built-in job if the user may only operate single jobs', async () => {
+  it('does not let a user with permission for single jobs set the commands of a built-in job', async () => {
     const start = (job: string, options: object, token = LIMITED) =>
       server.ask(`/api/v1/jobs/${job}/runs`, { method: 'POST', token, body: { options } });
     const command = { nextKernel: 'uname -r' };
@@ -230,7 +230,7 @@ describe('a change', () => {
     expect((await pat.open(`/do/start?job=reboot-hypervisors&preview=${String(json.id)}`)).status).toBe(403);
   });
 
-  it('through the API is limited to the jobs of the token', async () => {
+  it('limits changes through the API to the jobs that the token allows', async () => {
     const ask = (path: string, method = 'POST') => server.ask(path, { method, token: LIMITED });
     const { paths } = (await server.ask('/api/openapi.json')).json as { paths: Record<string, object> };
     // A webhook gets its job from the configuration, so the tests of webhooks cover its permission.

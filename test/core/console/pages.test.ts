@@ -109,7 +109,7 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 describe('the pages', () => {
-  it('have no broken links, and escape names that come from other systems', async () => {
+  it('renders pages without broken links, and escapes names that come from other systems', async () => {
     const paths = new Set(['/', '/needs', '/search?q=a']);
     for (const path of paths) {
       const { status, html, headers } = await kim.open(path);
@@ -130,27 +130,33 @@ describe('the pages', () => {
     expect(paths.size).toBeGreaterThan(50);
   });
 
-  it.each(['', '-1', 'constructor'])('do not crash when every parameter is "%s"', async (value) => {
-    const names =
-      'from cursor state job period sort q subject owner preview run key id name address version hypervisor server';
-    const query = names
-      .split(' ')
-      .map((name) => `${name}=${value}`)
-      .join('&');
-    for (const path of [...Object.keys(PAGES), ...Object.keys(await allForms()).map((name) => `/do/${name}`)])
-      expect([200, 404, 422], path).toContain((await kim.open(`${path}?${query}`)).status);
-  });
+  it.each(['', '-1', 'constructor'])(
+    'renders every page without an error when every parameter is "%s"',
+    async (value) => {
+      const names =
+        'from cursor state job period sort q subject owner preview run key id name address version hypervisor server';
+      const query = names
+        .split(' ')
+        .map((name) => `${name}=${value}`)
+        .join('&');
+      for (const path of [
+        ...Object.keys(PAGES),
+        ...Object.keys(await allForms()).map((name) => `/do/${name}`),
+      ])
+        expect([200, 404, 422], path).toContain((await kim.open(`${path}?${query}`)).status);
+    },
+  );
 
   it.each([
     ['/hypervisor', 'Did you mean /hypervisors?'],
     ['/hypervisors/hv7', 'Did you mean hv07?'],
     ['/jobs/plan', 'plans'],
     ['/runs/..%2Fetc', 'There is no run'],
-  ])('say that %s does not exist', async (path, hint) => {
+  ])('shows a page which says that %s does not exist', async (path, hint) => {
     expect(await kim.open(path)).toMatchObject({ status: 404, text: expect.stringContaining(hint) });
   });
 
-  it('show a read-only user what needs attention, and who can act instead of buttons', async () => {
+  it('shows a read-only user what needs attention, and says who can act instead of showing buttons', async () => {
     const { text, html } = await (await ConsoleClient.signedIn(server.url, READ)).open('/');
     expect(text).toMatch(
       /2 items need attention.*May db-1 stop\?.*If nobody acts by .*with the answer "no".*Only kim can make changes.*Nova is down/,
@@ -163,11 +169,11 @@ describe('the pages', () => {
     ['/jobs/campaign', true],
     ['/hypervisors/hv07', true],
     ['/jobs/plans', false],
-  ])('show an open question on %s: %s', async (path, isShown) => {
+  ])('shows an open question on %s: %s', async (path, isShown) => {
     expect((await kim.open(path)).text.includes('If nobody acts by')).toBe(isShown);
   });
 
-  it('fold child runs under their parent, failures first, and filter runs', async () => {
+  it('groups child runs under their parent with failures first, and filters the list of runs', async () => {
     expect((await kim.open('/runs')).text).toMatch(
       /2 child runs, 1 failed hv08 Failed.*hv07 Needs attention/,
     );
@@ -176,14 +182,14 @@ describe('the pages', () => {
     expect((await kim.open('/runs.csv')).html).toContain(`"'=3 needed it`);
   });
 
-  it('count the open findings by project, and lead old bookmarks of filtered findings to the list', async () => {
+  it('counts the open findings by project, and redirects old bookmarks to the list of findings', async () => {
     const overview = await kim.open('/compliance');
 
     expect((await overview.follow('alpha')).text).toContain('Findings in project');
     expect((await kim.open('/compliance?state=overdue')).path).toBe('/compliance/findings?state=overdue');
   });
 
-  it('search and download the log of a run with its children', async () => {
+  it('searches and downloads the log of a run together with its child runs', async () => {
     const [, log = ''] = (await kim.open(`/runs/${campaign}?q=nova`)).text.split('Only warnings and errors');
     expect(log).toMatch(/hv08 .*Nova is down/);
     expect(log).not.toContain('saw');
@@ -240,7 +246,7 @@ describe('starting a job', () => {
     expect((await refused.press('Plan the night', { typed: 'plans' })).text).toContain('The run has started');
   });
 
-  it('is refused after 15 minutes, and for a job that is not armed', async () => {
+  it('refuses to start a job from a preview that is older than 15 minutes, or a job that is not armed', async () => {
     const form = await (await preview()).follow('Start…');
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 16 * 60_000 });
     const late = await form.press('Plan the night').finally(() => vi.useRealTimers());
@@ -270,7 +276,7 @@ describe('starting a job', () => {
 });
 
 describe('the forms', () => {
-  it('show what has changed since they were opened, and never downgrade a halt to a freeze', async () => {
+  it('shows what has changed since a form was opened, and never downgrades a halt to a freeze', async () => {
     const freeze = await kim.open('/do/freeze');
     await server.engine.control.setMode('freeze', KIM);
     const thaw = await kim.open('/do/thaw');
@@ -284,7 +290,7 @@ describe('the forms', () => {
     expect((await server.engine.control.mode()).mode).toBe('');
   });
 
-  it('tell a person who answers too late whose answer was recorded', async () => {
+  it('tells a user who answers too late whose answer was recorded', async () => {
     const id = await run('asks', 'waiting');
     const form = await (await kim.open(`/runs/${id}`)).follow('Yes…');
     await server.engine.control.approve(id, { key: 'count', answer: 'no', by: 'lee', why: 'too late' });
@@ -293,7 +299,7 @@ describe('the forms', () => {
     );
   });
 
-  it('answer a question that was stored by the first release', async () => {
+  it('accepts an answer to a question that version 0.1.0 stored', async () => {
     const id = await run('asks', 'waiting');
     const redis = server.testBed.redis.connect();
     await redis.hdel(`{nightshift}:run:${id}`, 'questions').finally(() => redis.disconnect());
@@ -301,7 +307,7 @@ describe('the forms', () => {
     await reaches(id, 'succeeded');
   });
 
-  it('validate the value of an answer, and require a second person to approve', async () => {
+  it('validates the value of an answer, and requires a second person to approve', async () => {
     expect(
       (await (await kim.open(`/runs/${await run('asks', 'waiting', 'kim')}`)).follow('Yes…')).text,
     ).toContain('somebody else has to answer');
@@ -326,7 +332,7 @@ describe('the forms', () => {
     ['asks', 'waiting', 'Kill…', 'Kill this run', { typed: 'asks' }, 'cancelled'],
     ['reboot-hypervisors', 'waiting', 'Stop…', 'Stop this run', { when: 'now' }, 'cancelled'],
   ])(
-    'control a run of %s that is %s with the button %s',
+    'controls a run of %s that is %s with the button %s',
     async (job, before, link, button, fields, after) => {
       const id = await run(job, before);
       await confirm(`/runs/${id}`, link, button, fields);
@@ -334,7 +340,7 @@ describe('the forms', () => {
     },
   );
 
-  it("stop a campaign after the current hypervisor, and record an owner's answer", async () => {
+  it("stops a campaign after the current hypervisor, and records an owner's answer", async () => {
     // A run of its own, because a stop also answers the question that later tests need.
     const stopped = await run('reboot-hypervisors', 'waiting');
     expect((await confirm(`/runs/${stopped}`, 'Stop…', 'Stop this run')).text).toContain(
@@ -352,20 +358,20 @@ describe('the forms', () => {
   it.each([
     ['/hypervisors/hv07', 'Claim…', 'Claim hv07', /Claimedby kim until/],
     ['/jobs/plans', 'Pause the schedule…', 'Pause the schedule', /Pausedby kim/],
-  ])('on %s can undo %s with one press', async (path, link, button, shown) => {
+  ])('lets a user on %s undo %s with one click', async (path, link, button, shown) => {
     const done = await confirm(path, link, button);
     expect(done.text).toMatch(shown);
     expect((await done.press('Undo')).text).not.toMatch(shown);
   });
 
-  it('show who has claimed a failed hypervisor on its card', async () => {
+  it('shows who has claimed a failed hypervisor on its card', async () => {
     await put(LAST_SEEN, 'hv09', { at: AT, up: true, aggregates: [], servers: 0 });
     await put(REBOOTS, 'hv09', { at: AT, verdict: 'failed', why: 'it did not come back', run: 'old~1' });
     const { text } = await confirm('/hypervisors/hv09', 'Claim…', 'Claim hv09', { reason: 'on my way' });
     expect(text).toMatch(/It did not come back\.\s*Claimed by kim: on my way/);
   });
 
-  it('record changes to breakers, exemptions, replies, addresses, releases and personal data in the audit trail', async () => {
+  it('records changes to breakers, exemptions, replies, addresses, releases and personal data in the audit log', async () => {
     await put(BREAKERS, 'reboots', { state: 'open', since: AT, why: 'two failed' });
     await put(MAINTENANCES, 'hv07', {
       hypervisor: 'hv07',
@@ -410,13 +416,13 @@ describe('the forms', () => {
     }
   });
 
-  it('send a test mail, and remember the chosen theme', async () => {
+  it('sends a test mail, and remembers the chosen colour theme', async () => {
     const page = await confirm('/settings', 'Send a test mail…', 'Send the mail');
     expect(page.text).toContain('was written to the mail folder');
     expect((await page.press('Dark', { theme: 'dark' })).html).toContain('data-theme="dark"');
   });
 
-  it('let a person sign in to a Redis that lost its data, and accept it', async () => {
+  it('lets an operator sign in after Redis has lost its data, and accept the loss', async () => {
     const redis = server.testBed.redis.connect();
     await redis.flushall().finally(() => redis.disconnect());
     await expect.poll(() => server.engine.doubt).toMatch(/flushed|empty/);

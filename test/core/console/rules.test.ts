@@ -71,23 +71,26 @@ describe('runs', () => {
     ['hv07: given back, db-1 did not move.', 'held', 'returned to service'],
     ['hv07: held, it is claimed.', 'skipped', 'skipped'],
     ['3 needed a reboot: 1 held, 2 done.', 'done', 'succeeded'],
-  ])('from an earlier release with the headline "%s" get the badge %s', (headline, tone, word) => {
+  ])('gives a run from an earlier release with the headline "%s" the badge %s', (headline, tone, word) => {
     expect(runBadge({ ...run, headline })).toEqual({ tone, word });
   });
 
   it.each([
     ['given back', 'Returned to service without a reboot.', 'held'],
     ['done', 'hv07: held, but only for a moment.', 'done'],
-  ])('with the outcome "%s" get the same badge regardless of their headline', (outcome, headline, tone) => {
-    expect(runBadge({ ...run, outcome, headline }).tone).toBe(tone);
-  });
+  ])(
+    'gives runs with the outcome "%s" the same badge, whatever their headline says',
+    (outcome, headline, tone) => {
+      expect(runBadge({ ...run, outcome, headline }).tone).toBe(tone);
+    },
+  );
 
-  it('can be resumed if they were killed, regardless of their error message', () => {
+  it('offers to resume a killed run, whatever its error message says', () => {
     expect(canResume({ ...run, state: 'cancelled', killed: true, error: 'kim ended it' })).toBe(true);
     expect(canResume({ ...run, state: 'cancelled', error: 'killed by nobody' })).toBe(false);
   });
 
-  it('are named by their job, except in a command', () => {
+  it('shows the job name instead of a run ID, except inside a command', () => {
     const id = 'drain-hypervisor~20261124T230000Z-af47';
     expect(runLine({ ...run, error: `${id} has it: nightshift cancel ${id}` })).toBe(
       `drain-hypervisor has it: nightshift cancel ${id}`,
@@ -97,7 +100,7 @@ describe('runs', () => {
   it.each([
     [3, '1 rebooted, 1 failed, 1 not rebooted, 1 in progress, 2 remaining'],
     [1, '1 rebooted, 1 failed, 1 in progress, 3 remaining'],
-  ])('of a campaign that has counted %i of 6 hypervisors show %s', (done, shown) => {
+  ])('shows the progress of a campaign that has finished %i of 6 hypervisors as %s', (done, shown) => {
     const fleet = [
       { run: `${run.id}~hv01`, state: 'failed', tone: 'failed', word: 'failed' },
       { run: `${run.id}~hv02`, state: 'in-progress', tone: 'running', word: 'in progress' },
@@ -117,18 +120,18 @@ describe('reports', () => {
     [`details: nightshift show ${id}`, `details: <code class="copy">nightshift show ${id}</code>`],
     [`in /var/handback/${id}`, `in /var/handback/${id}`],
     ['disabled by nightshift today', 'disabled by nightshift today'],
-  ])('add links and code formatting to "%s"', (text, markup) => {
+  ])('adds links and code formatting to "%s"', (text, markup) => {
     expect(html`${richText(text)}`.markup).toBe(markup);
   });
 
-  it('show the heading of a section as a badge, and drop the empty line before it', () => {
+  it('shows the heading of a report section as a badge, and drops the empty line before it', () => {
     const { markup } = reportLines(['', 'Blocked', '  hv19  It has a GPU server.']);
 
     expect(DomUtils.getElementsByTagName('li', parseDocument(markup))).toHaveLength(2);
     expect(markup).toMatch(/<li><span class="[^"]*waits[^"]*">.*Blocked.*<b>hv19<\/b>/s);
   });
 
-  it('collapse only the commands that are listed under an item', () => {
+  it('collapses only the commands that are listed under an item of a report', () => {
     const { markup } = reportLines([
       '  hv05  it failed',
       '    details: nightshift show x',
@@ -157,7 +160,7 @@ describe('permissions', () => {
     [['audit', 'a', 'b'], { operate: ['x', 'y'] }],
     [['ops'], 'operate'],
     [['a', 'ops'], { operate: ['*', ...groups.a.operate] }],
-  ])('of the groups %j are %j', (member, may) => {
+  ])('gives a user in the groups %j the permission %j', (member, may) => {
     expect(permissionOfGroups(member, groups)).toEqual(may);
   });
 
@@ -166,7 +169,7 @@ describe('permissions', () => {
     ['/api/v1/runs/:id/cancel', { id: 'x~1~child' }, 'x'],
     ['/api/v1/runs/:id/cancel', { id: 'x' }, undefined],
     ['/api/v1/replies/:id/accept', { id: 'x~1' }, undefined],
-  ])('for %s with %j are those of the job %s', (route, params, job) => {
+  ])('checks the request %s with %j against the permission for the job %s', (route, params, job) => {
     expect(jobOfRoute(route, params)).toBe(job);
   });
 
@@ -182,12 +185,12 @@ describe('permissions', () => {
     [{ user: 'kim', 'realm.roles': 'devops' }, { refused: expect.stringContaining('none of the groups') }],
     [{ user: 'kim', realm: null }, { refused: expect.stringContaining('http.oidc.groupsClaim') }],
     [{ 'realm.roles': ['ops'] }, { refused: expect.stringContaining('http.oidc.nameClaim') }],
-  ])('follow from the claims %j', (claims, person) => {
+  ])("derives a user's permissions from the claims %j", (claims, person) => {
     expect(personOf(claims, { nameClaim: 'user', groupsClaim: 'realm.roles', groups })).toEqual(person);
   });
 
   it.each([{ _claim_names: { groups: 'src1' } }, { hasgroups: true }])(
-    'suggest app roles if the provider sends %j',
+    'suggests using app roles if the identity provider sends %j',
     (overage) => {
       const settings = { nameClaim: 'user', groupsClaim: 'groups', groups };
 
@@ -211,7 +214,7 @@ describe('two previews', () => {
     ['planned in 412 ms at 22:01 UTC', 'planned in 1.2 s at 22:02 UTC'],
     ['done in ~59 min', 'done in ~1 h 2 min'],
     ['as of 2026-11-24T22:00:00.000Z, see job~1', 'as of 2026-11-24T22:00:09.123Z, see job~2'],
-  ])('treat "%s" and "%s" as equal', (before, after) => {
+  ])('treats previews with "%s" and "%s" as equal', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toBeUndefined();
   });
 
@@ -220,14 +223,14 @@ describe('two previews', () => {
     ['2 hypervisors', '3 hypervisors'],
     ['to fd00::10:11', 'to fd00::10:12'],
     ['to 10.0.0.11:22', 'to 10.0.0.12:22'],
-  ])('treat "%s" and "%s" as different', (before, after) => {
+  ])('treats previews with "%s" and "%s" as different', (before, after) => {
     expect(changesBetween(plan('job~1', before), plan('job~2', after))).toEqual({
       added: [after],
       removed: [before],
     });
   });
 
-  it('differ if a line occurs once more, or the job has changed', () => {
+  it('treats two previews as different if a line occurs more often or the job has changed', () => {
     const before = plan('job~1', 'stop web');
     expect(changesBetween(before, plan('job~2', 'stop web', 'stop web'))?.added).toEqual(['stop web']);
     expect(changesBetween(before, { ...before, definition: '2' })?.added).toEqual(['Version of the job: 2']);

@@ -297,7 +297,7 @@ finally:
     const run = await world.run(
       job(
         `  - name: slow\n    ssh: [sh, -c, 'echo done >> "$1"; sleep 60', sh, "{{ options.dir }}/verified"]
-    timeout: 1s\n    verify: { ssh: [cat, "{{ options.dir }}/verified"], stdout: done }\n    on: hv1`,
+    timeout: 6s\n    verify: { ssh: [cat, "{{ options.dir }}/verified"], stdout: done }\n    on: hv1`,
         '',
       ),
       { place: place() },

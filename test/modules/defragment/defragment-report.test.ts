@@ -177,7 +177,7 @@ describe('the report of a defragmentation run', () => {
     expect(describeEmptied(emptied(more)).headline).toBe(headline);
   });
 
-  it('is not mailed if no server was moved', () => {
+  it('sends no defragmentation report if no server was moved', () => {
     expect(emptiedMail(emptied({ moved: 0, movedMb: 0, emptied: [] }))).toBeUndefined();
   });
 });

@@ -325,13 +325,13 @@ describe('a violation that existed before the plan', () => {
     ['an affinity group that is already split', where('pair', { members: ['a1', 'a2', 'x2'] })],
     ['server groups with soft rules', where('apart', { policy: 'soft-anti-affinity', members: ['x1', 'b'] })],
     ['a server that is already outside its zone', where('b', { az: 'z' })],
-  ])('is tolerated in the case of %s', (_, data) => {
+  ])('tolerates a violation that existed before the plan: %s', (_, data) => {
     const { violations } = checkPlan(fleet(data), plan);
 
     expect(violations).toEqual([]);
   });
 
-  it('is reported if a migration makes it worse', () => {
+  it('reports an existing violation if a migration makes it worse', () => {
     expect(whys(where('hv2', { ramMb: 4096 }))).toHaveLength(4);
   });
 });

@@ -24,11 +24,11 @@ const plan: DefragmentPlan = {
 };
 
 describe('a plan file', () => {
-  it('is read back as it was written, and unknown fields are dropped', () => {
+  it('reads a plan file back as it was written, and drops unknown fields', () => {
     expect(parsePlan(JSON.stringify({ ...plan, note: 'by hand' }), 'plan.json')).toEqual(plan);
   });
 
-  it('is rejected with a list of all its errors', () => {
+  it('rejects an invalid plan file with a list of all its errors', () => {
     const broken = {
       ...plan,
       format: 'plan/2',

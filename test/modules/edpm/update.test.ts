@@ -272,7 +272,7 @@ describe('a stage that stays open after its deployment has finished', () => {
       }),
       'a is not ready (Deployment in progress) and b reports version 1.0.0',
     ],
-  ])('is explained by %s', (_, why, words) => {
+  ])('explains why an update stage is still open after its deployment has finished: %s', (_, why, words) => {
     expect(why).toContain(words);
   });
 });

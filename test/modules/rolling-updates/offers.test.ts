@@ -31,7 +31,7 @@ describe('a package snapshot', () => {
   const plan = (settings: object) =>
     planOffers({ before, ...settings }, Object.keys(locked), { locked, late: [] });
 
-  it('is not selected for a machine on which it could be a downgrade', () => {
+  it('does not select a package snapshot for a machine on which it could be a downgrade', () => {
     expect(plan({ snapshot: 's2' })).toEqual({
       offers: { old: 'select old s2 on aquilon' },
       withheld: [
@@ -44,13 +44,13 @@ describe('a package snapshot', () => {
     });
   });
 
-  it('is selected for every machine if downgrades are allowed', () => {
+  it('selects the package snapshot for every machine if downgrades are allowed', () => {
     expect(Object.keys(plan({ snapshot: 's2', allowOlderSnapshot: true }).offers)).toEqual(
       Object.keys(locked),
     );
   });
 
-  it('is not selected unless the option `snapshot` is set', () => {
+  it('selects no package snapshot unless the option `snapshot` is set', () => {
     expect(plan({})).toEqual({ offers: {}, withheld: [] });
   });
 });

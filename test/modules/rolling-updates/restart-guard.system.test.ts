@@ -39,14 +39,14 @@ const quote = (argv: readonly string[]) => argv.map((word) => `'${word.replaceAl
 const CAN_VIEW = inView('test -x /usr/bin/deb-systemd-invoke').status === 0;
 
 describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
-  it('cannot be stopped or restarted by Debian package scripts, under any of its names', () => {
+  it('prevents Debian package scripts from stopping or restarting a guarded unit under any of its names', () => {
     const { stdout, stderr, status } = inView(`"$@" || exit; : >/run/told; ${UPDATE}; cat /run/told`, guard);
 
     expect({ stdout, status }).toEqual({ stdout: '', status: 0 });
     expect(stderr).toContain('denied execution of stop');
   });
 
-  it('can be restarted again after the guard is removed, and no files of the guard remain', () => {
+  it('lets the unit restart again after the guard is removed, and leaves no files behind', () => {
     const { stdout } = inView(
       `"$@" || exit; ${quote(endGuardRequest())}; : >/run/told; find /run/systemd /usr/sbin/policy-rc.d -type f; ${UPDATE}; cat /run/told`,
       guard,
@@ -74,7 +74,7 @@ describe.skipIf(!CAN_VIEW)('a systemd unit with a restart guard', () => {
       'its /usr/sbin/policy-rc.d lets packages stop mariadb.service\n',
     ],
     ['denies restarts relies on that policy', 101, 0, ''],
-  ])('on a machine whose existing policy-rc.d %s', (_, policy, status, stderr) => {
+  ])('guards a unit on a machine whose existing policy-rc.d %s', (_, policy, status, stderr) => {
     const file = '/usr/sbin/policy-rc.d';
     const script = `printf '#!/bin/sh\\nexit ${policy}\\n' >${file}; chmod 755 ${file}; "$@"; exit=$?; cat ${file}; exit $exit`;
 

@@ -66,7 +66,7 @@ describe('the next action for a machine', () => {
       snapshotOf({ a: { ...KERNEL, needs: 'unclear' } }, { a: { units: [OLD] } }),
       { act: 'restart' },
     ],
-  ])('is %s', (_, observed, turn) => {
+  ])('chooses as the next action for a machine: %s', (_, observed, turn) => {
     if (turn === undefined) expect(nextActionFor(observed, 'a')).toBeUndefined();
     else expect(nextActionFor(observed, 'a')).toMatchObject(turn);
   });
@@ -84,15 +84,18 @@ describe('the next action for a machine', () => {
     ['i1 mariadb runs the old /lib/libssl.so', true],
     ['i1 mariadb was updated', false],
     ['i2 replaced:mariadb:/lib/libssl.so', false],
-  ])('is matched with the stored identifier "%s" by its reason code, not by its wording', (mark, isSame) => {
-    const unit = {
-      name: 'mariadb',
-      invocation: 'i1',
-      sign: 'replaced:mariadb:/lib/libssl.so',
-      why: 'reworded',
-    };
-    expect(hasMark({ name: 'a', act: 'restart', why: unit.why, units: [unit] }, mark)).toBe(isSame);
-  });
+  ])(
+    'finds the stored identifier "%s" by the reason code, not by the wording of the reason',
+    (mark, isSame) => {
+      const unit = {
+        name: 'mariadb',
+        invocation: 'i1',
+        sign: 'replaced:mariadb:/lib/libssl.so',
+        why: 'reworded',
+      };
+      expect(hasMark({ name: 'a', act: 'restart', why: unit.why, units: [unit] }, mark)).toBe(isSame);
+    },
+  );
 });
 
 describe('the plan of a rolling update', () => {

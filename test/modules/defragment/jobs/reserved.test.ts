@@ -63,7 +63,7 @@ async function kept(process: Awaited<ReturnType<typeof open>>, names: string[]) 
 }
 
 describe('a hypervisor reserved for a campaign', () => {
-  it('is disabled with a reason that names the campaign and the end of the reservation, and gets a recovery file', async () => {
+  it('disables a reserved hypervisor with a reason that names the campaign and the end of the reservation, and writes a recovery file', async () => {
     await kept(await open(), ['hv1']);
 
     const { disabled } = await cloud.service('hv1');
@@ -71,7 +71,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect([...world.handback.keys()]).toEqual(['hypervisor hv1']);
   });
 
-  it('is not changed if someone else has already disabled it', async () => {
+  it('does not reserve a hypervisor that someone else has already disabled', async () => {
     cloud.hosts.get('hv1')!.disabled = 'disk swap, ask Kim';
 
     await kept(await open(), ['hv1']);
@@ -80,7 +80,7 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(cloud.hosts.get('hv1')?.disabled).toBe('disk swap, ask Kim');
   });
 
-  it('is rebooted first by the campaign, and enabled afterwards', async () => {
+  it('reboots a reserved hypervisor first, and enables it afterwards', async () => {
     const process = await open();
     const keeper = await kept(process, ['hv2', 'hv3']);
     expect(keeper?.state).toBe('waiting');
@@ -127,7 +127,11 @@ describe('a hypervisor reserved for a campaign', () => {
     expect(cloud.hosts.get('hv2')?.disabled).toBe('disk swap, ask Kim');
     expect(world.handback).toEqual(new Map());
     expect(run.notes.toSorted((a, b) => (a.subject < b.subject ? -1 : 1))).toEqual([
-      { subject: 'hypervisor hv1', verdict: 'given back', why: 'nobody took it in time' },
+      {
+        subject: 'hypervisor hv1',
+        verdict: 'given back',
+        why: 'no campaign rebooted it before the reservation ended',
+      },
       { subject: 'hypervisor hv2', verdict: 'left', why: 'disabled by somebody else: "disk swap, ask Kim"' },
     ]);
   });
@@ -154,7 +158,7 @@ describe('a hypervisor reserved for a campaign', () => {
     await process.engine.control.cancel('keep~1~reserved', { by: 'kim', why: 'look again' });
     const { run } = await work(process, 'keep~1~reserved');
 
-    expect(run.report?.headline).toBe('Nothing was left to give back.');
+    expect(run.report?.headline).toBe('No hypervisor was still reserved.');
     expect(cloud.calls).toEqual(['cordon hv1', 'cordon hv1', 'reboot hv1', 'uncordon hv1']);
   });
 });

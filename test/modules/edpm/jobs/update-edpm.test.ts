@@ -150,7 +150,7 @@ describe('a minor EDPM update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('is rejected if the requested version is not available', async () => {
+  it('rejects an update to a version that is not available', async () => {
     const operators = new OpenStackOperators();
 
     const run = await play(operators, { options: { pollSeconds: 0.005, version: '18.0.9' } });
@@ -176,13 +176,13 @@ describe('a minor EDPM update', () => {
     expect(operators.actions).toEqual([]);
   });
 
-  it('cannot be limited to some node sets, because openstack-operator waits for all of them', async () => {
+  it('refuses to limit an update to some node sets, because openstack-operator waits for all of them', async () => {
     await expect(play(new OpenStackOperators(), { options: { nodeSets: ['edge'] } })).rejects.toThrow(
       'cannot be used with `phase: services`',
     );
   });
 
-  it('has the same result if its daemon crashes at any point in the journal', async () => {
+  it('finishes an update with the same result if the daemon crashes at any step', async () => {
     const boundaries: string[] = [];
     const note = ({ when, script, key }: DeathPoint): boolean => {
       if (BOUNDARIES.has(script)) boundaries.push(`${when} ${script} ${key ?? ''}`);

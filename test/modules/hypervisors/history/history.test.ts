@@ -216,13 +216,13 @@ describe('a night', () => {
     ['22:03', '22:41', ['22:05', '22:40']],
     ['22:05', '22:06', ['22:05', '22:06']],
     ['20:20', '23:10', ['20:00', '23:30']],
-  ])('with work from %s to %s has its first and last tick at %j', (from, to, ends) => {
+  ])('gives a timeline with work from %s to %s its first and last tick at %j', (from, to, ends) => {
     const window = { opensAt: at('20:00'), startBy: at('23:00'), backBy: at('23:30') };
     const { ticks } = timeAxis({ from: Date.parse(at(from)), to: Date.parse(at(to)) }, window, 'UTC');
     expect([ticks[0], ticks.at(-1)]).toEqual(ends.map((time) => Date.parse(at(time))));
   });
 
-  it('has a burn-down chart that starts after the previous campaign was completed', () => {
+  it('starts the burn-down chart after the end of the previous campaign', () => {
     const left = { '2026-11-01': 2, '2026-11-02': 0, '2026-11-20': 9, '2026-11-22': 0, '2026-11-23': 5 };
     const nights = new Map(Object.entries(left).map(([date, count]) => [date, { left: count }]));
     expect(nightsOfCampaign(nights, '2026-11-22').map(({ date }) => date)).toEqual([

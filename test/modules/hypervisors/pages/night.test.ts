@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => site.close());
 
 describe('the night, after a later dry run', () => {
-  it('is on the start page, and one click from its own page', async () => {
+  it('shows the last night on the start page, with a link to its own page', async () => {
     const start = await kim.open('/');
     const night = await start.follow('View the night');
 
@@ -72,7 +72,7 @@ describe('the night, after a later dry run', () => {
     expect((await kim.open('/hypervisors?state=rebooted')).text).toMatch(/hv1 ?Rebooted ?No servers/);
   });
 
-  it('is linked from the morning report, which has an HTML part', async () => {
+  it("links to the night's page from the HTML morning report", async () => {
     await site.engine.sendMails();
     const report = site.testBed.sent.find(({ subject }) => subject.includes('1 hypervisor rebooted'));
 
@@ -82,7 +82,7 @@ describe('the night, after a later dry run', () => {
     expect(report?.html).toContain(`nightshift resume ${campaign}~hv2`);
   });
 
-  it('has no broken links, and escapes the names of servers', async () => {
+  it("renders the night's page without broken links, and escapes the names of servers", async () => {
     const paths = new Set(['/nights', nightPath]);
     for (const path of paths) {
       const { status, html } = await kim.open(path);
@@ -108,14 +108,14 @@ describe('a server', () => {
   const why = async (words: string) =>
     JSON.stringify(await explainSubject(site.engine, words, { config: site.config, now: new Date() }));
 
-  it('is found by a part of its name, with its latest move', async () => {
+  it('finds a server by a part of its name, and shows its latest migration', async () => {
     const results = await kim.open('/search?q=web-2');
 
     expect(results.text).toContain('Nightshift live-migrated it from hv1 to hv3');
     expect((await results.follow('web-298')).text).toContain('This server was on hv3');
   });
 
-  it('is listed on its hypervisor, with the reason why it cannot be migrated', async () => {
+  it("lists a server on its hypervisor's page, with the reason why it cannot be migrated", async () => {
     expect((await kim.open('/hypervisors/hv4')).text).toMatch(
       /cannot be live-migrated.*gpu-308.*PCI passthrough/,
     );
@@ -126,7 +126,7 @@ describe('a server', () => {
     ['server a', 'Nightshift live-migrated it from hv1 to hv3.'],
     ['gpu-308', 'Nightshift has no record of moving or stopping this server.'],
     ['twin', '2 servers are called twin'],
-  ])('is explained by the command "why %s"', async (words, answer) => {
+  ])('explains a server with the command "why %s"', async (words, answer) => {
     expect(await why(words)).toContain(answer);
   });
 });
@@ -138,7 +138,7 @@ it('groups the options of a campaign under readable labels', async () => {
 });
 
 describe('a run on many hosts', () => {
-  it('is a grid with the failed host first, next to the output of the selected host', async () => {
+  it("shows a run on many hosts as a grid with the failed host first, next to the selected host's output", async () => {
     const page = await kim.open(`/runs/${site.hostsRun}`);
 
     expect(page.text).toMatch(/read ?2 of 3 succeeded.*web2 ?Failed ?Not run.*web1/);
@@ -149,7 +149,7 @@ describe('a run on many hosts', () => {
   it.each([
     ['WEB3', /Hosts 1 of 3.*Output from web3/],
     ['db', /No host matches the filter/],
-  ])('can be filtered by the part of a host name "%s"', async (filter, shown) => {
+  ])('filters the grid of hosts by the text "%s"', async (filter, shown) => {
     expect((await kim.open(`/runs/${site.hostsRun}?filter=${filter}`)).text).toMatch(shown);
   });
 
@@ -164,7 +164,7 @@ describe('a run on many hosts', () => {
     expect((await kim.open('/activity')).text).toContain('dismissed the failure of check-certificates');
   });
 
-  it('is retried on the failed host in two clicks from its page', async () => {
+  it('retries a run on its failed host in two clicks', async () => {
     const confirmation = await (await kim.open(`/runs/${site.hostsRun}`)).follow('Retry failed hosts…');
     expect(confirmation.text).toContain('The job will run again on web2');
 

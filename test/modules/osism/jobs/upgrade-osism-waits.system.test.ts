@@ -24,22 +24,25 @@ afterEach(async () => {
 });
 
 describe('a play that is still running after `osism apply` has exited', () => {
-  it.each(['is silent', 'awaits a worker'] as const)('is monitored until it ends if it %s', async (how) => {
-    manager.set('keystone', how);
-    manager.hold('keystone');
-    const id = await begin(engine);
-    const ended = workUntil(engine, id, hasEnded);
-    const log = () => engine.engine.logs.read(id, 0, 1_000_000).text.toString();
-    await eventually('it to be followed', async () => log().includes('its play has not finished yet'));
-    expect(manager.told).toEqual(ALL.slice(0, 2));
-    expect(log()).toContain('| INFO     | Task 00000002-');
-    expect(log()).not.toContain(String.raw`\u001b`);
+  it.each(['is silent', 'awaits a worker'] as const)(
+    'keeps monitoring an Ansible play until it ends if it %s',
+    async (how) => {
+      manager.set('keystone', how);
+      manager.hold('keystone');
+      const id = await begin(engine);
+      const ended = workUntil(engine, id, hasEnded);
+      const log = () => engine.engine.logs.read(id, 0, 1_000_000).text.toString();
+      await eventually('it to be followed', async () => log().includes('its play has not finished yet'));
+      expect(manager.told).toEqual(ALL.slice(0, 2));
+      expect(log()).toContain('| INFO     | Task 00000002-');
+      expect(log()).not.toContain(String.raw`\u001b`);
 
-    manager.letGo('keystone');
+      manager.letGo('keystone');
 
-    expect(await ended).toMatchObject({ state: 'succeeded' });
-    expect(manager.told).toEqual(ALL);
-  });
+      expect(await ended).toMatchObject({ state: 'succeeded' });
+      expect(manager.told).toEqual(ALL);
+    },
+  );
 
   it.each([
     [
@@ -121,14 +124,14 @@ describe('when another play is already running', () => {
   });
 });
 
-describe('an OSISM upgrade starts no command', () => {
+describe('an OSISM upgrade that has to wait', () => {
   const waitsFor = async (id: string, why: string, on = engine) => {
     const run = await workUntil(on, id, ({ waiting }) => waiting?.for.includes(why) === true);
     expect(run.state).toBe('waiting');
     expect(manager.told).toEqual([]);
   };
 
-  it('while OSISM is locked, and shows who locked it', async () => {
+  it('starts no command while OSISM is locked, and shows who locked it', async () => {
     manager.lock(true);
     const id = await begin(engine);
 
@@ -139,7 +142,7 @@ describe('an OSISM upgrade starts no command', () => {
     expect(manager.told).toEqual(ALL);
   });
 
-  it('until the maintenance window opens', async () => {
+  it('starts no OSISM command until the maintenance window opens', async () => {
     const bound = await engineOn(testBed, manager, {
       window: { name: 'nightly', times: NEVER, zone: 'UTC' },
     });

@@ -29,7 +29,7 @@ async function roll(host: (name: string) => Host, options: Record<string, Json>)
 }
 
 describe.skipIf(!HAS_ETCD)('a real etcd cluster', () => {
-  it('is updated and restarted one member at a time, with the leader last', async () => {
+  it('updates and restarts a cluster one member at a time, with the leader last', async () => {
     const members = ['ctl1', 'ctl2', 'ctl3'];
     const etcd = await startEtcd(members);
     try {

@@ -255,7 +255,7 @@ describe('a rolling update', () => {
     expect(report?.lines).toEqual([expect.stringContaining('The last reboot did not fix this')]);
   });
 
-  it('has the same result if its daemon crashes at any point in the journal', async () => {
+  it('finishes a rolling update with the same result if the daemon crashes at any step', async () => {
     const boundaries: string[] = [];
     const note = ({ when, script, key }: DeathPoint): boolean => {
       if (BOUNDARIES.has(script)) boundaries.push(`${when} ${script} ${key ?? ''}`);
@@ -306,7 +306,7 @@ describe('an unhealthy cluster', () => {
     expect(machines.actions).toEqual([]);
   });
 
-  it('is given time to recover before the run fails', async () => {
+  it('gives an unhealthy cluster time to recover before the run fails', async () => {
     const machines = new ServiceMachines();
     machines.host('ctl2').away = 3;
 

@@ -81,7 +81,7 @@ describe('the lower bounds on the duration of a plan', () => {
       { any: 90, waves: 100 },
     ],
     ['unlimited concurrency', [move(0, 1, 30), move(0, 1, 20)], ANY, { any: 30, waves: 30 }],
-  ])('account for %s', (_, moves, limits, bounds) => {
+  ])('includes %s in the lower bound for the duration of a plan', (_, moves, limits, bounds) => {
     expect(makespanBound(moves, limits)).toBeCloseTo(bounds.any);
     expect(wavesBound(moves, limits)).toBeCloseTo(bounds.waves);
   });

@@ -232,7 +232,7 @@ describe('improveWithSolver', () => {
 });
 
 describe('classBound', () => {
-  it('is never lower than the number of hypervisors that can be emptied', () => {
+  it('calculates an upper bound that is never lower than the number of hypervisors that can be emptied', () => {
     for (const { fleet } of FLEETS)
       for (const maxMoves of [ALL, 2])
         expect(classBound(startOf(fleet).model, maxMoves, solve)).toBeGreaterThanOrEqual(

@@ -50,6 +50,7 @@ describe('scenarios', () => {
     await page.goto('/jobs/reboot-hypervisors');
     await kim.signIn('kim');
     await page.getByText('More options').click();
+    await page.getByText('Pace and order').click();
     await page.getByLabel('Outside window').selectOption('true');
     await page.getByLabel('Limit', { exact: true }).fill('1');
 

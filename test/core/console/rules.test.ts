@@ -128,7 +128,7 @@ describe('reports', () => {
     const { markup } = reportLines(['', 'Blocked', '  hv19  It has a GPU server.']);
 
     expect(DomUtils.getElementsByTagName('li', parseDocument(markup))).toHaveLength(2);
-    expect(markup).toMatch(/<li><span class="[^"]*waits[^"]*">.*Blocked.*<b>hv19<\/b>/s);
+    expect(markup).toMatch(/<li><span class="state blocked">.*Blocked.*<b>hv19<\/b>/s);
   });
 
   it('collapses only the commands that are listed under an item of a report', () => {

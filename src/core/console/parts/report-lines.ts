@@ -22,20 +22,12 @@ const VERDICT_TONES = new Map<string, Tone>([
   ['succeeded', 'done'],
   ['rebooted', 'done'],
   ['verified', 'done'],
-]);
-
-/** Headings of sections that are named after a state. */
-const HEADING_TONES = new Map<string, Tone>([
-  ['Needs attention', 'needs'],
-  ['Rebooted', 'done'],
-  ['Up to date', 'done'],
-  ['Returned to service without a reboot', 'held'],
-  ['Blocked', 'waits'],
-  ['Skipped', 'skipped'],
-  ['Disabled', 'held'],
-  ['Not checked', 'held'],
-  ['In progress or still to do', 'running'],
-  ['Postponed', 'next'],
+  // These are only headings in reports.
+  ['up to date', 'done'],
+  ['returned to service without a reboot', 'held'],
+  ['disabled', 'held'],
+  ['not checked', 'held'],
+  ['in progress or still to do', 'running'],
 ]);
 
 interface ReportLine {
@@ -91,9 +83,7 @@ function isListedCommand({ depth, text }: ReportLine): boolean {
 }
 
 function item({ depth, label, text }: ReportLine): Html {
-  const tone = depth === 0 ? HEADING_TONES.get(text) : undefined;
-  const heading =
-    label === undefined && (tone === undefined ? badgeOfLabel(text) : badge({ tone, word: text }));
+  const heading = label === undefined && badgeOfLabel(text);
   if (heading) return html`<li>${heading}</li>`;
   if (label === undefined || depth > 0)
     return html`<li class="indent-${depth}">${label && html`<b>${label}</b> `}${richText(text)}</li>`;

@@ -48,7 +48,7 @@ export async function releasesPage(visit: Visit): Promise<ConsolePage> {
     withDetail(link(pathOf(release), releaseKey(release)), kindOf(release)),
     stateOf(release),
     when(release.announcedAt, visit),
-    richText(asSentence(release.toDo)),
+    richText(asSentence(capitalised(release.toDo))),
     buttons(pending.includes(release) && updateButton(visit, release), checksumButton(visit, release)),
   ];
   const list =
@@ -76,7 +76,7 @@ function releaseCard(visit: Visit, release: ReleaseView): Html {
     Downtime: plan ? capitalised(plan.said) : 'Not known yet',
     Approval: plan && (plan.needsApproval ? 'An operator must approve the update.' : 'Not needed'),
     Fixes: cves.length > 0 && formatList(cves, 8),
-    'Next step': richText(asSentence(toDo)),
+    'Next step': richText(asSentence(capitalised(toDo))),
   });
   const actions = buttons(
     updateButton(visit, release),

@@ -46,13 +46,15 @@ const WITH_CLOUD = join(ROOT, 'test', 'hypervisors', 'machines', 'with-cloud');
 /** @returns {Promise<Tally>} */
 async function check() {
   await installPackages(TEST_RUN);
+  // The reference of the API is read from a running server.
+  await installPrograms(TEST_PROGRAMS, TEST_RUN);
   const checks = [
     ['tsc'],
     ['tsc', '-p', 'src/core/console/browser'],
     ['oxlint', '--type-aware', '--deny-warnings'],
     ['biome', 'check'],
     ['knip'],
-    ['vitest', 'run', '-c', 'test/vitest.config.ts', 'test/imports.test.ts'],
+    ['vitest', 'run', '-c', 'test/vitest.config.ts', 'test/imports.test.ts', 'test/manual/reference.test.ts'],
   ];
 
   const failed = [];

@@ -84,7 +84,7 @@ function turnsOf(
   const format = ({ run, why, since }: LeaseTurn) => `${run} (${why}), since ${instant(since)}`;
   if (held === undefined) return [];
   if (present !== undefined && queue.length === 0)
-    return [toSingleLine(`Its current run is ${format(held)}.`)];
+    return [toSingleLine(`The run ${held.run} has been working on it since ${instant(held.since)}.`)];
   // The note may be out of date if another run is working on the subject.
   const now = held.run === run ? [] : [toSingleLine(`${note.subject} is now reserved by ${format(held)}`)];
   if (queue.length === 0) return [...now, toSingleLine(`No other run is waiting for ${note.subject}.`)];

@@ -26,7 +26,12 @@ export const ParallelSchema = z.strictObject({
   migrations: Limit.optional().describe('How many migrations may run at the same time in the whole cloud'),
   perTarget: Limit.optional().describe('How many migrations may run to one hypervisor at the same time'),
   links: z
-    .array(z.strictObject({ prefix: z.string().min(1), migrations: Limit }))
+    .array(
+      z.strictObject({
+        prefix: z.string().min(1).describe('The beginning of the names of the aggregates or traits'),
+        migrations: Limit.describe('How many migrations each of these uplinks carries at the same time'),
+      }),
+    )
     .default([])
     .describe(
       'Limits for network uplinks. Each aggregate or trait with the given prefix has an uplink that carries the given number of migrations at the same time',

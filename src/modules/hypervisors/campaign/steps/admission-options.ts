@@ -2,14 +2,14 @@
 import { z } from 'zod';
 
 const Ring = z.union([
-  z.strictObject({ hypervisors: z.int().positive() }),
-  z.strictObject({ aggregate: z.string().min(1) }),
+  z.strictObject({ hypervisors: z.int().positive().describe('The number of hypervisors in this ring') }),
+  z.strictObject({ aggregate: z.string().min(1).describe('The aggregate whose hypervisors form this ring') }),
   z.literal('all'),
 ]);
 
 const Budget = z.strictObject({
-  per: z.enum(['window', 'zone', 'aggregate', 'rack']),
-  atMost: z.int().nonnegative(),
+  per: z.enum(['window', 'zone', 'aggregate', 'rack']).describe('What the budget applies to'),
+  atMost: z.int().nonnegative().describe('The maximum number of hypervisors'),
 });
 
 export const admissionSettings = {

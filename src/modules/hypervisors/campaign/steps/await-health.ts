@@ -25,7 +25,7 @@ const Count = z.union([z.int().nonnegative(), z.literal(false)], {
 
 const Query = z
   .strictObject({
-    name: Text,
+    name: Text.describe('The name of the check, as shown in reports'),
     query: Text.describe(
       'A Prometheus instant query. It must return at least one series, and every value must be within the bounds',
     ),
@@ -37,7 +37,7 @@ const Query = z
   });
 
 const Command = z.strictObject({
-  name: Text,
+  name: Text.describe('The name of the check, as shown in reports'),
   run: Argv.describe(
     'The command and its arguments, as a list. The check passes if the command exits with 0. Its last line of output is shown as the reason',
   ),
@@ -68,7 +68,7 @@ export const gateSettings = z
       .default([])
       .describe('Your own commands, which must succeed'),
     alerts: z
-      .strictObject({ matchers: Matchers })
+      .strictObject({ matchers: Matchers.describe('The labels that select the alerts, with their values') })
       .optional()
       .describe('The check fails while an alert with these labels is firing in Alertmanager'),
     patienceMinutes: z

@@ -62,7 +62,7 @@ export async function rebootHypervisor(
 ): Promise<HypervisorResult> {
   try {
     if (!ctx.options.gated) await assertConfigured(ctx, `settings for ${name}`);
-    await ctx.lease(`hypervisor ${name}`, 'it is draining and rebooting the hypervisor');
+    await ctx.lease(`hypervisor ${name}`, 'the hypervisor is reserved for its reboot');
     return await checkAndProceed(ctx, name);
   } catch (error) {
     if (isCancelled(error)) return { name, verdict: 'held', why: error.message, error };

@@ -17,6 +17,8 @@ type Options = Readonly<Record<string, Json>>;
 const NIGHT_MS = 6.5 * HOUR_MS;
 const NOTICE_NIGHTS = 2;
 const MOST_NIGHTS = 12;
+/** The range of a forecast without a date, which counts as a miss. */
+const NO_DATE: [number, number] = [0, 0];
 /** Long enough for the owners' deadline and for a second wait to begin. */
 const SILENT_NIGHTS = 17;
 
@@ -110,7 +112,7 @@ async function playRound({ size, seed, settings }: { size: number; seed: number;
       range ??=
         finishAt && latestFinishAt
           ? [nightOf(Date.parse(finishAt)), nightOf(Date.parse(latestFinishAt))]
-          : [1, 1];
+          : NO_DATE;
       const asked = await site.engine.control.rows('owner-notices');
       for (const id of asked.keys())
         Object.assign(world.server(id)?.metadata ?? {}, { 'nightshift:drain': 'stop' });
@@ -134,7 +136,7 @@ async function playRound({ size, seed, settings }: { size: number; seed: number;
       movesPerServer: site.moves().length / movable.length,
       gpuNights: lastNight((name) => name.startsWith('gpu')),
       stubbornNights: lastNight((name) => name === stuck) - nightOf(firstFailure) + 1,
-      range: range ?? ([0, 0] as const),
+      range: range ?? NO_DATE,
       leftForRepair: Object.values(world.state.hypervisors).filter(({ disabled }) => disabled).length,
     };
   } finally {

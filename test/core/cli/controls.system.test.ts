@@ -51,7 +51,7 @@ function folder(): string {
 }
 
 const ELSEWHERE =
-  /^The configuration has \d+ faults? that did not affect this command\. See: nightshift (-c \S+ )?check-config\n$/;
+  /^The configuration has \d+ errors? that did not affect this command\. See: nightshift (-c \S+ )?check-config\n$/;
 
 describe('a running daemon whose configuration was broken after its start', () => {
   let site: Site;

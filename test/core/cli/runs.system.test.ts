@@ -53,7 +53,7 @@ describe('run', () => {
     const { exit, out } = await site.nightshift('run', 'send-ping', '--go');
 
     expect(out).toMatch(
-      /^Started send-ping~\d{8}T\d{6}Z-\w{4}\. This run makes changes\.\nPinged 2 times\.\nping {2}into\n/,
+      /^send-ping~\d{8}T\d{6}Z-\w{4}: started\. This run makes changes\.\nPinged 2 times\.\nping {2}into\n/,
     );
     expect(exit).toBe(0);
     expect(site.pings()).toEqual(['ping 1', 'ping 2']);
@@ -143,8 +143,8 @@ describe('run', () => {
 
   it('lets the user stop following while a daemon keeps executing the run', async () => {
     await daemon();
-    const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=1000');
-    await running.says('ping 1 {2}done');
+    const running = site.start('run', 'send-ping', '--go', '-f', '-o', 'restMs=600000');
+    await running.says('rest 1 {2}begins');
 
     running.child.kill('SIGINT');
     const { exit, out, err } = await running.ended;
@@ -331,7 +331,7 @@ describe('stored data', () => {
       site.nightshift('why', 'li'),
     ]);
 
-    expect(whole.out).toMatch(/^link 3: sent, it was number 3 of 11\n {2}said by {2}send-ping~/);
+    expect(whole.out).toMatch(/^link 3: sent, it was number 3 of 11\n {2}reported by {2}send-ping~/);
     expect(name.out).toMatch(/^link 1: sent/);
     expect(several.err).toBe('"li" is ambiguous: link 1, link 10, link 11, link 2, link 3 and 6 more\n');
     expect(several.exit).toBe(2);

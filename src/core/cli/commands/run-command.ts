@@ -58,7 +58,7 @@ async function run(
   if (closed) terminal.warn(closed);
   terminal.print(
     acting.acting
-      ? `Started ${id}. This run makes changes.`
+      ? `${id}: started. This run makes changes.`
       : `This is a dry run, so nothing will be changed (${acting.why}).`,
   );
   if (acting.acting && follow === undefined && (await engine.daemonLives()))

@@ -66,7 +66,7 @@ it('nightshift why release shows the history of a release and how it was verifie
       '2.4 is a new release series, but no announcement mentions OpenStack. The plan assumes that OpenStack does not change.',
       'Notified operators on Tue 3 Nov 2026 09:05 UTC: verified aaaaaaaaaaaa.',
       'What to do: read the announcement, then start the update: nightshift run update-ai-factory --option release=2.4.0.',
-      '  said by  watch-announcements, Tue 3 Nov 2026 09:05 UTC',
+      '  reported by  watch-announcements, Tue 3 Nov 2026 09:05 UTC',
       '',
     ].join('\n'),
   );

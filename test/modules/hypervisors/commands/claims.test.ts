@@ -24,7 +24,7 @@ it('claim reserves a hypervisor, claims lists it, and unclaim ends it', async ()
   expect(json).toMatchObject([
     { hypervisor: 'hv11', by: 'kim', reason: 'disk swap', until: '2099-11-27T17:00:00.000Z' },
   ]);
-  expect(why.out).toMatch(/^hypervisor hv11: claimed since .* UTC, disk swap\n[^]* {2}said by {2}kim, /);
+  expect(why.out).toMatch(/^hypervisor hv11: claimed since .* UTC, disk swap\n[^]* {2}reported by {2}kim, /);
   expect(ended.out).toBe('hv11 is no longer claimed (kim had claimed it: disk swap).\n');
   expect(after.out).toBe('No hypervisors are claimed.\n');
 });

@@ -50,7 +50,7 @@ it.each<{ what: string; arrange: () => void; error: RegExp }>([
   {
     what: 'Keystone is unreachable',
     arrange: () => cloud.instead('POST /auth/tokens', AWAY),
-    error: /Keystone: logging in to the cloud of OS_AUTH_URL returned 503: maintenance/,
+    error: /Keystone: logging in to the cloud from the OS_\* environment variables returned 503: maintenance/,
   },
   {
     what: 'Nova answers 500',

@@ -51,7 +51,10 @@ export async function returnOrphan(given: Context<unknown>, name: string): Promi
       if (row !== undefined) table(ORPHANS).set(id, { ...row, undone: true });
     }
   });
-  if (back.to !== 'service') throw new PermanentError(`${name} was not enabled: it is now ${back.why}`);
+  if (back.to !== 'service')
+    throw new PermanentError(
+      `${name} was not enabled, because somebody changed it in Nova during the checks: ${back.why}`,
+    );
   const why = `all ${checks.length} checks passed`;
   ctx.note({ subject: `hypervisor ${name}`, verdict: 'given back', why });
   ctx.report({

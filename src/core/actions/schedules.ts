@@ -82,7 +82,9 @@ export const LIST_SCHEDULE = defineAction({
         ({ daemon, why }) =>
           `Daemon ${daemon} has paused its schedules: ${why}. Correct the clocks of the daemon and the Redis server; the schedules then resume automatically.`,
       ),
-      ...scheduleFaults.map(({ job, why }) => `${job} is not started by its schedule: ${why}.`),
+      ...scheduleFaults.map(
+        ({ job, why }) => `${job} will not start automatically, because its schedule is not valid: ${why}.`,
+      ),
       ...paused.map((pause) => formatPause(pause, zone)),
     ];
     const rows = ahead.map(({ at, job, leftOut }) => [

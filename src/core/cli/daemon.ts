@@ -187,7 +187,11 @@ async function checkReloadable(config: Config, old: Generation): Promise<void> {
     .filter(([, hasChanged]) => hasChanged)
     .map(([what]) => ({ path: [], message: `${what} has changed` }));
   if (faults.length > 0)
-    throw new ConfigError(config.file ?? 'configuration', faults, 'This needs a restart of the daemon.');
+    throw new ConfigError(
+      config.file ?? 'configuration',
+      faults,
+      'Applying this change needs a restart of the daemon.',
+    );
   const known = new Set(old.config.brokenJobs?.map(({ name }) => name));
   const inJobs = config.brokenJobs?.flatMap((job) => (known.has(job.name) ? [] : job.faults)) ?? [];
   if (inJobs.length > 0) throw new ConfigError(config.file ?? 'configuration', inJobs);

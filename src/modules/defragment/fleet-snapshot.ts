@@ -205,5 +205,7 @@ function cellsOf({ aggregates }: Hypervisor, { cellPrefixes }: MigrationRules): 
 function whyOut({ hypervisor, status, bareMetal }: Server): string {
   if (bareMetal) return 'it is a bare-metal server';
   if (status === 'UNKNOWN') return 'Nova cannot see it: its cell is down';
-  return hypervisor === '' ? `it is on no hypervisor (${status})` : `no hypervisor is called ${hypervisor}`;
+  return hypervisor === ''
+    ? `it is not on any hypervisor (${status})`
+    : `there is no hypervisor named ${hypervisor}`;
 }

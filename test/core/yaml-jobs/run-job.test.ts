@@ -584,7 +584,7 @@ steps: [ssh: ${append('{{ target.name }} {{ target.vars.role }}', 'servers')}]`;
         const run = await world.run(job(steps, ''), { place: place(), options: { word } });
 
         expect(run.error).toBe(
-          `nothing was sent: ${url}/items/${word}?really=yes would lead to another path`,
+          `nothing was sent: ${url}/items/${word}?really=yes has a dot segment (. or ..), which would change the requested path`,
         );
         expect(requests).toEqual([]);
       },

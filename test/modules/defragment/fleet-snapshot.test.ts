@@ -205,9 +205,9 @@ describe('the planner’s snapshot of a cloud', () => {
     expect(fleet.servers.map(({ id }) => id)).toEqual(['a']);
     expect(fleet.groups[0]?.members).toEqual(['a']);
     expect(leftOut).toEqual([
-      { server: 'nowhere', why: 'it is on no hypervisor (SHELVED_OFFLOADED)' },
+      { server: 'nowhere', why: 'it is not on any hypervisor (SHELVED_OFFLOADED)' },
       { server: 'unseen', why: 'Nova cannot see it: its cell is down' },
-      { server: 'lost', why: 'no hypervisor is called hv9' },
+      { server: 'lost', why: 'there is no hypervisor named hv9' },
     ]);
   });
 });

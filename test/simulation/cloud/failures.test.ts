@@ -100,7 +100,7 @@ describe('a night in which the cloud reports something misleading or changes', (
   it('ends the drain and names the server if Nova reports a migration as completed but the server has not moved', async () => {
     const { says, all } = await night({ rules: [{ what: 'completed, not moved' }] });
 
-    expect(says('hv01')).toMatch(/^given back: .* is completed, and Nova still has it on hv01/);
+    expect(says('hv01')).toMatch(/^given back: .* is completed, but Nova still shows the server on hv01/);
     expect(all('reboot asked')).toEqual([]);
   });
 
@@ -125,7 +125,9 @@ describe('a night in which the cloud reports something misleading or changes', (
       },
     });
 
-    expect(says('hv01')).toMatch(/^given back: 4 domains active on the host, and Nova knows of 3: instance-/);
+    expect(says('hv01')).toMatch(
+      /^given back: 4 domains active on the host, but Nova lists only 3: instance-/,
+    );
     expect(all('moved')).toEqual([]);
   });
 
@@ -345,7 +347,7 @@ describe('a night with failing migrations, reboots or APIs', () => {
     const { says, all } = await night({ rules: [{ when: { nth: 1 }, what: 'allocation left' }] });
 
     expect(all('allocation left')).toEqual(['hv01']);
-    expect(says('hv01')).toMatch(/^given back: .*Placement still allocates it on hv01/);
+    expect(says('hv01')).toMatch(/^given back: .*Placement still has an allocation for it on hv01/);
     expect(all('reboot asked')).toEqual([]);
   });
 

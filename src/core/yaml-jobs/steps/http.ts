@@ -201,7 +201,10 @@ export function fillUrl(url: string, values: Values): string {
   );
   const address = asString(values.get('target.address') ?? '');
   const filled = fillString(isIPv6(address) ? url.replace(AT_TARGET, `$1[${address}]`) : url, encoded);
-  if (DOTS.test(filled)) throw new YamlStepFailure(`nothing was sent: ${filled} would lead to another path`);
+  if (DOTS.test(filled))
+    throw new YamlStepFailure(
+      `nothing was sent: ${filled} has a dot segment (. or ..), which would change the requested path`,
+    );
   return filled;
 }
 

@@ -159,7 +159,7 @@ function whyUnhealthy(
   if (disabled !== undefined) return [`${name} is ${describeCordon(disabled)}`];
   const need = needs[name];
   if (need !== undefined && need.need !== 'unclear' && need.running !== kernel)
-    return [`${name} runs ${need.running} again`];
+    return [`${name} is now running a different kernel, ${need.running}`];
   const errors = fleet.servers.filter((one) => one.hypervisor === name && one.status === 'ERROR').length;
   if (errors <= record.errors) return [];
   return [`${name} has ${formatCount(errors, 'server')} in ERROR, up from ${record.errors}`];

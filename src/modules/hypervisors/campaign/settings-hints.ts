@@ -16,7 +16,7 @@ export function settingsHints(
       `With limit=${limit}, these ${ready} hypervisors need at least ${runs} runs. To find faster settings, run \`nightshift fleet export --out fleet.json\` and \`nightshift rehearse --fleet fleet.json --recommend\`.`,
     maxWaiting > 0 &&
       pinned > MANY_RUNS * maxWaiting &&
-      `With maxWaiting=${maxWaiting}, the ${pinned} hypervisors whose servers cannot be moved take turns, which can last for months. Raise maxWaiting, and set owners.ask so that owners can agree to a restart.`,
+      `With maxWaiting=${maxWaiting}, the ${pinned} hypervisors whose servers cannot be moved have to wait their turn, which can take months. Raise maxWaiting, and set owners.ask so that owners can agree to a restart.`,
   ];
   return hints.filter((hint) => hint !== false);
 }

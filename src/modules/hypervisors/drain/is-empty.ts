@@ -60,10 +60,12 @@ export function whyCannotBeEmptied(
   if (host.known && host.domains.length > guests) {
     const domains = formatCount(host.domains.length, 'domain');
     reasons.push(
-      `${domains} active on the host, and Nova knows of ${guests}: ${formatList(host.domains, 5)}`,
+      `${domains} active on the host, but Nova lists only ${guests}: ${formatList(host.domains, 5)}`,
     );
   } else if (host.known && host.processes > guests) {
-    reasons.push(`${formatProcesses(host)} on the host, and Nova knows of ${guests}${formatUnlisted(host)}`);
+    reasons.push(
+      `${formatProcesses(host)} on the host, but Nova lists only ${guests}${formatUnlisted(host)}`,
+    );
   }
   return reasons.length === 0 ? undefined : reasons.join('; ');
 }

@@ -168,7 +168,7 @@ function suggestionLines(
 
 function exceptFor(blocked = 0): string {
   return blocked > 0
-    ? `, except for ${formatCount(blocked, 'hypervisor that needs', 'hypervisors that need')} other action`
+    ? `, except for ${formatCount(blocked, 'hypervisor that needs', 'hypervisors that need')} a different solution`
     : '';
 }
 
@@ -211,7 +211,7 @@ export function compareForecasts(
   const left = formatCount(forecasts.at(-1)?.remaining ?? 0, 'hypervisor');
   const outcome =
     finish === undefined
-      ? `the campaign still has ${left} left, and this is the last daily report`
+      ? `the campaign still has to reboot ${left}, and this is the last daily report`
       : `all hypervisors were ${formatFinish(finish, { deadline, zone })}`;
   const made = forecasts.filter(({ at }) => Date.parse(at) < deadline);
   const lines = made.map(({ at, finishAt, onTime, blocked }) => {

@@ -40,9 +40,9 @@ export function describeWaitOutlook({ count, days }: WaitOutlook, rules: WaitRul
     days.length > 0 &&
       `Judging by the lifetimes of similar servers, the wait will take ${range} for ${formatCount(days.length, 'hypervisor')}.`,
     tooLong > 0 &&
-      `waitDays=${waitDays} is probably too short for ${formatCount(tooLong, 'hypervisor')}. Raise it to ${Math.ceil(days.at(-1) ?? 0)}, or the wait will end before the servers do.`,
+      `waitDays=${waitDays} is probably too short for ${formatCount(tooLong, 'hypervisor')}. Raise it to ${Math.ceil(days.at(-1) ?? 0)}, or the wait will end before the servers are deleted.`,
     count > maxWaiting &&
-      `The option maxWaiting lets only ${maxWaiting} wait at a time. With maxWaiting=${count}, all of them wait at once, but they accept no new servers during the wait.`,
+      `The option maxWaiting lets only ${formatCount(maxWaiting, 'hypervisor')} wait at a time. With maxWaiting=${count}, all of them wait at once, but they accept no new servers during the wait.`,
     !owners?.ask && 'Set the option owners.ask to have Nightshift ask the owners to agree to a restart.',
   ].filter((line) => line !== false);
   if (advice.length === 0) return [];

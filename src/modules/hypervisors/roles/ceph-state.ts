@@ -87,7 +87,7 @@ export function whyNotRedundant(
     ({ id, status, reweight }) => status === 'down' && reweight && !away.includes(id),
   );
   if (down.length > 0) return formatDown(down.map(({ name }) => name));
-  if (!mgrmap.available) return 'no manager is active, so the state of the data is unknown';
+  if (!mgrmap.available) return 'no manager is active, so the state of the placement groups is unknown';
   const count = (matches: (states: string[]) => boolean) =>
     pgmap.pgs_by_state.reduce((sum, one) => sum + (matches(one.state_name.split('+')) ? one.count : 0), 0);
   const inactive = count((states) => !states.includes('active') || states.includes('stale'));

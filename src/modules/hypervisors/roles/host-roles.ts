@@ -92,7 +92,7 @@ export type RoleSettings = z.output<typeof RoleSettingsSchema>;
 export const DEFAULT_ROLE_SETTINGS = RoleSettingsSchema.parse({});
 
 const REMARKS = {
-  declared: 'left to you by hostRoles.handledBySite',
+  declared: 'listed in hostRoles.handledBySite, so Nightshift does not handle it',
   assumed: 'warning: not checked, and assumed to be handled by your holdOff or gate commands',
 };
 

@@ -169,7 +169,7 @@ function closed(
   const theirs = isExact ? { from: bootedAt, to: bootedAt } : { from, to: observation.at };
   if (ours !== undefined) return [{ ...caseOf(name, 'both', ours.opinion), ours: ours.at, theirs }];
   if (last === undefined) {
-    const why = `the hypervisor did not need a reboot, because ${running ?? 'the same kernel'} was set to boot again`;
+    const why = `the hypervisor did not need a reboot, because it was already running the kernel that would boot next${running === undefined ? '' : ` (${running})`}`;
     return [{ name, verdict: 'only they', why, theirs }];
   }
   const verdict = last.opinion.says === 'later' ? 'sooner' : 'only they';

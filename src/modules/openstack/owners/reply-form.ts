@@ -101,7 +101,7 @@ function deadlineFault(
   const isLater = new Date(time) > deadline;
   if (topic === 'patch' && answer === 'more-time' && !isLater)
     return {
-      fault: `That mail already gives ${server.name} until ${formatInstant(deadline, zone)}. Choose a later date. If a newer mail has an earlier deadline, use its link.`,
+      fault: `In that mail, the deadline for ${server.name} is already ${formatInstant(deadline, zone)}. Choose a later date. If a newer mail has an earlier deadline, use its link.`,
     };
   if (topic === 'reboot' && answer === 'may-stop' && isLater)
     return {

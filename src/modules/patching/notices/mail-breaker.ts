@@ -55,7 +55,7 @@ export function openMailBreaker(
   const why = [
     isOver(bounced, bouncedPercent) ? `${bounced} bounced (the limit is ${bouncedPercent}%)` : '',
     isOver(complained, complainedPercent)
-      ? `${complained} drew a spam complaint (the limit is ${complainedPercent}%)`
+      ? `${complained} ${complained === 1 ? 'was' : 'were'} reported as spam (the limit is ${complainedPercent}%)`
       : '',
   ].filter((part) => part !== '');
   if (why.length === 0) return undefined;

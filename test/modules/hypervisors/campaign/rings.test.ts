@@ -139,7 +139,7 @@ describe('rollout rings', () => {
     {
       what: 'somebody went back to the old kernel',
       given: { runs: { hv1: '6.1.0-18' } },
-      sick: 'hv1 runs 6.1.0-18 again (ring 1)',
+      sick: 'hv1 is now running a different kernel, 6.1.0-18 (ring 1)',
     },
     {
       what: 'it has more servers in ERROR than before',

@@ -171,7 +171,7 @@ describe('the forecast', () => {
     ];
 
     expect(forecast({ servers, by: '30T12:00' }).lines.join()).toContain(
-      'early, except for 1 hypervisor that needs other action)',
+      'early, except for 1 hypervisor that needs a different solution)',
     );
   });
 
@@ -219,8 +219,8 @@ describe('the forecast', () => {
     expect(forecast({ servers, lives }).lines).toEqual(
       expect.arrayContaining([
         '  Judging by the lifetimes of similar servers, the wait will take between 14 days and 16 days for 2 hypervisors.',
-        '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will end before the servers do.',
-        '  The option maxWaiting lets only 1 wait at a time. With maxWaiting=2, all of them wait at once, but they accept no new servers during the wait.',
+        '  waitDays=7 is probably too short for 2 hypervisors. Raise it to 16, or the wait will end before the servers are deleted.',
+        '  The option maxWaiting lets only 1 hypervisor wait at a time. With maxWaiting=2, all of them wait at once, but they accept no new servers during the wait.',
       ]),
     );
   });

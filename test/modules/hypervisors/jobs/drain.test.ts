@@ -145,7 +145,9 @@ describe('a stuck live migration', () => {
 
     const worked = await reboot();
 
-    expect(said(worked)).toMatch(/times, and .* are still left: .* its migration to hv2 was aborted$/);
+    expect(said(worked)).toMatch(
+      /times, and .* still remain to be copied: .* its migration to hv2 was aborted$/,
+    );
     expect(cloud.calls).toEqual(['cordon hv1', 'migrate a', 'abort a', 'uncordon hv1']);
   });
 });
@@ -374,7 +376,7 @@ describe('a guest that prefers to be stopped', () => {
     await process.engine.control.resume(id, { by: 'kim', why: 'repaired' });
     const repaired = await work(process, id);
 
-    expect(said(failed)).toMatch(/^needs you: 1 server is stopped for it: a; /);
+    expect(said(failed)).toMatch(/^needs you: 1 server is stopped because of the drain: a; /);
     expect(said(repaired)).toMatch(/^done: /);
     expect(cloud.calls).toEqual(['cordon hv1', 'stop a', 'reboot hv1', 'start a', 'uncordon hv1']);
   });

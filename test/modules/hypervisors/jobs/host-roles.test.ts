@@ -406,7 +406,7 @@ describe('hypervisors with control services', () => {
     site.settings = { handledBySite: ['cinder-volume'] };
 
     expect(said(await campaign({ limit: 1 }))).toMatch(
-      /^done: .*a Cinder volume service \(left to you by hostRoles.handledBySite\)$/,
+      /^done: .*a Cinder volume service \(listed in hostRoles.handledBySite, so Nightshift does not handle it\)$/,
     );
   });
 

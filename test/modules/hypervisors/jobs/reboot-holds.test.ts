@@ -95,7 +95,7 @@ describe('a claim', () => {
 
     const worked = await night();
 
-    expect(whyOf(worked, 'claim hv11')).toBe('holds nothing: no hypervisor is called hv11');
+    expect(whyOf(worked, 'claim hv11')).toBe('holds nothing: there is no hypervisor named hv11');
     expect(rebooted()).toEqual(['hv1', 'hv2']);
   });
 });

@@ -286,7 +286,7 @@ describe('reboot-hypervisors', () => {
         },
         {
           fault: 'booked for ever',
-          why: 'a did not leave hv1: not moved within 1 s; it is on hv2, and Placement still allocates it on hv1',
+          why: 'a did not leave hv1: not moved within 1 s; it is on hv2, but Placement still has an allocation for it on hv1',
           settings: { migrateAtLeastSeconds: 1, mbPerSecond: 1e6 },
         },
       ],

@@ -96,7 +96,7 @@ it.each<{ how: string; rules: FaultRule[]; why: string }>([
   {
     how: 'and stays down',
     rules: [{ what: 'never back' }],
-    why: 'it no longer answers (connect ECONNREFUSED)',
+    why: 'the host is no longer responding (connect ECONNREFUSED)',
   },
 ])(
   'does not report a hypervisor as unchanged if it goes down during the drain $how',

@@ -183,8 +183,9 @@ function* budgets(situation: Situation): Generator<string> {
 }
 
 function* network({ drain, source, moves, allMoves, underWay, limits }: Situation): Generator<string> {
-  if (drain.atOnce > limits.servers) yield `${drain.atOnce} servers would leave at once`;
-  if (moves.length > 0 && drain.atOnce < 1) yield 'no migration is reserved';
+  if (drain.atOnce > limits.servers)
+    yield `${drain.atOnce} servers would be migrated at once, which exceeds parallel.servers`;
+  if (moves.length > 0 && drain.atOnce < 1) yield 'no network capacity is reserved for its migrations';
   const moving = [drain, ...underWay].filter(({ name }) =>
     allMoves.some(({ server }) => server.hypervisor === name),
   );

@@ -65,7 +65,7 @@ export async function planCampaign(ctx: Campaign): Promise<CampaignPlan> {
     ctx.note({
       subject: `claim ${name}`,
       verdict: 'holds nothing',
-      why: `no hypervisor is called ${name}`,
+      why: `there is no hypervisor named ${name}`,
     });
   const { stopped } = plan;
   if (stopped !== null) ctx.note({ subject: `breaker ${ALL_REBOOTS}`, verdict: 'open', why: stopped });

@@ -151,7 +151,8 @@ export class ParallelCampaign {
       const move =
         (await interruptionOf(ctx, scope, running)) ??
         (isFresh ? chosen : await chooseNext(ctx, scope, { night: this.#night, running, queue }));
-      if (move.is === 'alone') scope.log.info(`${move.name} is drained alone: ${move.why}`);
+      if (move.is === 'alone')
+        scope.log.info(`${move.name} cannot be drained in parallel with other hypervisors: ${move.why}`);
       return move;
     });
   }

@@ -26,7 +26,10 @@ export async function assertNotRebooted(
     const polling = { everyMs: ctx.options.pollMs, withinMs: PATIENCE_MS, signal, timers };
     const is = await poll(look, polling);
     if (is === bootId || attempt > 1) return;
-    const what = is === undefined ? `it no longer answers (${away})` : 'it was rebooted, but not by this run';
+    const what =
+      is === undefined
+        ? `the host is no longer responding (${away})`
+        : 'it was rebooted, but not by this run';
     throw new PermanentError(`${what}, so servers that ran on it may be down`);
   });
 }

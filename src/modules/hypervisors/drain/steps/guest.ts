@@ -116,7 +116,7 @@ export async function standingOf(
     if (still)
       return {
         is: 'pending',
-        why: `it is on ${server.hypervisor}, and Placement still allocates it on ${from}`,
+        why: `it is on ${server.hypervisor}, but Placement still has an allocation for it on ${from}`,
       };
     const inError = server.status === 'ERROR';
     return { is: 'over', value: { how: 'moved', to: server.hypervisor, ...(inError && { inError }) } };
@@ -127,7 +127,7 @@ export async function standingOf(
     if (latest.status === 'completed' || latest.status === 'confirmed') {
       return {
         is: 'pending',
-        why: `its migration ${latest.id} is ${latest.status}, and Nova still has it on ${from}`,
+        why: `its migration ${latest.id} is ${latest.status}, but Nova still shows the server on ${from}`,
       };
     }
     const [migration = latest] = await markAborts(cloud, [latest]);

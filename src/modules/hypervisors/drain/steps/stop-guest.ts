@@ -63,7 +63,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         if (decision.does === 'waits') pending = `it ${decision.why}`;
         else if (decision.does !== 'stop')
           throw new PermanentError(
-            `${guest.name} is not stopped: ${'why' in decision ? `it ${decision.why}` : 'its drain policy has changed'}`,
+            `${guest.name} was not stopped: ${'why' in decision ? `it ${decision.why}` : 'its drain policy has changed'}`,
           );
         const waits = await whyItWaits();
         pending = waits ?? pending;
@@ -86,7 +86,7 @@ export async function stopGuest(ctx: Context<unknown>, move: GuestMove): Promise
         return undefined;
       };
       const ended = await poll(look, { everyMs: move.settings.pollMs, withinMs, signal, timers });
-      if (ended === undefined) throw new PermanentError(`${guest.name} is not stopped: ${pending}`);
+      if (ended === undefined) throw new PermanentError(`${guest.name} was not stopped: ${pending}`);
       if (ended.how === 'late') scope.skipped(ended.why);
       return ended;
     },
@@ -122,7 +122,7 @@ async function startAgain(
       return undefined;
     };
     const ended = await poll(look, { everyMs: ctx.options.pollMs, withinMs: START_MS, signal, timers });
-    if (ended === undefined) throw new PermanentError(`${guest.name} does not start`);
+    if (ended === undefined) throw new PermanentError(`${guest.name} did not start in time`);
     await ctx.handback.clear(subjectOf(guest));
     if (ended === STARTED) return null;
     scope.skipped(ended);
@@ -149,12 +149,12 @@ export async function startAllAgain(
   return errors[0];
 }
 
-/** `1 server is stopped for it: db-1 3f2a…`; undefined if none is. */
+/** `1 server is stopped because of the drain: db-1 3f2a…`; undefined if none is. */
 export function formatStopped(touched: ReadonlyMap<string, Moved>): string | undefined {
   const names = [...touched.values()].filter(({ by }) => by === 'stop').map(({ name }) => name);
   if (names.length === 0) return undefined;
   const are = names.length === 1 ? 'is' : 'are';
-  return `${formatCount(names.length, 'server')} ${are} stopped for it: ${formatList(names, 3)}`;
+  return `${formatCount(names.length, 'server')} ${are} stopped because of the drain: ${formatList(names, 3)}`;
 }
 
 const STARTED = 'started';

@@ -42,7 +42,7 @@ export async function readNdjson(source: AsyncIterable<Buffer>, tools: LineReade
     ...(isWhole || announcedCount !== undefined ? [] : [CUT_OFF]),
     ...(isShort
       ? [
-          `the last line announces ${formatCount(announcedCount ?? 0, 'host')}, but the file contains ${count}`,
+          `the last line specifies ${formatCount(announcedCount ?? 0, 'host')}, but the file contains ${count}`,
         ]
       : []),
   ]);

@@ -229,7 +229,7 @@ describe('links in mails to owners', () => {
     for (const [fields, fault] of [
       [{ answer: 'maybe' }, 'Choose one of the answers'],
       [{ answer: 'more-time', until: '2027-02-31' }, 'Enter the new deadline'],
-      [{ answer: 'more-time', until: dateOn(2) }, 'That mail already gives web until'],
+      [{ answer: 'more-time', until: dateOn(2) }, 'In that mail, the deadline for web is already'],
       [{ answer: 'more-time', until: dateOn(91) }, 'Choose a date before'],
       [{ answer: 'may-stop', from: `${dateOn(0)}T11:00` }, 'is in the past'],
     ] as const) {

@@ -375,7 +375,7 @@ describe('an NDJSON file', () => {
     const { complete, warnings } = await poll(`${line('a')}{"hosts":2}\n`);
 
     expect(complete).toBe(false);
-    expect(warnings).toEqual(['the last line announces 2 hosts, but the file contains 1']);
+    expect(warnings).toEqual(['the last line specifies 2 hosts, but the file contains 1']);
   });
 
   it('accepts an NDJSON file that announces zero hosts', async () => {
